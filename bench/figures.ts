@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from "node:fs";
 
 /** A measured figure and the limit that it is compared with, in the same unit. */
 export interface Figure {
@@ -13,21 +13,23 @@ export interface Figure {
 }
 
 /** Names the file that {@link printFigures} adds its figures to, a line for each, as `npm run bench` wants them. */
-export const tableVariable = 'FIREDRILL_BENCH_TABLE';
+export const tableVariable = "FIREDRILL_BENCH_TABLE";
 
 /** Prints the figures as a table. Sets the exit code to 1 when a limit is missed. */
 export function printFigures(figures: readonly Figure[]): void {
   process.stdout.write(tableOf(figures));
   if (!figures.every(isMet)) process.exitCode = 1;
   const file = process.env[tableVariable];
-  if (file) appendFileSync(file, figures.map((figure) => `${JSON.stringify(figure)}\n`).join(''));
+  if (file) appendFileSync(file, figures.map((figure) => `${JSON.stringify(figure)}\n`).join(""));
 }
 
 /** What {@link printFigures} wrote. */
 export function readFigures(file: string): Figure[] {
-  const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean);
+  const lines = readFileSync(file, "utf8").split("\n").filter(Boolean);
   // JSON has no Infinity, which stands for what could not be measured.
-  return lines.map((line) => JSON.parse(line, (key, value: unknown) => (key === 'measured' ? (value ?? Infinity) : value)) as Figure);
+  return lines.map(
+    (line) => JSON.parse(line, (key, value: unknown) => (key === "measured" ? (value ?? Infinity) : value)) as Figure,
+  );
 }
 
 export function isMet({ measured, limit, atLeast = false }: Figure): boolean {
@@ -38,11 +40,27 @@ export function isMet({ measured, limit, atLeast = false }: Figure): boolean {
 export function tableOf(figures: readonly Figure[]): string {
   const rows = figures.map((figure) => {
     const { what, measured, limit, unit, atLeast = false, beside } = figure;
-    const peer = beside ? [`${beside.what} ${rounded(beside.measured)}`, `${rounded(measured / beside.measured)} times`] : ['', ''];
-    return [what, `${rounded(measured)} ${unit}`, ...peer, `${atLeast ? 'at least' : 'at most'} ${limit}`, isMet(figure) ? 'met' : 'MISSED'];
+    const peer = beside
+      ? [`${beside.what} ${rounded(beside.measured)}`, `${rounded(measured / beside.measured)} times`]
+      : ["", ""];
+    return [
+      what,
+      `${rounded(measured)} ${unit}`,
+      ...peer,
+      `${atLeast ? "at least" : "at most"} ${limit}`,
+      isMet(figure) ? "met" : "MISSED",
+    ];
   });
   const widths = rows[0]?.map((_, column) => Math.max(...rows.map((row) => row[column]!.length))) ?? [];
-  return rows.map((row) => `${row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ').trimEnd()}\n`).join('');
+  return rows
+    .map(
+      (row) =>
+        `${row
+          .map((cell, column) => cell.padEnd(widths[column]!))
+          .join("  ")
+          .trimEnd()}\n`,
+    )
+    .join("");
 }
 
 function rounded(value: number): string {

@@ -1,26 +1,26 @@
 /**
- * `npm run bench [-- name…]`: runs the benchmarks, all of them by default, and prints all of their figures at the end. Fails when a
- * limit is missed, or a benchmark crashes, as they do when an answer is wrong. After the name of one that has parts comes the part:
- * `npm run bench -- forecast cost`.
+ * `npm run bench [-- name…]`: runs the benchmarks, all of them by default, and prints all of their figures at the end.
+ * Fails when a limit is missed, or a benchmark crashes, as they do when an answer is wrong. After the name of one that
+ * has parts comes the part: `npm run bench -- forecast cost`.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
-import { isMet, readFigures, tableOf, tableVariable, type Figure } from './figures.ts';
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { isMet, readFigures, tableOf, tableVariable, type Figure } from "./figures.ts";
 
 const folder = import.meta.dirname;
-const helpers = new Set(['main', 'figures']);
+const helpers = new Set(["main", "figures"]);
 const names = (await readdir(folder))
-  .filter((file) => file.endsWith('.ts'))
-  .map((file) => basename(file, '.ts'))
+  .filter((file) => file.endsWith(".ts"))
+  .map((file) => basename(file, ".ts"))
   .filter((name) => !helpers.has(name))
   .sort();
 
 /** Benchmarks that take the following arguments, up to the next name. */
-const withParts = new Set(['forecast']);
+const withParts = new Set(["forecast"]);
 
 const asked: { readonly name: string; readonly part: string[] }[] = [];
 const unknown: string[] = [];
@@ -31,19 +31,22 @@ for (const word of process.argv.slice(2)) {
   else unknown.push(word);
 }
 if (unknown.length > 0) {
-  process.stderr.write(`there is no benchmark ${unknown.join(', ')}; choose from ${names.join(', ')}\n`);
+  process.stderr.write(`there is no benchmark ${unknown.join(", ")}; choose from ${names.join(", ")}\n`);
   process.exit(2);
 }
 
-const notes = mkdtempSync(join(tmpdir(), 'firedrill-bench-table-'));
+const notes = mkdtempSync(join(tmpdir(), "firedrill-bench-table-"));
 const figures: Figure[] = [];
 const failed: string[] = [];
 for (const { name, part } of asked.length > 0 ? asked : names.map((one) => ({ name: one, part: [] }))) {
-  process.stdout.write(`\n== ${[name, ...part].join(' ')}\n`);
+  process.stdout.write(`\n== ${[name, ...part].join(" ")}\n`);
   const file = join(notes, name);
-  writeFileSync(file, '');
-  const child = spawn(process.execPath, [join(folder, `${name}.ts`), ...part], { stdio: 'inherit', env: { ...process.env, [tableVariable]: file } });
-  const [code] = (await once(child, 'exit')) as [number | null];
+  writeFileSync(file, "");
+  const child = spawn(process.execPath, [join(folder, `${name}.ts`), ...part], {
+    stdio: "inherit",
+    env: { ...process.env, [tableVariable]: file },
+  });
+  const [code] = (await once(child, "exit")) as [number | null];
   const own = readFigures(file);
   figures.push(...own.map((figure) => ({ ...figure, what: `${name}: ${figure.what}` })));
   // Otherwise it has reported the limit that it missed.
@@ -52,5 +55,11 @@ for (const { name, part } of asked.length > 0 ? asked : names.map((one) => ({ na
 rmSync(notes, { recursive: true });
 const missed = figures.filter((figure) => !isMet(figure)).length;
 process.stdout.write(`\n== all figures\n${tableOf(figures)}`);
-process.stdout.write(failed.length > 0 ? `\ncrashed: ${failed.join(', ')}\n` : missed > 0 ? `\nlimits missed: ${missed}\n` : '\nall limits are met\n');
+process.stdout.write(
+  failed.length > 0
+    ? `\ncrashed: ${failed.join(", ")}\n`
+    : missed > 0
+      ? `\nlimits missed: ${missed}\n`
+      : "\nall limits are met\n",
+);
 process.exitCode = missed + failed.length === 0 ? 0 : 1;

@@ -1,5 +1,5 @@
-import { proposeLimits, openLimits } from '../runner/planning/index.ts';
-import { visibleLines } from './visible-lines.ts';
+import { proposeLimits, openLimits } from "../runner/planning/index.ts";
+import { visibleLines } from "./visible-lines.ts";
 
 /** What an environment without limits or opt-in should add, and why. */
 export interface ProposedBounds {

@@ -1,6 +1,6 @@
-import { readCheckCall } from './check-options.ts';
-import { checkCommand } from './check.ts';
-import { runGuarded } from './guarded.ts';
+import { readCheckCall } from "./check-options.ts";
+import { checkCommand } from "./check.ts";
+import { runGuarded } from "./guarded.ts";
 
 /**
  * `firedrill check` without the other commands, which take longer to load than most histories take to judge.

@@ -1,4 +1,4 @@
-import type { CheckOptions } from './check.ts';
+import type { CheckOptions } from "./check.ts";
 
 interface CheckOption {
   readonly flags: string;
@@ -9,13 +9,29 @@ interface CheckOption {
 
 /** The options of `firedrill check`. Those with a value have it in their flags. */
 export const checkOptions: readonly CheckOption[] = [
-  { flags: '--model <model>', says: 'the data model of the operations; by default it follows from the format', choices: ['etcd', 'register', 'cas-register', 'kv'] },
-  { flags: '--initial <value>', says: 'the initial value of each register, such as 0 for (cas-register 0) in Jepsen; empty by default' },
-  { flags: '--format <format>', says: "the file's format: firedrill's own, Jepsen's log or history, or the lines of porcupine's key-value tests", choices: ['auto', 'firedrill', 'jepsen', 'porcupine'], usual: 'auto' },
-  { flags: '--within <duration>', says: 'time limit, after which the answer is unknown', usual: '60s' },
-  { flags: '--memory <size>', says: 'memory limit of the search, such as 512MB, beyond which the answer is unknown', usual: '1GB' },
-  { flags: '--svg <file>', says: 'draw the counterexample, when there is one' },
-  { flags: '--json', says: 'print the findings as JSON' },
+  {
+    flags: "--model <model>",
+    says: "the data model of the operations; by default it follows from the format",
+    choices: ["etcd", "register", "cas-register", "kv"],
+  },
+  {
+    flags: "--initial <value>",
+    says: "the initial value of each register, such as 0 for (cas-register 0) in Jepsen; empty by default",
+  },
+  {
+    flags: "--format <format>",
+    says: "the file's format: firedrill's own, Jepsen's log or history, or the lines of porcupine's key-value tests",
+    choices: ["auto", "firedrill", "jepsen", "porcupine"],
+    usual: "auto",
+  },
+  { flags: "--within <duration>", says: "time limit, after which the answer is unknown", usual: "60s" },
+  {
+    flags: "--memory <size>",
+    says: "memory limit of the search, such as 512MB, beyond which the answer is unknown",
+    usual: "1GB",
+  },
+  { flags: "--svg <file>", says: "draw the counterexample, when there is one" },
+  { flags: "--json", says: "print the findings as JSON" },
 ];
 
 /**
@@ -23,7 +39,9 @@ export const checkOptions: readonly CheckOption[] = [
  *
  * @returns undefined for anything else, such as a mistake or `--help`, which the full program handles
  */
-export function readCheckCall(words: readonly string[]): { readonly history: string; readonly options: CheckOptions } | undefined {
+export function readCheckCall(
+  words: readonly string[],
+): { readonly history: string; readonly options: CheckOptions } | undefined {
   const options: Record<string, string | boolean> = {};
   for (const { flags, usual } of checkOptions) if (usual !== undefined) options[nameOf(flags)] = usual;
   const histories: string[] = [];
@@ -31,16 +49,18 @@ export function readCheckCall(words: readonly string[]): { readonly history: str
     const word = words[index]!;
     const option = checkOptions.find(({ flags }) => word === `--${nameOf(flags)}`);
     if (!option) histories.push(word);
-    else if (option.flags.endsWith('>')) {
+    else if (option.flags.endsWith(">")) {
       const value = words[(index += 1)];
-      if (value === undefined || value.startsWith('-') || option.choices?.includes(value) === false) return undefined;
+      if (value === undefined || value.startsWith("-") || option.choices?.includes(value) === false) return undefined;
       options[nameOf(option.flags)] = value;
     } else options[nameOf(option.flags)] = true;
   }
   const [history] = histories;
-  return histories.length === 1 && !history!.startsWith('-') ? { history: history!, options: options as unknown as CheckOptions } : undefined;
+  return histories.length === 1 && !history!.startsWith("-")
+    ? { history: history!, options: options as unknown as CheckOptions }
+    : undefined;
 }
 
 function nameOf(flags: string): string {
-  return flags.slice(2).split(' ')[0]!;
+  return flags.slice(2).split(" ")[0]!;
 }

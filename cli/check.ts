@@ -1,16 +1,24 @@
-import { operationLines } from '../reports/words/consistency.ts';
-import { findingInWords } from '../reports/words/findings.ts';
-import { budgetOf, checkEtcd, judgePlain, readHistory, type Budget, type Finding, type ReadHistory } from '../runner/consistency/index.ts';
-import { exitCodes, ExpectedError, messageOf, realClock, writeNamedFile, type ExitCode } from '../runner/core/index.ts';
-import type { JudgedFinding } from '../runner/judging/index.ts';
-import { givenDuration } from './given-duration.ts';
-import { visibleLines } from './visible-lines.ts';
+import { operationLines } from "../reports/words/consistency.ts";
+import { findingInWords } from "../reports/words/findings.ts";
+import {
+  budgetOf,
+  checkEtcd,
+  judgePlain,
+  readHistory,
+  type Budget,
+  type Finding,
+  type ReadHistory,
+} from "../runner/consistency/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock, writeNamedFile, type ExitCode } from "../runner/core/index.ts";
+import type { JudgedFinding } from "../runner/judging/index.ts";
+import { givenDuration } from "./given-duration.ts";
+import { visibleLines } from "./visible-lines.ts";
 
 export interface CheckOptions {
-  readonly model?: 'etcd' | 'register' | 'cas-register' | 'kv';
+  readonly model?: "etcd" | "register" | "cas-register" | "kv";
   /** The initial value of each register. */
   readonly initial?: string;
-  readonly format: 'auto' | 'firedrill' | 'jepsen' | 'porcupine';
+  readonly format: "auto" | "firedrill" | "jepsen" | "porcupine";
   readonly within: string;
   readonly memory: string;
   readonly svg?: string;
@@ -23,13 +31,14 @@ export interface CheckOptions {
  * @returns 0 when it is linearizable and nothing else is wrong, 1 when something is, 4 when it isn't known
  */
 export async function checkCommand(path: string, options: CheckOptions): Promise<ExitCode> {
-  const budget = budgetOf(realClock, givenDuration('--within', options.within), parseSize(options.memory));
+  const budget = budgetOf(realClock, givenDuration("--within", options.within), parseSize(options.memory));
   const findings = judge(path, await readHistory(path, options.format, budget), options, budget).map(findingInWords);
   const broken = findings.find(({ counterexample }) => counterexample);
-  if (options.json === true) process.stdout.write(`${JSON.stringify({ history: path, verdict: overall(findings), findings }, null, 2)}\n`);
+  if (options.json === true)
+    process.stdout.write(`${JSON.stringify({ history: path, verdict: overall(findings), findings }, null, 2)}\n`);
   else process.stdout.write(`${visibleLines(textOf(findings))}\n`);
   if (options.svg !== undefined && broken?.counterexample) {
-    const { counterexamplePicture } = await import('../reports/page/counterexample.ts');
+    const { counterexamplePicture } = await import("../reports/page/counterexample.ts");
     write(options.svg, counterexamplePicture(broken.counterexample));
     if (options.json !== true) process.stdout.write(`${visibleLines(`diagram written to ${options.svg}`)}\n`);
   }
@@ -37,32 +46,34 @@ export async function checkCommand(path: string, options: CheckOptions): Promise
 }
 
 function judge(path: string, read: ReadHistory, { model, initial }: CheckOptions, budget: Budget): readonly Finding[] {
-  if (read.kind === 'unknown') return [{ check: 'linearizability', verdict: 'unknown', basis: read.why }];
-  if (read.kind === 'etcd') {
-    if (model !== undefined && model !== 'etcd') throw new ExpectedError(`${path} is a history of etcd; --model ${model} is for one without revisions`);
-    if (initial !== undefined) throw new ExpectedError(`${path} is a history of etcd, which records its initial state; omit --initial`);
+  if (read.kind === "unknown") return [{ check: "linearizability", verdict: "unknown", basis: read.why }];
+  if (read.kind === "etcd") {
+    if (model !== undefined && model !== "etcd")
+      throw new ExpectedError(`${path} is a history of etcd; --model ${model} is for one without revisions`);
+    if (initial !== undefined)
+      throw new ExpectedError(`${path} is a history of etcd, which records its initial state; omit --initial`);
     return checkEtcd(read.history, budget);
   }
-  if (model === 'etcd') throw new ExpectedError(`${path} has no revisions; give --model register, cas-register or kv`);
+  if (model === "etcd") throw new ExpectedError(`${path} has no revisions; give --model register, cas-register or kv`);
   return [judgePlain(read.operations, model ?? read.usual, budget, initial)];
 }
 
 /** A check with no data (no watches, no leases) doesn't change the verdict of the others. */
-function overall(findings: readonly JudgedFinding[]): Finding['verdict'] {
-  if (findings.some(({ verdict }) => verdict === 'broken')) return 'broken';
+function overall(findings: readonly JudgedFinding[]): Finding["verdict"] {
+  if (findings.some(({ verdict }) => verdict === "broken")) return "broken";
   return findings[0]!.verdict;
 }
 
 function textOf(findings: readonly JudgedFinding[]): string {
-  const words = { held: 'held', broken: 'BROKEN', unknown: 'unknown' } as const;
+  const words = { held: "held", broken: "BROKEN", unknown: "unknown" } as const;
   const lines: string[] = [];
   for (const { counterexample } of findings) {
     if (!counterexample) continue;
-    lines.push(counterexample.says, ...operationLines(counterexample).map((line) => `  ${line}`), '');
+    lines.push(counterexample.says, ...operationLines(counterexample).map((line) => `  ${line}`), "");
   }
-  const answer = { held: 'linearizable', broken: 'not linearizable', unknown: 'unknown' }[findings[0]!.verdict];
+  const answer = { held: "linearizable", broken: "not linearizable", unknown: "unknown" }[findings[0]!.verdict];
   lines.push(...findings.map(({ check, verdict, says }) => `${words[verdict].padEnd(8)} ${check}: ${says}`), answer);
-  return lines.join('\n');
+  return lines.join("\n");
 }
 
 function write(path: string, text: string): void {

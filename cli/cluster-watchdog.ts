@@ -1,30 +1,45 @@
-import { mkdtemp, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { exitCodes, ExpectedError, messageOf, privateFile, realClock } from '../runner/core/index.ts';
-import { environmentSchema, type Environment } from '../runner/environment/index.ts';
-import { journalFileName } from '../runner/journal/index.ts';
-import { connect, connectInCluster } from '../runner/platform/index.ts';
-import { journalText, lockStore, openFaults, ownJob, sharedSecret, untilGone, type SharedSecret } from '../runner/recovery/index.ts';
-import { undoAllFaults, say } from './undo-all-faults.ts';
-import { mask } from './secrets.ts';
-import { version } from './version.js';
+import { mkdtemp, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { exitCodes, ExpectedError, messageOf, privateFile, realClock } from "../runner/core/index.ts";
+import { environmentSchema, type Environment } from "../runner/environment/index.ts";
+import { journalFileName } from "../runner/journal/index.ts";
+import { connect, connectInCluster } from "../runner/platform/index.ts";
+import {
+  journalText,
+  lockStore,
+  openFaults,
+  ownJob,
+  sharedSecret,
+  untilGone,
+  type SharedSecret,
+} from "../runner/recovery/index.ts";
+import { undoAllFaults, say } from "./undo-all-faults.ts";
+import { mask } from "./secrets.ts";
+import { version } from "./version.js";
 
 /** How often the harness gets a heartbeat, and how long a harness that lost its lock may take to undo. Milliseconds. */
 const signEveryMs = 5_000;
 const undoesWithinMs = 90_000;
 
 /**
- * `firedrill watchdog --secret`: the dead-man's switch of a run elsewhere, in a pod. It follows the harness through the renewals
- * of the environment's lock, and reads its undo records from the Secret.
+ * `firedrill watchdog --secret`: the dead-man's switch of a run elsewhere, in a pod. It follows the harness through the
+ * renewals of the environment's lock, and reads its undo records from the Secret.
  *
  * @param name `<namespace>/<name>` of the Secret
  * @returns the exit code: 0 when nothing is left
  */
 export async function clusterWatchdog(name: string): Promise<number> {
-  const [namespace, secretName, ...more] = name.split('/');
-  if (!namespace || !secretName || more.length > 0) throw new ExpectedError(`--secret is "${name}"; give <namespace>/<name>`);
-  const connection = await connectInCluster({ userAgent: `firedrill/${version()} watchdog`, clock: realClock, mask, changed: () => {}, variables: process.env });
+  const [namespace, secretName, ...more] = name.split("/");
+  if (!namespace || !secretName || more.length > 0)
+    throw new ExpectedError(`--secret is "${name}"; give <namespace>/<name>`);
+  const connection = await connectInCluster({
+    userAgent: `firedrill/${version()} watchdog`,
+    clock: realClock,
+    mask,
+    changed: () => {},
+    variables: process.env,
+  });
   try {
     const secret = sharedSecret({ namespace, name: secretName }, connection);
     const exitCode = await watch(secret);
@@ -54,7 +69,13 @@ async function watch(secret: SharedSecret): Promise<number> {
   }
   const environment = environmentSchema.parse(shared.environment);
   let signs: NodeJS.Timeout | undefined;
-  const world = connect(environment, { run: shared.run, version: version(), clock: realClock, mask, variables: process.env });
+  const world = connect(environment, {
+    run: shared.run,
+    version: version(),
+    clock: realClock,
+    mask,
+    variables: process.env,
+  });
   try {
     await secret.markReady(sign());
     signs = setInterval(() => {
@@ -62,7 +83,11 @@ async function watch(secret: SharedSecret): Promise<number> {
     }, signEveryMs);
     say(`watching run ${shared.run}`);
     // A broken or expired lock says nothing about what the run has broken.
-    if ((await untilGone(lockStore(environment, world, realClock), shared.run, realClock, say)) === 'ended' && (await isUndone(secret))) return exitCodes.held;
+    if (
+      (await untilGone(lockStore(environment, world, realClock), shared.run, realClock, say)) === "ended" &&
+      (await isUndone(secret))
+    )
+      return exitCodes.held;
   } finally {
     clearInterval(signs);
     await world.close();
@@ -74,12 +99,14 @@ function sign(): string {
   return new Date(realClock.wall()).toISOString();
 }
 
-/** Whether a harness that lost its lock undoes everything itself: it stops in that case, and gets some time to do so. */
+/**
+ * Whether a harness that lost its lock undoes everything itself: it stops in that case, and gets some time to do so.
+ */
 async function isUndone(secret: SharedSecret): Promise<boolean> {
   const untilMs = realClock.now() + undoesWithinMs;
   for (;;) {
     const shared = await secret.read();
-    const started = shared?.entries.find((entry) => entry.type === 'run.started');
+    const started = shared?.entries.find((entry) => entry.type === "run.started");
     if (!shared || !started || openFaults(shared.entries, started).length === 0) return true;
     if (realClock.now() > untilMs) return false;
     await realClock.sleep(signEveryMs);
@@ -88,12 +115,11 @@ async function isUndone(secret: SharedSecret): Promise<boolean> {
 
 async function undoFrom(secret: SharedSecret, environment: Environment): Promise<number> {
   const entries = (await secret.read())?.entries ?? [];
-  if (!entries.some(({ type }) => type === 'fault.intent')) {
-    say('the harness is gone, and had broken nothing');
+  if (!entries.some(({ type }) => type === "fault.intent")) {
+    say("the harness is gone, and had broken nothing");
     return exitCodes.held;
   }
-  const folder = await mkdtemp(join(tmpdir(), 'firedrill-watchdog-'));
+  const folder = await mkdtemp(join(tmpdir(), "firedrill-watchdog-"));
   await writeFile(join(folder, journalFileName), journalText(entries), privateFile);
   return undoAllFaults(folder, { environment, file: secret.where });
 }
-

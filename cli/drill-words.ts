@@ -14,14 +14,21 @@ export interface DrillWords {
 }
 
 export function platformWords({ env, lab }: NamedPlatform): string[] {
-  return [...(env === undefined ? [] : ['--env', env]), ...(lab === undefined ? [] : ['--lab', lab])];
+  return [...(env === undefined ? [] : ["--env", env]), ...(lab === undefined ? [] : ["--lab", lab])];
 }
 
 /** The arguments of `firedrill plan` and `firedrill run`. */
-export function drillWords({ drill, set, seed }: DrillWords, platform: readonly string[], allowProtected: string | undefined): string[] {
+export function drillWords(
+  { drill, set, seed }: DrillWords,
+  platform: readonly string[],
+  allowProtected: string | undefined,
+): string[] {
   return [
     // A file may be called --env=other.yaml, and must not be taken for an option.
-    drill.startsWith('-') ? `./${drill}` : drill, ...(seed === undefined ? [] : ['--seed', String(seed)]), ...set.flatMap((value) => ['--set', value]), ...platform,
-    ...(allowProtected === undefined ? [] : ['--allow-protected', allowProtected]),
+    drill.startsWith("-") ? `./${drill}` : drill,
+    ...(seed === undefined ? [] : ["--seed", String(seed)]),
+    ...set.flatMap((value) => ["--set", value]),
+    ...platform,
+    ...(allowProtected === undefined ? [] : ["--allow-protected", allowProtected]),
   ];
 }

@@ -1,9 +1,9 @@
-import { ExpectedError } from '../runner/core/index.ts';
-import { withDefaults, type Kinds } from '../runner/kinds/index.ts';
-import { findDrill, type DrillFile } from '../scenarios/find.ts';
-import { loadScenario } from '../scenarios/load.ts';
-import type { Scenario } from '../scenarios/schema.ts';
-import { givenDuration } from './given-duration.ts';
+import { ExpectedError } from "../runner/core/index.ts";
+import { withDefaults, type Kinds } from "../runner/kinds/index.ts";
+import { findDrill, type DrillFile } from "../scenarios/find.ts";
+import { loadScenario } from "../scenarios/load.ts";
+import type { Scenario } from "../scenarios/schema.ts";
+import { givenDuration } from "./given-duration.ts";
 
 /** A drill as the user asked for it. */
 export interface ChosenDrill {
@@ -37,22 +37,33 @@ export async function chooseDrill(source: string, kinds: Kinds, options: DrillOp
  *
  * @throws ExpectedError, ScenarioError
  */
-export function drillIn(read: DrillFile, source: string, kinds: Kinds, { set = [], recoveryTimeout, undoTimeout, withoutResponses = false }: DrillOptions): ChosenDrill {
+export function drillIn(
+  read: DrillFile,
+  source: string,
+  kinds: Kinds,
+  { set = [], recoveryTimeout, undoTimeout, withoutResponses = false }: DrillOptions,
+): ChosenDrill {
   const { text, file, catalogueName } = read;
-  const scenario = withDefaults(loadScenario(text, { file, set: parameters(set), vocabulary: kinds, catalogueName }), kinds);
+  const scenario = withDefaults(
+    loadScenario(text, { file, set: parameters(set), vocabulary: kinds, catalogueName }),
+    kinds,
+  );
   const recovery = {
     ...scenario.recovery,
-    ...(recoveryTimeout !== undefined && { timeout: givenDuration('--recovery-timeout', recoveryTimeout) }),
-    ...(undoTimeout !== undefined && { undoTimeout: givenDuration('--undo-timeout', undoTimeout) }),
+    ...(recoveryTimeout !== undefined && { timeout: givenDuration("--recovery-timeout", recoveryTimeout) }),
+    ...(undoTimeout !== undefined && { undoTimeout: givenDuration("--undo-timeout", undoTimeout) }),
   };
-  if (withoutResponses && scenario.respond === undefined) throw new ExpectedError(`--without-responses is for drills that have responses, and ${scenario.name} has none (respond); leave it out`);
+  if (withoutResponses && scenario.respond === undefined)
+    throw new ExpectedError(
+      `--without-responses is for drills that have responses, and ${scenario.name} has none (respond); leave it out`,
+    );
   return { scenario: { ...scenario, recovery, ...(withoutResponses && { respond: [] }) }, source, read };
 }
 
 function parameters(set: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     set.map((text) => {
-      const equals = text.indexOf('=');
+      const equals = text.indexOf("=");
       if (equals < 1) throw new ExpectedError(`--set is "${text}"; give name=value, such as zone=eu-west-1a`);
       return [text.slice(0, equals), text.slice(equals + 1)];
     }),

@@ -1,23 +1,37 @@
-import { gateJunit } from '../reports/gate/junit.ts';
-import { gateInWords } from '../reports/words/gate.ts';
-import { calledForBy, checkPaths, compareWith, conclude, drive, parseShard, requireEnoughRuns, shardOf, taggedWith, type Baseline, type Driven, type GateDrill, type GateResult } from '../runner/campaigns/index.ts';
-import { ExpectedError, randomSeed, realClock, writeNamedFile } from '../runner/core/index.ts';
-import { loadKinds, type Kinds } from '../runner/kinds/index.ts';
-import { requireApprovals } from './approval/approval-state.ts';
-import { confirmBreaking } from './confirm.ts';
-import { readBaseline } from './gate/baseline-file.ts';
-import { changedPaths } from './gate/git.ts';
-import { subprocessRunner } from './gate/subprocess-runner.ts';
-import { gateOutput, requireWritable, tellGitHub } from './gate/output.ts';
-import { namedPlatforms, type PlatformWords } from './gate/named-platforms.ts';
-import { platformsFor, type Platforms } from './gate/platforms.ts';
-import { gateProgress } from './gate/progress.ts';
-import { gateId, makeGateFolder, writeRecord } from './gate/record.ts';
-import { chooseSuite, loadDrills, type ChosenSuite, type LoadedDrill } from './gate/suite.ts';
-import { givenDuration } from './given-duration.ts';
-import { interruptSignal } from './interrupt.ts';
-import { inOwnLab, labFor, type LabParts } from './own-lab.ts';
-import { version } from './version.js';
+import { gateJunit } from "../reports/gate/junit.ts";
+import { gateInWords } from "../reports/words/gate.ts";
+import {
+  calledForBy,
+  checkPaths,
+  compareWith,
+  conclude,
+  drive,
+  parseShard,
+  requireEnoughRuns,
+  shardOf,
+  taggedWith,
+  type Baseline,
+  type Driven,
+  type GateDrill,
+  type GateResult,
+} from "../runner/campaigns/index.ts";
+import { ExpectedError, randomSeed, realClock, writeNamedFile } from "../runner/core/index.ts";
+import { loadKinds, type Kinds } from "../runner/kinds/index.ts";
+import { requireApprovals } from "./approval/approval-state.ts";
+import { confirmBreaking } from "./confirm.ts";
+import { readBaseline } from "./gate/baseline-file.ts";
+import { changedPaths } from "./gate/git.ts";
+import { subprocessRunner } from "./gate/subprocess-runner.ts";
+import { gateOutput, requireWritable, tellGitHub } from "./gate/output.ts";
+import { namedPlatforms, type PlatformWords } from "./gate/named-platforms.ts";
+import { platformsFor, type Platforms } from "./gate/platforms.ts";
+import { gateProgress } from "./gate/progress.ts";
+import { gateId, makeGateFolder, writeRecord } from "./gate/record.ts";
+import { chooseSuite, loadDrills, type ChosenSuite, type LoadedDrill } from "./gate/suite.ts";
+import { givenDuration } from "./given-duration.ts";
+import { interruptSignal } from "./interrupt.ts";
+import { inOwnLab, labFor, type LabParts } from "./own-lab.ts";
+import { version } from "./version.js";
 
 export interface GateOptions extends PlatformWords {
   readonly repeat?: number;
@@ -44,7 +58,8 @@ interface Prepared {
 }
 
 /**
- * `firedrill gate`: runs the drills of a suite, compares recovery times with a baseline, and says whether a change may proceed.
+ * `firedrill gate`: runs the drills of a suite, compares recovery times with a baseline, and says whether a change may
+ * proceed.
  *
  * @param what a suite, or drills by their names or paths
  * @returns the exit code: the worst of all
@@ -60,14 +75,34 @@ export async function gateCommand(what: readonly string[], options: GateOptions)
     // One lab for all of them, with every part that any of them needs.
     const needs = own.map(({ scenario }) => labFor(scenario, kinds));
     const has = (part: keyof LabParts): boolean => needs.some((need) => need[part] === true);
-    return inOwnLab({ quiet: options.json === true, kubernetes: has('kubernetes'), specimen: has('specimen'), events: has('events') });
+    return inOwnLab({
+      quiet: options.json === true,
+      kubernetes: has("kubernetes"),
+      specimen: has("specimen"),
+      events: has("events"),
+    });
   }
   if (options.junit !== undefined) requireWritable(options.junit);
-  const platforms = await platformsFor({ suite: chosen.suite, file: chosen.file, drills: drills.map(({ drill }) => drill), named, yes: options.yes });
-  await requireApprovals(drills.map(({ drill, scenario, source, set }) => {
-    const { environment, flags } = platforms.get(drill.environment)!;
-    return { scenario, environment, drill: { drill: source, set }, platform: flags, allowProtected: options.allowProtected, out: options.out };
-  }));
+  const platforms = await platformsFor({
+    suite: chosen.suite,
+    file: chosen.file,
+    drills: drills.map(({ drill }) => drill),
+    named,
+    yes: options.yes,
+  });
+  await requireApprovals(
+    drills.map(({ drill, scenario, source, set }) => {
+      const { environment, flags } = platforms.get(drill.environment)!;
+      return {
+        scenario,
+        environment,
+        drill: { drill: source, set },
+        platform: flags,
+        allowProtected: options.allowProtected,
+        out: options.out,
+      };
+    }),
+  );
   await confirmAll(prepared, platforms, options);
   return run(prepared, platforms, options);
 }
@@ -76,19 +111,39 @@ async function prepare(what: readonly string[], options: GateOptions, kinds: Kin
   const chosen = await chooseSuite(what);
   const { suite, file } = chosen;
   const all = await loadDrills(chosen, kinds, options.repeat);
-  checkPaths(suite.gate.paths, all.map(({ drill }) => drill), file ?? '');
-  const selected = await select(all.map(({ drill }) => drill), chosen, options);
+  checkPaths(
+    suite.gate.paths,
+    all.map(({ drill }) => drill),
+    file ?? "",
+  );
+  const selected = await select(
+    all.map(({ drill }) => drill),
+    chosen,
+    options,
+  );
   const baseline = isNone(options.baseline) ? undefined : await readBaseline(options.baseline, chosen.baselinePath);
   if (baseline) requireEnoughRuns(baseline.baseline, selected);
-  return { chosen, drills: all.filter(({ drill }) => selected.includes(drill)), baseline, withinMs: withinOf(options) ?? suite.within };
+  return {
+    chosen,
+    drills: all.filter(({ drill }) => selected.includes(drill)),
+    baseline,
+    withinMs: withinOf(options) ?? suite.within,
+  };
 }
 
 /** The drills that the options select: by what changed, by tag, and then a shard of the rest. */
-async function select(all: readonly GateDrill[], { suite, file }: ChosenSuite, { changed, only, shard }: GateOptions): Promise<readonly GateDrill[]> {
+async function select(
+  all: readonly GateDrill[],
+  { suite, file }: ChosenSuite,
+  { changed, only, shard }: GateOptions,
+): Promise<readonly GateDrill[]> {
   let selected = all;
   if (only.length > 0) selected = taggedWith(selected, only);
   if (changed !== undefined) {
-    if (file === undefined) throw new ExpectedError("--changed uses a suite's gate.paths, and no suite was given; leave it out, or give a suite");
+    if (file === undefined)
+      throw new ExpectedError(
+        "--changed uses a suite's gate.paths, and no suite was given; leave it out, or give a suite",
+      );
     const paths = await changedPaths(changed);
     const called = calledForBy(paths, suite.gate.paths, all);
     selected = selected.filter((drill) => called.includes(drill));
@@ -97,41 +152,58 @@ async function select(all: readonly GateDrill[], { suite, file }: ChosenSuite, {
 }
 
 /** CI templates that can't omit an option pass `none`. */
-function isNone(value: string | undefined): value is undefined | 'none' {
-  return value === undefined || value === 'none';
+function isNone(value: string | undefined): value is undefined | "none" {
+  return value === undefined || value === "none";
 }
 
 function withinOf({ within }: GateOptions): number | undefined {
   if (isNone(within)) return undefined;
-  const withinMs = givenDuration('--within', within);
+  const withinMs = givenDuration("--within", within);
   if (withinMs === 0) throw new ExpectedError(`--within is "${within}"; give more than zero, such as 90m`);
   return withinMs;
 }
 
-async function confirmAll({ chosen: { suite }, drills }: Prepared, platforms: Platforms, options: GateOptions): Promise<void> {
-  const runs = drills.map(({ drill }) => `  ${drill.id}: ${drill.title}${drill.repeat === 1 ? '' : `, ${drill.repeat} times`}\n`);
+async function confirmAll(
+  { chosen: { suite }, drills }: Prepared,
+  platforms: Platforms,
+  options: GateOptions,
+): Promise<void> {
+  const runs = drills.map(
+    ({ drill }) => `  ${drill.id}: ${drill.title}${drill.repeat === 1 ? "" : `, ${drill.repeat} times`}\n`,
+  );
   for (const { environment } of platforms.values()) {
-    await confirmBreaking(environment, options, `gate ${suite.name} would run in ${environment.name}:\n${runs.join('')}`);
+    await confirmBreaking(
+      environment,
+      options,
+      `gate ${suite.name} would run in ${environment.name}:\n${runs.join("")}`,
+    );
   }
 }
 
-async function run({ chosen, drills, baseline, withinMs }: Prepared, platforms: Platforms, options: GateOptions): Promise<number> {
+async function run(
+  { chosen, drills, baseline, withinMs }: Prepared,
+  platforms: Platforms,
+  options: GateOptions,
+): Promise<number> {
   const { suite, baselinePath } = chosen;
   const { out, junit, allowProtected, seed = randomSeed() } = options;
   const startedAt = new Date(realClock.wall()).toISOString();
   const startMs = realClock.now();
   const gate = gateId(realClock.wall());
   const gateDrills = drills.map(({ drill }) => drill);
-  const output = await gateOutput(process.stdout, { json: options.json === true, all: gateDrills.reduce((sum, { repeat }) => sum + repeat, 0) });
+  const output = await gateOutput(process.stdout, {
+    json: options.json === true,
+    all: gateDrills.reduce((sum, { repeat }) => sum + repeat, 0),
+  });
   const folder = drills.length === 0 ? undefined : makeGateFolder(out, gate);
   const follow = folder === undefined ? undefined : gateProgress(folder, suite.name, gateDrills);
   const driven: Driven = await drive({
     drills: gateDrills,
-    runner: subprocessRunner({ drills, platforms, out, folder: folder ?? '', seed, allowProtected }),
+    runner: subprocessRunner({ drills, platforms, out, folder: folder ?? "", seed, allowProtected }),
     failFast: options.failFast === true,
     withinMs,
     wholeWithinMs: suite.whole.within,
-    interrupt: interruptSignal('the current run is still undoing its faults; firedrill will then exit'),
+    interrupt: interruptSignal("the current run is still undoing its faults; firedrill will then exit"),
     onEvent(event) {
       output.onEvent(event);
       follow?.(event);
@@ -139,7 +211,12 @@ async function run({ chosen, drills, baseline, withinMs }: Prepared, platforms: 
   });
   const comparison = baseline ? compareWith(baseline.baseline, baseline.source, gateDrills, driven.runs) : null;
   const result: GateResult = {
-    schemaVersion: 1, gate, suite: suite.name, firedrillVersion: version(), startedAt, tookMs: realClock.now() - startMs,
+    schemaVersion: 1,
+    gate,
+    suite: suite.name,
+    firedrillVersion: version(),
+    startedAt,
+    tookMs: realClock.now() - startMs,
     ...gateInWords(driven, conclude(driven, comparison), comparison),
   };
   const record = folder === undefined ? [] : [writeRecord(folder, result, baselinePath)];

@@ -1,5 +1,5 @@
-import { ExpectedError } from '../runner/core/index.ts';
-import { durationRemedy, parseDuration } from '../scenarios/duration.ts';
+import { ExpectedError } from "../runner/core/index.ts";
+import { durationRemedy, parseDuration } from "../scenarios/duration.ts";
 
 /**
  * A duration from the command line, in milliseconds.

@@ -1,29 +1,37 @@
-import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
-import { ExpectedError, ownFolder, startTimeOf } from '../runner/core/index.ts';
-import type { Environment } from '../runner/environment/index.ts';
-import { FileRefused, readText } from '../scenarios/read-file.ts';
-import { findProgram } from './find-program.ts';
-import { userMarker, userName } from './who-runs.ts';
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
+import type { Environment } from "../runner/environment/index.ts";
+import { FileRefused, readText } from "../scenarios/read-file.ts";
+import { findProgram } from "./find-program.ts";
+import { userMarker, userName } from "./who-runs.ts";
 
-/** Passes the environment file to the process that has already entered the platform: process ids mean nothing inside. */
-const marker = 'FIREDRILL_INSIDE';
+/**
+ * Passes the environment file to the process that has already entered the platform: process ids mean nothing inside.
+ */
+const marker = "FIREDRILL_INSIDE";
 
 /** The environment file of the platform that this process has stepped into; undefined when it hasn't. */
 export function steppedInto(): string | undefined {
   return process.env[marker];
 }
 
-/** Only a platform with `enter` can have been entered. For any other file the variable is dropped: it would override --env and --env-from. */
+/**
+ * Only a platform with `enter` can have been entered. For any other file the variable is dropped: it would override
+ * --env and --env-from.
+ */
 export async function dropStrayMarker(): Promise<void> {
   const file = steppedInto();
   if (file !== undefined && !(await hasEnter(file))) delete process.env[marker];
 }
 
 async function hasEnter(file: string): Promise<boolean> {
-  const [{ parseDocument }, { environmentLimitBytes }] = await Promise.all([import('yaml'), import('../runner/environment/index.ts')]);
+  const [{ parseDocument }, { environmentLimitBytes }] = await Promise.all([
+    import("yaml"),
+    import("../runner/environment/index.ts"),
+  ]);
   try {
-    return parseDocument(await readText(file, environmentLimitBytes)).has('enter');
+    return parseDocument(await readText(file, environmentLimitBytes)).has("enter");
   } catch (error) {
     if (error instanceof FileRefused) return false;
     throw error;
@@ -31,18 +39,18 @@ async function hasEnter(file: string): Promise<boolean> {
 }
 
 /**
- * Returns a check for whether the platform that this process has entered has ended: its first process is gone, and nothing
- * inside answers any more. Where that can't be seen, the check is always false.
+ * Returns a check for whether the platform that this process has entered has ended: its first process is gone, and
+ * nothing inside answers any more. Where that can't be seen, the check is always false.
  */
 export function watchPlatform(): () => boolean {
-  const first = '/proc/1';
+  const first = "/proc/1";
   const isSeen = steppedInto() !== undefined && existsSync(first);
   return () => isSeen && !existsSync(first);
 }
 
 /**
- * Where the platform's addresses exist only inside the namespaces of another process, this program starts itself again in
- * them, in place of itself (execve): same process, same terminal, signals as before. Does not return then.
+ * Where the platform's addresses exist only inside the namespaces of another process, this program starts itself again
+ * in them, in place of itself (execve): same process, same terminal, signals as before. Does not return then.
  *
  * @param file the environment's file
  * @throws ExpectedError when that process is gone
@@ -53,18 +61,35 @@ export function stepInside(environment: Environment, file: string): void {
   if (startTimeOf(enter.pid) !== enter.startTime) {
     throw new ExpectedError(
       `environment ${environment.name}: process ${enter.pid}, whose namespaces this platform uses, is gone; ` +
-        'start the lab again with: firedrill lab up',
+        "start the lab again with: firedrill lab up",
     );
   }
-  const nsenter = findProgram('nsenter');
-  if (nsenter === undefined) throw new ExpectedError('nsenter is not installed; on Debian: apt-get install util-linux');
-  const arguments_ = ['nsenter', '--preserve-credentials', '-t', String(enter.pid), '-U', '-n', '-m', `--wd=${process.cwd()}`, '--'];
+  const nsenter = findProgram("nsenter");
+  if (nsenter === undefined) throw new ExpectedError("nsenter is not installed; on Debian: apt-get install util-linux");
+  const arguments_ = [
+    "nsenter",
+    "--preserve-credentials",
+    "-t",
+    String(enter.pid),
+    "-U",
+    "-n",
+    "-m",
+    `--wd=${process.cwd()}`,
+    "--",
+  ];
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
   if (!process.execve) throw new ExpectedError(`Node ${process.version} can't enter namespaces; use 22.19 or newer`);
   // Inside, this user has another uid, and the folder of its locks would have another name.
-  const ownPlace = ownFolder('runtime', process.env);
-  // No outside proxy is reachable there. And this process can't find itself in that /proc, which a dynamically linked Node needs to find
-  // its libraries: the loader uses this folder instead.
-  const variables = { NO_PROXY: '*', no_proxy: '*', LD_ORIGIN_PATH: dirname(process.execPath), [marker]: resolve(file), [userMarker]: userName(), ...(ownPlace === undefined ? {} : { FIREDRILL_RUNTIME_DIR: ownPlace }) };
+  const ownPlace = ownFolder("runtime", process.env);
+  // No outside proxy is reachable there. And this process can't find itself in that /proc, which a dynamically linked
+  // Node needs to find its libraries: the loader uses this folder instead.
+  const variables = {
+    NO_PROXY: "*",
+    no_proxy: "*",
+    LD_ORIGIN_PATH: dirname(process.execPath),
+    [marker]: resolve(file),
+    [userMarker]: userName(),
+    ...(ownPlace === undefined ? {} : { FIREDRILL_RUNTIME_DIR: ownPlace }),
+  };
   process.execve(nsenter, [...arguments_, ...again], { ...process.env, ...variables });
 }

@@ -1,17 +1,20 @@
-import { join, resolve } from 'node:path';
-import { ExpectedError, exitCodes } from '../runner/core/index.ts';
-import { parseEntry, type Entry } from '../runner/journal/index.ts';
-import type { JudgedRun } from '../runner/judging/index.ts';
-import { drillWords, platformWords } from './drill-words.ts';
-import { followProgram } from './followed-program.ts';
-import { judgedJustNow } from './judged-run.ts';
+import { join, resolve } from "node:path";
+import { ExpectedError, exitCodes } from "../runner/core/index.ts";
+import { parseEntry, type Entry } from "../runner/journal/index.ts";
+import type { JudgedRun } from "../runner/judging/index.ts";
+import { drillWords, platformWords } from "./drill-words.ts";
+import { followProgram } from "./followed-program.ts";
+import { judgedJustNow } from "./judged-run.ts";
 
-export { ExpectedError } from '../runner/core/index.ts';
-export type { Entry } from '../runner/journal/index.ts';
-export type { JudgedRun, JudgedSlo, VerdictValue } from '../runner/judging/index.ts';
+export { ExpectedError } from "../runner/core/index.ts";
+export type { Entry } from "../runner/journal/index.ts";
+export type { JudgedRun, JudgedSlo, VerdictValue } from "../runner/judging/index.ts";
 
 export interface DrillOptions {
-  /** The platform: an environment file. With neither this nor `lab`, `environments/default.yaml`, or a temporary lab if there is no such file. */
+  /**
+   * The platform: an environment file. With neither this nor `lab`, `environments/default.yaml`, or a temporary lab if
+   * there is no such file.
+   */
   readonly environment?: string;
   /** The name of a running lab. */
   readonly lab?: string;
@@ -30,31 +33,51 @@ export interface DrillOptions {
 }
 
 /**
- * Runs a drill as `firedrill run` does, in a process of its own, so that a busy or dying test runner harms neither the measurement
- * nor the undoing. Nobody is asked for confirmation.
+ * Runs a drill as `firedrill run` does, in a process of its own, so that a busy or dying test runner harms neither the
+ * measurement nor the undoing. Nobody is asked for confirmation.
  *
  * @param drill its name in the catalogue, or the path of its file
  * @returns the run as it was judged, even if its SLOs are broken: the content of its `report.json`
  * @throws ExpectedError when there was no run: bad input, or a refusal; `exitCode` says which, and nothing was touched
  */
 export async function runDrill(drill: string, options: DrillOptions = {}): Promise<JudgedRun> {
-  const { environment, lab, parameters = {}, seed, out = 'runs', allowProtected, signal = new AbortController().signal, onEntry } = options;
+  const {
+    environment,
+    lab,
+    parameters = {},
+    seed,
+    out = "runs",
+    allowProtected,
+    signal = new AbortController().signal,
+    onEntry,
+  } = options;
   const set = Object.entries(parameters).map(([name, value]) => `${name}=${value}`);
   const words = drillWords({ drill, set, seed }, platformWords({ env: environment, lab }), allowProtected);
   let run: string | undefined;
   const onOutput = (line: string): void => {
     const entry = parseEntry(line);
     if (!entry) return;
-    if (entry.type === 'run.started') run = entry.run;
+    if (entry.type === "run.started") run = entry.run;
     onEntry?.(entry);
   };
-  const program = [process.execPath, join(import.meta.dirname, 'main.js')];
-  const { code, signal: killedBy, said } = await followProgram([...program, 'run', ...words, '--out', out, '--json', '--yes'], { onOutput, onError() {} }, signal);
+  const program = [process.execPath, join(import.meta.dirname, "main.js")];
+  const {
+    code,
+    signal: killedBy,
+    said,
+  } = await followProgram(
+    [...program, "run", ...words, "--out", out, "--json", "--yes"],
+    { onOutput, onError() {} },
+    signal,
+  );
   const judged = run === undefined ? undefined : await judgedJustNow(resolve(out, run));
   if (judged) return judged;
-  throw new ExpectedError(said.join('\n') || `firedrill exited with ${code ?? killedBy}, and printed nothing`, exitCodeOf(code));
+  throw new ExpectedError(
+    said.join("\n") || `firedrill exited with ${code ?? killedBy}, and printed nothing`,
+    exitCodeOf(code),
+  );
 }
 
-function exitCodeOf(code: number | null): ExpectedError['exitCode'] {
+function exitCodeOf(code: number | null): ExpectedError["exitCode"] {
   return Object.values(exitCodes).find((known) => known === code) ?? exitCodes.inconclusive;
 }

@@ -1,11 +1,11 @@
-import { realClock } from '../runner/core/index.ts';
-import type { Environment } from '../runner/environment/index.ts';
-import { connect } from '../runner/platform/index.ts';
-import { locksOfMachine, lockStore, type Hold, type LockRecord, type LockStore } from '../runner/recovery/index.ts';
-import { chooseEnvironment } from './environment-file.ts';
-import { stepInside } from './inside.ts';
-import { mask } from './secrets.ts';
-import { version } from './version.js';
+import { realClock } from "../runner/core/index.ts";
+import type { Environment } from "../runner/environment/index.ts";
+import { connect } from "../runner/platform/index.ts";
+import { locksOfMachine, lockStore, type Hold, type LockRecord, type LockStore } from "../runner/recovery/index.ts";
+import { chooseEnvironment } from "./environment-file.ts";
+import { stepInside } from "./inside.ts";
+import { mask } from "./secrets.ts";
+import { version } from "./version.js";
 
 export interface LockOptions {
   readonly env?: string;
@@ -16,11 +16,20 @@ export interface LockOptions {
  * Gives `work` the lock of the environment that the user names, or all locks of this machine when they
  * name none.
  */
-export async function withStores<T>(options: LockOptions, work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>): Promise<T> {
+export async function withStores<T>(
+  options: LockOptions,
+  work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>,
+): Promise<T> {
   const chosen = await chooseEnvironment(options);
   if (!chosen) return work(locksOfMachine(process.env, realClock));
   stepInside(chosen.environment, chosen.file);
-  const world = connect(chosen.environment, { run: 'locks', version: version(), clock: realClock, mask, variables: process.env });
+  const world = connect(chosen.environment, {
+    run: "locks",
+    version: version(),
+    clock: realClock,
+    mask,
+    variables: process.env,
+  });
   try {
     return await work([lockStore(chosen.environment, world, realClock)], chosen.environment);
   } finally {

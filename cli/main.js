@@ -1,25 +1,27 @@
 #!/usr/bin/env node
-// Plain JavaScript, and so is what it imports before the cache is on: Node would load its TypeScript machinery for a first file in
-// TypeScript, while files that are imported once the cache is on come out of it compiled, their types already stripped.
-import module from 'node:module';
+// Plain JavaScript, and so is what it imports before the cache is on: Node would load its TypeScript machinery for a
+// first file in TypeScript, while files that are imported once the cache is on come out of it compiled, their types
+// already stripped.
+import module from "node:module";
 
 const args = process.argv.slice(2);
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 if (major < 22 || (major === 22 && minor < 19)) {
-  const remedy = 'use 22.19 or newer; in a checkout: npm run -s firedrill -- …';
+  const remedy = "use 22.19 or newer; in a checkout: npm run -s firedrill -- …";
   process.stderr.write(`firedrill needs a newer Node than ${process.versions.node}; ${remedy}\n`);
   process.exitCode = 2;
-} else if (args.length === 1 && (args[0] === '--version' || args[0] === '-V')) {
+} else if (args.length === 1 && (args[0] === "--version" || args[0] === "-V")) {
   // Answered before anything else is loaded, the cache included: scripts ask this often.
-  const { version } = await import('./version.js');
-  process.stdout.on('error', () => {
+  const { version } = await import("./version.js");
+  process.stdout.on("error", () => {
     // The reader is gone.
   });
   process.stdout.write(`${version()}\n`);
 } else if (!(await atOnce())) {
-  const { runProgram } = await import('./program.ts');
+  const { runProgram } = await import("./program.ts");
   process.exitCode = await runProgram(args);
-  // Everything is done and written: a connection that hangs in a network that was cut must not keep this process alive for minutes.
+  // Everything is done and written: a connection that hangs in a network that was cut must not keep this process alive
+  // for minutes.
   setTimeout(() => process.exit(), 2_000).unref();
 }
 
@@ -37,16 +39,19 @@ async function atOnce() {
  * @returns the exit code; undefined where the whole program is needed
  */
 async function answer(command, words) {
-  const judged = command === 'check' ? await (await import('./check-at-once.ts')).checkAtOnce(words) : undefined;
+  const judged = command === "check" ? await (await import("./check-at-once.ts")).checkAtOnce(words) : undefined;
   if (judged !== undefined) return judged;
-  if (!import.meta.filename.endsWith('/dist/cli/main.js')) (await import('./checkout.js')).loadLess();
-  return command === 'validate' ? (await import('./validate-at-once.ts')).validateAtOnce(words) : undefined;
+  if (!import.meta.filename.endsWith("/dist/cli/main.js")) (await import("./checkout.js")).loadLess();
+  return command === "validate" ? (await import("./validate-at-once.ts")).validateAtOnce(words) : undefined;
 }
 
-/** Whoever can write to the cache controls what runs here, and Node's default, in the shared temporary folder, is open to anybody. */
+/**
+ * Whoever can write to the cache controls what runs here, and Node's default, in the shared temporary folder, is open
+ * to anybody.
+ */
 async function enableCache() {
-  const { ownFolder } = await import('../runner/core/own-folder.js');
+  const { ownFolder } = await import("../runner/core/own-folder.js");
   const { NODE_COMPILE_CACHE: named } = process.env;
-  const folder = named || ownFolder('cache', process.env);
+  const folder = named || ownFolder("cache", process.env);
   if (folder) module.enableCompileCache(folder);
 }

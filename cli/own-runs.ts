@@ -1,15 +1,15 @@
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
-import { relative } from 'node:path';
-import { ExpectedError } from '../runner/core/index.ts';
-import { platformKey } from '../runner/environment/index.ts';
-import { lockName, type LockRecord, type LockStore } from '../runner/recovery/index.ts';
-import { chooseEnvironment } from './environment-file.ts';
-import { usualEnvironmentFile } from './usual-environment.ts';
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { relative } from "node:path";
+import { ExpectedError } from "../runner/core/index.ts";
+import { platformKey } from "../runner/environment/index.ts";
+import { lockName, type LockRecord, type LockStore } from "../runner/recovery/index.ts";
+import { chooseEnvironment } from "./environment-file.ts";
+import { usualEnvironmentFile } from "./usual-environment.ts";
 
 export interface Held {
-  readonly store: Pick<LockStore, 'where'>;
-  readonly record: Pick<LockRecord, 'folder' | 'host'>;
+  readonly store: Pick<LockStore, "where">;
+  readonly record: Pick<LockRecord, "folder" | "host">;
 }
 
 /**
@@ -20,12 +20,13 @@ export interface Held {
  */
 export async function ownRuns(...folders: readonly string[]): Promise<(held: Held) => boolean> {
   const lock = await lockHere();
-  return ({ store, record }) => isBelow(record, process.cwd(), ...folders) || (lock !== undefined && store.where.endsWith(lock));
+  return ({ store, record }) =>
+    isBelow(record, process.cwd(), ...folders) || (lock !== undefined && store.where.endsWith(lock));
 }
 
 /** Whether its records are below one of these folders of this machine. */
-export function isBelow({ folder, host }: Held['record'], ...folders: readonly string[]): boolean {
-  return host === hostname() && folders.some((one) => !relative(one, folder).startsWith('..'));
+export function isBelow({ folder, host }: Held["record"], ...folders: readonly string[]): boolean {
+  return host === hostname() && folders.some((one) => !relative(one, folder).startsWith(".."));
 }
 
 async function lockHere(): Promise<string | undefined> {

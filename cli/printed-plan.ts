@@ -1,4 +1,4 @@
-import type { Plan } from '../runner/core/index.ts';
+import type { Plan } from "../runner/core/index.ts";
 
 /** What `firedrill plan --json` prints. */
 export interface PrintedPlan {

@@ -1,24 +1,37 @@
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
-import { join } from 'node:path';
-import { visible } from '../reports/words/untrusted.ts';
-import { exitCodes, ExpectedError, notOurs, realClock } from '../runner/core/index.ts';
-import { differenceOf } from '../runner/environment/index.ts';
-import { journalFileName } from '../runner/journal/index.ts';
-import { freeDeadLock, howToRecover, isAlive, isOver, leftBy, leftRuns, NotBegun, readLeftRun, runNames, type LeftRun, type LockRecord, type LockStore } from '../runner/recovery/index.ts';
-import { quoted } from '../scenarios/shell.ts';
-import { chooseEnvironment } from './environment-file.ts';
-import { freeLockOf } from './free-lock.ts';
-import { recordsIn, withStores } from './lock-stores.ts';
-import { ownRuns } from './own-runs.ts';
-import { stepInside, steppedInto } from './inside.ts';
-import { optionIn, shellWords } from './shell-words.ts';
-import { isOwnRecord } from './trust/agreements.ts';
-import { requireMayRun } from './trust/may-run.ts';
-import { programsOf } from './trust/programs.ts';
-import { undoRun } from './undo-run.ts';
-import { sweepCommand } from './sweep.ts';
-import { undoneText } from './undone-text.ts';
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { visible } from "../reports/words/untrusted.ts";
+import { exitCodes, ExpectedError, notOurs, realClock } from "../runner/core/index.ts";
+import { differenceOf } from "../runner/environment/index.ts";
+import { journalFileName } from "../runner/journal/index.ts";
+import {
+  freeDeadLock,
+  howToRecover,
+  isAlive,
+  isOver,
+  leftBy,
+  leftRuns,
+  NotBegun,
+  readLeftRun,
+  runNames,
+  type LeftRun,
+  type LockRecord,
+  type LockStore,
+} from "../runner/recovery/index.ts";
+import { quoted } from "../scenarios/shell.ts";
+import { chooseEnvironment } from "./environment-file.ts";
+import { freeLockOf } from "./free-lock.ts";
+import { recordsIn, withStores } from "./lock-stores.ts";
+import { ownRuns } from "./own-runs.ts";
+import { stepInside, steppedInto } from "./inside.ts";
+import { optionIn, shellWords } from "./shell-words.ts";
+import { isOwnRecord } from "./trust/agreements.ts";
+import { requireMayRun } from "./trust/may-run.ts";
+import { programsOf } from "./trust/programs.ts";
+import { undoRun } from "./undo-run.ts";
+import { sweepCommand } from "./sweep.ts";
+import { undoneText } from "./undone-text.ts";
 
 export interface RecoverOptions {
   readonly env?: string;
@@ -30,8 +43,8 @@ export interface RecoverOptions {
 }
 
 /**
- * `firedrill recover`: undoes what a dead run has left, from its journal; with `--sweep`, what all dead runs have left, from
- * the ownership tags on the platform.
+ * `firedrill recover`: undoes what a dead run has left, from its journal; with `--sweep`, what all dead runs have left,
+ * from the ownership tags on the platform.
  *
  * @param name a run's name below `--out`, or its folder; the newest run that has left something when not given
  * @returns the exit code: 0 when nothing is left, 6 when a human is needed
@@ -39,12 +52,15 @@ export interface RecoverOptions {
  */
 export async function recoverCommand(name: string | undefined, options: RecoverOptions): Promise<number> {
   if (options.sweep) {
-    if (name !== undefined) throw new ExpectedError(`--sweep undoes what all runs have left: omit either ${name} or --sweep`);
+    if (name !== undefined)
+      throw new ExpectedError(`--sweep undoes what all runs have left: omit either ${name} or --sweep`);
     return sweepCommand(options);
   }
   const unseen = name === undefined ? await deadElsewhere(options) : [];
   if (unseen.length > 0) {
-    process.stderr.write(`no run in ${options.out} has left a fault to undo, but:\n${unseen.map((one) => `${one}\n`).join('')}`);
+    process.stderr.write(
+      `no run in ${options.out} has left a fault to undo, but:\n${unseen.map((one) => `${one}\n`).join("")}`,
+    );
     return exitCodes.notUndone;
   }
   const run = await findRun(name, options.out);
@@ -55,7 +71,10 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
   return code;
 }
 
-/** What the locks reveal about dead runs whose journals aren't in `--out`, each with what to do; empty while a run in `--out` needs undoing. */
+/**
+ * What the locks reveal about dead runs whose journals aren't in `--out`, each with what to do; empty while a run in
+ * `--out` needs undoing.
+ */
 async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
   if ((await leftRuns(options.out)).length > 0) return [];
   const isOwn = options.env === undefined && options.lab === undefined ? await ownRuns(options.out) : () => true;
@@ -82,22 +101,29 @@ function hasDied(record: LockRecord): boolean {
  * @param options the run's own platform when they name none
  * @returns the exit code: 0 when nothing is left, 6 when a human is needed
  */
-export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, 'out'>): Promise<number> {
+export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "out">): Promise<number> {
   const { started, open, leftovers } = run;
   const strange = journalNotOurs(run.folder);
   const isNamed = options.env !== undefined || options.lab !== undefined;
   if (strange !== undefined && !isNamed) throw new ExpectedError(strange);
   if (open.length + leftovers.length === 0) {
     // The journal says how to reach the lock, and the journal may have come with a checkout.
-    const mayReach = strange === undefined && (!started.environment.lock?.lease || isOwnRecord(run.folder) || (await programsOf(started.environment)).length === 0);
+    const mayReach =
+      strange === undefined &&
+      (!started.environment.lock?.lease ||
+        isOwnRecord(run.folder) ||
+        (await programsOf(started.environment)).length === 0);
     if (mayReach) await freeLockOf(run, (text) => void process.stderr.write(`${text}\n`));
-    process.stdout.write(options.json ? '' : `run ${started.run} has left nothing to undo\n`);
-    if (run.missing.length > 0) process.stderr.write(`when it ended, not everything it hit had recovered: ${visible(run.missing.join('; '))}\n`);
+    process.stdout.write(options.json ? "" : `run ${started.run} has left nothing to undo\n`);
+    if (run.missing.length > 0)
+      process.stderr.write(`when it ended, not everything it hit had recovered: ${visible(run.missing.join("; "))}\n`);
     return exitCodes.held;
   }
   const chosen = await chooseEnvironment(isNamed ? options : platformOf(run));
   if (!chosen) {
-    throw new ExpectedError(`run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`);
+    throw new ExpectedError(
+      `run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`,
+    );
   }
   const difference = differenceOf(chosen.environment, started.environment);
   if (difference !== undefined) {
@@ -105,16 +131,21 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, 'ou
       `${chosen.file} is not the platform of run ${started.run} (environment ${started.environment.name}): its ${difference}; nothing was touched`,
     );
   }
-  if (!isNamed && steppedInto() === undefined) await requireMayRun({ ...chosen, record: run.folder, words: shellWords(['firedrill', 'recover', run.folder, '--env', chosen.file]) });
+  if (!isNamed && steppedInto() === undefined)
+    await requireMayRun({
+      ...chosen,
+      record: run.folder,
+      words: shellWords(["firedrill", "recover", run.folder, "--env", chosen.file]),
+    });
   stepInside(chosen.environment, chosen.file);
 
   const left = await undoRun({
     ...chosen,
     run,
-    by: 'firedrill recover',
+    by: "firedrill recover",
     note: (text) => void process.stderr.write(`${text}\n`),
     onUndone({ of, id, kind }, { verified, said }) {
-      const line = { type: 'undone', run: started.run, [of === 'probe' ? 'probe' : 'fault']: id, kind, verified, said };
+      const line = { type: "undone", run: started.run, [of === "probe" ? "probe" : "fault"]: id, kind, verified, said };
       process.stdout.write(`${options.json ? JSON.stringify(line) : undoneText(`${of} ${id}`, line)}\n`);
     },
   });
@@ -127,13 +158,20 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, 'ou
 export function journalNotOurs(folder: string): string | undefined {
   const path = join(folder, journalFileName);
   const found = notOurs(path);
-  return found && `${path} ${found.why}, and could point anywhere; if you trust it, name it and its platform: firedrill recover ${quoted(folder)} --env <file>`;
+  return (
+    found &&
+    `${path} ${found.why}, and could point anywhere; if you trust it, name it and its platform: firedrill recover ${quoted(folder)} --env <file>`
+  );
 }
 
 /** Frees the lock that such a run may hold, among these. */
-export async function tellNotBegun({ run, message }: NotBegun, stores: readonly LockStore[], json = false): Promise<number> {
+export async function tellNotBegun(
+  { run, message }: NotBegun,
+  stores: readonly LockStore[],
+  json = false,
+): Promise<number> {
   for (const store of stores) await freeDeadLock(store, run, realClock);
-  process.stdout.write(json ? '' : `${message}\n`);
+  process.stdout.write(json ? "" : `${message}\n`);
   return exitCodes.held;
 }
 
@@ -141,14 +179,19 @@ async function findRun(name: string | undefined, out: string): Promise<LeftRun |
   if (name !== undefined) {
     const folder = [join(out, name), name].find((one) => existsSync(join(one, journalFileName)));
     if (folder !== undefined) return readRun(folder);
-    throw new ExpectedError(`there is no run ${name} in ${out}, and ${name} is not the folder of a run; specify where runs are kept with --out`);
+    throw new ExpectedError(
+      `there is no run ${name} in ${out}, and ${name} is not the folder of a run; specify where runs are kept with --out`,
+    );
   }
   const left = await leftRuns(out);
   const own = left.find(({ folder }) => journalNotOurs(folder) === undefined);
   if (own) return own;
   if (left[0]) throw new ExpectedError(journalNotOurs(left[0].folder)!);
   const newest = (await runNames(out)).find((run) => existsSync(join(out, run, journalFileName)));
-  if (newest === undefined) throw new ExpectedError(`there is no run in ${out}; specify where runs are kept with --out, or undo by the ownership tags on the platform with --sweep`);
+  if (newest === undefined)
+    throw new ExpectedError(
+      `there is no run in ${out}; specify where runs are kept with --out, or undo by the ownership tags on the platform with --sweep`,
+    );
   return readRun(join(out, newest));
 }
 
@@ -164,6 +207,6 @@ export async function readRun(folder: string): Promise<LeftRun | NotBegun> {
 
 /** The platform that the run's own command named. */
 function platformOf({ started }: LeftRun): { env?: string; lab?: string } {
-  const [env, lab] = [optionIn(started.command, '--env'), optionIn(started.command, '--lab')];
+  const [env, lab] = [optionIn(started.command, "--env"), optionIn(started.command, "--lab")];
   return { ...(env === undefined ? {} : { env }), ...(lab === undefined ? {} : { lab }) };
 }

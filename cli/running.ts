@@ -1,11 +1,11 @@
-import { stat } from 'node:fs/promises';
-import { hostname } from 'node:os';
-import { join } from 'node:path';
-import { realClock } from '../runner/core/index.ts';
-import { journalFileName } from '../runner/journal/index.ts';
-import { isAlive, isOver, NotBegun, readLeftRun, type LockRecord } from '../runner/recovery/index.ts';
-import { recordsIn, withStores } from './lock-stores.ts';
-import { userName } from './who-runs.ts';
+import { stat } from "node:fs/promises";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { realClock } from "../runner/core/index.ts";
+import { journalFileName } from "../runner/journal/index.ts";
+import { isAlive, isOver, NotBegun, readLeftRun, type LockRecord } from "../runner/recovery/index.ts";
+import { recordsIn, withStores } from "./lock-stores.ts";
+import { userName } from "./who-runs.ts";
 
 /** Probe results are written every second or so: if a run is silent for this long, it or its machine is dead. */
 const silentMs = 15_000;
@@ -21,12 +21,14 @@ export function isUnderWay(record: LockRecord): boolean {
 }
 
 /**
- * Tells whether a run whose journal has no end is still going on: by its lock; where that isn't on this machine, or is another user's,
- * by its journal, which grows.
+ * Tells whether a run whose journal has no end is still going on: by its lock; where that isn't on this machine, or is
+ * another user's, by its journal, which grows.
  *
  * @param more locks known in addition to those of this machine
  */
-export async function runningNow(more: readonly LockRecord[] = []): Promise<(folder: string, run: string) => Promise<boolean>> {
+export async function runningNow(
+  more: readonly LockRecord[] = [],
+): Promise<(folder: string, run: string) => Promise<boolean>> {
   const records = [...more, ...(await withStores({}, recordsIn)).map(({ record }) => record)];
   return async (folder, run) => {
     const record = records.find((one) => one.run === run);
@@ -39,7 +41,10 @@ export async function runningNow(more: readonly LockRecord[] = []): Promise<(fol
 async function wouldHoldLockHere(folder: string): Promise<boolean> {
   try {
     const { environment, by } = (await readLeftRun(folder)).started;
-    return environment.lock === undefined && (by === undefined || (by.host === hostname() && by.user === userName(environment)));
+    return (
+      environment.lock === undefined &&
+      (by === undefined || (by.host === hostname() && by.user === userName(environment)))
+    );
   } catch (error) {
     if (error instanceof NotBegun) return false;
     throw error;

@@ -1,10 +1,10 @@
-import { appendFile } from 'node:fs/promises';
-import { loadFormats } from '../reports/format.ts';
-import { messageOf } from '../runner/core/index.ts';
-import type { Environment } from '../runner/environment/index.ts';
-import type { JudgedRun } from '../runner/judging/index.ts';
-import { forCiLog, tellCi } from './ci-log.ts';
-import { mask } from './secrets.ts';
+import { appendFile } from "node:fs/promises";
+import { loadFormats } from "../reports/format.ts";
+import { messageOf } from "../runner/core/index.ts";
+import type { Environment } from "../runner/environment/index.ts";
+import type { JudgedRun } from "../runner/judging/index.ts";
+import { forCiLog, tellCi } from "./ci-log.ts";
+import { mask } from "./secrets.ts";
 
 /**
  * The report where a CI system shows it: in the summary of a GitHub step, or folded into a GitLab job's log. If it
@@ -12,11 +12,16 @@ import { mask } from './secrets.ts';
  *
  * @param out where the log goes
  */
-export async function writeSummary({ notify }: Environment, run: JudgedRun, variables: NodeJS.ProcessEnv, out: Pick<NodeJS.WriteStream, 'write'>): Promise<void> {
-  const summary = variables['GITHUB_STEP_SUMMARY'];
-  const inGitLab = variables['GITLAB_CI'] === 'true';
+export async function writeSummary(
+  { notify }: Environment,
+  run: JudgedRun,
+  variables: NodeJS.ProcessEnv,
+  out: Pick<NodeJS.WriteStream, "write">,
+): Promise<void> {
+  const summary = variables["GITHUB_STEP_SUMMARY"];
+  const inGitLab = variables["GITLAB_CI"] === "true";
   if (!notify?.summary || (!summary && !inGitLab)) return;
-  const text = (await loadFormats())['markdown']!.render(run);
+  const text = (await loadFormats())["markdown"]!.render(run);
   if (inGitLab) tellCi(out, foldedForGitLab(run, forCiLog(mask.text(text))));
   if (!summary) return;
   try {
@@ -29,7 +34,7 @@ export async function writeSummary({ notify }: Environment, run: JudgedRun, vari
 /** A section of a job's log that is folded until somebody opens it; its times are in seconds since 1970. */
 function foldedForGitLab({ run, verdict }: JudgedRun, text: string): string {
   const [from, to] = [run.startedAt, run.endedAt].map((at) => Math.floor(Date.parse(at) / 1_000));
-  const name = `firedrill_${run.id.replaceAll(/[^\w.-]/g, '_')}`;
-  const clear = '\r\u001b[0K';
+  const name = `firedrill_${run.id.replaceAll(/[^\w.-]/g, "_")}`;
+  const clear = "\r\u001b[0K";
   return `\u001b[0Ksection_start:${from}:${name}[collapsed=true]${clear}firedrill: ${verdict.value}, the report of ${run.drill}\n${text}\u001b[0Ksection_end:${to}:${name}${clear}\n`;
 }

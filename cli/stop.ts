@@ -1,16 +1,24 @@
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
-import { join } from 'node:path';
-import { ActNames } from '../reports/words/act-names.ts';
-import { exitCodes, ExpectedError, realClock, type ExitCode } from '../runner/core/index.ts';
-import { journalFileName, readJournal } from '../runner/journal/index.ts';
-import { askToStop, endsAt, isAlive, NotBegun, whyNot, type LockRecord, type LockStore } from '../runner/recovery/index.ts';
-import { quoted } from '../scenarios/shell.ts';
-import { heldLocks, withStores, type LockOptions } from './lock-stores.ts';
-import { ownRuns } from './own-runs.ts';
-import { journalNotOurs, readRun, recoverRun, tellNotBegun } from './recover.ts';
-import { undoneText } from './undone-text.ts';
-import { userAtHost } from './who-runs.ts';
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { ActNames } from "../reports/words/act-names.ts";
+import { exitCodes, ExpectedError, realClock, type ExitCode } from "../runner/core/index.ts";
+import { journalFileName, readJournal } from "../runner/journal/index.ts";
+import {
+  askToStop,
+  endsAt,
+  isAlive,
+  NotBegun,
+  whyNot,
+  type LockRecord,
+  type LockStore,
+} from "../runner/recovery/index.ts";
+import { quoted } from "../scenarios/shell.ts";
+import { heldLocks, withStores, type LockOptions } from "./lock-stores.ts";
+import { ownRuns } from "./own-runs.ts";
+import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "./recover.ts";
+import { undoneText } from "./undone-text.ts";
+import { userAtHost } from "./who-runs.ts";
 
 /** How often to check whether the run has ended. */
 const lookEveryMs = 200;
@@ -31,9 +39,12 @@ export async function stopCommand(options: StopOptions): Promise<number> {
   return withStores(options, async (stores) => {
     const all = await heldLocks(stores);
     const held = options.run === undefined ? all : all.filter(({ record }) => record.run === options.run);
-    if (held.length === 0 && options.run !== undefined) throw new ExpectedError(`run ${options.run} is not under way here; firedrill locks shows those that are`);
+    if (held.length === 0 && options.run !== undefined)
+      throw new ExpectedError(`run ${options.run} is not under way here; firedrill locks shows those that are`);
     if (held.length === 0) {
-      process.stdout.write(`nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover\n`);
+      process.stdout.write(
+        `nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover\n`,
+      );
       return exitCodes.held;
     }
     return stop(theOneMeant(held, await ownRuns()));
@@ -46,13 +57,20 @@ export async function stopCommand(options: StopOptions): Promise<number> {
  * @param isOwn from {@link ownRuns}
  * @throws ExpectedError when that is ambiguous
  */
-export function theOneMeant<T extends { readonly record: Pick<LockRecord, 'run' | 'environment' | 'folder' | 'host'> }>(held: readonly T[], isOwn: (one: T) => boolean): T {
+export function theOneMeant<T extends { readonly record: Pick<LockRecord, "run" | "environment" | "folder" | "host"> }>(
+  held: readonly T[],
+  isOwn: (one: T) => boolean,
+): T {
   const own = held.filter(isOwn);
   const meant = own.length > 0 ? own : held;
   if (meant.length === 1) return meant[0]!;
-  const which = meant.map(({ record }) => `\n  ${record.run} in ${record.environment}, kept in ${record.folder}`).join('');
-  const whose = own.length > 0 ? '' : ', and none belongs to this folder or its environment';
-  throw new ExpectedError(`several runs are under way${whose}; choose one with --run, or its environment with --env or --lab:${which}`);
+  const which = meant
+    .map(({ record }) => `\n  ${record.run} in ${record.environment}, kept in ${record.folder}`)
+    .join("");
+  const whose = own.length > 0 ? "" : ", and none belongs to this folder or its environment";
+  throw new ExpectedError(
+    `several runs are under way${whose}; choose one with --run, or its environment with --env or --lab:${which}`,
+  );
 }
 
 /** Ends the run that holds a lock, and waits for it. @returns the exit code */
@@ -60,7 +78,9 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
   // No signal: the run polls for this request, and the process id in a lock may belong to another process by now.
   await askToStop(store, userAtHost(), realClock);
   const here = record.host === hostname();
-  process.stdout.write(`asked run ${record.run} (process ${record.pid} on ${record.host}) to stop and undo its faults\n`);
+  process.stdout.write(
+    `asked run ${record.run} (process ${record.pid} on ${record.host}) to stop and undo its faults\n`,
+  );
   for (;;) {
     const now = await store.read();
     if (now?.run !== record.run || now.pid !== record.pid) return outcome(record, here);
@@ -84,16 +104,23 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
 /** How the run ended according to its journal, if that can be read from here. */
 async function outcome({ run, folder, host }: LockRecord, here: boolean): Promise<ExitCode> {
   if (!here || !existsSync(join(folder, journalFileName)) || journalNotOurs(folder) !== undefined) {
-    process.stdout.write(`run ${run} has ended${here ? '' : `; its report is on ${host} in ${folder}`}\n`);
+    process.stdout.write(`run ${run} has ended${here ? "" : `; its report is on ${host} in ${folder}`}\n`);
     return exitCodes.held;
   }
   const entries = [...readJournal(folder).entries];
   // What counts is how the last attempt went.
-  const undone = [...new Map(entries.flatMap((entry) => (entry.type === 'fault.undone' ? [[entry.fault, entry] as const] : []))).values()];
+  const undone = [
+    ...new Map(
+      entries.flatMap((entry) => (entry.type === "fault.undone" ? [[entry.fault, entry] as const] : [])),
+    ).values(),
+  ];
   const names = new ActNames();
   for (const entry of entries) names.hear(entry);
-  for (const { fault, verified, said } of undone) process.stdout.write(`${undoneText(names.called(fault), { verified, said })}\n`);
-  const end = entries.findLast((entry) => entry.type === 'run.ended');
-  process.stdout.write(`run ${run} has ended${end ? ` (${end.outcome}: ${end.reason})` : ''}; its report is in ${folder}\n`);
+  for (const { fault, verified, said } of undone)
+    process.stdout.write(`${undoneText(names.called(fault), { verified, said })}\n`);
+  const end = entries.findLast((entry) => entry.type === "run.ended");
+  process.stdout.write(
+    `run ${run} has ended${end ? ` (${end.outcome}: ${end.reason})` : ""}; its report is in ${folder}\n`,
+  );
   return undone.every(({ verified }) => verified) ? exitCodes.held : exitCodes.notUndone;
 }

@@ -1,10 +1,10 @@
-import { join, resolve } from 'node:path';
-import type { Environment } from '../runner/environment/index.ts';
-import { journalFileName } from '../runner/journal/index.ts';
-import type { JudgedRun } from '../runner/judging/index.ts';
-import { keepJudged } from './past/read-runs.ts';
-import { writeSummary } from './step-summary.ts';
-import { closingText, writeReports } from './write-reports.ts';
+import { join, resolve } from "node:path";
+import type { Environment } from "../runner/environment/index.ts";
+import { journalFileName } from "../runner/journal/index.ts";
+import type { JudgedRun } from "../runner/judging/index.ts";
+import { keepJudged } from "./past/read-runs.ts";
+import { writeSummary } from "./step-summary.ts";
+import { closingText, writeReports } from "./write-reports.ts";
 
 /**
  * Writes the reports of a run that has just ended, prints how it went, and caches the verdict.
@@ -12,7 +12,12 @@ import { closingText, writeReports } from './write-reports.ts';
  * @param runs the folder that contains the run's folder
  * @param out where to print: standard output sometimes belongs to something else
  */
-export async function tellRun(judged: JudgedRun, environment: Environment, runs: string, out: NodeJS.WriteStream): Promise<void> {
+export async function tellRun(
+  judged: JudgedRun,
+  environment: Environment,
+  runs: string,
+  out: NodeJS.WriteStream,
+): Promise<void> {
   const folder = resolve(runs, judged.run.id);
   const { paths, failures } = await writeReports(folder, judged);
   await writeSummary(environment, judged, process.env, out);

@@ -1,12 +1,12 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { exitCodes, ExpectedError, messageOf, realClock } from '../runner/core/index.ts';
-import { journalFileName } from '../runner/journal/index.ts';
-import { NotBegun, readLeftRun, untilDone } from '../runner/recovery/index.ts';
-import type { ChosenEnvironment } from './environment-file.ts';
-import { freeLockOf } from './free-lock.ts';
-import { undoRun } from './undo-run.ts';
-import { undoneText } from './undone-text.ts';
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { exitCodes, ExpectedError, messageOf, realClock } from "../runner/core/index.ts";
+import { journalFileName } from "../runner/journal/index.ts";
+import { NotBegun, readLeftRun, untilDone } from "../runner/recovery/index.ts";
+import type { ChosenEnvironment } from "./environment-file.ts";
+import { freeLockOf } from "./free-lock.ts";
+import { undoRun } from "./undo-run.ts";
+import { undoneText } from "./undone-text.ts";
 
 /**
  * Undoes what a run has left, retrying until nothing is left.
@@ -15,9 +15,14 @@ import { undoneText } from './undone-text.ts';
  * @param isOver whether the platform itself is gone for good
  * @throws ExpectedError when the journal or the platform is gone
  */
-export async function undoAllFaults(folder: string, chosen: ChosenEnvironment, isOver = (): boolean => false): Promise<number> {
+export async function undoAllFaults(
+  folder: string,
+  chosen: ChosenEnvironment,
+  isOver = (): boolean => false,
+): Promise<number> {
   await untilDone(realClock, () => {
-    if (isOver()) throw new ExpectedError(`${chosen.environment.name} has ended, and what was broken on it is gone with it`);
+    if (isOver())
+      throw new ExpectedError(`${chosen.environment.name} has ended, and what was broken on it is gone with it`);
     return undoOnce(folder, chosen);
   });
   return exitCodes.held;
@@ -25,7 +30,8 @@ export async function undoAllFaults(folder: string, chosen: ChosenEnvironment, i
 
 /** @returns whether nothing is left */
 async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<boolean> {
-  if (!existsSync(join(folder, journalFileName))) throw new ExpectedError(`${folder} no longer has a journal: undo by ownership tags with firedrill recover --sweep`);
+  if (!existsSync(join(folder, journalFileName)))
+    throw new ExpectedError(`${folder} no longer has a journal: undo by ownership tags with firedrill recover --sweep`);
   try {
     const run = await readLeftRun(folder);
     const left = [...run.open, ...run.leftovers];
@@ -33,8 +39,14 @@ async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<bool
       await freeLockOf(run, say);
       return true;
     }
-    say(`the harness of run ${run.started.run} is gone; undoing ${left.map(({ id }) => id).join(', ')}`);
-    const notBack = await undoRun({ ...chosen, run, by: 'firedrill watchdog', note: say, onUndone: ({ of, id }, undone) => say(undoneText(`${of} ${id}`, undone)) });
+    say(`the harness of run ${run.started.run} is gone; undoing ${left.map(({ id }) => id).join(", ")}`);
+    const notBack = await undoRun({
+      ...chosen,
+      run,
+      by: "firedrill watchdog",
+      note: say,
+      onUndone: ({ of, id }, undone) => say(undoneText(`${of} ${id}`, undone)),
+    });
     return notBack.length === 0;
   } catch (error) {
     if (error instanceof NotBegun) return true;

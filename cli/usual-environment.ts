@@ -1,2 +1,2 @@
 /** The default environment file, used if it exists: `firedrill init` writes it. */
-export const usualEnvironmentFile = 'environments/default.yaml';
+export const usualEnvironmentFile = "environments/default.yaml";

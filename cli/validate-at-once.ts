@@ -1,5 +1,5 @@
-import { runGuarded } from './guarded.ts';
-import { validateCommand } from './validate.ts';
+import { runGuarded } from "./guarded.ts";
+import { validateCommand } from "./validate.ts";
 
 /**
  * `firedrill validate` without the other commands, which take longer to load than most drills take to check.
@@ -8,5 +8,5 @@ import { validateCommand } from './validate.ts';
  * @returns the exit code; undefined where the whole program is needed
  */
 export async function validateAtOnce(words: readonly string[]): Promise<number | undefined> {
-  return words.some((word) => word.startsWith('-')) ? undefined : runGuarded(() => validateCommand(words, { set: [] }));
+  return words.some((word) => word.startsWith("-")) ? undefined : runGuarded(() => validateCommand(words, { set: [] }));
 }

@@ -1,12 +1,12 @@
-import { hostname, userInfo } from 'node:os';
-import type { Environment } from '../runner/environment/index.ts';
-import type { RunBy } from '../runner/journal/index.ts';
-import { ciJob } from './ci-job.ts';
+import { hostname, userInfo } from "node:os";
+import type { Environment } from "../runner/environment/index.ts";
+import type { RunBy } from "../runner/journal/index.ts";
+import { ciJob } from "./ci-job.ts";
 
 /** Passes the user's name to the process that has entered a platform: inside, user ids map to other names. */
-export const userMarker = 'FIREDRILL_INSIDE_USER';
+export const userMarker = "FIREDRILL_INSIDE_USER";
 
-type Platform = Pick<Environment, 'enter'>;
+type Platform = Pick<Environment, "enter">;
 
 /** Who runs this process, by its machine and, as a claim, by the variables of its CI system. */
 export function whoRuns(platform: Platform, variables: NodeJS.ProcessEnv): RunBy {
@@ -30,7 +30,7 @@ export function userName(platform?: Platform): string {
   try {
     return userInfo().username;
   } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ERR_SYSTEM_ERROR') throw error;
+    if ((error as { code?: unknown }).code !== "ERR_SYSTEM_ERROR") throw error;
     return String(process.getuid?.());
   }
 }

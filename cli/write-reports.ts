@@ -1,9 +1,9 @@
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { loadFormats, type Style } from '../reports/format.ts';
-import { messageOf, privateFolder, replaceFile } from '../runner/core/index.ts';
-import type { JudgedRun } from '../runner/judging/index.ts';
-import { terminalColumns } from './terminal-columns.ts';
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { loadFormats, type Style } from "../reports/format.ts";
+import { messageOf, privateFolder, replaceFile } from "../runner/core/index.ts";
+import type { JudgedRun } from "../runner/judging/index.ts";
+import { terminalColumns } from "./terminal-columns.ts";
 
 export interface WrittenReports {
   readonly paths: readonly string[];
@@ -12,7 +12,8 @@ export interface WrittenReports {
 }
 
 /**
- * Writes a report of every format but time series, `report.<extension>` each. A file that can't be written doesn't stop the others.
+ * Writes a report of every format but time series, `report.<extension>` each. A file that can't be written doesn't stop
+ * the others.
  *
  * @param folder created if it is missing
  */
@@ -40,14 +41,14 @@ export async function writeReports(folder: string, run: JudgedRun): Promise<Writ
  */
 export async function closingText(run: JudgedRun, out: NodeJS.WriteStream, paths: readonly string[]): Promise<string> {
   const formats = await loadFormats();
-  return `\n${formats['text']!.render(run, await styleFor(out))}\n${paths.map((path) => `${path}\n`).join('')}`;
+  return `\n${formats["text"]!.render(run, await styleFor(out))}\n${paths.map((path) => `${path}\n`).join("")}`;
 }
 
 /** Colours on a terminal; undefined elsewhere. */
 export async function styleFor(out: NodeJS.WriteStream): Promise<Style | undefined> {
   if (!out.isTTY) return undefined;
   const columns = terminalColumns(out);
-  const { default: chalk } = await import('chalk');
+  const { default: chalk } = await import("chalk");
   return {
     held: (text) => chalk.green(text),
     broken: (text) => chalk.red(text),

@@ -1,10 +1,10 @@
-import { connect } from 'node:net';
+import { connect } from "node:net";
 
 export interface Question {
   readonly host: string;
   /** 80 when left out. */
   readonly port?: number;
-  readonly method: 'GET' | 'POST' | 'PUT';
+  readonly method: "GET" | "POST" | "PUT";
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
@@ -17,45 +17,60 @@ export interface Answer {
   readonly text: string;
 }
 
-const headEnd = '\r\n\r\n';
+const headEnd = "\r\n\r\n";
 
 /**
- * One HTTP request on its own connection: a kept-alive one may belong to a machine that is gone. Uses HTTP/1.0, where a response
- * ends at its length or when the connection closes: etcd leaves some open. Node's own client takes longer to load than Node itself, and nine machines boot at once.
+ * One HTTP request on its own connection: a kept-alive one may belong to a machine that is gone. Uses HTTP/1.0, where a
+ * response ends at its length or when the connection closes: etcd leaves some open. Node's own client takes longer to
+ * load than Node itself, and nine machines boot at once.
  *
  * @throws when there is no complete response, or none in time; the connection's own error
  */
-export function askOnce({ host, port = 80, method, path, headers = {}, body = '', withinMs }: Question): Promise<Answer> {
+export function askOnce({
+  host,
+  port = 80,
+  method,
+  path,
+  headers = {},
+  body = "",
+  withinMs,
+}: Question): Promise<Answer> {
   const { promise, resolve, reject } = Promise.withResolvers<Answer>();
   const chunks: Buffer[] = [];
-  const all = { host: port === 80 ? host : `${host}:${port}`, ...(method === 'GET' ? {} : { 'content-length': Buffer.byteLength(body) }), ...headers };
+  const all = {
+    host: port === 80 ? host : `${host}:${port}`,
+    ...(method === "GET" ? {} : { "content-length": Buffer.byteLength(body) }),
+    ...headers,
+  };
   const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
   const socket = connect({ host, port, noDelay: true });
   socket.setTimeout(withinMs, () => socket.destroy(new Error(`does not answer within ${withinMs} ms`)));
-  socket.on('error', reject);
-  socket.on('data', (chunk: Buffer) => {
+  socket.on("error", reject);
+  socket.on("data", (chunk: Buffer) => {
     chunks.push(chunk);
-    const answer = answerIn(Buffer.concat(chunks), 'open');
+    const answer = answerIn(Buffer.concat(chunks), "open");
     if (!answer) return;
     resolve(answer);
     socket.destroy();
   });
-  socket.on('close', () => {
-    const answer = answerIn(Buffer.concat(chunks), 'closed');
+  socket.on("close", () => {
+    const answer = answerIn(Buffer.concat(chunks), "closed");
     if (answer) resolve(answer);
-    else reject(new Error('the connection was closed before the answer was complete'));
+    else reject(new Error("the connection was closed before the answer was complete"));
   });
-  socket.write(`${method} ${path} HTTP/1.0\r\n${lines.join('')}\r\n${body}`);
+  socket.write(`${method} ${path} HTTP/1.0\r\n${lines.join("")}\r\n${body}`);
   return promise;
 }
 
 /** Undefined when it is incomplete. */
-function answerIn(bytes: Buffer, connection: 'open' | 'closed'): Answer | undefined {
+function answerIn(bytes: Buffer, connection: "open" | "closed"): Answer | undefined {
   const end = bytes.indexOf(headEnd);
-  const head = bytes.toString('latin1', 0, Math.max(0, end));
+  const head = bytes.toString("latin1", 0, Math.max(0, end));
   const status = /^HTTP\/1\.[01] (\d{3})/.exec(head)?.[1];
   if (status === undefined) return undefined;
   const body = bytes.subarray(end + headEnd.length);
   const length = /^content-length: *(\d+)/im.exec(head)?.[1];
-  return (length === undefined ? connection === 'closed' : body.length >= Number(length)) ? { status: Number(status), text: body.toString() } : undefined;
+  return (length === undefined ? connection === "closed" : body.length >= Number(length))
+    ? { status: Number(status), text: body.toString() }
+    : undefined;
 }

@@ -1,7 +1,7 @@
-import { readdirSync, rmdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { systemCode } from './errors.ts';
-import { hasEnded, readProc, type ProcessRef } from './procfs.ts';
+import { readdirSync, rmdirSync } from "node:fs";
+import { join } from "node:path";
+import { systemCode } from "./errors.ts";
+import { hasEnded, readProc, type ProcessRef } from "./procfs.ts";
 
 /** Where the kernel shows control groups: a tree for each controller in version 1, one for all in version 2. */
 export interface CgroupTrees {
@@ -11,14 +11,20 @@ export interface CgroupTrees {
 }
 
 /** @param mounts in the form of /proc/self/mounts */
-export function cgroupTrees(mounts: string = readProc('/proc/self/mounts') ?? ''): CgroupTrees {
-  const all = mounts.split('\n').map((line) => line.split(' '));
-  const version1 = (controller: string) => all.find(([, , type, options = '']) => type === 'cgroup' && options.split(',').includes(controller))?.[1];
-  return { memory: version1('memory'), cpu: version1('cpu'), unified: all.find(([, , type]) => type === 'cgroup2')?.[1] };
+export function cgroupTrees(mounts: string = readProc("/proc/self/mounts") ?? ""): CgroupTrees {
+  const all = mounts.split("\n").map((line) => line.split(" "));
+  const version1 = (controller: string) =>
+    all.find(([, , type, options = ""]) => type === "cgroup" && options.split(",").includes(controller))?.[1];
+  return {
+    memory: version1("memory"),
+    cpu: version1("cpu"),
+    unified: all.find(([, , type]) => type === "cgroup2")?.[1],
+  };
 }
 
 /** The name of a lab's folder in these trees. It identifies its owner, as it outlives a lab that is killed. */
-export const cgroupName = (lab: string, { pid, startTime }: ProcessRef): string => `firedrill-${lab}-${pid}-${startTime}`;
+export const cgroupName = (lab: string, { pid, startTime }: ProcessRef): string =>
+  `firedrill-${lab}-${pid}-${startTime}`;
 
 function ownerOf(name: string): ProcessRef | undefined {
   const [, pid, startTime] = /^firedrill-.+-(\d+)-(\d+)$/.exec(name) ?? [];
@@ -36,7 +42,8 @@ export function sweepCgroups({ memory, cpu, unified }: CgroupTrees = cgroupTrees
 }
 
 /**
- * Removes a control group and those below it: the kernel lets only folders be removed, and only when nothing runs in them.
+ * Removes a control group and those below it: the kernel lets only folders be removed, and only when nothing runs in
+ * them.
  *
  * @returns whether it is gone
  */
@@ -46,9 +53,9 @@ export function removeCgroup(path: string): boolean {
     rmdirSync(path);
     return true;
   } catch (error) {
-    const code = systemCode(error) ?? '';
-    if (!['ENOENT', 'ENOTDIR', 'EBUSY', 'ENOTEMPTY', 'EACCES', 'EPERM', 'EROFS'].includes(code)) throw error;
-    return code === 'ENOENT';
+    const code = systemCode(error) ?? "";
+    if (!["ENOENT", "ENOTDIR", "EBUSY", "ENOTEMPTY", "EACCES", "EPERM", "EROFS"].includes(code)) throw error;
+    return code === "ENOENT";
   }
 }
 
@@ -56,7 +63,7 @@ function foldersIn(path: string): string[] {
   try {
     return readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'ENODEV', 'EACCES', 'EPERM'].includes(systemCode(error) ?? '')) return [];
+    if (["ENOENT", "ENOTDIR", "ENODEV", "EACCES", "EPERM"].includes(systemCode(error) ?? "")) return [];
     throw error;
   }
 }

@@ -1,32 +1,32 @@
 export type LabErrorCode =
-  | 'unsupported-system'
-  | 'missing-program'
-  | 'no-namespaces'
-  | 'already-up'
-  | 'not-up'
-  | 'bad-name'
-  | 'bad-assets'
-  | 'bad-program'
-  | 'unknown-instance'
-  | 'unknown-sabotage'
-  | 'taken'
-  | 'start-failed'
-  | 'interrupted';
+  | "unsupported-system"
+  | "missing-program"
+  | "no-namespaces"
+  | "already-up"
+  | "not-up"
+  | "bad-name"
+  | "bad-assets"
+  | "bad-program"
+  | "unknown-instance"
+  | "unknown-sabotage"
+  | "taken"
+  | "start-failed"
+  | "interrupted";
 
 /** An expected failure. The message says what was wrong and what to do; it is meant to be printed as it is. */
 export class LabError extends Error {
-  override readonly name = 'LabError';
+  override readonly name = "LabError";
   readonly code: LabErrorCode;
   /** The exit code: 2 when there is no lab to work with, 130 when the user interrupted. */
   readonly exitCode: number;
   constructor(code: LabErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);
     this.code = code;
-    this.exitCode = code === 'interrupted' ? 130 : 2;
+    this.exitCode = code === "interrupted" ? 130 : 2;
   }
 }
 
 /** The code of a failed system call, such as `ENOENT`; undefined for anything else. */
 export function systemCode(thrown: unknown): string | undefined {
-  return thrown instanceof Error && 'code' in thrown && typeof thrown.code === 'string' ? thrown.code : undefined;
+  return thrown instanceof Error && "code" in thrown && typeof thrown.code === "string" ? thrown.code : undefined;
 }

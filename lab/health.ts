@@ -1,5 +1,5 @@
-import { askEtcd } from './etcd-gateway.ts';
-import { members, peerPort, type Member } from './names.ts';
+import { askEtcd } from "./etcd-gateway.ts";
+import { members, peerPort, type Member } from "./names.ts";
 
 /** What one member of etcd reported about itself. */
 export interface MemberHealth {
@@ -38,15 +38,32 @@ export async function clusterHealth(addressOf: (name: string) => string | undefi
 }
 
 async function memberHealth(member: Member, address: string | undefined): Promise<MemberHealth> {
-  const nothing = { member, address, healthy: false, clusterId: undefined, memberId: undefined, leaderId: undefined, version: undefined };
-  if (address === undefined) return { ...nothing, trouble: 'has no address' };
+  const nothing = {
+    member,
+    address,
+    healthy: false,
+    clusterId: undefined,
+    memberId: undefined,
+    leaderId: undefined,
+    version: undefined,
+  };
+  if (address === undefined) return { ...nothing, trouble: "has no address" };
   try {
-    const status = (await askEtcd(address, 'POST', '/v3/maintenance/status')) as Status;
-    const leaderId = status.leader === undefined || status.leader === '0' ? undefined : status.leader;
-    const answer = { ...nothing, clusterId: status.header?.cluster_id, memberId: status.header?.member_id, leaderId, version: status.version, ...(status.errors?.some((text) => text.includes('alarm:')) ? { hasAlarm: true as const } : {}) };
-    if (leaderId === undefined) return { ...answer, trouble: 'has no leader' };
-    const health = (await askEtcd(address, 'GET', '/health')) as { health?: string };
-    return health.health === 'true' ? { ...answer, healthy: true, trouble: undefined } : { ...answer, trouble: 'reports that it is not healthy' };
+    const status = (await askEtcd(address, "POST", "/v3/maintenance/status")) as Status;
+    const leaderId = status.leader === undefined || status.leader === "0" ? undefined : status.leader;
+    const answer = {
+      ...nothing,
+      clusterId: status.header?.cluster_id,
+      memberId: status.header?.member_id,
+      leaderId,
+      version: status.version,
+      ...(status.errors?.some((text) => text.includes("alarm:")) ? { hasAlarm: true as const } : {}),
+    };
+    if (leaderId === undefined) return { ...answer, trouble: "has no leader" };
+    const health = (await askEtcd(address, "GET", "/health")) as { health?: string };
+    return health.health === "true"
+      ? { ...answer, healthy: true, trouble: undefined }
+      : { ...answer, trouble: "reports that it is not healthy" };
   } catch (error) {
     return { ...nothing, trouble: error instanceof Error ? error.message : String(error) };
   }
@@ -56,16 +73,16 @@ async function memberHealth(member: Member, address: string | undefined): Promis
 export async function endAlarms({ members: all }: ClusterHealth): Promise<void> {
   const address = all.find(({ hasAlarm }) => hasAlarm)?.address;
   if (address === undefined) return;
-  const alarm = (asked: object): Promise<unknown> => askEtcd(address, 'POST', '/v3/maintenance/alarm', asked);
-  const { alarms = [] } = (await alarm({ action: 'GET' })) as { readonly alarms?: readonly object[] };
-  for (const one of alarms) await alarm({ ...one, action: 'DEACTIVATE' });
+  const alarm = (asked: object): Promise<unknown> => askEtcd(address, "POST", "/v3/maintenance/alarm", asked);
+  const { alarms = [] } = (await alarm({ action: "GET" })) as { readonly alarms?: readonly object[] };
+  for (const one of alarms) await alarm({ ...one, action: "DEACTIVATE" });
 }
 
 /** Whether the member at this address would tell its peers which cluster it is in. */
 export async function answersPeers(address: string | undefined): Promise<boolean> {
   if (address === undefined) return false;
   try {
-    await askEtcd(address, 'GET', '/members', {}, peerPort);
+    await askEtcd(address, "GET", "/members", {}, peerPort);
     return true;
   } catch {
     return false;

@@ -66,11 +66,13 @@ export interface Hypervisor {
   /** Plugs the machine in and starts its user data. Resolves when the first process runs; rejects when it can't. */
   start(machine: MachineSpec): Promise<void>;
   /**
-   * Asks the machine's operating system to shut down: SIGTERM to everything that runs in it. Resolves when all of it has
-   * ended, or on timeout; what is left then is for {@link Hypervisor.kill}.
+   * Asks the machine's operating system to shut down: SIGTERM to everything that runs in it. Resolves when all of it
+   * has ended, or on timeout; what is left then is for {@link Hypervisor.kill}.
    */
   shutDown(instanceId: string, withinMs: number): Promise<void>;
-  /** SIGKILL to everything that runs in the machine, its network gone. Resolves when nothing of it is left. Idempotent. */
+  /**
+   * SIGKILL to everything that runs in the machine, its network gone. Resolves when nothing of it is left. Idempotent.
+   */
   kill(instanceId: string): Promise<void>;
   /** Called when a machine ends by itself (its first process exited). */
   onExit(listener: (exit: MachineExit) => void): void;
@@ -79,8 +81,8 @@ export interface Hypervisor {
   /** The volume appears as `device` (`/dev/xvdf`) in the machine; mounting it is the machine's own business. */
   attachVolume(volumeId: string, instanceId: string, device: string): Promise<void>;
   /**
-   * Removes the device, mounts of it included; any process with open files on it is killed, as if by the bus error that it gets
-   * when a disk is pulled out. Idempotent; also called after the machine has died.
+   * Removes the device, mounts of it included; any process with open files on it is killed, as if by the bus error that
+   * it gets when a disk is pulled out. Idempotent; also called after the machine has died.
    */
   detachVolume(volumeId: string, instanceId: string): Promise<void>;
   /** Whether the machine has mounted the volume: its kernel then holds on to it unless it is pulled out by force. */
@@ -90,8 +92,8 @@ export interface Hypervisor {
   /** Restores the volume from its saved copy, if there is one. It must not be attached. */
   restoreVolume(volumeId: string): Promise<void>;
   /**
-   * Packets for these addresses go to the machine from now on, and those for other addresses that were its own no longer do.
-   * They are lost with the machine. Does nothing when it doesn't run.
+   * Packets for these addresses go to the machine from now on, and those for other addresses that were its own no
+   * longer do. They are lost with the machine. Does nothing when it doesn't run.
    */
   routeAddresses(instanceId: string, addresses: readonly string[]): Promise<void>;
   /** Replaces all rules atomically. When many updates come together, the last one wins. */
@@ -101,14 +103,18 @@ export interface Hypervisor {
    *
    * @returns undefined when the machine couldn't reach AWS within this time, in milliseconds
    */
-  run(instanceId: string, script: string, withinMs: number): Promise<{ readonly exitCode: number; readonly output: string } | undefined>;
+  run(
+    instanceId: string,
+    script: string,
+    withinMs: number,
+  ): Promise<{ readonly exitCode: number; readonly output: string } | undefined>;
   /** The last lines of the machine's console, for GetConsoleOutput and `lab logs`. */
   console(instanceId: string): Promise<string>;
 }
 
 /** How long things take. All in milliseconds. */
 export interface Timing {
-  readonly name: 'fast' | 'aws';
+  readonly name: "fast" | "aws";
   /** From TerminateInstances to `terminated`: the processes are dead at once, the state follows. */
   readonly terminateMs: number;
   /** How often a group compares what it has with what it wants. */

@@ -2,22 +2,22 @@
  * The lab's public interface, for the command line, tests and benchmarks. A lab is the platform in miniature, real
  * etcd on machines made of Linux namespaces under an emulated AWS, in a world of its own.
  */
-import { join } from 'node:path';
-import { askLab, streamLab } from './host/control-client.ts';
-import { writeEnvironmentFile } from './host/environment-file.ts';
-import { entrance, type Entrance } from './host/exec.ts';
-import { footprint, type Footprint } from './host/footprint.ts';
-import type { LabEntry } from './host/lab-entry.ts';
-import { findLab, labFolder, listLabs, requireLab } from './host/registry.ts';
-import { endLab, makeLab, type LabUpOptions, type RunningLab } from './host/up.ts';
-import type { SabotageState } from './sabotage.ts';
-import type { Healing } from './world/heal.ts';
-import type { LabStatus } from './world/status.ts';
+import { join } from "node:path";
+import { askLab, streamLab } from "./host/control-client.ts";
+import { writeEnvironmentFile } from "./host/environment-file.ts";
+import { entrance, type Entrance } from "./host/exec.ts";
+import { footprint, type Footprint } from "./host/footprint.ts";
+import type { LabEntry } from "./host/lab-entry.ts";
+import { findLab, labFolder, listLabs, requireLab } from "./host/registry.ts";
+import { endLab, makeLab, type LabUpOptions, type RunningLab } from "./host/up.ts";
+import type { SabotageState } from "./sabotage.ts";
+import type { Healing } from "./world/heal.ts";
+import type { LabStatus } from "./world/status.ts";
 
-export { LabError, type LabErrorCode } from './errors.ts';
-export { environmentFileOf, labUp } from './host/up.ts';
-export { members, type Member } from './names.ts';
-export { sabotages } from './sabotage.ts';
+export { LabError, type LabErrorCode } from "./errors.ts";
+export { environmentFileOf, labUp } from "./host/up.ts";
+export { members, type Member } from "./names.ts";
+export { sabotages } from "./sabotage.ts";
 export type { Entrance, Footprint, Healing, LabEntry, LabStatus, LabUpOptions, RunningLab, SabotageState };
 
 /**
@@ -27,7 +27,7 @@ export type { Entrance, Footprint, Healing, LabEntry, LabStatus, LabUpOptions, R
  */
 export function labForCaller(options: Partial<LabUpOptions>): Promise<RunningLab> {
   const name = options.name ?? `own-${process.pid}`;
-  return makeLab({ name, environmentFile: join(labFolder(name), 'environment.yaml'), ...options });
+  return makeLab({ name, environmentFile: join(labFolder(name), "environment.yaml"), ...options });
 }
 
 /**
@@ -42,7 +42,7 @@ export async function labDown(name: string): Promise<void> {
 /** @throws LabError when the lab isn't up or doesn't answer */
 export function labStatus(name: string): Promise<LabStatus> {
   requireLab(name);
-  return askLab<LabStatus>(name, '/status');
+  return askLab<LabStatus>(name, "/status");
 }
 
 /** This user's running labs. What dead ones left is swept away. */
@@ -59,7 +59,7 @@ export const labIsUp = (name: string): boolean => findLab(name) !== undefined;
  */
 export async function labEnvironmentFile(name: string): Promise<string> {
   const entry = requireLab(name);
-  return writeEnvironmentFile(join(labFolder(name), 'environment.yaml'), await labStatus(name), entry.process);
+  return writeEnvironmentFile(join(labFolder(name), "environment.yaml"), await labStatus(name), entry.process);
 }
 
 /**
@@ -71,14 +71,18 @@ export async function labEnvironmentFile(name: string): Promise<string> {
 export async function labExec(name: string, argv: readonly string[], machine?: string): Promise<Entrance> {
   const lab = requireLab(name);
   if (machine === undefined) return entrance(lab, argv);
-  const { pid } = await askLab<{ pid: number }>(name, '/machine', { machine });
+  const { pid } = await askLab<{ pid: number }>(name, "/machine", { machine });
   return entrance(lab, argv, pid);
 }
 
 /** The console of a machine (`peer-3`, its full name or an instance id); with `follow`, new output as well. */
-export function labLogs(name: string, machine: string, options: { follow?: boolean; signal?: AbortSignal } = {}): AsyncGenerator<string> {
+export function labLogs(
+  name: string,
+  machine: string,
+  options: { follow?: boolean; signal?: AbortSignal } = {},
+): AsyncGenerator<string> {
   requireLab(name);
-  return streamLab(name, '/console', { machine, follow: String(options.follow ?? false) }, options.signal);
+  return streamLab(name, "/console", { machine, follow: String(options.follow ?? false) }, options.signal);
 }
 
 /**
@@ -89,18 +93,18 @@ export function labLogs(name: string, machine: string, options: { follow?: boole
  */
 export function labSabotage(name: string, which: string, on: boolean): Promise<SabotageState[]> {
   requireLab(name);
-  return askLab(name, '/sabotage', { name: which, on: String(on) }, 120_000);
+  return askLab(name, "/sabotage", { name: which, on: String(on) }, 120_000);
 }
 
 export function labSabotages(name: string): Promise<SabotageState[]> {
   requireLab(name);
-  return askLab(name, '/sabotage');
+  return askLab(name, "/sabotage");
 }
 
 /** Restores a lab to health: no sabotage, nine healthy members. Takes seconds when nothing was broken for good. */
 export async function labReset(name: string): Promise<Healing> {
   const entry = requireLab(name);
-  const healing = await askLab<Healing>(name, '/reset', {}, 600_000);
+  const healing = await askLab<Healing>(name, "/reset", {}, 600_000);
   // A rebuilt Kubernetes cluster has a new id.
   if (healing.rebuilt && entry.kubernetes && entry.environmentFile !== undefined) {
     writeEnvironmentFile(entry.environmentFile, await labStatus(name), entry.process);
@@ -111,13 +115,13 @@ export async function labReset(name: string): Promise<Healing> {
 /** Makes all changes so far visible to describe calls at once, for setting something up by hand. */
 export async function labCatchUp(name: string): Promise<void> {
   requireLab(name);
-  await askLab(name, '/catch-up');
+  await askLab(name, "/catch-up");
 }
 
 /** The whole state of the lab's AWS. */
 export function labSnapshot(name: string): Promise<unknown> {
   requireLab(name);
-  return askLab(name, '/snapshot');
+  return askLab(name, "/snapshot");
 }
 
 /**
@@ -126,12 +130,12 @@ export function labSnapshot(name: string): Promise<unknown> {
  */
 export function labNormalForm(name: string): Promise<unknown> {
   requireLab(name);
-  return askLab(name, '/snapshot', { form: 'normal' });
+  return askLab(name, "/snapshot", { form: "normal" });
 }
 
 /** How much memory a lab takes now. */
 export async function labFootprint(name: string): Promise<Footprint> {
   const entry = requireLab(name);
-  const { bytes } = await askLab<{ bytes: number }>(name, '/disk');
+  const { bytes } = await askLab<{ bytes: number }>(name, "/disk");
   return footprint(entry.process.pid, bytes);
 }

@@ -1,52 +1,67 @@
 /** What the lab's platform is called and its addresses. Modelled on the public etcd3 recipe for AWS. */
-export const region = 'eu-west-1';
-export const accountId = '000000000000';
+export const region = "eu-west-1";
+export const accountId = "000000000000";
 
 /** Zones are the three subnets of the VPC 10.200.0.0/16; each has a bridge with the router's addresses in it. */
 export const zones = [
-  { name: 'eu-west-1a', bridge: 'zone-a', cidr: '10.200.1.0/24', router: '10.200.1.1', routerMac: '02:00:0a:c8:01:01' },
-  { name: 'eu-west-1b', bridge: 'zone-b', cidr: '10.200.2.0/24', router: '10.200.2.1', routerMac: '02:00:0a:c8:02:01' },
-  { name: 'eu-west-1c', bridge: 'zone-c', cidr: '10.200.3.0/24', router: '10.200.3.1', routerMac: '02:00:0a:c8:03:01' },
+  { name: "eu-west-1a", bridge: "zone-a", cidr: "10.200.1.0/24", router: "10.200.1.1", routerMac: "02:00:0a:c8:01:01" },
+  { name: "eu-west-1b", bridge: "zone-b", cidr: "10.200.2.0/24", router: "10.200.2.1", routerMac: "02:00:0a:c8:02:01" },
+  { name: "eu-west-1c", bridge: "zone-c", cidr: "10.200.3.0/24", router: "10.200.3.1", routerMac: "02:00:0a:c8:03:01" },
 ] as const;
 export type Zone = (typeof zones)[number];
 
 /** The VPC of the specimen's walled part, which is peered with the other and has subnets in two of the zones. */
-export const walledCidr = '10.201.0.0/16';
+export const walledCidr = "10.201.0.0/16";
 export const walledSubnets = [
-  { zone: 'eu-west-1a', bridge: 'walled-a', cidr: '10.201.1.0/24', router: '10.201.1.1', routerMac: '02:00:0a:c9:01:01' },
-  { zone: 'eu-west-1b', bridge: 'walled-b', cidr: '10.201.2.0/24', router: '10.201.2.1', routerMac: '02:00:0a:c9:02:01' },
+  {
+    zone: "eu-west-1a",
+    bridge: "walled-a",
+    cidr: "10.201.1.0/24",
+    router: "10.201.1.1",
+    routerMac: "02:00:0a:c9:01:01",
+  },
+  {
+    zone: "eu-west-1b",
+    bridge: "walled-b",
+    cidr: "10.201.2.0/24",
+    router: "10.201.2.1",
+    routerMac: "02:00:0a:c9:02:01",
+  },
 ] as const;
 
 /** All that machines can be plugged into. */
 export const networks = [...zones, ...walledSubnets] as const;
 export type Network = (typeof networks)[number];
 
-export const vpcCidr = '10.200.0.0/16';
-export const dnsAddress = '10.200.0.2';
-export const awsAddress = '10.200.0.3';
+export const vpcCidr = "10.200.0.0/16";
+export const dnsAddress = "10.200.0.2";
+export const awsAddress = "10.200.0.3";
 /** Where tools and firedrill itself run: in the VPC, but in no zone. */
-export const harnessAddress = '10.200.0.10';
+export const harnessAddress = "10.200.0.10";
 export const awsEndpoint = `http://${awsAddress}`;
 /** Where a machine asks who it is, as on AWS. */
-export const metadataAddress = '169.254.169.254';
-/** Any are accepted, as the lab's AWS checks no signatures. The secret must not be a word that the lab uses, as secrets are masked in all output. */
-export const credentials = { accessKeyId: 'lab', secretAccessKey: 'any-key-opens-this-door' } as const;
+export const metadataAddress = "169.254.169.254";
+/**
+ * Any are accepted, as the lab's AWS checks no signatures. The secret must not be a word that the lab uses, as secrets
+ * are masked in all output.
+ */
+export const credentials = { accessKeyId: "lab", secretAccessKey: "any-key-opens-this-door" } as const;
 
 /** The access key that the platform's own machines sign with. */
-export const platformKey = 'platform';
+export const platformKey = "platform";
 
-export const environmentTag = 'lab';
+export const environmentTag = "lab";
 export const etcdDomain = `etcd3.${region}.i.lab.example.com`;
 export const clientPort = 2379;
 /** The root user of an etcd that requires a login. It is no secret. */
-export const etcdRoot = { name: 'root', password: 'password-of-the-lab' } as const;
+export const etcdRoot = { name: "root", password: "password-of-the-lab" } as const;
 export const peerPort = 2380;
 /** The ports of SSH servers. */
 export const ssh = { from: 22, to: 22 } as const;
-export const volumeDevice = '/dev/xvdf';
-export const etcdDataDir = '/var/lib/etcd';
+export const volumeDevice = "/dev/xvdf";
+export const etcdDataDir = "/var/lib/etcd";
 /** The folder of a volume in which preallocated space costs no memory: etcd's log. */
-export const sparseFolder = 'sparse';
+export const sparseFolder = "sparse";
 
 export interface Member {
   /** `peer-3`: etcd's own name for it, and ours. */
@@ -83,7 +98,7 @@ export const awsHosts: readonly string[] = [
   `ec2.${region}.amazonaws.com`,
   `autoscaling.${region}.amazonaws.com`,
   `sts.${region}.amazonaws.com`,
-  'sts.amazonaws.com',
+  "sts.amazonaws.com",
   `cloudtrail.${region}.amazonaws.com`,
   `elasticloadbalancing.${region}.amazonaws.com`,
   `wafv2.${region}.amazonaws.com`,
@@ -94,6 +109,7 @@ export const awsHosts: readonly string[] = [
 export function networkOf(address: string): Network {
   const prefix = /^\d+\.\d+\.\d+\./.exec(address)?.[0];
   const network = networks.find(({ router }) => prefix !== undefined && router.startsWith(prefix));
-  if (!network) throw new Error(`the lab has no network with ${address}; it has ${networks.map(({ cidr }) => cidr).join(', ')}`);
+  if (!network)
+    throw new Error(`the lab has no network with ${address}; it has ${networks.map(({ cidr }) => cidr).join(", ")}`);
   return network;
 }

@@ -1,35 +1,45 @@
-import { setTimeout as wait } from 'node:timers/promises';
-import type { Aws } from './aws/index.ts';
-import type { Timing } from './hypervisor.ts';
-import { answersPeers } from './health.ts';
-import { awsHosts, clientPort, environmentTag, etcdDomain, members, peerPort, region, ssh, vpcCidr } from './names.ts';
-import { apiVersions, query } from './query.ts';
-import { etcdMemberUserData, type BootPatience } from './roles/etcd-member.ts';
-import type { Lab } from './world/lab.ts';
+import { setTimeout as wait } from "node:timers/promises";
+import type { Aws } from "./aws/index.ts";
+import type { Timing } from "./hypervisor.ts";
+import { answersPeers } from "./health.ts";
+import { awsHosts, clientPort, environmentTag, etcdDomain, members, peerPort, region, ssh, vpcCidr } from "./names.ts";
+import { apiVersions, query } from "./query.ts";
+import { etcdMemberUserData, type BootPatience } from "./roles/etcd-member.ts";
+import type { Lab } from "./world/lab.ts";
 
 /**
- * How long a new machine waits for its volume: many times what a replacement takes in this timing, so that it starts empty
- * only when the volume is not available at all.
+ * How long a new machine waits for its volume: many times what a replacement takes in this timing, so that it starts
+ * empty only when the volume is not available at all.
  */
 export function bootPatience(timing: Timing): BootPatience {
-  return timing.name === 'fast' ? { deadlineMs: 15_000, retryMs: 250 } : { deadlineMs: 600_000, retryMs: 2_000 };
+  return timing.name === "fast" ? { deadlineMs: 15_000, retryMs: 250 } : { deadlineMs: 600_000, retryMs: 2_000 };
 }
 
 /**
- * A new member of etcd asks every other one, in turn and for a second each, whether the cluster already exists; one that
- * has just begun to listen doesn't answer. So nine that start at once wait for each other for eight seconds.
- * All ask peer-1 first: they are launched once it answers, or after this time.
+ * A new member of etcd asks every other one, in turn and for a second each, whether the cluster already exists; one
+ * that has just begun to listen doesn't answer. So nine that start at once wait for each other for eight seconds. All
+ * ask peer-1 first: they are launched once it answers, or after this time.
  */
 const longestHeadStartMs = 5_000;
 
-/** Makes the platform: a security group, and for each member of etcd a volume, and a group of one with its launch template. */
-export async function buildPlatform(aws: Aws, lab: Pick<Lab, 'clusterToken' | 'timing' | 'zone'>): Promise<void> {
-  await Promise.all(members.map(({ volumeName, zone, role }) =>
-    aws.createVolume({ name: volumeName, zone: zone.name, sizeGib: 100, tags: { environment: environmentTag, role } }),
-  ));
+/**
+ * Makes the platform: a security group, and for each member of etcd a volume, and a group of one with its launch
+ * template.
+ */
+export async function buildPlatform(aws: Aws, lab: Pick<Lab, "clusterToken" | "timing" | "zone">): Promise<void> {
+  await Promise.all(
+    members.map(({ volumeName, zone, role }) =>
+      aws.createVolume({
+        name: volumeName,
+        zone: zone.name,
+        sizeGib: 100,
+        tags: { environment: environmentTag, role },
+      }),
+    ),
+  );
   const securityGroup = await aws.createSecurityGroup({
     name: etcdDomain,
-    description: 'etcd members: clients, peers and SSH in the VPC',
+    description: "etcd members: clients, peers and SSH in the VPC",
     from: { cidr: vpcCidr },
     ports: [{ from: clientPort, to: peerPort }, ssh],
   });
@@ -42,7 +52,7 @@ export async function buildPlatform(aws: Aws, lab: Pick<Lab, 'clusterToken' | 't
         zones: [member.zone.name],
         userData: etcdMemberUserData(member, lab.clusterToken, patience),
         tags: { environment: environmentTag, role: member.role },
-        instanceType: 'm4.large',
+        instanceType: "m4.large",
         securityGroupIds: [securityGroup],
       }),
   }));
@@ -55,7 +65,7 @@ export async function buildPlatform(aws: Aws, lab: Pick<Lab, 'clusterToken' | 't
 /** Terminates instances the way anybody would: with a call of the API. Their groups notice and replace them. */
 export async function terminateInstances(ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
-  const ec2 = { endpoint: `http://${awsHosts[0]}`, service: 'ec2', version: apiVersions.ec2, region };
+  const ec2 = { endpoint: `http://${awsHosts[0]}`, service: "ec2", version: apiVersions.ec2, region };
   const named = Object.fromEntries(ids.map((id, index) => [`InstanceId.${index + 1}`, id]));
-  await query(ec2, 'TerminateInstances', { ...named, SkipOsShutdown: 'true' });
+  await query(ec2, "TerminateInstances", { ...named, SkipOsShutdown: "true" });
 }

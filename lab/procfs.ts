@@ -1,5 +1,5 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { systemCode } from './errors.ts';
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { systemCode } from "./errors.ts";
 
 /** A process, and when it started: together they distinguish it from a later process with the same id. */
 export interface ProcessRef {
@@ -18,14 +18,14 @@ function readStat(pid: number): Stat | null {
   const text = readProc(`/proc/${pid}/stat`);
   if (text === null) return null;
   // The command's name is in brackets and may contain spaces and brackets itself: count from the last one.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  return { pid, state: fields[0] ?? '?', parent: Number(fields[1]), startTime: Number(fields[19]) };
+  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+  return { pid, state: fields[0] ?? "?", parent: Number(fields[1]), startTime: Number(fields[19]) };
 }
 
 /** The text of a file of /proc; null when its process is gone or isn't ours to read. */
 export function readProc(path: string): string | null {
   try {
-    return readFileSync(path, 'utf8');
+    return readFileSync(path, "utf8");
   } catch (error) {
     if (isGone(error)) return null;
     throw error;
@@ -33,7 +33,7 @@ export function readProc(path: string): string | null {
 }
 
 function isGone(error: unknown): boolean {
-  return ['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(systemCode(error) ?? '');
+  return ["ENOENT", "ESRCH", "EACCES", "EPERM"].includes(systemCode(error) ?? "");
 }
 
 /** The process as it can be recognised later; null when it is not there. */
@@ -45,24 +45,26 @@ export function processRef(pid: number): ProcessRef | null {
 /** Whether that very process still runs; a zombie that nobody has reaped yet doesn't. */
 export function isAlive(ref: ProcessRef): boolean {
   const stat = readStat(ref.pid);
-  return stat !== null && stat.startTime === ref.startTime && stat.state !== 'Z' && stat.state !== 'X';
+  return stat !== null && stat.startTime === ref.startTime && stat.state !== "Z" && stat.state !== "X";
 }
 
 /**
- * Whether that very process has surely ended. What runs inside a lab, as a command of `lab exec` does, sees only the lab's
- * processes in /proc, and knows nothing of others.
+ * Whether that very process has surely ended. What runs inside a lab, as a command of `lab exec` does, sees only the
+ * lab's processes in /proc, and knows nothing of others.
  */
 export function hasEnded(ref: ProcessRef): boolean {
   return !isAlive(ref) && !isInLab();
 }
 
 function isInLab(): boolean {
-  return /lab\/world\/main\.[jt]s\0/.test(readProc('/proc/1/cmdline') ?? '');
+  return /lab\/world\/main\.[jt]s\0/.test(readProc("/proc/1/cmdline") ?? "");
 }
 
 /** The ids of all visible processes. */
 export function listProcesses(): number[] {
-  return readdirSync('/proc').filter((name) => /^\d+$/.test(name)).map(Number);
+  return readdirSync("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number);
 }
 
 /** The children of a process. */
@@ -72,16 +74,22 @@ export function childrenOf(pid: number): number[] {
 
 /** A process and all its current descendants. */
 export function familyOf(pid: number): ProcessRef[] {
-  const parents = new Map(listProcesses().flatMap((each) => readStat(each) ?? []).map((stat) => [stat.pid, stat]));
+  const parents = new Map(
+    listProcesses()
+      .flatMap((each) => readStat(each) ?? [])
+      .map((stat) => [stat.pid, stat]),
+  );
   const belongs = (candidate: number): boolean => {
     for (let at = parents.get(candidate); at; at = parents.get(at.parent)) if (at.pid === pid) return true;
     return false;
   };
-  return [...parents.values()].filter((stat) => belongs(stat.pid)).map(({ pid: each, startTime }) => ({ pid: each, startTime }));
+  return [...parents.values()]
+    .filter((stat) => belongs(stat.pid))
+    .map(({ pid: each, startTime }) => ({ pid: each, startTime }));
 }
 
 /** Which namespace a process is in, as `net:[4026531840]`; null when it is gone. */
-export function namespaceOf(pid: number, kind: 'net' | 'mnt' | 'pid' | 'user'): string | null {
+export function namespaceOf(pid: number, kind: "net" | "mnt" | "pid" | "user"): string | null {
   try {
     return readlinkSync(`/proc/${pid}/ns/${kind}`);
   } catch (error) {
@@ -101,10 +109,10 @@ export function openFilesOf(pid: number): string[] {
 }
 
 /** SIGKILL, or another signal. A process that is already gone is not an error. */
-export function kill(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
+export function kill(pid: number, signal: NodeJS.Signals = "SIGKILL"): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    if (systemCode(error) !== 'ESRCH') throw error;
+    if (systemCode(error) !== "ESRCH") throw error;
   }
 }

@@ -1,9 +1,9 @@
-import { askOnce } from './ask-once.ts';
-import { platformKey } from './names.ts';
+import { askOnce } from "./ask-once.ts";
+import { platformKey } from "./names.ts";
 
 /** An error that AWS answered with: its code and its message. */
 export class QueryError extends Error {
-  override readonly name = 'QueryError';
+  override readonly name = "QueryError";
   readonly code: string;
   constructor(action: string, code: string, message: string) {
     super(`${action}: ${code}: ${message}`);
@@ -21,7 +21,11 @@ export interface QueryApi {
 }
 
 /** The versions of the APIs, which never change any more. */
-export const apiVersions = { ec2: '2016-11-15', autoscaling: '2011-01-01', elasticloadbalancing: '2015-12-01' } as const;
+export const apiVersions = {
+  ec2: "2016-11-15",
+  autoscaling: "2011-01-01",
+  elasticloadbalancing: "2015-12-01",
+} as const;
 
 const answerWithinMs = 10_000;
 
@@ -31,29 +35,37 @@ const answerWithinMs = 10_000;
  * @returns the XML of the answer
  * @throws QueryError when AWS answers with an error; the connection's own error when there is no answer
  */
-export async function query(api: QueryApi, action: string, params: Readonly<Record<string, string | number>> = {}): Promise<string> {
+export async function query(
+  api: QueryApi,
+  action: string,
+  params: Readonly<Record<string, string | number>> = {},
+): Promise<string> {
   const body = new URLSearchParams({ Action: action, Version: api.version });
   for (const [key, value] of Object.entries(params)) body.set(key, String(value));
-  const date = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
+  const date = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
   const { hostname: host, port } = new URL(api.endpoint);
   const { status, text } = await askOnce({
     host,
-    ...(port === '' ? {} : { port: Number(port) }),
-    method: 'POST',
-    path: '/',
+    ...(port === "" ? {} : { port: Number(port) }),
+    method: "POST",
+    path: "/",
     withinMs: answerWithinMs,
     headers: {
-      'content-type': 'application/x-www-form-urlencoded; charset=utf-8',
-      'x-amz-date': date,
+      "content-type": "application/x-www-form-urlencoded; charset=utf-8",
+      "x-amz-date": date,
       // The lab's AWS checks no signature; the scope in it says which service and region are meant.
       authorization:
         `AWS4-HMAC-SHA256 Credential=${platformKey}/${date.slice(0, 8)}/${api.region}/${api.service}/aws4_request, ` +
-        `SignedHeaders=host;x-amz-date, Signature=${'0'.repeat(64)}`,
+        `SignedHeaders=host;x-amz-date, Signature=${"0".repeat(64)}`,
     },
     body: body.toString(),
   });
   if (status === 200) return text;
-  throw new QueryError(action, firstText(text, 'Code') ?? `HTTP ${status}`, firstText(text, 'Message') ?? text.slice(0, 200));
+  throw new QueryError(
+    action,
+    firstText(text, "Code") ?? `HTTP ${status}`,
+    firstText(text, "Message") ?? text.slice(0, 200),
+  );
 }
 
 /** The text of the first element with this name. Enough for the few plain values that are read here. */
@@ -63,5 +75,5 @@ export function firstText(xml: string, element: string): string | undefined {
 
 /** The texts of all elements with this name. */
 export function allTexts(xml: string, element: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, 'g'))].map((match) => match[1] ?? '');
+  return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, "g"))].map((match) => match[1] ?? "");
 }

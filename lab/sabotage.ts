@@ -1,5 +1,11 @@
-import { sabotageAmounts as awsAmounts, sabotageOfRights, sabotages as awsSabotages, type Sabotage as AwsSabotage, type SabotageAmount } from './aws/sabotage.ts';
-import { kubernetesSabotages, type KubernetesSabotage } from './kubernetes/sabotage.ts';
+import {
+  sabotageAmounts as awsAmounts,
+  sabotageOfRights,
+  sabotages as awsSabotages,
+  type Sabotage as AwsSabotage,
+  type SabotageAmount,
+} from "./aws/sabotage.ts";
+import { kubernetesSabotages, type KubernetesSabotage } from "./kubernetes/sabotage.ts";
 
 export type SabotageName = AwsSabotage | KubernetesSabotage;
 
@@ -12,11 +18,17 @@ export interface SabotageState {
   readonly name: SabotageName;
   readonly description: string;
   readonly on: boolean;
-  /** What it was switched on with, such as the 10 of `api-down:10` or the rights of `right-denied`; null for those that take nothing, and while off. */
+  /**
+   * What it was switched on with, such as the 10 of `api-down:10` or the rights of `right-denied`; null for those that
+   * take nothing, and while off.
+   */
   readonly amount: number | string | null;
 }
 
-/** The switches of one running lab: its AWS reads them at each decision, the machines of Kubernetes are notified of each change. */
+/**
+ * The switches of one running lab: its AWS reads them at each decision, the machines of Kubernetes are notified of each
+ * change.
+ */
 export interface SabotageRegistry {
   isOn(name: SabotageName): boolean;
   amount(name: SabotageName): number;
@@ -42,7 +54,7 @@ export function isSabotageName(name: string): name is SabotageName {
 
 /** An unknown sabotage, or an invalid number for it. The message says what would be accepted. */
 export class SabotageError extends Error {
-  override readonly name = 'SabotageError';
+  override readonly name = "SabotageError";
 }
 
 /**
@@ -52,20 +64,23 @@ export class SabotageError extends Error {
  * @throws SabotageError
  */
 export function readSabotage(text: string, on = true): SabotageChoice {
-  const [name = '', number, ...rest] = text.split(':');
+  const [name = "", number, ...rest] = text.split(":");
   if (!isSabotageName(name)) {
-    throw new SabotageError(`there is no sabotage "${text}"; choose one of ${Object.keys(sabotages).join(', ')}`);
+    throw new SabotageError(`there is no sabotage "${text}"; choose one of ${Object.keys(sabotages).join(", ")}`);
   }
   if (name === sabotageOfRights) return { name, amount: on ? readRights(text) : undefined };
   const accepts = sabotageAmounts[name];
   if (accepts === undefined && number !== undefined) {
     throw new SabotageError(`the sabotage ${name} takes no number, and "${text}" gives one`);
   }
-  if (accepts === undefined || (number === undefined && (accepts.usual !== undefined || !on))) return { name, amount: undefined };
+  if (accepts === undefined || (number === undefined && (accepts.usual !== undefined || !on)))
+    return { name, amount: undefined };
   const { unit, least, most, usual } = accepts;
   const amount = Number(number);
-  if (rest.length > 0 || !/^\d+$/.test(number ?? '') || amount < least || amount > most) {
-    throw new SabotageError(`the sabotage "${text}" needs a number of ${unit} from ${least} to ${most}, as in ${name}:${usual ?? 10}`);
+  if (rest.length > 0 || !/^\d+$/.test(number ?? "") || amount < least || amount > most) {
+    throw new SabotageError(
+      `the sabotage "${text}" needs a number of ${unit} from ${least} to ${most}, as in ${name}:${usual ?? 10}`,
+    );
   }
   return { name, amount };
 }
@@ -73,7 +88,9 @@ export function readSabotage(text: string, on = true): SabotageChoice {
 function readRights(text: string): string {
   const rights = text.slice(sabotageOfRights.length + 1);
   if (/^[a-z0-9-]+:\w+(,[a-z0-9-]+:\w+)*$/.test(rights)) return rights;
-  throw new SabotageError(`the sabotage "${text}" needs rights as IAM writes them, separated by commas, as in ${sabotageOfRights}:iam:PassRole,kms:CreateGrant`);
+  throw new SabotageError(
+    `the sabotage "${text}" needs rights as IAM writes them, separated by commas, as in ${sabotageOfRights}:iam:PassRole,kms:CreateGrant`,
+  );
 }
 
 /** A registry with every switch off. `api-down` goes off by itself when its time is over. */
@@ -92,9 +109,12 @@ export function createSabotage(): SabotageRegistry {
   return {
     isOn: (name) => current(name) !== undefined,
     amount: (name) => Number(current(name)?.amount ?? sabotageAmounts[name]?.usual ?? 0),
-    isDenied: (right) => String(current(sabotageOfRights)?.amount ?? '').split(',').includes(right),
+    isDenied: (right) =>
+      String(current(sabotageOfRights)?.amount ?? "")
+        .split(",")
+        .includes(right),
     set(name, value, amount = sabotageAmounts[name]?.usual) {
-      const endsAt = name === 'api-down' && amount !== undefined ? performance.now() + Number(amount) * 1000 : Infinity;
+      const endsAt = name === "api-down" && amount !== undefined ? performance.now() + Number(amount) * 1000 : Infinity;
       if (value) on.set(name, { amount, endsAt });
       else on.delete(name);
       changed();

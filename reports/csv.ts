@@ -1,25 +1,39 @@
-import type { JudgedFault, JudgedObservation, JudgedRun } from '../runner/judging/index.ts';
-import { defineFormat } from './format.ts';
-import { csvLine, csvText } from './words/csv-cells.ts';
+import type { JudgedFault, JudgedObservation, JudgedRun } from "../runner/judging/index.ts";
+import { defineFormat } from "./format.ts";
+import { csvLine, csvText } from "./words/csv-cells.ts";
 
-const columns = ['time', 't_s', 'took_s', 'probe', 'stream', 'value', 'why', 'phase', 'faults', 'ok', 'failed', 'unknown'] as const;
+const columns = [
+  "time",
+  "t_s",
+  "took_s",
+  "probe",
+  "stream",
+  "value",
+  "why",
+  "phase",
+  "faults",
+  "ok",
+  "failed",
+  "unknown",
+] as const;
 
 /**
- * The time series, for spreadsheets and notebooks: one line for each observation, in the order of time, after RFC 4180 with a
- * header line.
+ * The time series, for spreadsheets and notebooks: one line for each observation, in the order of time, after RFC 4180
+ * with a header line.
  *
- * - `time` is UTC; `t_s` counts seconds from the first fault, or from the run's start when nothing was broken; `took_s` is
- *   until the answer was there.
- * - `value` is good, bad or unknown. `phase` is that of the run; `faults` are those that were in place or had killed by then.
+ * - `time` is UTC; `t_s` counts seconds from the first fault, or from the run's start when nothing was broken; `took_s`
+ *   is until the answer was there.
+ * - `value` is good, bad or unknown. `phase` is that of the run; `faults` are those that were in place or had killed by
+ *   then.
  * - `ok`, `failed` and `unknown` count the requests of a window; they are empty for single questions.
  *
  * A run whose observations were not kept has only the header line.
  */
 export default defineFormat({
-  summary: 'For spreadsheets and notebooks: the time series, one line for each observation.',
-  extension: 'csv',
+  summary: "For spreadsheets and notebooks: the time series, one line for each observation.",
+  extension: "csv",
   timeSeries: true,
-  render: (run) => [...lines(run)].join(''),
+  render: (run) => [...lines(run)].join(""),
   lines,
 });
 
@@ -30,18 +44,26 @@ function* lines(run: JudgedRun): Generator<string> {
   const faultsAt = faultsOf(run.faults);
   for (const one of run.observations ?? []) {
     yield csvLine([
-      utcAt(zeroMs + one.fromMs), secondsOf(one.fromMs), secondsOf(one.toMs - one.fromMs), csvText(one.probe), csvText(one.stream),
-      one.value, csvText(one.why), phaseAt(one.fromMs), faultsAt(one.fromMs), ...requestsOf(one),
+      utcAt(zeroMs + one.fromMs),
+      secondsOf(one.fromMs),
+      secondsOf(one.toMs - one.fromMs),
+      csvText(one.probe),
+      csvText(one.stream),
+      one.value,
+      csvText(one.why),
+      phaseAt(one.fromMs),
+      faultsAt(one.fromMs),
+      ...requestsOf(one),
     ]);
   }
 }
 
 function requestsOf({ requests }: JudgedObservation): string[] {
-  return requests ? [requests.ok, requests.failed, requests.unknown].map(String) : ['', '', ''];
+  return requests ? [requests.ok, requests.failed, requests.unknown].map(String) : ["", "", ""];
 }
 
 function secondsOf(durationMs: number): string {
-  return Number.isFinite(durationMs) ? String(Math.round(durationMs * 1_000) / 1_000_000) : '';
+  return Number.isFinite(durationMs) ? String(Math.round(durationMs * 1_000) / 1_000_000) : "";
 }
 
 /** The time of `t` = 0, in milliseconds since 1970. */
@@ -51,16 +73,19 @@ function zeroOf({ run }: JudgedRun): number {
 
 function utcAt(wallMs: number): string {
   const time = new Date(wallMs);
-  return Number.isNaN(time.getTime()) ? '' : time.toISOString();
+  return Number.isNaN(time.getTime()) ? "" : time.toISOString();
 }
 
 function phasesOf({ phases }: JudgedRun): (atMs: number) => string {
-  return (atMs) => phases.findLast(({ fromMs }) => fromMs <= atMs)?.phase ?? '';
+  return (atMs) => phases.findLast(({ fromMs }) => fromMs <= atMs)?.phase ?? "";
 }
 
 function faultsOf(faults: readonly JudgedFault[]): (atMs: number) => string {
   return (atMs) => {
-    const there = faults.filter(({ injectedMs, undone }) => injectedMs !== null && injectedMs <= atMs && !(undone?.verified && undone.atMs <= atMs));
-    return there.length === 0 ? '' : csvText(there.map(({ id }) => id).join(' '));
+    const there = faults.filter(
+      ({ injectedMs, undone }) =>
+        injectedMs !== null && injectedMs <= atMs && !(undone?.verified && undone.atMs <= atMs),
+    );
+    return there.length === 0 ? "" : csvText(there.map(({ id }) => id).join(" "));
   };
 }

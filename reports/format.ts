@@ -1,6 +1,6 @@
-import { readdir } from 'node:fs/promises';
-import { basename, extname } from 'node:path';
-import type { JudgedRun } from '../runner/judging/index.ts';
+import { readdir } from "node:fs/promises";
+import { basename, extname } from "node:path";
+import type { JudgedRun } from "../runner/judging/index.ts";
 
 /**
  * A way to write a judged run down. **One file right in `reports/` is one format**: its default export is made with
@@ -56,8 +56,8 @@ export function defineFormat(format: Format): Format {
 
 /** Every format that there is, by name: the files next to this one. */
 export async function loadFormats(): Promise<Record<string, Format>> {
-  const own = basename(import.meta.url).replace(/\.[jt]s$/, '');
-  const files = (await readdir(new URL('./', import.meta.url)))
+  const own = basename(import.meta.url).replace(/\.[jt]s$/, "");
+  const files = (await readdir(new URL("./", import.meta.url)))
     .filter((file) => /(?<!\.d)\.[jt]s$/.test(file) && basename(file, extname(file)) !== own)
     .sort();
   const modules = await Promise.all(

@@ -1,10 +1,10 @@
-import { defineFormat } from './format.ts';
-import { visibleJson } from './words/untrusted.ts';
+import { defineFormat } from "./format.ts";
+import { visibleJson } from "./words/untrusted.ts";
 
 /** The report without its single observations, which are in `csv`. `runner/judging/judged-run.ts` declares it. */
 export default defineFormat({
-  summary: 'For programs: the judged run as it is, with a schema version.',
-  extension: 'json',
+  summary: "For programs: the judged run as it is, with a schema version.",
+  extension: "json",
   // Stringifying turns an infinite bound into null.
   render: ({ observations: _, ...told }) => `${visibleJson(JSON.stringify(told, null, 2))}\n`,
 });

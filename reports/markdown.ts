@@ -1,30 +1,49 @@
-import { count } from '../runner/core/counts.ts';
-import { time } from '../runner/core/durations.ts';
-import type { JudgedChange, JudgedFault, JudgedResponses, JudgedRun, MeasuredWork, Recovery } from '../runner/judging/index.ts';
-import { defineFormat } from './format.ts';
-import { callOf, purposeOf } from './words/changes.ts';
-import { consistencyInWords, counterexamples, operationLines } from './words/consistency.ts';
-import { loadCells, loadHeads, shadowsInWords } from './words/loads.ts';
-import { code, codeBlock, details, escaped, fitting, mostCharacters, table } from './words/markdown.ts';
-import { endOfWork, notesBesides, outagesByStep } from './words/measured-work.ts';
-import { recoveryTime, criticalPath, recoveryName, unseenWay } from './words/recoveries.ts';
-import { requestHeads, requestRows } from './words/requests.ts';
-import { inForceInWords, worthInWords } from './words/responses.ts';
-import { responsibility } from './words/responsibility.ts';
-import { targetsByZone } from './words/targets.ts';
-import { moment, momentWithError, nothing, utcOf, zeroOf } from './words/times.ts';
-import { effectInWords, exitMeaning, openFaults, recoverCommand, signs, tally } from './words/verdicts.ts';
+import { count } from "../runner/core/counts.ts";
+import { time } from "../runner/core/durations.ts";
+import type {
+  JudgedChange,
+  JudgedFault,
+  JudgedResponses,
+  JudgedRun,
+  MeasuredWork,
+  Recovery,
+} from "../runner/judging/index.ts";
+import { defineFormat } from "./format.ts";
+import { callOf, purposeOf } from "./words/changes.ts";
+import { consistencyInWords, counterexamples, operationLines } from "./words/consistency.ts";
+import { loadCells, loadHeads, shadowsInWords } from "./words/loads.ts";
+import { code, codeBlock, details, escaped, fitting, mostCharacters, table } from "./words/markdown.ts";
+import { endOfWork, notesBesides, outagesByStep } from "./words/measured-work.ts";
+import { recoveryTime, criticalPath, recoveryName, unseenWay } from "./words/recoveries.ts";
+import { requestHeads, requestRows } from "./words/requests.ts";
+import { inForceInWords, worthInWords } from "./words/responses.ts";
+import { responsibility } from "./words/responsibility.ts";
+import { targetsByZone } from "./words/targets.ts";
+import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
+import { effectInWords, exitMeaning, openFaults, recoverCommand, signs, tally } from "./words/verdicts.ts";
 
 /**
  * The whole stays under the limit of a pull request comment (65 536 characters), whatever the run: each part has
  * its share in bytes, and what doesn't fit is counted.
  */
-const mostBytes = { warning: 4_000, objectives: 15_000, faults: 11_000, overview: 6_000, waterfalls: 12_000, requests: 3_000, loads: 2_000, changes: 4_000, notes: 3_000, counterexample: 1_500, consistency: 500 };
+const mostBytes = {
+  warning: 4_000,
+  objectives: 15_000,
+  faults: 11_000,
+  overview: 6_000,
+  waterfalls: 12_000,
+  requests: 3_000,
+  loads: 2_000,
+  changes: 4_000,
+  notes: 3_000,
+  counterexample: 1_500,
+  consistency: 500,
+};
 
 export default defineFormat({
-  summary: 'For pull requests and chats: the verdict, the SLOs, the recovery of each target, the faults.',
-  extension: 'md',
-  render: (run) => `${fitted(sections(run).filter((section) => section !== '')).join('\n\n')}\n`,
+  summary: "For pull requests and chats: the verdict, the SLOs, the recovery of each target, the faults.",
+  extension: "md",
+  render: (run) => `${fitted(sections(run).filter((section) => section !== "")).join("\n\n")}\n`,
 });
 
 /** Each part has its share, but with heavy escaping the total may still be too long. */
@@ -32,13 +51,13 @@ const wholeBytes = 59_000;
 
 /** All sections when they fit; else as many as do, a line that says so, and how to run it again. */
 function fitted(all: readonly string[]): readonly string[] {
-  const closing = ['… and the rest, which is too long to show here, is in report.json.', ...all.slice(-2)];
-  let sizeBytes = Buffer.byteLength(closing.join('\n\n'));
+  const closing = ["… and the rest, which is too long to show here, is in report.json.", ...all.slice(-2)];
+  let sizeBytes = Buffer.byteLength(closing.join("\n\n"));
   const tooMuch = all.findIndex((section) => (sizeBytes += Buffer.byteLength(section) + 2) > wholeBytes);
   if (tooMuch === -1 || tooMuch >= all.length - 2) return all;
   const kept = all.slice(0, tooMuch);
   // A heading of what is left out says nothing.
-  while (kept.at(-1)?.startsWith('## ')) kept.pop();
+  while (kept.at(-1)?.startsWith("## ")) kept.pop();
   return [...kept, ...closing];
 }
 
@@ -50,35 +69,35 @@ function sections(run: JudgedRun): string[] {
     ...counterexample(run),
     ...surprises(run),
     about(run),
-    '## Objectives',
+    "## Objectives",
     objectives(run),
-    ...(run.measured ? ['## What was measured', work(run, run.measured)] : ['## What was broken', faults(run)]),
-    ...(run.responses ? ['## What was done about it', responses(run, run.responses)] : []),
-    ...(run.waterfall.length > 0 ? ['## Recovery of each target', overview(run), ...waterfalls(run)] : []),
+    ...(run.measured ? ["## What was measured", work(run, run.measured)] : ["## What was broken", faults(run)]),
+    ...(run.responses ? ["## What was done about it", responses(run, run.responses)] : []),
+    ...(run.waterfall.length > 0 ? ["## Recovery of each target", overview(run), ...waterfalls(run)] : []),
     ...consistency(run),
     ...requests(run),
     ...loads(run),
-    ...(run.changes?.length ? ['## Calls that changed something', changes(run.changes)] : []),
-    ...(notesBesides(run).length > 0 ? ['## Notes', notes(run)] : []),
-    ...(run.run.by ? ['## Who ran what', whoRanWhat(run)] : []),
-    '## Run it again',
+    ...(run.changes?.length ? ["## Calls that changed something", changes(run.changes)] : []),
+    ...(notesBesides(run).length > 0 ? ["## Notes", notes(run)] : []),
+    ...(run.run.by ? ["## Who ran what", whoRanWhat(run)] : []),
+    "## Run it again",
     codeBlock(run.run.command),
   ];
 }
 
 function warning(run: JudgedRun): string {
   const open = openFaults(run);
-  if (open.length === 0) return '';
+  if (open.length === 0) return "";
   const lines = open.map((fault) => `> - ${code(fault.id)} (${code(fault.kind)}): ${escaped(state(fault))}`);
   const { shown, more } = fitting(lines, mostBytes.warning);
   return [
-    '> [!CAUTION]',
-    `> **Something may still be broken:** ${count(open.length, 'fault')} with no verified undo.`,
+    "> [!CAUTION]",
+    `> **Something may still be broken:** ${count(open.length, "fault")} with no verified undo.`,
     ...shown,
-    ...(more === 0 ? [] : [`> - … and ${count(more, 'more')}`]),
-    '>',
+    ...(more === 0 ? [] : [`> - … and ${count(more, "more")}`]),
+    ">",
     `> Run ${code(recoverCommand(run))}, then check by hand.`,
-  ].join('\n');
+  ].join("\n");
 }
 
 function about(run: JudgedRun): string {
@@ -86,73 +105,105 @@ function about(run: JudgedRun): string {
     `- Drill ${code(run.run.drill)} in ${code(run.environment.name)}, run ${code(run.run.id)}, seed ${run.run.seed}`,
     `- From ${escaped(utcOf(run.run.startedAt))} to ${escaped(utcOf(run.run.endedAt))} (${time(run.run.endMs - run.run.startMs)})`,
     `- \`t\` counts from ${escaped(zeroOf(run))}`,
-    ...(run.run.unverified ? [`- TLS not verified: ${escaped(run.run.unverified.join('; '), mostCharacters.sentence)}`] : []),
+    ...(run.run.unverified
+      ? [`- TLS not verified: ${escaped(run.run.unverified.join("; "), mostCharacters.sentence)}`]
+      : []),
     `- firedrill ${escaped(run.run.firedrillVersion)}, Node ${escaped(run.run.nodeVersion)}`,
-  ].join('\n');
+  ].join("\n");
 }
 
 function whoRanWhat(run: JudgedRun): string {
-  return responsibility(run).map(({ what, says }) => `- ${what}: ${escaped(says, mostCharacters.sentence)}`).join('\n');
+  return responsibility(run)
+    .map(({ what, says }) => `- ${what}: ${escaped(says, mostCharacters.sentence)}`)
+    .join("\n");
 }
 
 function surprises(run: JudgedRun): readonly string[] {
-  const lines = run.slos.flatMap(({ name, surprise }) => (surprise === undefined ? [] : [`- ${escaped(name)}: ${escaped(surprise, mostCharacters.sentence)}`]));
-  return lines.length === 0 ? [] : ['## Surprises', fitting(lines, mostBytes.notes).shown.join('\n')];
+  const lines = run.slos.flatMap(({ name, surprise }) =>
+    surprise === undefined ? [] : [`- ${escaped(name)}: ${escaped(surprise, mostCharacters.sentence)}`],
+  );
+  return lines.length === 0 ? [] : ["## Surprises", fitting(lines, mostBytes.notes).shown.join("\n")];
 }
 
 function objectives(run: JudgedRun): string {
   const rows = run.slos.map((slo) => [
-    `${signs[slo.verdict]} ${slo.verdict}`, escaped(slo.name), code(slo.probe), escaped(slo.objective), escaped(slo.measured),
-    escaped(slo.margin === '' ? nothing : slo.margin), [escaped(slo.reason), ...(slo.cause === undefined ? [] : [escaped(slo.cause, 2 * mostCharacters.cell)])].join('; '),
+    `${signs[slo.verdict]} ${slo.verdict}`,
+    escaped(slo.name),
+    code(slo.probe),
+    escaped(slo.objective),
+    escaped(slo.measured),
+    escaped(slo.margin === "" ? nothing : slo.margin),
+    [escaped(slo.reason), ...(slo.cause === undefined ? [] : [escaped(slo.cause, 2 * mostCharacters.cell)])].join("; "),
   ]);
-  return `${tally(run)}\n\n${table(['', 'SLO', 'probe', 'objective', 'measured', 'margin', 'why'], rows, mostBytes.objectives)}`;
+  return `${tally(run)}\n\n${table(["", "SLO", "probe", "objective", "measured", "margin", "why"], rows, mostBytes.objectives)}`;
 }
 
 function work(run: JudgedRun, measured: MeasuredWork): string {
-  const says = `${measured.of === 'command' ? code(measured.says) : escaped(measured.says)} ${measured.of === 'command' ? '' : 'It '}${escaped(endOfWork(measured))}. firedrill itself broke nothing.`;
-  const outages = outagesByStep(run).map(({ atMs, stream, lasted, why, after }) => [moment(atMs), code(stream), escaped(lasted), escaped(why), after === undefined ? nothing : code(after)]);
-  return outages.length === 0 ? `${says}\n\nNo outage was seen.` : `${says}\n\n${table(['from', 'what was down', 'for', 'reason', 'after this line of output'], outages, mostBytes.faults)}`;
+  const says = `${measured.of === "command" ? code(measured.says) : escaped(measured.says)} ${measured.of === "command" ? "" : "It "}${escaped(endOfWork(measured))}. firedrill itself broke nothing.`;
+  const outages = outagesByStep(run).map(({ atMs, stream, lasted, why, after }) => [
+    moment(atMs),
+    code(stream),
+    escaped(lasted),
+    escaped(why),
+    after === undefined ? nothing : code(after),
+  ]);
+  return outages.length === 0
+    ? `${says}\n\nNo outage was seen.`
+    : `${says}\n\n${table(["from", "what was down", "for", "reason", "after this line of output"], outages, mostBytes.faults)}`;
 }
 
 function faults(run: JudgedRun): string {
-  if (run.faults.length === 0) return 'Nothing: no fault was injected.';
+  if (run.faults.length === 0) return "Nothing: no fault was injected.";
   const rows = run.faults.map((fault) => [
-    fault.injectedMs === null ? 'not injected' : moment(fault.injectedMs), code(fault.id), code(fault.kind),
-    escaped(targetsByZone(fault.targets)), escaped(state(fault)), escaped(fault.sum),
+    fault.injectedMs === null ? "not injected" : moment(fault.injectedMs),
+    code(fault.id),
+    code(fault.kind),
+    escaped(targetsByZone(fault.targets)),
+    escaped(state(fault)),
+    escaped(fault.sum),
   ]);
-  return table(['when', 'fault', 'kind', 'targets', 'undo', 'quorum'], rows, mostBytes.faults);
+  return table(["when", "fault", "kind", "targets", "undo", "quorum"], rows, mostBytes.faults);
 }
 
 function responses(run: JudgedRun, { given, leftOut }: JudgedResponses): string {
   const lines = [
-    ...(leftOut ? ['The responses of this drill were left out.'] : []),
+    ...(leftOut ? ["The responses of this drill were left out."] : []),
     ...worthInWords(run).map((text) => escaped(text, mostCharacters.sentence)),
-    ...given.map((one) => `${code(one.id)} (${code(one.kind)}) ${escaped(`${inForceInWords(one)}; ${undoState(one)}`, mostCharacters.sentence)}`),
+    ...given.map(
+      (one) =>
+        `${code(one.id)} (${code(one.kind)}) ${escaped(`${inForceInWords(one)}; ${undoState(one)}`, mostCharacters.sentence)}`,
+    ),
   ];
-  return fitting(lines.map((line) => `- ${line}`), mostBytes.notes).shown.join('\n');
+  return fitting(
+    lines.map((line) => `- ${line}`),
+    mostBytes.notes,
+  ).shown.join("\n");
 }
 
 function state(fault: JudgedFault): string {
   const doubt = effectInWords(fault);
-  return `${doubt === null ? '' : `${doubt}; `}${undoState(fault)}`;
+  return `${doubt === null ? "" : `${doubt}; `}${undoState(fault)}`;
 }
 
 function undoState(fault: JudgedFault): string {
-  const failed = fault.error === null ? '' : `failed: ${fault.error}; `;
+  const failed = fault.error === null ? "" : `failed: ${fault.error}; `;
   if (fault.undone !== null) {
-    const how = fault.undone.verified ? 'undone' : 'NOT verified as undone';
+    const how = fault.undone.verified ? "undone" : "NOT verified as undone";
     return `${failed}${how} at ${moment(fault.undone.atMs)}: ${fault.undone.said}`;
   }
   if (fault.open) return `${failed}STILL OPEN`;
-  return fault.error === null ? 'nothing to undo' : `failed: ${fault.error}`;
+  return fault.error === null ? "nothing to undo" : `failed: ${fault.error}`;
 }
 
 function overview(run: JudgedRun): string {
   return table(
-    ['target', 'zone', 'fault', 'recovery', 'slowest step'],
+    ["target", "zone", "fault", "recovery", "slowest step"],
     run.waterfall.map((recovery) => [
-      escaped(recoveryName(recovery)), escaped(recovery.zone), code(recovery.fault),
-      wayBack(recovery, (text) => `**${text}**`), escaped(criticalPath(recovery) ?? nothing),
+      escaped(recoveryName(recovery)),
+      escaped(recovery.zone),
+      code(recovery.fault),
+      wayBack(recovery, (text) => `**${text}**`),
+      escaped(criticalPath(recovery) ?? nothing),
     ]),
     mostBytes.overview,
   );
@@ -162,13 +213,15 @@ function waterfalls(run: JudgedRun): readonly string[] {
   const parts = run.waterfall.map((recovery) => {
     const rows = recovery.steps.map((step) => [
       step.step === recovery.slowest ? `**${escaped(step.step)}** (slowest)` : escaped(step.step),
-      step.at === null ? 'not seen' : momentWithError(step.at), step.tookMs === null ? nothing : time(step.tookMs),
-      escaped(step.source), escaped(step.note),
+      step.at === null ? "not seen" : momentWithError(step.at),
+      step.tookMs === null ? nothing : time(step.tookMs),
+      escaped(step.source),
+      escaped(step.note),
     ]);
-    return details(title(recovery), table(['step', 'at', 'took', 'source', 'note'], rows, mostBytes.waterfalls));
+    return details(title(recovery), table(["step", "at", "took", "source", "note"], rows, mostBytes.waterfalls));
   });
   const { shown, more } = fitting(parts, mostBytes.waterfalls);
-  return more === 0 ? shown : [...shown, `… and ${count(more, 'more target')}, in report.json.`];
+  return more === 0 ? shown : [...shown, `… and ${count(more, "more target")}, in report.json.`];
 }
 
 function title(recovery: Recovery): string {
@@ -182,17 +235,31 @@ function wayBack(recovery: Recovery, marked = (text: string): string => text): s
 
 function requests(run: JudgedRun): readonly string[] {
   const rows = requestRows(run);
-  return rows.length === 0 ? [] : ['## Requests', table(requestHeads, rows.map((row) => row.map((text) => escaped(text))), mostBytes.requests)];
+  return rows.length === 0
+    ? []
+    : [
+        "## Requests",
+        table(
+          requestHeads,
+          rows.map((row) => row.map((text) => escaped(text))),
+          mostBytes.requests,
+        ),
+      ];
 }
 
 function loads(run: JudgedRun): readonly string[] {
   if (!run.loads?.length) return [];
   const rows = run.loads.map((load) => loadCells(load).map((text) => escaped(text)));
   const lines = shadowsInWords(run).flatMap(({ sentence, differences }) => [
-    `- ${escaped(sentence, mostCharacters.sentence)}`, ...differences.map((one) => `  - ${escaped(one, mostCharacters.sentence)}`),
+    `- ${escaped(sentence, mostCharacters.sentence)}`,
+    ...differences.map((one) => `  - ${escaped(one, mostCharacters.sentence)}`),
   ]);
   const { shown, more } = fitting(lines, mostBytes.loads);
-  return ['## Background load', table(loadHeads, rows, mostBytes.loads), (more === 0 ? shown : [...shown, `- … and ${count(more, 'more line')}, in report.json`]).join('\n')];
+  return [
+    "## Background load",
+    table(loadHeads, rows, mostBytes.loads),
+    (more === 0 ? shown : [...shown, `- … and ${count(more, "more line")}, in report.json`]).join("\n"),
+  ];
 }
 
 /** The first alone: the others are in report.json. */
@@ -200,27 +267,42 @@ function counterexample(run: JudgedRun): readonly string[] {
   const [first] = counterexamples(run);
   if (!first) return [];
   const { shown, more } = fitting(operationLines(first.shown), mostBytes.counterexample);
-  const rows = more === 0 ? shown : [...shown, `… and ${count(more, 'more operation')}, in report.json`];
-  return [`## ${escaped(first.check)}: consistency violation`, escaped(first.shown.says, mostCharacters.sentence), codeBlock(rows.join('\n'))];
+  const rows = more === 0 ? shown : [...shown, `… and ${count(more, "more operation")}, in report.json`];
+  return [
+    `## ${escaped(first.check)}: consistency violation`,
+    escaped(first.shown.says, mostCharacters.sentence),
+    codeBlock(rows.join("\n")),
+  ];
 }
 
 function consistency(run: JudgedRun): readonly string[] {
   if (!run.consistency?.length) return [];
   const lines = run.consistency.flatMap((one) => {
     const { verdict, cost } = consistencyInWords(one);
-    return [`- ${code(one.probe)}: ${escaped(verdict, mostCharacters.sentence)}`, ...(cost === null ? [] : [`  - ${escaped(cost)}`])];
+    return [
+      `- ${code(one.probe)}: ${escaped(verdict, mostCharacters.sentence)}`,
+      ...(cost === null ? [] : [`  - ${escaped(cost)}`]),
+    ];
   });
-  return ['## Consistency', fitting(lines, mostBytes.consistency).shown.join('\n')];
+  return ["## Consistency", fitting(lines, mostBytes.consistency).shown.join("\n")];
 }
 
 function changes(all: readonly JudgedChange[]): string {
   const rows = all.map((change) => [
-    moment(change.atMs), code(callOf(change)), escaped(change.target), escaped(purposeOf(change)), change.requestId === null ? nothing : code(change.requestId), escaped(change.outcome),
+    moment(change.atMs),
+    code(callOf(change)),
+    escaped(change.target),
+    escaped(purposeOf(change)),
+    change.requestId === null ? nothing : code(change.requestId),
+    escaped(change.outcome),
   ]);
-  return table(['when', 'call', 'on', 'for', 'request id', 'outcome'], rows, mostBytes.changes);
+  return table(["when", "call", "on", "for", "request id", "outcome"], rows, mostBytes.changes);
 }
 
 function notes(run: JudgedRun): string {
-  const { shown, more } = fitting(notesBesides(run).map((note) => `- ${moment(note.atMs)} ${escaped(note.text)}`), mostBytes.notes);
-  return (more === 0 ? shown : [...shown, `- … and ${more} more`]).join('\n');
+  const { shown, more } = fitting(
+    notesBesides(run).map((note) => `- ${moment(note.atMs)} ${escaped(note.text)}`),
+    mostBytes.notes,
+  );
+  return (more === 0 ? shown : [...shown, `- … and ${more} more`]).join("\n");
 }

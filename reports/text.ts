@@ -1,20 +1,20 @@
-import { count } from '../runner/core/counts.ts';
-import { listed } from '../runner/core/lists.ts';
-import type { JudgedFault, JudgedRun } from '../runner/judging/index.ts';
-import { defineFormat, plainStyle, type Style } from './format.ts';
-import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from './words/columns.ts';
-import { consistencyInWords, counterexamples, operationLines } from './words/consistency.ts';
-import { cut } from './words/lists.ts';
-import { shadowsInWords } from './words/loads.ts';
-import { recoveryTime, criticalPath, recoveryName, unseenWay } from './words/recoveries.ts';
-import { loadRows, requestHeads, requestRows } from './words/requests.ts';
-import { inForceInWords, worthInWords } from './words/responses.ts';
-import { responsibility } from './words/responsibility.ts';
-import { targetsByZone } from './words/targets.ts';
-import { endOfWork, notesBesides, outagesByStep } from './words/measured-work.ts';
-import { moment, nothing, utcOf, zeroOf } from './words/times.ts';
-import { visible } from './words/untrusted.ts';
-import { effectInWords, openFaults, reasonOf, recoverCommand, signs } from './words/verdicts.ts';
+import { count } from "../runner/core/counts.ts";
+import { listed } from "../runner/core/lists.ts";
+import type { JudgedFault, JudgedRun } from "../runner/judging/index.ts";
+import { defineFormat, plainStyle, type Style } from "./format.ts";
+import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "./words/columns.ts";
+import { consistencyInWords, counterexamples, operationLines } from "./words/consistency.ts";
+import { cut } from "./words/lists.ts";
+import { shadowsInWords } from "./words/loads.ts";
+import { recoveryTime, criticalPath, recoveryName, unseenWay } from "./words/recoveries.ts";
+import { loadRows, requestHeads, requestRows } from "./words/requests.ts";
+import { inForceInWords, worthInWords } from "./words/responses.ts";
+import { responsibility } from "./words/responsibility.ts";
+import { targetsByZone } from "./words/targets.ts";
+import { endOfWork, notesBesides, outagesByStep } from "./words/measured-work.ts";
+import { moment, nothing, utcOf, zeroOf } from "./words/times.ts";
+import { visible } from "./words/untrusted.ts";
+import { effectInWords, openFaults, reasonOf, recoverCommand, signs } from "./words/verdicts.ts";
 
 /** What fits a screen; the other formats have the rest. */
 const most = { faults: 12, recoveries: 12, requests: 12, slos: 40, notes: 5, operations: 12 };
@@ -26,11 +26,25 @@ const widest = 60;
 const signWidth = 18;
 
 export default defineFormat({
-  summary: 'For the terminal: short, and the verdict comes last, where the eye is.',
+  summary: "For the terminal: short, and the verdict comes last, where the eye is.",
   extension: null,
   render(run, style = plainStyle) {
-    const sections = [about(run, style), work(run, style), faults(run, style), responses(run, style), recoveries(run, style), requests(run, style), notes(run, style), consistency(run, style), surprises(run, style), verdict(run, style)];
-    return `${sections.filter((lines) => lines.length > 0).map((lines) => lines.join('\n')).join('\n\n')}\n`;
+    const sections = [
+      about(run, style),
+      work(run, style),
+      faults(run, style),
+      responses(run, style),
+      recoveries(run, style),
+      requests(run, style),
+      notes(run, style),
+      consistency(run, style),
+      surprises(run, style),
+      verdict(run, style),
+    ];
+    return `${sections
+      .filter((lines) => lines.length > 0)
+      .map((lines) => lines.join("\n"))
+      .join("\n\n")}\n`;
   },
 });
 
@@ -42,7 +56,9 @@ function about(run: JudgedRun, style: Style): string[] {
     ...faint(
       run.run.firstFaultAt === null
         ? `nothing was broken; started ${visible(utcOf(run.run.startedAt))}`
-        : run.measured ? `t counts from ${visible(zeroOf(run))}` : `first fault ${visible(utcOf(run.run.firstFaultAt))}, which t counts from`,
+        : run.measured
+          ? `t counts from ${visible(zeroOf(run))}`
+          : `first fault ${visible(utcOf(run.run.firstFaultAt))}, which t counts from`,
     ),
     ...(run.run.unverified ?? []).flatMap((one) => sentenceLines(`TLS not verified: ${visible(one)}`, style.columns)),
     ...responsibility(run).flatMap(({ what, says }) => faint(`${what} ${visible(says)}`)),
@@ -53,32 +69,52 @@ function about(run: JudgedRun, style: Style): string[] {
 function work(run: JudgedRun, style: Style): string[] {
   if (!run.measured) return [];
   const { shown, more } = cut(outagesByStep(run), most.recoveries);
-  const rows = shown.map(({ atMs, stream, lasted, after }) => [moment(atMs), visible(stream), lasted, after === undefined ? '' : `after: ${visible(after)}`]);
-  const says = `${run.measured.of === 'command' ? 'The command' : 'The measurement'} ${endOfWork(run.measured)}`;
-  return [style.strong(visible(says)), ...(rows.length > 0 ? indented(rows, style) : ['  no outage was seen']), ...rest(more, 'time')];
+  const rows = shown.map(({ atMs, stream, lasted, after }) => [
+    moment(atMs),
+    visible(stream),
+    lasted,
+    after === undefined ? "" : `after: ${visible(after)}`,
+  ]);
+  const says = `${run.measured.of === "command" ? "The command" : "The measurement"} ${endOfWork(run.measured)}`;
+  return [
+    style.strong(visible(says)),
+    ...(rows.length > 0 ? indented(rows, style) : ["  no outage was seen"]),
+    ...rest(more, "time"),
+  ];
 }
 
 function faults(run: JudgedRun, style: Style): string[] {
   if (run.faults.length === 0 || run.measured) return [];
   const { shown, more } = cut(run.faults, most.faults);
   const rows = shown.map((fault) => [
-    fault.injectedMs === null ? 'not done' : moment(fault.injectedMs), visible(fault.id), visible(fault.kind),
+    fault.injectedMs === null ? "not done" : moment(fault.injectedMs),
+    visible(fault.id),
+    visible(fault.kind),
     `${visible(targetsByZone(fault.targets))}${faultState(fault)}`,
   ]);
-  return [style.strong('Injected'), ...indented(rows, style, [[3, '']]), ...rest(more, 'fault')];
+  return [style.strong("Injected"), ...indented(rows, style, [[3, ""]]), ...rest(more, "fault")];
 }
 
 /** What was done about the faults, and what that was worth. */
 function responses(run: JudgedRun, style: Style): string[] {
   if (!run.responses) return [];
-  const given = run.responses.given.map((one) => [one.injectedMs === null ? 'not done' : moment(one.injectedMs), visible(one.id), visible(one.kind), `${visible(inForceInWords(one))}${one.open ? ', STILL OPEN' : ''}`]);
+  const given = run.responses.given.map((one) => [
+    one.injectedMs === null ? "not done" : moment(one.injectedMs),
+    visible(one.id),
+    visible(one.kind),
+    `${visible(inForceInWords(one))}${one.open ? ", STILL OPEN" : ""}`,
+  ]);
   const worth = worthInWords(run);
-  return [style.strong(run.responses.leftOut ? 'Responses were left out' : 'Responses'), ...indented(given, style), ...sentences(worth, style)];
+  return [
+    style.strong(run.responses.leftOut ? "Responses were left out" : "Responses"),
+    ...indented(given, style),
+    ...sentences(worth, style),
+  ];
 }
 
 function faultState(fault: JudgedFault): string {
   const doubt = effectInWords(fault);
-  const failed = `${doubt === null ? '' : `; ${visible(doubt)}`}${fault.error === null ? '' : `, failed: ${visible(fault.error)}`}`;
+  const failed = `${doubt === null ? "" : `; ${visible(doubt)}`}${fault.error === null ? "" : `, failed: ${visible(fault.error)}`}`;
   if (fault.open) return `${failed}, STILL OPEN`;
   return fault.undone === null ? failed : `${failed}, undone at ${moment(fault.undone.atMs)}`;
 }
@@ -90,25 +126,53 @@ function recoveries(run: JudgedRun, style: Style): string[] {
     const slowest = criticalPath(recovery);
     const missing = recovery.steps.filter((step) => step.at === null).map((step) => step.step);
     return [
-      visible(recoveryName(recovery)), visible(recovery.zone),
+      visible(recoveryName(recovery)),
+      visible(recovery.zone),
       visible(recoveryTime(recovery) ?? unseenWay(recovery)),
-      missing.length > 0 ? `not seen: ${visible(listed(missing, 3))}` : slowest === null ? '' : `slowest: ${visible(slowest)}`,
+      missing.length > 0
+        ? `not seen: ${visible(listed(missing, 3))}`
+        : slowest === null
+          ? ""
+          : `slowest: ${visible(slowest)}`,
     ];
   });
-  return [style.strong('Recovery'), ...indented(rows, style, [[3, '']]), ...rest(more, 'target')];
+  return [style.strong("Recovery"), ...indented(rows, style, [[3, ""]]), ...rest(more, "target")];
 }
 
 function requests(run: JudgedRun, style: Style): string[] {
   const rows = [...requestRows(run), ...loadRows(run)];
   if (rows.length === 0) return [];
   const { shown, more } = cut(rows, most.requests);
-  return [style.strong('Requests'), ...indentedTable({ heads: requestHeads, rows: shown.map((row) => row.map(visible)), spare: [[4, 'failed'], [1, 'stands'], [3, 'p50 / p99 / p99.9']] }, style.columns, widest), ...rest(more, 'stream'), ...shadows(run, style)];
+  return [
+    style.strong("Requests"),
+    ...indentedTable(
+      {
+        heads: requestHeads,
+        rows: shown.map((row) => row.map(visible)),
+        spare: [
+          [4, "failed"],
+          [1, "stands"],
+          [3, "p50 / p99 / p99.9"],
+        ],
+      },
+      style.columns,
+      widest,
+    ),
+    ...rest(more, "stream"),
+    ...shadows(run, style),
+  ];
 }
 
 /** Of what differed the first is enough here; the other formats have the rest. */
 function shadows(run: JudgedRun, style: Style): string[] {
   const { shown, more } = cut(shadowsInWords(run), most.requests);
-  return [...shown.flatMap(({ sentence, differences }) => [...sentences([sentence], style), ...sentences(differences.slice(0, 1), style, 4)]), ...rest(more, 'shadow')];
+  return [
+    ...shown.flatMap(({ sentence, differences }) => [
+      ...sentences([sentence], style),
+      ...sentences(differences.slice(0, 1), style, 4),
+    ]),
+    ...rest(more, "shadow"),
+  ];
 }
 
 function notes(run: JudgedRun, style: Style): string[] {
@@ -116,8 +180,8 @@ function notes(run: JudgedRun, style: Style): string[] {
   if (all.length === 0) return [];
   const { shown, more } = cut(all, most.notes);
   const rows = shown.map((note) => [moment(note.atMs), visible(note.text)]);
-  const lines = style.columns === undefined ? rows.map((row) => `  ${row.join('  ')}`) : indented(rows, style);
-  return [style.strong('Notes'), ...lines, ...rest(more, 'note')];
+  const lines = style.columns === undefined ? rows.map((row) => `  ${row.join("  ")}`) : indented(rows, style);
+  return [style.strong("Notes"), ...lines, ...rest(more, "note")];
 }
 
 /** The counterexample in words, where there is one, and a line for each probe that has recorded a history. */
@@ -129,34 +193,50 @@ function consistency(run: JudgedRun, style: Style): string[] {
     return [`${one.probe}: ${words.verdict}`, ...(words.cost === null ? [] : [words.cost])];
   });
   const { shown, more } = cut(first ? operationLines(first.shown) : [], most.operations);
-  const counterexample = first ? [...sentences([first.shown.says], style).map(style.broken), ...sentences(shown, style, 4), ...rest(more, 'operation')] : [];
-  return [style.strong('Consistency'), ...counterexample, ...sentences(lines, style)];
+  const counterexample = first
+    ? [
+        ...sentences([first.shown.says], style).map(style.broken),
+        ...sentences(shown, style, 4),
+        ...rest(more, "operation"),
+      ]
+    : [];
+  return [style.strong("Consistency"), ...counterexample, ...sentences(lines, style)];
 }
 
 /** Surprises are what drills are run for, so they go right above the verdicts. */
 function surprises(run: JudgedRun, style: Style): string[] {
-  const rows = run.slos.flatMap(({ name, surprise }) => (surprise === undefined ? [] : [[visible(name), visible(surprise)]]));
-  return rows.length === 0 ? [] : [style.strong('Surprises'), ...indented(rows, style)];
+  const rows = run.slos.flatMap(({ name, surprise }) =>
+    surprise === undefined ? [] : [[visible(name), visible(surprise)]],
+  );
+  return rows.length === 0 ? [] : [style.strong("Surprises"), ...indented(rows, style)];
 }
 
 /** The warning about what may still be broken, the table, and the verdict as the last line. */
 function verdict(run: JudgedRun, style: Style): string[] {
   const open = openFaults(run);
   const { shown, more } = cut(run.slos, most.slos);
-  const rows = shown.map((slo) => [visible(slo.name), visible(slo.measured), visible(slo.margin === '' ? nothing : slo.margin)]);
-  const [head, ...table] = tableLines({ heads: ['SLO', 'measured', 'margin'], rows, spare: [[2, '']] }, style.columns === undefined ? undefined : style.columns - signWidth, widest);
+  const rows = shown.map((slo) => [
+    visible(slo.name),
+    visible(slo.measured),
+    visible(slo.margin === "" ? nothing : slo.margin),
+  ]);
+  const [head, ...table] = tableLines(
+    { heads: ["SLO", "measured", "margin"], rows, spare: [[2, ""]] },
+    style.columns === undefined ? undefined : style.columns - signWidth,
+    widest,
+  );
   return [
     ...open
       .map((fault) => `${visible(fault.id)} (${visible(fault.kind)}) has no verified undo.`)
       .flatMap((what) => sentenceLines(`Something may still be broken: ${what}`, style.columns).map(style.broken)),
-    ...(open.length > 0 ? [style.broken(`Run: ${visible(recoverCommand(run))}`), ''] : []),
-    ...head!.map((line) => style.faint(`${' '.repeat(signWidth)}${line}`)),
+    ...(open.length > 0 ? [style.broken(`Run: ${visible(recoverCommand(run))}`), ""] : []),
+    ...head!.map((line) => style.faint(`${" ".repeat(signWidth)}${line}`)),
     ...shown.flatMap((slo, index) => [
       `  ${style[slo.verdict](`${signs[slo.verdict]} ${slo.verdict}`.padEnd(signWidth - 2))}${table[index]![0]!}`,
-      ...[...table[index]!.slice(1), ...why(slo, style)].map((line) => `${' '.repeat(signWidth)}${line}`),
+      ...[...table[index]!.slice(1), ...why(slo, style)].map((line) => `${" ".repeat(signWidth)}${line}`),
     ]),
-    ...rest(more, 'SLO'),
-    '',
+    ...rest(more, "SLO"),
+    "",
     ...lastLines(run, style),
   ];
 }
@@ -168,21 +248,27 @@ function lastLines(run: JudgedRun, style: Style): string[] {
   const [first, ...more] = sentenceLines(`${word} ${visible(run.verdict.summary)}`, style.columns);
   const lines = [`${style[value](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
   const last = more.at(-1) ?? first!;
-  return last.length + 1 + exit.length <= (style.columns ?? Infinity) ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`] : [...lines, style.faint(exit)];
+  return last.length + 1 + exit.length <= (style.columns ?? Infinity)
+    ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`]
+    : [...lines, style.faint(exit)];
 }
 
 /** What held needs no explanation here; the other formats have it. */
-function why(slo: JudgedRun['slos'][number], style: Style): string[] {
-  if (slo.verdict === 'held') return [];
+function why(slo: JudgedRun["slos"][number], style: Style): string[] {
+  if (slo.verdict === "held") return [];
   const text = visible(`${slo.objective}: ${reasonOf(slo)}`);
-  return sentenceLines(text, style.columns === undefined ? undefined : style.columns - signWidth).map((line) => style.faint(line));
+  return sentenceLines(text, style.columns === undefined ? undefined : style.columns - signWidth).map((line) =>
+    style.faint(line),
+  );
 }
 
 function sentences(texts: readonly string[], { columns }: Style, indent = 2): string[] {
-  return texts.flatMap((text) => sentenceLines(visible(text), columns && columns - indent)).map((line) => `${' '.repeat(indent)}${line}`);
+  return texts
+    .flatMap((text) => sentenceLines(visible(text), columns && columns - indent))
+    .map((line) => `${" ".repeat(indent)}${line}`);
 }
 
-function indented(rows: Table['rows'], { columns }: Style, spare: Table['spare'] = []): string[] {
+function indented(rows: Table["rows"], { columns }: Style, spare: Table["spare"] = []): string[] {
   return indentedTable({ rows, spare }, columns, widest);
 }
 

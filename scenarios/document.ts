@@ -1,9 +1,9 @@
-import type { z } from 'zod';
-import { check, describeOther } from './issues.ts';
-import { isMapping, type Report } from './parameters.ts';
-import { refusalOf, ScenarioError } from './problem.ts';
-import { FileRefused, readText } from './read-file.ts';
-import { pathText, readYaml, sizeLimitBytes, type Finding, type YamlTree } from './yaml-tree.ts';
+import type { z } from "zod";
+import { check, describeOther } from "./issues.ts";
+import { isMapping, type Report } from "./parameters.ts";
+import { refusalOf, ScenarioError } from "./problem.ts";
+import { FileRefused, readText } from "./read-file.ts";
+import { pathText, readYaml, sizeLimitBytes, type Finding, type YamlTree } from "./yaml-tree.ts";
 
 /** A kind of file other than a drill, such as `gameday.yaml`: a mapping, checked by one schema. */
 export interface DocumentKind<T extends z.ZodType> {
@@ -24,7 +24,7 @@ export interface DocumentKind<T extends z.ZodType> {
 export function loadDocument<T extends z.ZodType, R = z.output<T>>(
   text: string,
   file: string,
-  { schema, what, having = '' }: DocumentKind<T>,
+  { schema, what, having = "" }: DocumentKind<T>,
   finish: (checked: z.output<T>, report: Report, tree: YamlTree) => R = (checked) => checked as R,
 ): R {
   const tree = readYaml(text, { what });
@@ -33,7 +33,8 @@ export function loadDocument<T extends z.ZodType, R = z.output<T>>(
     // Skip follow-on errors of a value that could not be read.
     if (!tree.unreadable.has(pathText(path))) findings.push({ offset: tree.offsetOf(path, of), text: message });
   };
-  if (findings.length === 0 && !isMapping(tree.value)) report([], 'value', `${what} is ${describeOther(tree.value)}; give a mapping${having}`);
+  if (findings.length === 0 && !isMapping(tree.value))
+    report([], "value", `${what} is ${describeOther(tree.value)}; give a mapping${having}`);
   const checked = isMapping(tree.value) ? check({ schema, value: tree.value, path: [], report, what }) : undefined;
   if (findings.length > 0) throw refusalOf(file, tree, findings);
   const finished = finish(checked as z.output<T>, report, tree);

@@ -1,10 +1,10 @@
-import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { basename, dirname, join, relative, resolve } from 'node:path';
-import { nearest } from './nearest.ts';
-import { ScenarioError } from './problem.ts';
-import { FileRefused, readWhole, refuseWayOut, textOf } from './read-file.ts';
-import { sizeLimitBytes } from './yaml-tree.ts';
+import { existsSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { nearest } from "./nearest.ts";
+import { ScenarioError } from "./problem.ts";
+import { FileRefused, readWhole, refuseWayOut, textOf } from "./read-file.ts";
+import { sizeLimitBytes } from "./yaml-tree.ts";
 
 /** A drill's file and its contents. */
 export interface DrillFile {
@@ -21,12 +21,17 @@ export interface DrillFile {
 const mostNamed = 3;
 
 /** The built package keeps the catalogue beside `dist`, at the same path as in the sources. */
-const folder = [join(import.meta.dirname, 'catalogue'), join(import.meta.dirname, '../../scenarios/catalogue')].find((path) => existsSync(path))!;
+const folder = [join(import.meta.dirname, "catalogue"), join(import.meta.dirname, "../../scenarios/catalogue")].find(
+  (path) => existsSync(path),
+)!;
 
 /** The names of the drills that ship, in order. */
 export async function catalogue(): Promise<string[]> {
   const files = await readdir(folder);
-  return files.filter((file) => file.endsWith('.yaml')).map((file) => basename(file, '.yaml')).sort();
+  return files
+    .filter((file) => file.endsWith(".yaml"))
+    .map((file) => basename(file, ".yaml"))
+    .sort();
 }
 
 /**
@@ -37,12 +42,17 @@ export async function catalogue(): Promise<string[]> {
 export async function findDrill(nameOrPath: string): Promise<DrillFile> {
   const byName = join(folder, `${nameOrPath}.yaml`);
   const path = /^[a-z][a-z0-9-]*$/.test(nameOrPath) && existsSync(byName) ? byName : resolve(nameOrPath);
-  const inCatalogue = dirname(path) === folder && path.endsWith('.yaml');
-  const file = relative('.', path);
+  const inCatalogue = dirname(path) === folder && path.endsWith(".yaml");
+  const file = relative(".", path);
   try {
     await refuseWayOut(path);
     const bytes = await readWhole(path, sizeLimitBytes);
-    return { file: file.startsWith('..') ? path : file, text: textOf(bytes), bytes, catalogueName: inCatalogue ? basename(path, '.yaml') : undefined };
+    return {
+      file: file.startsWith("..") ? path : file,
+      text: textOf(bytes),
+      bytes,
+      catalogueName: inCatalogue ? basename(path, ".yaml") : undefined,
+    };
   } catch (error) {
     throw new ScenarioError(nameOrPath, [{ at: null, text: await whyNot(nameOrPath, error) }], { cause: error });
   }
@@ -50,9 +60,9 @@ export async function findDrill(nameOrPath: string): Promise<DrillFile> {
 
 async function whyNot(nameOrPath: string, error: unknown): Promise<string> {
   if (!(error instanceof FileRefused)) throw error;
-  if (error.code !== 'ENOENT') return `the drill ${nameOrPath} ${error.message}`;
-  const near = nearestDrills(basename(nameOrPath, '.yaml'), await catalogue());
-  return `there is no drill or file "${nameOrPath}"; ${near.length === 0 ? '' : `did you mean ${near.join(' or ')}? `}give a path, or a name that firedrill list drills shows`;
+  if (error.code !== "ENOENT") return `the drill ${nameOrPath} ${error.message}`;
+  const near = nearestDrills(basename(nameOrPath, ".yaml"), await catalogue());
+  return `there is no drill or file "${nameOrPath}"; ${near.length === 0 ? "" : `did you mean ${near.join(" or ")}? `}give a path, or a name that firedrill list drills shows`;
 }
 
 /** The closest spelling, or else a few drills that share the most words with it. */
@@ -60,6 +70,9 @@ function nearestDrills(name: string, names: readonly string[]): string[] {
   const near = nearest(name, names);
   if (near !== undefined) return [near];
   const words = new Set(name.toLowerCase().split(/[^a-z]+/));
-  const inCommon = (one: string): number => one.split('-').filter((word) => words.has(word)).length;
-  return names.filter((one) => inCommon(one) > 0).toSorted((a, b) => inCommon(b) - inCommon(a)).slice(0, mostNamed);
+  const inCommon = (one: string): number => one.split("-").filter((word) => words.has(word)).length;
+  return names
+    .filter((one) => inCommon(one) > 0)
+    .toSorted((a, b) => inCommon(b) - inCommon(a))
+    .slice(0, mostNamed);
 }

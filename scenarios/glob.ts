@@ -1,13 +1,17 @@
-/** Whether a glob is one that {@link matchesGlob} understands: relative to the repository root, with `*`, `**`, `?`, `{a,b}`. */
+/**
+ * Whether a glob is one that {@link matchesGlob} understands: relative to the repository root, with `*`, `**`, `?`,
+ * `{a,b}`.
+ */
 export function isGlob(glob: string): boolean {
-  return glob !== '' && !/^[!/]|[[\]\\]|^\.\.?\/|\/$/.test(glob) && /^(?:[^{}]|\{[^{}]+\})*$/.test(glob);
+  return glob !== "" && !/^[!/]|[[\]\\]|^\.\.?\/|\/$/.test(glob) && /^(?:[^{}]|\{[^{}]+\})*$/.test(glob);
 }
 
 /**
- * Whether a path matches a glob. `*` and `?` match within one path segment, `**` any number of folders, `{a,b}` either alternative.
+ * Whether a path matches a glob. `*` and `?` match within one path segment, `**` any number of folders, `{a,b}` either
+ * alternative.
  *
- * Walks the glob once, tracking every position in the path that it could have reached. As a regular expression, a glob with a
- * few stars could backtrack for years.
+ * Walks the glob once, tracking every position in the path that it could have reached. As a regular expression, a glob
+ * with a few stars could backtrack for years.
  *
  * @param path with slashes, relative to the same root as the glob
  */
@@ -28,14 +32,20 @@ function after(tokens: readonly string[], from: Places, path: readonly string[])
 }
 
 function step(token: string, from: Places, path: readonly string[]): Places {
-  if (token === '**/') return folders(from, path);
-  if (token === '**') return onwards(from, path, () => true);
-  if (token === '*') return onwards(from, path, (character) => character !== '/');
-  if (token.length > 1 && token.startsWith('{')) {
+  if (token === "**/") return folders(from, path);
+  if (token === "**") return onwards(from, path, () => true);
+  if (token === "*") return onwards(from, path, (character) => character !== "/");
+  if (token.length > 1 && token.startsWith("{")) {
     // Inside braces, `**` is just two stars and doesn't cross folders.
-    return new Set(token.slice(1, -1).split(',').flatMap((choice) => [...after([...choice], from, path)]));
+    return new Set(
+      token
+        .slice(1, -1)
+        .split(",")
+        .flatMap((choice) => [...after([...choice], from, path)]),
+    );
   }
-  const fits = (character: string | undefined): boolean => (token === '?' ? character !== undefined && character !== '/' : character === token);
+  const fits = (character: string | undefined): boolean =>
+    token === "?" ? character !== undefined && character !== "/" : character === token;
   return new Set([...from].filter((place) => fits(path[place])).map((place) => place + 1));
 }
 
@@ -50,8 +60,8 @@ function onwards(from: Places, path: readonly string[], fits: (character: string
 function folders(from: Places, path: readonly string[]): Places {
   const places = new Set(from);
   for (const [place, character] of path.entries()) {
-    if (!places.has(place) || character === '/') continue;
-    const slash = path.indexOf('/', place);
+    if (!places.has(place) || character === "/") continue;
+    const slash = path.indexOf("/", place);
     if (slash !== -1) places.add(slash + 1);
   }
   return places;

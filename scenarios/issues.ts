@@ -1,9 +1,9 @@
-import type { z } from 'zod';
-import { suggest } from './nearest.ts';
-import { isMapping, type Report } from './parameters.ts';
-import { withoutPasswords } from './passwords.ts';
-import { oddSpaceIn } from './yaml-slips.ts';
-import { pathText, type Path } from './yaml-tree.ts';
+import type { z } from "zod";
+import { suggest } from "./nearest.ts";
+import { isMapping, type Report } from "./parameters.ts";
+import { withoutPasswords } from "./passwords.ts";
+import { oddSpaceIn } from "./yaml-slips.ts";
+import { pathText, type Path } from "./yaml-tree.ts";
 
 export interface CheckInput {
   readonly schema: z.ZodType;
@@ -24,24 +24,37 @@ export interface CheckInput {
  *
  * @returns the parsed part; undefined when something was wrong
  */
-export function check({ schema, value, path, report, unknownKey, what = 'the drill', secret = () => false }: CheckInput): unknown {
+export function check({
+  schema,
+  value,
+  path,
+  report,
+  unknownKey,
+  what = "the drill",
+  secret = () => false,
+}: CheckInput): unknown {
   const result = schema.safeParse(value, { error: accepted });
   if (result.success) return result.data;
   for (const issue of result.error.issues) {
     const issuePath = [...path, ...issue.path];
     const where = pathText(issuePath) || what;
-    if (issue.code === 'unrecognized_keys') {
+    if (issue.code === "unrecognized_keys") {
       for (const key of issue.keys) {
-        const known = issue.message.split(' ').filter((word) => word !== '');
-        const text = unknownKey?.(issuePath, key) ?? `is not known here; ${suggest(key, known, 'keys')}`;
-        report([...issuePath, key], 'key', `${pathText([...issuePath, key])} ${text}`);
+        const known = issue.message.split(" ").filter((word) => word !== "");
+        const text = unknownKey?.(issuePath, key) ?? `is not known here; ${suggest(key, known, "keys")}`;
+        report([...issuePath, key], "key", `${pathText([...issuePath, key])} ${text}`);
       }
-    } else if (issue.code === 'invalid_key') {
-      report(issuePath, 'key', `${where} has an invalid name; ${issue.issues[0]?.message ?? issue.message}`);
+    } else if (issue.code === "invalid_key") {
+      report(issuePath, "key", `${where} has an invalid name; ${issue.issues[0]?.message ?? issue.message}`);
     } else {
       const found = at(value, issue.path);
-      if (found === undefined) report(issuePath, 'value', `${where} is missing; ${issue.message}`);
-      else report(issuePath, 'value', `${where} is ${secret(issuePath) ? kindOf(found) : describe(found)}; ${issue.message}`);
+      if (found === undefined) report(issuePath, "value", `${where} is missing; ${issue.message}`);
+      else
+        report(
+          issuePath,
+          "value",
+          `${where} is ${secret(issuePath) ? kindOf(found) : describe(found)}; ${issue.message}`,
+        );
     }
   }
   return undefined;
@@ -50,26 +63,28 @@ export function check({ schema, value, path, report, unknownKey, what = 'the dri
 /** What would be accepted, where the schema itself doesn't say. */
 function accepted(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
-    case 'invalid_type': {
+    case "invalid_type": {
       const expected = `give ${typeNames[issue.expected] ?? `a value of type ${issue.expected}`}`;
-      const scalar = typeof issue.input === 'number' || typeof issue.input === 'boolean';
-      return issue.expected === 'string' && scalar ? `${expected}: put it in quotes` : expected;
+      const scalar = typeof issue.input === "number" || typeof issue.input === "boolean";
+      return issue.expected === "string" && scalar ? `${expected}: put it in quotes` : expected;
     }
-    case 'invalid_value': {
+    case "invalid_value": {
       const values = issue.values.map(String);
       if (values.length === 1) return `give ${values[0]}, or leave it out`;
-      return typeof issue.input === 'string' ? suggest(issue.input, values, 'accepted') : `give one of ${values.join(', ')}`;
+      return typeof issue.input === "string"
+        ? suggest(issue.input, values, "accepted")
+        : `give one of ${values.join(", ")}`;
     }
-    case 'too_small':
-      if (issue.origin === 'string') return 'give a non-empty string';
-      if (issue.origin === 'array') return `give at least ${issue.minimum}`;
-      return `give ${issue.inclusive === false ? 'more than' : 'at least'} ${issue.minimum}`;
-    case 'too_big':
-      return `give ${issue.inclusive === false ? 'less than' : 'at most'} ${issue.maximum}`;
-    case 'unrecognized_keys': {
+    case "too_small":
+      if (issue.origin === "string") return "give a non-empty string";
+      if (issue.origin === "array") return `give at least ${issue.minimum}`;
+      return `give ${issue.inclusive === false ? "more than" : "at least"} ${issue.minimum}`;
+    case "too_big":
+      return `give ${issue.inclusive === false ? "less than" : "at most"} ${issue.maximum}`;
+    case "unrecognized_keys": {
       // The schema is only available here, so its keys are passed on in the message.
       const { def } = issue.inst?._zod ?? {};
-      return def && 'shape' in def ? Object.keys(def.shape as object).join(' ') : '';
+      return def && "shape" in def ? Object.keys(def.shape as object).join(" ") : "";
     }
     default:
       return undefined;
@@ -77,19 +92,19 @@ function accepted(issue: z.core.$ZodRawIssue): string | undefined {
 }
 
 const typeNames: Readonly<Record<string, string>> = {
-  string: 'a string',
-  number: 'a number',
-  int: 'a whole number',
-  boolean: 'true or false',
-  object: 'a mapping',
-  record: 'a mapping',
-  array: 'a list',
+  string: "a string",
+  number: "a number",
+  int: "a whole number",
+  boolean: "true or false",
+  object: "a mapping",
+  record: "a mapping",
+  array: "a list",
 };
 
 function at(value: unknown, path: Path): unknown {
   let found = value;
   for (const key of path) {
-    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined;
+    if (typeof found !== "object" || found === null || !Object.hasOwn(found, key)) return undefined;
     found = (found as Record<PropertyKey, unknown>)[key];
   }
   return found;
@@ -97,25 +112,27 @@ function at(value: unknown, path: Path): unknown {
 
 /** Describes a value that may be a secret, without showing it. */
 function kindOf(value: unknown): string {
-  if (value === null || value === '') return 'empty';
-  if (Array.isArray(value)) return 'a list';
-  return isMapping(value) ? 'a mapping' : `a ${typeof value} that is not shown`;
+  if (value === null || value === "") return "empty";
+  if (Array.isArray(value)) return "a list";
+  return isMapping(value) ? "a mapping" : `a ${typeof value} that is not shown`;
 }
 
 /** Describes a file that is not a mapping. It may be the wrong file and contain a secret, so nothing is quoted. */
 export function describeOther(value: unknown): string {
-  return typeof value === 'string' || typeof value === 'number' ? `a ${typeof value}` : describe(value);
+  return typeof value === "string" || typeof value === "number" ? `a ${typeof value}` : describe(value);
 }
 
 /** What was found, as people see it in the file. */
 export function describe(value: unknown): string {
-  if (value === null) return 'empty';
-  if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : `a list of ${value.length}`;
+  if (value === null) return "empty";
+  if (Array.isArray(value)) return value.length === 0 ? "an empty list" : `a list of ${value.length}`;
   if (isMapping(value)) {
     const keys = Object.keys(value);
-    return keys.length === 0 ? 'an empty mapping' : `a mapping of ${keys.slice(0, 8).join(', ')}${keys.length > 8 ? ', …' : ''}`;
+    return keys.length === 0
+      ? "an empty mapping"
+      : `a mapping of ${keys.slice(0, 8).join(", ")}${keys.length > 8 ? ", …" : ""}`;
   }
-  if (typeof value !== 'string') return `${value as number | boolean}`;
+  if (typeof value !== "string") return `${value as number | boolean}`;
   // Mask before truncating: half a URL wouldn't be recognised as one.
   const shown = withoutPasswords(value);
   return JSON.stringify(shown.length > 60 ? `${shown.slice(0, 59)}…` : shown) + oddSpaceIn(value);

@@ -1,33 +1,33 @@
-import { z } from 'zod';
-import { faultBase, probeBase, responseBase, scenarioSchema, sloForms } from './schema.ts';
-import { faultSchema, kindsUnder, probeSchema, type Kind, type Vocabulary } from './vocabulary.ts';
+import { z } from "zod";
+import { faultBase, probeBase, responseBase, scenarioSchema, sloForms } from "./schema.ts";
+import { faultSchema, kindsUnder, probeSchema, type Kind, type Vocabulary } from "./vocabulary.ts";
 
 export type JsonSchema = z.core.JSONSchema.BaseSchema;
 
-const draft = 'https://json-schema.org/draft/2020-12/schema';
+const draft = "https://json-schema.org/draft/2020-12/schema";
 /** The definition that stands for `$name`, which is accepted in place of every value. */
-const parameterReference = 'parameter-reference';
+const parameterReference = "parameter-reference";
 /** Keys that name parts of the drill can't be parameters. */
-const neverParameters = new Set(['name', 'parameters', 'kind', 'id']);
+const neverParameters = new Set(["name", "parameters", "kind", "id"]);
 
 /**
- * The JSON Schema (draft 2020-12) of drills, which editors use to check and complete them. It is as strict as the loader about
- * keys, kinds and values; only the loader checks references between the parts of a drill.
+ * The JSON Schema (draft 2020-12) of drills, which editors use to check and complete them. It is as strict as the
+ * loader about keys, kinds and values; only the loader checks references between the parts of a drill.
  */
 export function drillJsonSchema(vocabulary: Vocabulary): JsonSchema {
   const definitions: Record<string, JsonSchema> = {};
   const { properties, ...root } = convert(scenarioSchema, definitions);
-  const probes = byKind(vocabulary.probes, probeBase, probeSchema, 'probe', definitions);
-  const faults = byKind(kindsUnder('faults', vocabulary), faultBase, faultSchema, 'fault', definitions);
-  const responses = byKind(kindsUnder('respond', vocabulary), responseBase, faultSchema, 'response', definitions);
+  const probes = byKind(vocabulary.probes, probeBase, probeSchema, "probe", definitions);
+  const faults = byKind(kindsUnder("faults", vocabulary), faultBase, faultSchema, "fault", definitions);
+  const responses = byKind(kindsUnder("respond", vocabulary), responseBase, faultSchema, "response", definitions);
   definitions[parameterReference] = {
-    type: 'string',
-    pattern: '^\\$[a-z][a-z0-9-]*$',
-    description: 'The value of a parameter of this drill',
+    type: "string",
+    pattern: "^\\$[a-z][a-z0-9-]*$",
+    description: "The value of a parameter of this drill",
   };
   return {
     $schema: draft,
-    title: 'A drill of firedrill',
+    title: "A drill of firedrill",
     ...root,
     properties: {
       ...properties,
@@ -40,30 +40,40 @@ export function drillJsonSchema(vocabulary: Vocabulary): JsonSchema {
   };
 }
 
-/** The JSON Schema of another kind of file, which has no parameters: as strict as its zod schema about keys and values. */
+/**
+ * The JSON Schema of another kind of file, which has no parameters: as strict as its zod schema about keys and values.
+ */
 export function fileJsonSchema(schema: z.ZodType, title: string): JsonSchema {
   return { $schema: draft, title, ...written(schema) };
 }
 
 /** The schema's input: what may be written in a file. */
 function written(schema: z.ZodType): JsonSchema {
-  const { $schema: _draft, ...converted } = z.toJSONSchema(schema, { io: 'input', target: 'draft-2020-12', cycles: 'throw', override: correct });
+  const { $schema: _draft, ...converted } = z.toJSONSchema(schema, {
+    io: "input",
+    target: "draft-2020-12",
+    cycles: "throw",
+    override: correct,
+  });
   return converted;
 }
 
 function correct({ zodSchema, jsonSchema }: { zodSchema: z.core.$ZodType; jsonSchema: JsonSchema }): void {
   // JSON Schema has no such format, and strict validators reject it. The pattern next to it says the same.
-  if (jsonSchema.format === 'includes') delete jsonSchema.format;
+  if (jsonSchema.format === "includes") delete jsonSchema.format;
   // Defaults are stored parsed (30000), but a file needs the written form (`30s`).
-  if (zodSchema instanceof z.ZodDefault) jsonSchema.default = z.encode(zodSchema.unwrap() as z.ZodType, zodSchema.def.defaultValue);
+  if (zodSchema instanceof z.ZodDefault)
+    jsonSchema.default = z.encode(zodSchema.unwrap() as z.ZodType, zodSchema.def.defaultValue);
 }
 
-/** One definition for each kind, chosen by the value of `kind`, so that an editor completes the keys of that kind only. */
+/**
+ * One definition for each kind, chosen by the value of `kind`, so that an editor completes the keys of that kind only.
+ */
 function byKind(
   kinds: Readonly<Record<string, Kind>>,
   base: z.ZodObject,
   schemaOf: (kind: Kind) => z.ZodObject,
-  what: 'fault' | 'response' | 'probe',
+  what: "fault" | "response" | "probe",
   definitions: Record<string, JsonSchema>,
 ): JsonSchema {
   const names = Object.keys(kinds).sort();
@@ -79,11 +89,11 @@ function byKind(
   }
   const { required = [] } = convert(base, definitions);
   return {
-    type: 'object',
+    type: "object",
     required,
     properties: { kind: { description: `The kind of ${what}`, oneOf: names.map(constant) } },
     allOf: names.map((name) => ({
-      if: { properties: { kind: constant(name) }, required: ['kind'] },
+      if: { properties: { kind: constant(name) }, required: ["kind"] },
       // oxlint-disable-next-line unicorn/no-thenable -- a keyword of JSON Schema; nobody awaits it
       then: { $ref: `#/$defs/${what}-${name}` },
     })),
@@ -101,7 +111,7 @@ function withOneForm(slos: JsonSchema): JsonSchema {
 /** Converts one schema; its definitions join those of the whole, and `$name` is accepted wherever a value is. */
 function convert(schema: z.ZodType, definitions: Record<string, JsonSchema>): JsonSchema {
   const { $defs = {}, ...converted } = written(schema);
-  for (const [name, definition] of Object.entries($defs)) definitions[name] ??= without(definition, 'id');
+  for (const [name, definition] of Object.entries($defs)) definitions[name] ??= without(definition, "id");
   return acceptReferences(converted);
 }
 
@@ -111,7 +121,7 @@ function without(schema: JsonSchema, key: string): JsonSchema {
 
 function acceptReferences(schema: JsonSchema): JsonSchema {
   const { properties, items, additionalProperties, ...rest } = schema;
-  if (schema.type !== 'object' && schema.type !== 'array') return isOpenText(schema) ? schema : orReference(schema);
+  if (schema.type !== "object" && schema.type !== "array") return isOpenText(schema) ? schema : orReference(schema);
   return {
     ...rest,
     ...(properties && {
@@ -125,12 +135,18 @@ function acceptReferences(schema: JsonSchema): JsonSchema {
 }
 
 function nested(schema: JsonSchema | boolean): JsonSchema | boolean {
-  return typeof schema === 'boolean' ? schema : acceptReferences(schema);
+  return typeof schema === "boolean" ? schema : acceptReferences(schema);
 }
 
 /** Any string is accepted, so `$name` is too. */
 function isOpenText(schema: JsonSchema): boolean {
-  return schema.type === 'string' && schema.pattern === undefined && schema.format === undefined && schema.enum === undefined && schema.const === undefined;
+  return (
+    schema.type === "string" &&
+    schema.pattern === undefined &&
+    schema.format === undefined &&
+    schema.enum === undefined &&
+    schema.const === undefined
+  );
 }
 
 function orReference(schema: JsonSchema): JsonSchema {

@@ -1,4 +1,4 @@
-import { isMap, isPair, isScalar, isSeq, type Document, type Node } from 'yaml';
+import { isMap, isPair, isScalar, isSeq, type Document, type Node } from "yaml";
 
 const lineWidth = 120;
 /** Prose that is longer than a line, and that loses nothing when it is broken at its spaces. */
@@ -13,7 +13,8 @@ export function laidOut(document: Document): string {
 function layOut(root: Node | null): void {
   if (!isMap<Node, Node | null>(root)) return;
   for (const { key, value } of root.items) {
-    if (isScalar(key) && key.value === 'why' && isScalar(value) && foldable.test(String(value.value))) value.type = 'BLOCK_FOLDED';
+    if (isScalar(key) && key.value === "why" && isScalar(value) && foldable.test(String(value.value)))
+      value.type = "BLOCK_FOLDED";
     const children = childrenOf(value);
     if (children.every((child) => isScalar(child))) flow(value);
     else for (const child of children) flow(child);

@@ -1,18 +1,18 @@
-import { z } from 'zod';
-import { check, describe, describeOther } from './issues.ts';
-import { suggest } from './nearest.ts';
-import { isMapping, substitute, type Report, type Substituted } from './parameters.ts';
-import { refusalOf } from './problem.ts';
-import { checkReferences } from './references.ts';
-import { faultBase, probeBase, responseBase, scenarioSchema, type Parameter, type Scenario } from './schema.ts';
-import { selectSchema, type ZoneChoice } from './select.ts';
-import { faultSchema, kindNamed, kindsUnder, probeSchema, type Kind, type Vocabulary } from './vocabulary.ts';
-import { rememberFile } from './written-in.ts';
-import { pathText, readYaml, type Finding, type Path, type YamlTree } from './yaml-tree.ts';
+import { z } from "zod";
+import { check, describe, describeOther } from "./issues.ts";
+import { suggest } from "./nearest.ts";
+import { isMapping, substitute, type Report, type Substituted } from "./parameters.ts";
+import { refusalOf } from "./problem.ts";
+import { checkReferences } from "./references.ts";
+import { faultBase, probeBase, responseBase, scenarioSchema, type Parameter, type Scenario } from "./schema.ts";
+import { selectSchema, type ZoneChoice } from "./select.ts";
+import { faultSchema, kindNamed, kindsUnder, probeSchema, type Kind, type Vocabulary } from "./vocabulary.ts";
+import { rememberFile } from "./written-in.ts";
+import { pathText, readYaml, type Finding, type Path, type YamlTree } from "./yaml-tree.ts";
 
-export { ScenarioError } from './problem.ts';
-export type { Problem } from './problem.ts';
-export type { Kind, Vocabulary } from './vocabulary.ts';
+export { ScenarioError } from "./problem.ts";
+export type { Problem } from "./problem.ts";
+export type { Kind, Vocabulary } from "./vocabulary.ts";
 
 export interface LoadOptions {
   /** What the file is called in messages. */
@@ -50,7 +50,8 @@ export function loadScenario(text: string, { file, set = {}, vocabulary, catalog
   const drill = substituted.value;
   const report = reportTo(reportAt, tree, substituted);
   if (!isMapping(drill)) {
-    if (!tree.unreadable.has('')) report([], 'value', `the drill is ${describeOther(drill)}; give a mapping with name, title, why and the rest`);
+    if (!tree.unreadable.has(""))
+      report([], "value", `the drill is ${describeOther(drill)}; give a mapping with name, title, why and the rest`);
     return fail();
   }
 
@@ -59,20 +60,25 @@ export function loadScenario(text: string, { file, set = {}, vocabulary, catalog
   const faults = Array.isArray(drill.faults) ? drill.faults : [];
   const readProbes = Object.entries(probes).map(([name, probe]) => [
     name,
-    labelZones(checkKind({ what: 'probe', value: probe, path: ['probes', name], vocabulary, report }), ['probes', name], `probe ${name}`, substituted),
+    labelZones(
+      checkKind({ what: "probe", value: probe, path: ["probes", name], vocabulary, report }),
+      ["probes", name],
+      `probe ${name}`,
+      substituted,
+    ),
   ]);
   const readFaults = faults.map((fault: unknown, index) => {
-    const read = checkKind({ what: 'fault', value: fault, path: ['faults', index], vocabulary, report });
-    return labelZones(read, ['faults', index], `fault ${isMapping(read) ? String(read.id) : index}`, substituted);
+    const read = checkKind({ what: "fault", value: fault, path: ["faults", index], vocabulary, report });
+    return labelZones(read, ["faults", index], `fault ${isMapping(read) ? String(read.id) : index}`, substituted);
   });
   const readResponses = (Array.isArray(drill.respond) ? drill.respond : []).map((response: unknown, index) => {
-    const read = checkKind({ what: 'response', value: response, path: ['respond', index], vocabulary, report });
-    return labelZones(read, ['respond', index], `response ${isMapping(read) ? String(read.id) : index}`, substituted);
+    const read = checkKind({ what: "response", value: response, path: ["respond", index], vocabulary, report });
+    return labelZones(read, ["respond", index], `response ${isMapping(read) ? String(read.id) : index}`, substituted);
   });
   checkReferences(drill, report, vocabulary);
   checkZones(readFaults, readResponses, report);
-  if (catalogueName !== undefined && typeof drill.name === 'string' && drill.name !== catalogueName) {
-    report(['name'], 'value', `name is ${describe(drill.name)}; give ${catalogueName}, the name of its file`);
+  if (catalogueName !== undefined && typeof drill.name === "string" && drill.name !== catalogueName) {
+    report(["name"], "value", `name is ${describe(drill.name)}; give ${catalogueName}, the name of its file`);
   }
   if (findings.length > 0) return fail();
   const { respond, ...read } = checked as z.output<typeof frame>;
@@ -80,13 +86,15 @@ export function loadScenario(text: string, { file, set = {}, vocabulary, catalog
   return {
     ...read,
     parameters: parametersOf(checked as z.output<typeof frame>, substituted),
-    probes: Object.fromEntries(readProbes) as Scenario['probes'],
-    faults: readFaults as Scenario['faults'],
-    ...(respond && { respond: readResponses as Scenario['respond'] }),
+    probes: Object.fromEntries(readProbes) as Scenario["probes"],
+    faults: readFaults as Scenario["faults"],
+    ...(respond && { respond: readResponses as Scenario["respond"] }),
   };
 }
 
-/** Drops follow-on errors of a problem that was already reported: an unreadable value, or a parameter without a value. */
+/**
+ * Drops follow-on errors of a problem that was already reported: an unreadable value, or a parameter without a value.
+ */
 function reportTo(report: Report, tree: YamlTree, { unresolved, parameters }: Substituted): Report {
   const usedAt = new Map([...parameters].flatMap(([name, { usedAt: places }]) => places.map((place) => [place, name])));
   return (path, of, text) => {
@@ -98,7 +106,7 @@ function reportTo(report: Report, tree: YamlTree, { unresolved, parameters }: Su
 }
 
 interface KindInput {
-  readonly what: 'fault' | 'response' | 'probe';
+  readonly what: "fault" | "response" | "probe";
   readonly value: unknown;
   readonly path: Path;
   readonly vocabulary: Vocabulary;
@@ -108,37 +116,48 @@ interface KindInput {
 function checkKind({ what, value, path, vocabulary, report }: KindInput): unknown {
   const base = { fault: faultBase, response: responseBase, probe: probeBase }[what];
   const name = isMapping(value) ? value.kind : undefined;
-  const named = kindNamed(what === 'probe' ? vocabulary.probes : vocabulary.faults, name);
-  const isElsewhere = what !== 'probe' && named !== undefined && (named.responds === true) !== (what === 'response');
+  const named = kindNamed(what === "probe" ? vocabulary.probes : vocabulary.faults, name);
+  const isElsewhere = what !== "probe" && named !== undefined && (named.responds === true) !== (what === "response");
   const kind = isElsewhere ? undefined : named;
   if (!kind) {
-    const where = [...path, 'kind'];
+    const where = [...path, "kind"];
     // Listing the kinds loads them all, so it is done only for an error message.
-    const known = (): string[] => Object.keys(what === 'probe' ? vocabulary.probes : kindsUnder(what === 'fault' ? 'faults' : 'respond', vocabulary));
-    if (isElsewhere) report(where, 'value', `${pathText(where)} is ${describe(name)}; ${named.responds ? 'it breaks nothing: put it under respond' : 'it breaks something: put it under faults'}`);
-    else if (typeof name === 'string') report(where, 'value', `${pathText(where)} is ${describe(name)}; ${suggest(name, known(), `kinds of ${what}`)}`);
+    const known = (): string[] =>
+      Object.keys(
+        what === "probe" ? vocabulary.probes : kindsUnder(what === "fault" ? "faults" : "respond", vocabulary),
+      );
+    if (isElsewhere)
+      report(
+        where,
+        "value",
+        `${pathText(where)} is ${describe(name)}; ${named.responds ? "it breaks nothing: put it under respond" : "it breaks something: put it under faults"}`,
+      );
+    else if (typeof name === "string")
+      report(where, "value", `${pathText(where)} is ${describe(name)}; ${suggest(name, known(), `kinds of ${what}`)}`);
     return check({ schema: base.loose(), value, path, report });
   }
-  const schema = what === 'probe' ? probeSchema(kind) : faultSchema(kind);
+  const schema = what === "probe" ? probeSchema(kind) : faultSchema(kind);
   return check({ schema, value, path, report, unknownKey: (at, key) => selectKey(at, key, String(name), kind) });
 }
 
 /** The message for a key of `select` that this kind doesn't accept. */
 function selectKey(path: Path, key: string, kindName: string, { selects }: Kind): string | undefined {
-  if (path.at(-1) !== 'select' || !Object.hasOwn(selectSchema.shape, key)) return undefined;
-  return `does not apply to ${kindName}; ${selects.length > 0 ? `it selects by ${selects.join(', ')}` : 'it selects nothing'}`;
+  if (path.at(-1) !== "select" || !Object.hasOwn(selectSchema.shape, key)) return undefined;
+  return `does not apply to ${kindName}; ${selects.length > 0 ? `it selects by ${selects.join(", ")}` : "it selects nothing"}`;
 }
 
 /** Labels each `any`: those that come from one parameter are the same zone. */
 function labelZones(part: unknown, path: Path, own: string, { parameters }: Substituted): unknown {
   if (!isMapping(part) || !isMapping(part.select)) return part;
   const select = part.select;
-  const label = (key: 'zone' | 'notZone'): ZoneChoice => {
-    const place = pathText([...path, 'select', key]);
+  const label = (key: "zone" | "notZone"): ZoneChoice => {
+    const place = pathText([...path, "select", key]);
     const parameter = [...parameters].find(([, { usedAt }]) => usedAt.includes(place));
     return { any: parameter ? parameter[0] : own };
   };
-  const labelled = (['zone', 'notZone'] as const).filter((key) => isMapping(select[key])).map((key) => [key, label(key)]);
+  const labelled = (["zone", "notZone"] as const)
+    .filter((key) => isMapping(select[key]))
+    .map((key) => [key, label(key)]);
   return { ...part, select: { ...select, ...Object.fromEntries(labelled) } };
 }
 
@@ -150,12 +169,20 @@ function checkZones(faults: readonly unknown[], responses: readonly unknown[], r
   };
   const known = new Set(faults.flatMap(drawn));
   for (const [index, response] of responses.entries()) {
-    if (drawn(response).some((zone) => !known.has(zone))) report(['respond', index, 'select', 'zone'], 'value', `respond[${index}].select.zone is any, and no fault draws that zone; use the same parameter as the fault, such as $zone`);
+    if (drawn(response).some((zone) => !known.has(zone)))
+      report(
+        ["respond", index, "select", "zone"],
+        "value",
+        `respond[${index}].select.zone is any, and no fault draws that zone; use the same parameter as the fault, such as $zone`,
+      );
   }
 }
 
 function parametersOf(drill: z.output<typeof frame>, { parameters }: Substituted): Record<string, Parameter> {
   return Object.fromEntries(
-    Object.entries(drill.parameters).map(([name, { description }]) => [name, { description, ...parameters.get(name)! }]),
+    Object.entries(drill.parameters).map(([name, { description }]) => [
+      name,
+      { description, ...parameters.get(name)! },
+    ]),
   );
 }

@@ -18,7 +18,7 @@ export function nearest(word: string, known: readonly string[]): string | undefi
 /** `did you mean x? ` or nothing, followed by all known words. */
 export function suggest(word: string, known: readonly string[], what: string): string {
   const near = nearest(word, known);
-  const list = known.length > 0 ? `${what}: ${known.join(', ')}` : `there are no ${what}`;
+  const list = known.length > 0 ? `${what}: ${known.join(", ")}` : `there are no ${what}`;
   return near === undefined ? list : `did you mean ${near}? (${list})`;
 }
 

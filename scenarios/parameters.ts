@@ -1,11 +1,11 @@
-import type { Parameter } from './schema.ts';
-import { suggest } from './nearest.ts';
-import { pathText, type Path, type YamlTree } from './yaml-tree.ts';
+import type { Parameter } from "./schema.ts";
+import { suggest } from "./nearest.ts";
+import { pathText, type Path, type YamlTree } from "./yaml-tree.ts";
 
-type Value = Parameter['value'];
+type Value = Parameter["value"];
 
 /** Reports a problem at `path`. */
-export type Report = (path: Path, of: 'key' | 'value', text: string) => void;
+export type Report = (path: Path, of: "key" | "value", text: string) => void;
 
 export interface Substituted {
   /** The drill with every `$name` replaced, null where it can't be. */
@@ -30,13 +30,13 @@ export function substitute(tree: YamlTree, set: Readonly<Record<string, string>>
   const valueless = new Set<string>();
 
   const replace = (value: unknown, path: Path): unknown => {
-    if (path.length === 1 && path[0] === 'parameters') return value;
+    if (path.length === 1 && path[0] === "parameters") return value;
     if (Array.isArray(value)) return value.map((item, index) => replace(item, [...path, index]));
     if (isMapping(value)) {
       return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, replace(child, [...path, key])]));
     }
-    if (typeof value !== 'string') return value;
-    if (value.startsWith('$$')) return value.slice(1);
+    if (typeof value !== "string") return value;
+    if (value.startsWith("$$")) return value.slice(1);
     const name = reference.exec(value)?.[1];
     if (name === undefined) return value;
     const parameter = parameters.get(name);
@@ -46,16 +46,22 @@ export function substitute(tree: YamlTree, set: Readonly<Record<string, string>>
     }
     unresolved.add(pathText(path));
     if (Object.hasOwn(declared, name)) valueless.add(name);
-    else report(path, 'value', `${pathText(path)} is $${name}, a parameter that this drill doesn't declare; ${suggest(name, Object.keys(declared), 'parameters')}`);
+    else
+      report(
+        path,
+        "value",
+        `${pathText(path)} is $${name}, a parameter that this drill doesn't declare; ${suggest(name, Object.keys(declared), "parameters")}`,
+      );
     return null;
   };
   const value = replace(tree.value, []);
 
   for (const name of Object.keys(declared)) {
-    const path = ['parameters', name];
+    const path = ["parameters", name];
     const used = valueless.has(name) || (parameters.get(name)?.usedAt.length ?? 0) > 0;
-    if (!used) report(path, 'key', `${pathText(path)} is not used; write $${name} where it belongs, or remove it`);
-    else if (!parameters.has(name)) report(path, 'key', `${pathText(path)} has no value; give one with --set ${name}=…, or a default`);
+    if (!used) report(path, "key", `${pathText(path)} is not used; write $${name} where it belongs, or remove it`);
+    else if (!parameters.has(name))
+      report(path, "key", `${pathText(path)} has no value; give one with --set ${name}=…, or a default`);
   }
   return { value, unresolved, parameters };
 }
@@ -68,21 +74,27 @@ function valuesOf(
   const parameters = new Map<string, { value: Value; usedAt: string[] }>();
   for (const [name, parameter] of Object.entries(declared)) {
     const value = isMapping(parameter) ? parameter.default : undefined;
-    if (['string', 'number', 'boolean'].includes(typeof value)) parameters.set(name, { value: value as Value, usedAt: [] });
+    if (["string", "number", "boolean"].includes(typeof value))
+      parameters.set(name, { value: value as Value, usedAt: [] });
   }
   for (const [name, text] of Object.entries(set)) {
     if (Object.hasOwn(declared, name)) parameters.set(name, { value: valueOf(text), usedAt: [] });
-    else report(['parameters'], 'key', `--set ${name} is for a parameter that this drill doesn't declare; ${suggest(name, Object.keys(declared), 'parameters')}`);
+    else
+      report(
+        ["parameters"],
+        "key",
+        `--set ${name} is for a parameter that this drill doesn't declare; ${suggest(name, Object.keys(declared), "parameters")}`,
+      );
   }
   return parameters;
 }
 
 /** A text from the command line as YAML would read it in the same place. */
 function valueOf(text: string): Value {
-  if (text === 'true' || text === 'false') return text === 'true';
+  if (text === "true" || text === "false") return text === "true";
   return /^-?(0|[1-9]\d{0,14})(\.\d+)?$/.test(text) ? Number(text) : text;
 }
 
 export function isMapping(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

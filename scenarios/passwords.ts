@@ -1,6 +1,6 @@
 /**
- * Secrets in URLs; the first group of each pattern is the text before the secret. A leading `$` marks a variable, not a secret.
- * Lengths are bounded because these run on arbitrary text.
+ * Secrets in URLs; the first group of each pattern is the text before the secret. A leading `$` marks a variable, not a
+ * secret. Lengths are bounded because these run on arbitrary text.
  */
 const inAddresses = [
   // Not a port, and not the tag of an image before its digest.
@@ -12,16 +12,18 @@ const inAddresses = [
 
 /** Masks the passwords and keys in a text's URLs, whether or not they were declared as secrets. */
 export function withoutPasswords(text: string): string {
-  if (!text.includes('://')) return text;
+  if (!text.includes("://")) return text;
   let safe = text;
   for (const pattern of inAddresses) {
     // An address may have several keys, and each round finds its last one.
-    for (let before = ''; before !== safe; ) [before, safe] = [safe, safe.replaceAll(pattern, '$1***')];
+    for (let before = ""; before !== safe;) [before, safe] = [safe, safe.replaceAll(pattern, "$1***")];
   }
   return safe;
 }
 
 /** Whether a variable, a flag or a header has a name that suggests a secret. */
 export function isSecretName(name: string): boolean {
-  return /pass(word|wd|phrase)|(^|[^a-z])pass$|secret|token|credential|authorization|cookie|(api|access|private)[_-]?key/i.test(name);
+  return /pass(word|wd|phrase)|(^|[^a-z])pass$|secret|token|credential|authorization|cookie|(api|access|private)[_-]?key/i.test(
+    name,
+  );
 }

@@ -1,5 +1,5 @@
-import { withoutPasswords } from './passwords.ts';
-import type { Finding, YamlTree } from './yaml-tree.ts';
+import { withoutPasswords } from "./passwords.ts";
+import type { Finding, YamlTree } from "./yaml-tree.ts";
 
 /** One thing that is wrong with a drill, and where. */
 export interface Problem {
@@ -9,9 +9,11 @@ export interface Problem {
   readonly text: string;
 }
 
-/** A drill that can't be used. Its message has a line for each problem, `file:line:column …`, in the order of the file. */
+/**
+ * A drill that can't be used. Its message has a line for each problem, `file:line:column …`, in the order of the file.
+ */
 export class ScenarioError extends Error {
-  override readonly name = 'ScenarioError';
+  override readonly name = "ScenarioError";
   /** The exit code for bad input: nothing was touched. */
   readonly exitCode = 2;
   readonly file: string;
@@ -19,7 +21,7 @@ export class ScenarioError extends Error {
 
   /** @param problems in the order in which they are to be shown */
   constructor(file: string, problems: readonly Problem[], options?: ErrorOptions) {
-    super(problems.map((problem) => lineOf(file, problem)).join('\n'), options);
+    super(problems.map((problem) => lineOf(file, problem)).join("\n"), options);
     this.file = file;
     this.problems = problems;
   }
@@ -37,10 +39,16 @@ const problemLimit = 200;
  *
  * @param mask takes secrets out of a text that is shown
  */
-export function refusalOf(file: string, tree: YamlTree, findings: readonly Finding[], mask = withoutPasswords): ScenarioError {
+export function refusalOf(
+  file: string,
+  tree: YamlTree,
+  findings: readonly Finding[],
+  mask = withoutPasswords,
+): ScenarioError {
   const inOrder = findings.toSorted((a, b) => a.offset - b.offset);
   const shown = inOrder.slice(0, problemLimit);
   const problems: Problem[] = shown.map(({ offset, text }) => ({ at: tree.position(offset), text: mask(text) }));
-  if (shown.length < inOrder.length) problems.push({ at: null, text: `${file} has ${inOrder.length - shown.length} more problems` });
+  if (shown.length < inOrder.length)
+    problems.push({ at: null, text: `${file} has ${inOrder.length - shown.length} more problems` });
   return new ScenarioError(file, problems);
 }

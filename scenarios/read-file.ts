@@ -1,10 +1,10 @@
-import { constants } from 'node:fs';
-import { open, realpath, type FileHandle } from 'node:fs/promises';
-import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { constants } from "node:fs";
+import { open, realpath, type FileHandle } from "node:fs/promises";
+import { basename, dirname, relative, resolve, sep } from "node:path";
 
 /** A file that can't be used. The message follows the file's name: `is a folder; give a file`. */
 export class FileRefused extends Error {
-  override readonly name = 'FileRefused';
+  override readonly name = "FileRefused";
   /** Node's error code, such as `ENOENT`; undefined if we refused the file ourselves. */
   readonly code: string | undefined;
   constructor(message: string, options?: ErrorOptions & { code?: string | undefined }) {
@@ -32,8 +32,8 @@ export async function readWhole(path: string, limitBytes: number): Promise<Buffe
   }
   try {
     const stat = await file.stat();
-    if (stat.isDirectory()) throw new FileRefused('is a folder; give a file');
-    if (!stat.isFile()) throw new FileRefused('is a pipe or a device; give a file');
+    if (stat.isDirectory()) throw new FileRefused("is a folder; give a file");
+    if (!stat.isFile()) throw new FileRefused("is a pipe or a device; give a file");
     // Don't trust the reported size: files in /proc report zero, and a log may grow while it is read.
     const chunks: Buffer[] = [];
     let length = 0;
@@ -57,15 +57,16 @@ export async function readText(path: string, limitBytes: number): Promise<string
 }
 
 /**
- * The text of a file, with each lone CR turned into LF: parsers don't treat it as a line break, so a comment would hide the next line.
+ * The text of a file, with each lone CR turned into LF: parsers don't treat it as a line break, so a comment would hide
+ * the next line.
  *
  * @throws FileRefused if it is not UTF-8
  */
 export function textOf(bytes: Buffer): string {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes).replaceAll(/\r(?!\n)/g, '\n');
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes).replaceAll(/\r(?!\n)/g, "\n");
   } catch (error) {
-    throw new FileRefused('is not UTF-8 text; save it as UTF-8', { cause: error });
+    throw new FileRefused("is not UTF-8 text; save it as UTF-8", { cause: error });
   }
 }
 
@@ -77,22 +78,30 @@ export function textOf(bytes: Buffer): string {
  */
 export async function refuseWayOut(path: string): Promise<void> {
   const named = resolve(path);
-  const below = (folder: string, file: string): boolean => file.startsWith(folder.endsWith(sep) ? folder : `${folder}${sep}`);
-  const project = below(resolve('.'), named) ? resolve('.') : dirname(named);
+  const below = (folder: string, file: string): boolean =>
+    file.startsWith(folder.endsWith(sep) ? folder : `${folder}${sep}`);
+  const project = below(resolve("."), named) ? resolve(".") : dirname(named);
   try {
     const [home, real] = [await realpath(project), await realpath(named)];
     if (below(home, real)) return;
   } catch (error) {
-    if (error instanceof Error && 'code' in error) return;
+    if (error instanceof Error && "code" in error) return;
     throw error;
   }
-  throw new FileRefused(`is a link that leads out of ${relative('.', project) || basename(project)}; give the file itself`);
+  throw new FileRefused(
+    `is a link that leads out of ${relative(".", project) || basename(project)}; give the file itself`,
+  );
 }
 
 /** Shortens the common system errors, such as `ENOENT: no such file or directory, open '…'`. */
 function unreadable(error: unknown): FileRefused {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : undefined;
-  const words: Readonly<Record<string, string>> = { ENOENT: 'no such file', EACCES: 'no permission', ELOOP: 'a loop of symbolic links', ENXIO: 'it is a socket' };
+  const code = error instanceof Error && "code" in error ? String(error.code) : undefined;
+  const words: Readonly<Record<string, string>> = {
+    ENOENT: "no such file",
+    EACCES: "no permission",
+    ELOOP: "a loop of symbolic links",
+    ENXIO: "it is a socket",
+  };
   const why = (code !== undefined && words[code]) || (error instanceof Error ? error.message : String(error));
-  return new FileRefused(`can't be read: ${code === undefined ? '' : `${code}: `}${why}`, { cause: error, code });
+  return new FileRefused(`can't be read: ${code === undefined ? "" : `${code}: `}${why}`, { cause: error, code });
 }

@@ -1,43 +1,48 @@
-import { formatDuration, parseDuration } from './duration.ts';
-import { describe } from './issues.ts';
-import { suggest } from './nearest.ts';
-import { isMapping, type Report } from './parameters.ts';
-import { isWall } from './values.ts';
-import { kindNamed, type Vocabulary } from './vocabulary.ts';
-import type { Path } from './yaml-tree.ts';
-import { pathText } from './yaml-tree.ts';
+import { formatDuration, parseDuration } from "./duration.ts";
+import { describe } from "./issues.ts";
+import { suggest } from "./nearest.ts";
+import { isMapping, type Report } from "./parameters.ts";
+import { isWall } from "./values.ts";
+import { kindNamed, type Vocabulary } from "./vocabulary.ts";
+import type { Path } from "./yaml-tree.ts";
+import { pathText } from "./yaml-tree.ts";
 
 /**
  * Checks the references between the parts of a drill. Works on the unvalidated drill, so that all problems are
  * reported at once; anything with the wrong shape is left to the schema.
  */
-export function checkReferences(drill: Record<string, unknown>, report: Report, vocabulary: Pick<Vocabulary, 'probes'>): void {
+export function checkReferences(
+  drill: Record<string, unknown>,
+  report: Report,
+  vocabulary: Pick<Vocabulary, "probes">,
+): void {
   const faults = mappings(drill.faults);
   const responses = mappings(drill.respond);
   const slos = mappings(drill.slos);
   const probes = isMapping(drill.probes) ? Object.keys(drill.probes) : undefined;
-  const ids = faults.flatMap(([, fault]) => (typeof fault.id === 'string' ? [fault.id] : []));
+  const ids = faults.flatMap(([, fault]) => (typeof fault.id === "string" ? [fault.id] : []));
 
   const mustBe = (known: readonly string[] | undefined, what: string, path: Path, name: unknown): void => {
-    if (typeof name !== 'string' || !known || known.includes(name)) return;
-    report(path, 'value', `${pathText(path)} is ${describe(name)}; ${suggest(name, known, what)}`);
+    if (typeof name !== "string" || !known || known.includes(name)) return;
+    report(path, "value", `${pathText(path)} is ${describe(name)}; ${suggest(name, known, what)}`);
   };
   for (const [index, slo] of slos) {
-    mustBe(probes, 'probes', ['slos', index, 'probe'], slo.probe);
-    mustBe(ids, 'faults', ['slos', index, 'from'], slo.from);
+    mustBe(probes, "probes", ["slos", index, "probe"], slo.probe);
+    mustBe(ids, "faults", ["slos", index, "from"], slo.from);
   }
   // Walls are defined by the environment, so they can't be checked here.
-  for (const [index, { probe }] of mappings(drill.abort)) if (!isWall(probe)) mustBe(probes, 'probes', ['abort', index, 'probe'], probe);
-  for (const [index, fault] of faults) mustBe(ids, 'faults', ['faults', index, 'after'], fault.after);
-  for (const [index, response] of responses) mustBe(ids, 'faults', ['respond', index, 'after'], response.after);
-  const objectives = slos.flatMap(([, slo]) => (typeof slo.name === 'string' ? [slo.name] : []));
+  for (const [index, { probe }] of mappings(drill.abort))
+    if (!isWall(probe)) mustBe(probes, "probes", ["abort", index, "probe"], probe);
+  for (const [index, fault] of faults) mustBe(ids, "faults", ["faults", index, "after"], fault.after);
+  for (const [index, response] of responses) mustBe(ids, "faults", ["respond", index, "after"], response.after);
+  const objectives = slos.flatMap(([, slo]) => (typeof slo.name === "string" ? [slo.name] : []));
   for (const [index, { slo, undo }] of mappings(drill.failsWhen)) {
-    for (const name of [slo].flat()) mustBe(objectives, 'SLOs', ['failsWhen', index, 'slo'], name);
-    mustBe(ids, 'faults', ['failsWhen', index, 'undo'], undo);
+    for (const name of [slo].flat()) mustBe(objectives, "SLOs", ["failsWhen", index, "slo"], name);
+    mustBe(ids, "faults", ["failsWhen", index, "undo"], undo);
   }
 
-  mustDiffer(faults, 'faults', 'id', report);
-  mustDiffer(slos, 'slos', 'name', report);
+  mustDiffer(faults, "faults", "id", report);
+  mustDiffer(slos, "slos", "name", report);
   checkResponses(responses, faults, report);
   checkOrder(faults, report);
   checkObserving(drill, slos, report);
@@ -48,7 +53,9 @@ export function checkReferences(drill: Record<string, unknown>, report: Report, 
 type Entry = readonly [index: number, entry: Record<string, unknown>];
 
 function mappings(list: unknown): Entry[] {
-  return Array.isArray(list) ? [...list.entries()].filter((entry): entry is [number, Record<string, unknown>] => isMapping(entry[1])) : [];
+  return Array.isArray(list)
+    ? [...list.entries()].filter((entry): entry is [number, Record<string, unknown>] => isMapping(entry[1]))
+    : [];
 }
 
 function mustDiffer(entries: readonly Entry[], list: string, key: string, report: Report): void {
@@ -56,21 +63,36 @@ function mustDiffer(entries: readonly Entry[], list: string, key: string, report
   for (const [index, entry] of entries) {
     const name = entry[key];
     const first = seen.get(name);
-    if (typeof name !== 'string') continue;
+    if (typeof name !== "string") continue;
     if (first === undefined) seen.set(name, index);
-    else report([list, index, key], 'value', `${pathText([list, index, key])} is ${describe(name)}, the same as ${list}[${first}].${key}; give another`);
+    else
+      report(
+        [list, index, key],
+        "value",
+        `${pathText([list, index, key])} is ${describe(name)}, the same as ${list}[${first}].${key}; give another`,
+      );
   }
 }
 
 /** A response after its fault has ended proves nothing, and ids must be unique across faults and responses. */
 function checkResponses(responses: readonly Entry[], faults: readonly Entry[], report: Report): void {
-  mustDiffer(responses, 'respond', 'id', report);
+  mustDiffer(responses, "respond", "id", report);
   for (const [index, { id, after, at }] of responses) {
-    const same = faults.find(([, fault]) => typeof id === 'string' && fault.id === id);
-    if (same) report(['respond', index, 'id'], 'value', `respond[${index}].id is ${describe(id)}, the same as faults[${same[0]}].id; give another`);
+    const same = faults.find(([, fault]) => typeof id === "string" && fault.id === id);
+    if (same)
+      report(
+        ["respond", index, "id"],
+        "value",
+        `respond[${index}].id is ${describe(id)}, the same as faults[${same[0]}].id; give another`,
+      );
     const fault = faults.find((one) => one[1].id === after)?.[1];
     const [atMs = 0, lastsMs = Infinity] = [durationOf(at), durationOf(fault?.for)];
-    if (atMs >= lastsMs) report(['respond', index, 'at'], 'value', `respond[${index}].at is ${formatDuration(atMs)}, and fault ${String(after)} is undone after ${formatDuration(lastsMs)}; respond earlier, or let the fault last longer`);
+    if (atMs >= lastsMs)
+      report(
+        ["respond", index, "at"],
+        "value",
+        `respond[${index}].at is ${formatDuration(atMs)}, and fault ${String(after)} is undone after ${formatDuration(lastsMs)}; respond earlier, or let the fault last longer`,
+      );
   }
 }
 
@@ -80,12 +102,17 @@ function checkOrder(faults: readonly Entry[], report: Report): void {
   const told = new Set<unknown>();
   for (const [index, { id }] of faults) {
     const trail: unknown[] = [];
-    for (let next: unknown = id; typeof next === 'string' && !trail.includes(next); next = afters.get(next)) trail.push(next);
+    for (let next: unknown = id; typeof next === "string" && !trail.includes(next); next = afters.get(next))
+      trail.push(next);
     const closes = trail.length > 0 && afters.get(trail.at(-1)) === id;
     if (!closes || told.has(id)) continue;
     for (const member of trail) told.add(member);
-    const path = ['faults', index, 'after'];
-    report(path, 'value', `${pathText(path)} forms a cycle, ${[...trail, id].join(' after ')}; start one of them with at`);
+    const path = ["faults", index, "after"];
+    report(
+      path,
+      "value",
+      `${pathText(path)} forms a cycle, ${[...trail, id].join(" after ")}; start one of them with at`,
+    );
   }
 }
 
@@ -93,13 +120,33 @@ function checkOrder(faults: readonly Entry[], report: Report): void {
 function checkObserving({ faults, observe }: Record<string, unknown>, slos: readonly Entry[], report: Report): void {
   if (!Array.isArray(faults)) return;
   if (faults.length > 0) {
-    if (observe !== undefined) report(['observe'], 'key', 'observe goes only with faults: []; leave it out, as a drill with faults ends by itself');
+    if (observe !== undefined)
+      report(
+        ["observe"],
+        "key",
+        "observe goes only with faults: []; leave it out, as a drill with faults ends by itself",
+      );
     return;
   }
-  if (observe === undefined) report(['faults'], 'value', 'faults is empty; give at least one, or say how long to measure what others change, such as observe: 1h');
+  if (observe === undefined)
+    report(
+      ["faults"],
+      "value",
+      "faults is empty; give at least one, or say how long to measure what others change, such as observe: 1h",
+    );
   for (const [index, { recoversWithin, during }] of slos) {
-    if (recoversWithin !== undefined) report(['slos', index, 'recoversWithin'], 'key', `slos[${index}].recoversWithin counts from a fault, and there is none; give longestOutage`);
-    if (during !== undefined && during !== 'all') report(['slos', index, 'during'], 'key', `slos[${index}].during only applies to a drill with faults, and this one has none; leave it out`);
+    if (recoversWithin !== undefined)
+      report(
+        ["slos", index, "recoversWithin"],
+        "key",
+        `slos[${index}].recoversWithin counts from a fault, and there is none; give longestOutage`,
+      );
+    if (during !== undefined && during !== "all")
+      report(
+        ["slos", index, "during"],
+        "key",
+        `slos[${index}].during only applies to a drill with faults, and this one has none; leave it out`,
+      );
   }
 }
 
@@ -108,39 +155,56 @@ function checkTimes(drill: Record<string, unknown>, slos: readonly Entry[], repo
   for (const [index, slo] of slos) {
     const withinMs = durationOf(slo.recoversWithin);
     if (withinMs === undefined || timeoutMs === undefined || withinMs <= timeoutMs) continue;
-    const path = ['slos', index, 'recoversWithin'];
-    report(path, 'value', `${pathText(path)} is ${formatDuration(withinMs)}; give at most recovery.timeout, ${formatDuration(timeoutMs)}, as the run ends then`);
+    const path = ["slos", index, "recoversWithin"];
+    report(
+      path,
+      "value",
+      `${pathText(path)} is ${formatDuration(withinMs)}; give at most recovery.timeout, ${formatDuration(timeoutMs)}, as the run ends then`,
+    );
   }
   const baseline = isMapping(drill.baseline) ? drill.baseline : {};
-  const [forMs, withinMs] = [durationOf(baseline.for), durationOf(baseline.within ?? '60s')];
+  const [forMs, withinMs] = [durationOf(baseline.for), durationOf(baseline.within ?? "60s")];
   if (forMs !== undefined && withinMs !== undefined && forMs > withinMs) {
-    report(['baseline', 'for'], 'value', `baseline.for is ${formatDuration(forMs)}; give at most baseline.within, ${formatDuration(withinMs)}`);
+    report(
+      ["baseline", "for"],
+      "value",
+      `baseline.for is ${formatDuration(forMs)}; give at most baseline.within, ${formatDuration(withinMs)}`,
+    );
   }
 }
 
 /** What an SLO of some forms is about, and the flag that marks the probe kinds that record it. */
 const recordings = {
-  consistent: { about: 'a history', by: 'records' },
-  lossless: { about: 'events', by: 'followsEvents' },
-  duplicates: { about: 'events', by: 'followsEvents' },
-  ordered: { about: 'events', by: 'followsEvents' },
+  consistent: { about: "a history", by: "records" },
+  lossless: { about: "events", by: "followsEvents" },
+  duplicates: { about: "events", by: "followsEvents" },
+  ordered: { about: "events", by: "followsEvents" },
 } as const;
 
 /** Only some probes record what these forms are about. */
-function checkRecords(drill: Record<string, unknown>, slos: readonly Entry[], report: Report, { probes }: Pick<Vocabulary, 'probes'>): void {
+function checkRecords(
+  drill: Record<string, unknown>,
+  slos: readonly Entry[],
+  report: Report,
+  { probes }: Pick<Vocabulary, "probes">,
+): void {
   for (const [index, slo] of slos) {
     const { probe } = slo;
-    const spec = isMapping(drill.probes) && typeof probe === 'string' ? drill.probes[probe] : undefined;
+    const spec = isMapping(drill.probes) && typeof probe === "string" ? drill.probes[probe] : undefined;
     const form = (Object.keys(recordings) as (keyof typeof recordings)[]).find((one) => slo[one] !== undefined);
     if (form === undefined || !isMapping(spec)) continue;
     const { about, by } = recordings[form];
     const kind = kindNamed(probes, spec.kind);
     if (!kind || kind[by]) continue;
     const that = Object.keys(probes).filter((name) => probes[name]![by]);
-    report(['slos', index, form], 'key', `slos[${index}].${form} is about ${about}, and probe ${String(probe)} (${String(spec.kind)}) records none; give a probe of kind ${that.join(' or ')}, or another form of SLO`);
+    report(
+      ["slos", index, form],
+      "key",
+      `slos[${index}].${form} is about ${about}, and probe ${String(probe)} (${String(spec.kind)}) records none; give a probe of kind ${that.join(" or ")}, or another form of SLO`,
+    );
   }
 }
 
 function durationOf(value: unknown): number | undefined {
-  return typeof value === 'string' ? parseDuration(value) : undefined;
+  return typeof value === "string" ? parseDuration(value) : undefined;
 }

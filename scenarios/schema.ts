@@ -1,99 +1,150 @@
-import { z } from 'zod';
-import { selectSchema, share } from './select.ts';
-import { loadSchema } from './traffic.ts';
-import { duration, identifier, percentage, positiveDuration, watched } from './values.ts';
+import { z } from "zod";
+import { selectSchema, share } from "./select.ts";
+import { loadSchema } from "./traffic.ts";
+import { duration, identifier, percentage, positiveDuration, watched } from "./values.ts";
 
-export { duration, identifier, percentage, positiveDuration } from './values.ts';
+export { duration, identifier, percentage, positiveDuration } from "./values.ts";
 
 /** What all faults have in common; a kind adds its own keys. */
 export const faultBase = z.strictObject({
-  id: identifier.describe('Its name in the rest of the drill and in reports'),
+  id: identifier.describe("Its name in the rest of the drill and in reports"),
   kind: z.string(),
-  at: duration.optional().describe('When it starts, counted from the end of the baseline; by default at once'),
-  after: identifier.optional().describe('The id of another fault: this one starts once that one was injected, plus `at`'),
-  for: positiveDuration.optional().describe('Undo it after this time, by default when the recovery phase begins; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment'),
+  at: duration.optional().describe("When it starts, counted from the end of the baseline; by default at once"),
+  after: identifier
+    .optional()
+    .describe("The id of another fault: this one starts once that one was injected, plus `at`"),
+  for: positiveDuration
+    .optional()
+    .describe(
+      "Undo it after this time, by default when the recovery phase begins; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment",
+    ),
   rolling: z
     .literal(true)
     .optional()
-    .describe('Hits one target after another, each once every probe has been good for `recovery.stableFor`. If a target does not come back within `recovery.timeout`, nothing more is broken. For kills only'),
+    .describe(
+      "Hits one target after another, each once every probe has been good for `recovery.stableFor`. If a target does not come back within `recovery.timeout`, nothing more is broken. For kills only",
+    ),
   overlaps: z
     .literal(true)
     .optional()
-    .describe('Lets it hit the same targets as other faults of the drill; faults with the same `select` then pick the same ones. By default, each fault gets different targets'),
-  select: selectSchema.optional().describe('Its targets'),
+    .describe(
+      "Lets it hit the same targets as other faults of the drill; faults with the same `select` then pick the same ones. By default, each fault gets different targets",
+    ),
+  select: selectSchema.optional().describe("Its targets"),
 });
 
 /** What all responses have in common; a kind adds its own keys. */
 export const responseBase = z.strictObject({
-  id: identifier.describe('Its name in reports'),
+  id: identifier.describe("Its name in reports"),
   kind: z.string(),
-  after: identifier.describe('The id of the fault that it responds to'),
-  at: duration.optional().describe('How long after that fault it begins: the time that people or automation need to notice and act; by default at once'),
-  for: positiveDuration.optional().describe('Undo it after this time, by default when all faults are undone'),
-  select: selectSchema.optional().describe('Its targets'),
+  after: identifier.describe("The id of the fault that it responds to"),
+  at: duration
+    .optional()
+    .describe(
+      "How long after that fault it begins: the time that people or automation need to notice and act; by default at once",
+    ),
+  for: positiveDuration.optional().describe("Undo it after this time, by default when all faults are undone"),
+  select: selectSchema.optional().describe("Its targets"),
 });
 
 /** What all probes have in common; a kind adds its own keys. */
 export const probeBase = z.strictObject({
   kind: z.string(),
-  every: positiveDuration.optional().describe('How often it checks; a slow answer never delays the next check'),
-  timeout: positiveDuration.optional().describe('How long an answer may take before it counts as bad'),
-  select: selectSchema.optional().describe('What it watches'),
+  every: positiveDuration.optional().describe("How often it checks; a slow answer never delays the next check"),
+  timeout: positiveDuration.optional().describe("How long an answer may take before it counts as bad"),
+  select: selectSchema.optional().describe("What it watches"),
 });
 
 const latencyObjective = z
-  .strictObject({ p50: duration.optional(), p99: duration.optional(), 'p99.9': duration.optional(), max: duration.optional() })
-  .refine((value) => Object.keys(value).length > 0, { error: 'give at least one of p50, p99, p99.9, max' });
+  .strictObject({
+    p50: duration.optional(),
+    p99: duration.optional(),
+    "p99.9": duration.optional(),
+    max: duration.optional(),
+  })
+  .refine((value) => Object.keys(value).length > 0, { error: "give at least one of p50, p99, p99.9, max" });
 
 const errorBudget = z.strictObject({
-  slo: percentage.describe('The objective over the window, such as 99.95%'),
-  window: positiveDuration.describe('The window of the objective, such as 30d'),
-  spend: percentage.describe('The share of the window\'s error budget that this drill may use up'),
+  slo: percentage.describe("The objective over the window, such as 99.95%"),
+  window: positiveDuration.describe("The window of the objective, such as 30d"),
+  spend: percentage.describe("The share of the window's error budget that this drill may use up"),
 });
 
 /** The forms of an SLO: each SLO has exactly one. */
-export const sloForms = ['always', 'never', 'availability', 'longestOutage', 'recoversWithin', 'latency', 'errorBudget', 'consistent', 'lossless', 'duplicates', 'ordered'] as const;
+export const sloForms = [
+  "always",
+  "never",
+  "availability",
+  "longestOutage",
+  "recoversWithin",
+  "latency",
+  "errorBudget",
+  "consistent",
+  "lossless",
+  "duplicates",
+  "ordered",
+] as const;
 export type SloForm = (typeof sloForms)[number];
 
 /** When an SLO has to hold. */
-export const sloWindows = ['fault', 'recovery', 'all'] as const;
+export const sloWindows = ["fault", "recovery", "all"] as const;
 export type SloWindow = (typeof sloWindows)[number];
 
 export const sloSchema = z
   .strictObject({
-    name: z.string().min(1).describe('What must stay true, in words'),
-    formerly: z.string().min(1).optional().describe('Its original name, if it was renamed: baselines, histories, metrics and JUnit files keep using that one'),
-    probe: identifier.describe('The probe that measures it'),
-    always: z.literal(true).optional().describe('Every answer is good'),
-    never: z.literal(true).optional().describe('No answer is good'),
-    availability: percentage.optional().describe('At least this share of the answers is good'),
-    longestOutage: duration.optional().describe('The longest allowed gap between two good answers'),
-    recoversWithin: duration.optional().describe('How long it may take after each fault until the probe is good again and stays good for at least recovery.stableFor'),
-    from: identifier.optional().describe('With recoversWithin: counts from this fault alone'),
-    latency: latencyObjective.optional().describe('How long good answers may take'),
+    name: z.string().min(1).describe("What must stay true, in words"),
+    formerly: z
+      .string()
+      .min(1)
+      .optional()
+      .describe(
+        "Its original name, if it was renamed: baselines, histories, metrics and JUnit files keep using that one",
+      ),
+    probe: identifier.describe("The probe that measures it"),
+    always: z.literal(true).optional().describe("Every answer is good"),
+    never: z.literal(true).optional().describe("No answer is good"),
+    availability: percentage.optional().describe("At least this share of the answers is good"),
+    longestOutage: duration.optional().describe("The longest allowed gap between two good answers"),
+    recoversWithin: duration
+      .optional()
+      .describe(
+        "How long it may take after each fault until the probe is good again and stays good for at least recovery.stableFor",
+      ),
+    from: identifier.optional().describe("With recoversWithin: counts from this fault alone"),
+    latency: latencyObjective.optional().describe("How long good answers may take"),
     during: z
       .enum(sloWindows)
       .optional()
-      .describe('fault: from the first injection until everything is undone or, for a kill, its targets are back; recovery: from then on; all: both (the default)'),
-    errorBudget: errorBudget.optional().describe('How much of an error budget the outages may use up'),
-    lossless: z.literal(true).optional().describe('Every acknowledged event arrived; for an events probe'),
-    duplicates: z.int().min(0).optional().describe('At most this many duplicate deliveries; for an events probe'),
-    ordered: z.literal(true).optional().describe('Events with the same key arrived in the order they were published; for an events probe'),
-    consistent: z.literal(true).optional().describe('The history recorded over the whole run is consistent; for an etcd-consistency probe'),
+      .describe(
+        "fault: from the first injection until everything is undone or, for a kill, its targets are back; recovery: from then on; all: both (the default)",
+      ),
+    errorBudget: errorBudget.optional().describe("How much of an error budget the outages may use up"),
+    lossless: z.literal(true).optional().describe("Every acknowledged event arrived; for an events probe"),
+    duplicates: z.int().min(0).optional().describe("At most this many duplicate deliveries; for an events probe"),
+    ordered: z
+      .literal(true)
+      .optional()
+      .describe("Events with the same key arrived in the order they were published; for an events probe"),
+    consistent: z
+      .literal(true)
+      .optional()
+      .describe("The history recorded over the whole run is consistent; for an etcd-consistency probe"),
   })
   .refine((slo) => sloForms.filter((form) => slo[form] !== undefined).length === 1, {
-    error: `give exactly one of ${sloForms.join(', ')}`,
+    error: `give exactly one of ${sloForms.join(", ")}`,
   })
   .refine((slo) => slo.from === undefined || slo.recoversWithin !== undefined, {
-    path: ['from'],
-    error: 'it goes only with recoversWithin',
+    path: ["from"],
+    error: "it goes only with recoversWithin",
   })
   .refine((slo) => slo.during === undefined || slo.recoversWithin === undefined, {
-    path: ['during'],
-    error: 'it does not apply to recoversWithin: leave it out',
+    path: ["during"],
+    error: "it does not apply to recoversWithin: leave it out",
   });
 
-const parameterValue = z.union([z.string(), z.number(), z.boolean()], { error: 'give a string, a number, or true or false' });
+const parameterValue = z.union([z.string(), z.number(), z.boolean()], {
+  error: "give a string, a number, or true or false",
+});
 
 export const parameterSchema = z.strictObject({
   default: parameterValue.optional(),
@@ -101,77 +152,136 @@ export const parameterSchema = z.strictObject({
 });
 
 export const limitsSchema = z.strictObject({
-  zones: z.int().min(0).optional().describe('How many zones may lose all machines of the selected roles, or have them cut off'),
-  instances: z.int().min(0).optional().describe('How many instances may be hit'),
+  zones: z
+    .int()
+    .min(0)
+    .optional()
+    .describe("How many zones may lose all machines of the selected roles, or have them cut off"),
+  instances: z.int().min(0).optional().describe("How many instances may be hit"),
   groupPercent: share
     .optional()
-    .describe('How much of any one Auto Scaling Group may be missing at once, including what was missing before the drill; a group of one is `100%`'),
+    .describe(
+      "How much of any one Auto Scaling Group may be missing at once, including what was missing before the drill; a group of one is `100%`",
+    ),
   etcdMembersDown: z
     .int()
     .min(0)
     .optional()
-    .describe('How many etcd members may be down at once, including those that were down before the drill'),
+    .describe("How many etcd members may be down at once, including those that were down before the drill"),
   bystanders: z
     .array(z.string().min(1))
     .optional()
-    .describe('Roles that may be hit although no fault selects them, such as machines in a subnet that is cut off; use `pods` for pods in that subnet whose nodes are elsewhere'),
-  pods: z.int().min(0).optional().describe('How many pods may be hit'),
+    .describe(
+      "Roles that may be hit although no fault selects them, such as machines in a subnet that is cut off; use `pods` for pods in that subnet whose nodes are elsewhere",
+    ),
+  pods: z.int().min(0).optional().describe("How many pods may be hit"),
   podsOfWorkload: z
-    .union([z.int().min(1), share, z.literal('all')], { error: 'give a number, a percentage such as 50%, or all' })
+    .union([z.int().min(1), share, z.literal("all")], { error: "give a number, a percentage such as 50%, or all" })
     .optional()
-    .describe('How many pods of any one workload may be missing at once, including those that were not ready before the drill; by default all but one'),
-  nodes: z.int().min(0).optional().describe('How many nodes may be hit'),
+    .describe(
+      "How many pods of any one workload may be missing at once, including those that were not ready before the drill; by default all but one",
+    ),
+  nodes: z.int().min(0).optional().describe("How many nodes may be hit"),
   namespaces: z
     .array(z.string().min(1))
     .optional()
-    .describe('Extra namespaces whose pods may be hit even though the environment file does not list them, such as pods on a lost node'),
-  quorumLoss: z.enum(['refuse', 'expected']).default('refuse').describe('`expected` permits an injection that costs etcd its quorum or its writes'),
+    .describe(
+      "Extra namespaces whose pods may be hit even though the environment file does not list them, such as pods on a lost node",
+    ),
+  quorumLoss: z
+    .enum(["refuse", "expected"])
+    .default("refuse")
+    .describe("`expected` permits an injection that costs etcd its quorum or its writes"),
 });
 
-const oneOrMore = z.union([z.string().min(1), z.array(z.string().min(1)).min(1)], { error: 'give a string, or a list of strings' });
+const oneOrMore = z.union([z.string().min(1), z.array(z.string().min(1)).min(1)], {
+  error: "give a string, or a list of strings",
+});
 
 /** A defect of the platform that must make the drill fail. A drill that can't fail proves nothing. */
 const failureSchema = z
   .strictObject({
-    sabotage: oneOrMore.describe('What is wrong with the lab, as for firedrill lab sabotage; a list for several at once'),
-    slo: oneOrMore.optional().describe('The name of the SLO that must break; with a list, any one of them'),
+    sabotage: oneOrMore.describe(
+      "What is wrong with the lab, as for firedrill lab sabotage; a list for several at once",
+    ),
+    slo: oneOrMore.optional().describe("The name of the SLO that must break; with a list, any one of them"),
     undo: identifier.optional().describe("The fault whose undo must fail"),
-    because: oneOrMore.optional().describe('Part of the reason that the report must give; with a list, any one of them'),
-    recoveryTimeout: positiveDuration.optional().describe('How long the test waits for recovery, if the failure takes longer than usual to show'),
+    because: oneOrMore
+      .optional()
+      .describe("Part of the reason that the report must give; with a list, any one of them"),
+    recoveryTimeout: positiveDuration
+      .optional()
+      .describe("How long the test waits for recovery, if the failure takes longer than usual to show"),
   })
-  .refine((failure) => (failure.slo === undefined) !== (failure.undo === undefined), { error: 'give either slo or undo' });
+  .refine((failure) => (failure.slo === undefined) !== (failure.undo === undefined), {
+    error: "give either slo or undo",
+  });
 
 /** A drill without the keys that individual kinds add; `loadScenario` checks those too. */
 export const scenarioSchema = z.strictObject({
-  name: identifier.describe('In the catalogue, the name of its file'),
-  title: z.string().min(1).describe('What is lost, in one line'),
-  why: z.string().min(1).describe('Which requirement this drill proves'),
+  name: identifier.describe("In the catalogue, the name of its file"),
+  title: z.string().min(1).describe("What is lost, in one line"),
+  why: z.string().min(1).describe("Which requirement this drill proves"),
   tags: z.array(identifier).default([]),
-  lab: z.enum(['specimen', 'none']).optional().describe('specimen: a lab created for this drill includes linkerd and the services that use it. none: no lab can run it. Has no effect elsewhere'),
-  parameters: z.record(identifier, parameterSchema).default({}).describe('Used as $name in place of a value; given with --set name=value'),
-  probes: z.record(identifier, probeBase.loose()).describe('What is watched'),
-  load: z.record(identifier, loadSchema).optional().describe('Requests that are sent in the background for the whole drill, and not judged'),
+  lab: z
+    .enum(["specimen", "none"])
+    .optional()
+    .describe(
+      "specimen: a lab created for this drill includes linkerd and the services that use it. none: no lab can run it. Has no effect elsewhere",
+    ),
+  parameters: z
+    .record(identifier, parameterSchema)
+    .default({})
+    .describe("Used as $name in place of a value; given with --set name=value"),
+  probes: z.record(identifier, probeBase.loose()).describe("What is watched"),
+  load: z
+    .record(identifier, loadSchema)
+    .optional()
+    .describe("Requests that are sent in the background for the whole drill, and not judged"),
   baseline: z
     .strictObject({
-      for: positiveDuration.describe('Every probe must be good for this long before any fault is injected'),
-      within: positiveDuration.default(60_000).describe('How long to wait for that before giving up; by default 60s, or 6m for faults that act through AWS, which may report changes minutes late'),
+      for: positiveDuration.describe("Every probe must be good for this long before any fault is injected"),
+      within: positiveDuration
+        .default(60_000)
+        .describe(
+          "How long to wait for that before giving up; by default 60s, or 6m for faults that act through AWS, which may report changes minutes late",
+        ),
     })
-    .describe('What must hold before anything is broken'),
-  faults: z.array(faultBase.loose()).describe('What is broken; `[]` to measure what others change, for as long as `observe` says'),
-  respond: z.array(responseBase.loose()).optional().describe('How people or automation would respond to the faults. A response breaks nothing, and is undone like a fault'),
-  observe: positiveDuration.optional().describe('With `faults: []`: how long to measure while others work, such as `2h`'),
-  slos: z.array(sloSchema).min(1).describe('What must stay true'),
+    .describe("What must hold before anything is broken"),
+  faults: z
+    .array(faultBase.loose())
+    .describe("What is broken; `[]` to measure what others change, for as long as `observe` says"),
+  respond: z
+    .array(responseBase.loose())
+    .optional()
+    .describe(
+      "How people or automation would respond to the faults. A response breaks nothing, and is undone like a fault",
+    ),
+  observe: positiveDuration
+    .optional()
+    .describe("With `faults: []`: how long to measure while others work, such as `2h`"),
+  slos: z.array(sloSchema).min(1).describe("What must stay true"),
   abort: z
-    .array(z.strictObject({ probe: watched.describe('A probe of the drill, or `wall <name>` for a wall of the environment'), badFor: positiveDuration }))
+    .array(
+      z.strictObject({
+        probe: watched.describe("A probe of the drill, or `wall <name>` for a wall of the environment"),
+        badFor: positiveDuration,
+      }),
+    )
     .default([])
-    .describe('Stop conditions: when one holds, everything is undone at once'),
-  limits: limitsSchema.prefault({}).describe('The blast radius that this drill may reach'),
+    .describe("Stop conditions: when one holds, everything is undone at once"),
+  limits: limitsSchema.prefault({}).describe("The blast radius that this drill may reach"),
   recovery: z.strictObject({
-    timeout: positiveDuration.describe('How long to wait for recovery'),
-    stableFor: duration.describe('How long everything must be good to count as recovered'),
-    undoTimeout: positiveDuration.optional().describe('How long to retry the undo of a fault before calling for a human; by default 60s, or 6m on AWS'),
+    timeout: positiveDuration.describe("How long to wait for recovery"),
+    stableFor: duration.describe("How long everything must be good to count as recovered"),
+    undoTimeout: positiveDuration
+      .optional()
+      .describe("How long to retry the undo of a fault before calling for a human; by default 60s, or 6m on AWS"),
   }),
-  failsWhen: z.array(failureSchema).optional().describe('The lab sabotages under which this drill must fail. Only its tests use this; runs ignore it'),
+  failsWhen: z
+    .array(failureSchema)
+    .optional()
+    .describe("The lab sabotages under which this drill must fail. Only its tests use this; runs ignore it"),
 });
 
 /** A parameter as it was used in a drill that was loaded. */
@@ -184,10 +294,10 @@ export interface Parameter {
 }
 
 type Checked = z.output<typeof scenarioSchema>;
-export type Scenario = Omit<Checked, 'parameters'> & { parameters: Readonly<Record<string, Parameter>> };
-export type FaultSpec = Scenario['faults'][number];
-export type ResponseSpec = NonNullable<Scenario['respond']>[number];
-export type ProbeSpec = Scenario['probes'][string];
+export type Scenario = Omit<Checked, "parameters"> & { parameters: Readonly<Record<string, Parameter>> };
+export type FaultSpec = Scenario["faults"][number];
+export type ResponseSpec = NonNullable<Scenario["respond"]>[number];
+export type ProbeSpec = Scenario["probes"][string];
 export type Slo = z.output<typeof sloSchema>;
 export type Limits = z.output<typeof limitsSchema>;
 export type Failure = z.output<typeof failureSchema>;

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import { z } from "zod";
 
 /**
  * A zone by name, or "any": one that the plan picks. All uses of one parameter whose value is `any` get the same zone;
@@ -8,12 +8,12 @@ export type ZoneChoice = string | { readonly any: string };
 
 const zone = z.codec(z.string().min(1), z.custom<ZoneChoice>(), {
   // Only the loader knows which `any` this is, and it fills in the label.
-  decode: (text) => (text === 'any' ? { any: '' } : text),
-  encode: (choice) => (typeof choice === 'string' ? choice : 'any'),
+  decode: (text) => (text === "any" ? { any: "" } : text),
+  encode: (choice) => (typeof choice === "string" ? choice : "any"),
 });
 
 /** How many of the selected: a number, a share, or a word. */
-export const pickWords = ['all', 'minority', 'majority', 'one-per-zone'] as const;
+export const pickWords = ["all", "minority", "majority", "one-per-zone"] as const;
 export type PickWord = (typeof pickWords)[number];
 export type Pick = number | `${number}%` | PickWord;
 
@@ -21,36 +21,55 @@ export type Pick = number | `${number}%` | PickWord;
 export const share = z
   .string()
   // Aborts, as otherwise the error for a string that isn't a percentage would only mention the pattern.
-  .regex(/^(?:100|[1-9]\d?(?:\.\d{1,3})?|0\.\d{0,2}[1-9])%$/, { error: 'give a percentage such as 50%', abort: true })
-  .meta({ id: 'share', description: 'A percentage, more than zero: 50%' }) as unknown as z.ZodType<`${number}%`, `${number}%`>;
+  .regex(/^(?:100|[1-9]\d?(?:\.\d{1,3})?|0\.\d{0,2}[1-9])%$/, { error: "give a percentage such as 50%", abort: true })
+  .meta({ id: "share", description: "A percentage, more than zero: 50%" }) as unknown as z.ZodType<
+  `${number}%`,
+  `${number}%`
+>;
 
 const pick = z.union([z.int().min(1), share, z.enum(pickWords)], {
-  error: 'give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone',
+  error: "give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone",
 });
 
 const matchers = z.record(z.string(), z.string().min(1));
 
 /**
- * The one vocabulary that every kind of fault and probe uses to select its targets. Each kind takes some of the keys; a drill
- * that uses others is refused.
+ * The one vocabulary that every kind of fault and probe uses to select its targets. Each kind takes some of the keys; a
+ * drill that uses others is refused.
  */
 export const selectSchema = z.strictObject({
-  role: z.string().min(1).optional().describe('Instances of a role, which the environment file maps to tags'),
-  zone: zone.optional().describe('A zone such as `eu-west-1a`; with `any` the plan picks one'),
-  notZone: zone.optional().describe('All zones but this one'),
-  tags: matchers.optional().describe('By tag values; `*` matches any text'),
-  names: z.array(z.string().min(1)).min(1).optional().describe('By name or id; in names of Auto Scaling Groups, `*` matches any text'),
-  leader: z.boolean().optional().describe('The etcd member that leads at the moment of injection (`true`), or all others (`false`)'),
-  follower: z.boolean().optional().describe('The etcd members that follow at the moment of injection (`true`), or all others (`false`)'),
-  namespace: z.string().min(1).optional().describe('A Kubernetes namespace'),
-  labels: matchers.optional().describe('By Kubernetes label values; `*` matches any text'),
-  node: z.string().min(1).optional().describe('The name of a Kubernetes node'),
+  role: z.string().min(1).optional().describe("Instances of a role, which the environment file maps to tags"),
+  zone: zone.optional().describe("A zone such as `eu-west-1a`; with `any` the plan picks one"),
+  notZone: zone.optional().describe("All zones but this one"),
+  tags: matchers.optional().describe("By tag values; `*` matches any text"),
+  names: z
+    .array(z.string().min(1))
+    .min(1)
+    .optional()
+    .describe("By name or id; in names of Auto Scaling Groups, `*` matches any text"),
+  leader: z
+    .boolean()
+    .optional()
+    .describe("The etcd member that leads at the moment of injection (`true`), or all others (`false`)"),
+  follower: z
+    .boolean()
+    .optional()
+    .describe("The etcd members that follow at the moment of injection (`true`), or all others (`false`)"),
+  namespace: z.string().min(1).optional().describe("A Kubernetes namespace"),
+  labels: matchers.optional().describe("By Kubernetes label values; `*` matches any text"),
+  node: z.string().min(1).optional().describe("The name of a Kubernetes node"),
   owner: z
     .string()
-    .regex(/^[a-z]+\/(?:[a-z0-9.-]+|\*)$/, { error: 'give the kind and the name of a workload, such as deployment/web, or deployment/* for any' })
+    .regex(/^[a-z]+\/(?:[a-z0-9.-]+|\*)$/, {
+      error: "give the kind and the name of a workload, such as deployment/web, or deployment/* for any",
+    })
     .optional()
-    .describe('The Kubernetes workload that the pods belong to, such as `deployment/web`; `deployment/*` for any of that kind'),
-  pick: pick.optional().describe('How many of the matches: a number, `50%`, `all` (default), `minority`, `majority` or `one-per-zone`'),
+    .describe(
+      "The Kubernetes workload that the pods belong to, such as `deployment/web`; `deployment/*` for any of that kind",
+    ),
+  pick: pick
+    .optional()
+    .describe("How many of the matches: a number, `50%`, `all` (default), `minority`, `majority` or `one-per-zone`"),
 });
 
 export type Select = z.output<typeof selectSchema>;

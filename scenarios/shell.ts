@@ -1,11 +1,13 @@
-/** Quotes a string as one shell word. Every name in a command that is run, or printed to be pasted, goes through here. */
+/**
+ * Quotes a string as one shell word. Every name in a command that is run, or printed to be pasted, goes through here.
+ */
 export function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /**
- * Whether a name could run something if its quotes were lost: pasted into a shell that isn't POSIX, or inside other quotes. A forecast
- * gives its advice about such a thing in words, not as a command.
+ * Whether a name could run something if its quotes were lost: pasted into a shell that isn't POSIX, or inside other
+ * quotes. A forecast gives its advice about such a thing in words, not as a command.
  */
 export function hasShellCode(name: string): boolean {
   return /[$`;&|<>\n\r]/.test(name);

@@ -1,12 +1,12 @@
-import { z } from 'zod';
-import { identifier, positiveDuration, rate } from './values.ts';
+import { z } from "zod";
+import { identifier, positiveDuration, rate } from "./values.ts";
 
-const statusHelp = 'give a status such as 200, or a class of them: 2xx, 3xx, 4xx, 5xx';
-const status = z.union([z.int().min(200).max(599), z.enum(['2xx', '3xx', '4xx', '5xx'])], { error: statusHelp });
+const statusHelp = "give a status such as 200, or a class of them: 2xx, 3xx, 4xx, 5xx";
+const status = z.union([z.int().min(200).max(599), z.enum(["2xx", "3xx", "4xx", "5xx"])], { error: statusHelp });
 
 function isPattern(text: string): boolean {
   try {
-    return new RegExp(text, 'u') instanceof RegExp;
+    return new RegExp(text, "u") instanceof RegExp;
   } catch (error) {
     if (error instanceof SyntaxError) return false;
     throw error;
@@ -14,73 +14,122 @@ function isPattern(text: string): boolean {
 }
 
 const url = z
-  .url({ protocol: /^https?$/, error: 'give an address such as http://payments:8080/health' })
-  .refine((text) => !URL.canParse(text) || (new URL(text).username === '' && new URL(text).password === ''), { error: 'leave out the user and password: the URL appears in every report' });
+  .url({ protocol: /^https?$/, error: "give an address such as http://payments:8080/health" })
+  .refine((text) => !URL.canParse(text) || (new URL(text).username === "" && new URL(text).password === ""), {
+    error: "leave out the user and password: the URL appears in every report",
+  });
 
-const pattern = z.string().min(1).refine(isPattern, { error: 'give a JavaScript regular expression' });
+const pattern = z.string().min(1).refine(isPattern, { error: "give a JavaScript regular expression" });
 
 /** One kind of request, and the answer that it must get. */
 export const requestShape = {
-  url: url.describe('The address, such as `http://payments:8080/health`. Redirects are not followed'),
-  method: z.enum(['GET', 'POST']).default('GET').describe('The HTTP method'),
-  headers: z.record(z.string().regex(/^[!#$%&'*+.^_`|~\dA-Za-z-]+$/, { error: 'give the name of a header, such as content-type' }), z.string().regex(/^[\t\u0020-\u007e]*$/, { error: 'give printable ASCII' })).default({}).describe('Request headers. They are recorded in the journal, so keep secrets out'),
-  body: z.string().optional().describe('The body of a POST. It is recorded in the journal too'),
+  url: url.describe("The address, such as `http://payments:8080/health`. Redirects are not followed"),
+  method: z.enum(["GET", "POST"]).default("GET").describe("The HTTP method"),
+  headers: z
+    .record(
+      z.string().regex(/^[!#$%&'*+.^_`|~\dA-Za-z-]+$/, { error: "give the name of a header, such as content-type" }),
+      z.string().regex(/^[\t\u0020-\u007e]*$/, { error: "give printable ASCII" }),
+    )
+    .default({})
+    .describe("Request headers. They are recorded in the journal, so keep secrets out"),
+  body: z.string().optional().describe("The body of a POST. It is recorded in the journal too"),
   expect: z
     .strictObject({
-      status: z.union([status, z.array(status).min(1)], { error: statusHelp }).default('2xx').describe('The expected status, a status class, or a list'),
-      body: z.string().min(1).optional().describe('Text that the response must contain'),
-      bodyMatches: pattern.optional().describe('A regular expression that the response must match'),
+      status: z
+        .union([status, z.array(status).min(1)], { error: statusHelp })
+        .default("2xx")
+        .describe("The expected status, a status class, or a list"),
+      body: z.string().min(1).optional().describe("Text that the response must contain"),
+      bodyMatches: pattern.optional().describe("A regular expression that the response must match"),
     })
     .prefault({})
-    .describe('The expected response; any other is a failure'),
-  connection: z.enum(['keep-alive', 'close']).default('keep-alive').describe('`keep-alive` reuses connections; `close` opens a new one for each request'),
-  serverName: z.string().min(1).optional().describe('For https: the name on the certificate, if it is not the host of the URL'),
+    .describe("The expected response; any other is a failure"),
+  connection: z
+    .enum(["keep-alive", "close"])
+    .default("keep-alive")
+    .describe("`keep-alive` reuses connections; `close` opens a new one for each request"),
+  serverName: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("For https: the name on the certificate, if it is not the host of the URL"),
   proxy: z
     .string()
-    .regex(/^(?:\[[\da-fA-F:]+\]|[\w.-]+):\d{1,5}$/, { error: 'give a host and a port, such as 10.200.1.20:4140' })
+    .regex(/^(?:\[[\da-fA-F:]+\]|[\w.-]+):\d{1,5}$/, { error: "give a host and a port, such as 10.200.1.20:4140" })
     .optional()
-    .describe('`host:port` of an HTTP forward proxy, such as linkerd 1.x'),
+    .describe("`host:port` of an HTTP forward proxy, such as linkerd 1.x"),
 };
 
 /** Whether a URL can go through a forward proxy: https can't. */
-export const goesThroughProxy = (url: string): boolean => !url.startsWith('https:');
-export const notThroughProxy = 'https cannot go through a forward proxy';
+export const goesThroughProxy = (url: string): boolean => !url.startsWith("https:");
+export const notThroughProxy = "https cannot go through a forward proxy";
 
 export const requestSchema = z.strictObject(requestShape);
 
 const endpoint = z
-  .strictObject({ ...requestShape, weight: z.number().positive().default(1).describe('Its share of the load, relative to the other endpoints') })
-  .refine(({ url, proxy }) => proxy === undefined || goesThroughProxy(url), { error: `${notThroughProxy}: use http, or leave proxy out`, path: ['proxy'] });
+  .strictObject({
+    ...requestShape,
+    weight: z.number().positive().default(1).describe("Its share of the load, relative to the other endpoints"),
+  })
+  .refine(({ url, proxy }) => proxy === undefined || goesThroughProxy(url), {
+    error: `${notThroughProxy}: use http, or leave proxy out`,
+    path: ["proxy"],
+  });
 
-/** A copy of a load's read-only requests that is sent to a second target, whose answers are compared with those of the first. */
+/**
+ * A copy of a load's read-only requests that is sent to a second target, whose answers are compared with those of the
+ * first.
+ */
 const shadow = z.strictObject({
   to: url
-    .refine((text) => !URL.canParse(text) || (new URL(text).search === '' && new URL(text).hash === ''), { error: 'give it without ? and #: path and query are those of each endpoint' })
-    .describe('Where the copies go, such as `http://shop-next:8080`; path and query are those of the endpoint'),
-  of: z.array(identifier).min(1).describe('The endpoints whose requests are copied. GET only: copies must not change anything'),
-  normalise: z.array(pattern).default([]).describe('Regular expressions; what they match is removed from both bodies before they are compared'),
+    .refine((text) => !URL.canParse(text) || (new URL(text).search === "" && new URL(text).hash === ""), {
+      error: "give it without ? and #: path and query are those of each endpoint",
+    })
+    .describe("Where the copies go, such as `http://shop-next:8080`; path and query are those of the endpoint"),
+  of: z
+    .array(identifier)
+    .min(1)
+    .describe("The endpoints whose requests are copied. GET only: copies must not change anything"),
+  normalise: z
+    .array(pattern)
+    .default([])
+    .describe("Regular expressions; what they match is removed from both bodies before they are compared"),
 });
 
 /** A background load: requests that are sent for the whole drill and not judged. */
 export const loadSchema = z
   .strictObject({
-    rate: rate.describe('How many requests are sent to all endpoints together, such as `200/s`'),
-    ramp: positiveDuration.optional().describe('How long to ramp up evenly from zero; by default it starts at the full rate'),
-    timeout: positiveDuration.default(5_000).describe('How long a request may take'),
-    endpoints: z.record(identifier, endpoint).refine((all) => Object.keys(all).length > 0, { error: 'give at least one' }).describe('The mix of requests, by name'),
-    shadow: shadow.optional().describe('Sends copies of some requests to a second target, and compares the answers'),
+    rate: rate.describe("How many requests are sent to all endpoints together, such as `200/s`"),
+    ramp: positiveDuration
+      .optional()
+      .describe("How long to ramp up evenly from zero; by default it starts at the full rate"),
+    timeout: positiveDuration.default(5_000).describe("How long a request may take"),
+    endpoints: z
+      .record(identifier, endpoint)
+      .refine((all) => Object.keys(all).length > 0, { error: "give at least one" })
+      .describe("The mix of requests, by name"),
+    shadow: shadow.optional().describe("Sends copies of some requests to a second target, and compares the answers"),
   })
   .superRefine(checkShadow);
 
 export type Load = z.output<typeof loadSchema>;
 
 /** A copy of a request that changes something would change it twice. */
-function checkShadow({ endpoints, shadow: copies }: { endpoints: Record<string, z.output<typeof endpoint>>; shadow?: z.output<typeof shadow> | undefined }, context: z.RefinementCtx): void {
+function checkShadow(
+  {
+    endpoints,
+    shadow: copies,
+  }: { endpoints: Record<string, z.output<typeof endpoint>>; shadow?: z.output<typeof shadow> | undefined },
+  context: z.RefinementCtx,
+): void {
   for (const [index, name] of (copies?.of ?? []).entries()) {
     const one = Object.hasOwn(endpoints, name) ? endpoints[name] : undefined;
-    const fail = (message: string): void => context.addIssue({ code: 'custom', path: ['shadow', 'of', index], message });
-    if (!one) fail(`give the name of an endpoint: ${Object.keys(endpoints).join(', ')}`);
-    else if (one.method !== 'GET') fail(`it sends ${one.method}, which may change something: give endpoints that send GET`);
-    else if (one.proxy !== undefined && !goesThroughProxy(copies!.to)) fail(`it goes through a proxy, and ${notThroughProxy}: give shadow.to with http, or leave it out`);
+    const fail = (message: string): void =>
+      context.addIssue({ code: "custom", path: ["shadow", "of", index], message });
+    if (!one) fail(`give the name of an endpoint: ${Object.keys(endpoints).join(", ")}`);
+    else if (one.method !== "GET")
+      fail(`it sends ${one.method}, which may change something: give endpoints that send GET`);
+    else if (one.proxy !== undefined && !goesThroughProxy(copies!.to))
+      fail(`it goes through a proxy, and ${notThroughProxy}: give shadow.to with http, or leave it out`);
   }
 }

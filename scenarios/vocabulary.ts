@@ -1,6 +1,6 @@
-import type { z } from 'zod';
-import { faultBase, probeBase, responseBase } from './schema.ts';
-import { selectSchema, type Select } from './select.ts';
+import type { z } from "zod";
+import { faultBase, probeBase, responseBase } from "./schema.ts";
+import { selectSchema, type Select } from "./select.ts";
 
 /** What the drill language has to know of a kind of fault or probe. */
 export interface Kind {
@@ -27,13 +27,20 @@ export interface Vocabulary {
 const made = new WeakMap<Kind, z.ZodObject>();
 
 /** The kinds that belong under `faults`, or under `respond`. */
-export function kindsUnder(part: 'faults' | 'respond', { faults }: Pick<Vocabulary, 'faults'>): Readonly<Record<string, Kind>> {
-  return Object.fromEntries(Object.entries(faults).filter(([, { responds = false }]) => responds === (part === 'respond')));
+export function kindsUnder(
+  part: "faults" | "respond",
+  { faults }: Pick<Vocabulary, "faults">,
+): Readonly<Record<string, Kind>> {
+  return Object.fromEntries(
+    Object.entries(faults).filter(([, { responds = false }]) => responds === (part === "respond")),
+  );
 }
 
 /** The full schema of a fault or response of this kind. */
 export function faultSchema(kind: Kind): z.ZodObject {
-  return remember(kind, () => (kind.responds ? responseBase : faultBase).extend({ ...kind.schema.shape, select: selectOf(kind) }));
+  return remember(kind, () =>
+    (kind.responds ? responseBase : faultBase).extend({ ...kind.schema.shape, select: selectOf(kind) }),
+  );
 }
 
 /** The full schema of a probe of this kind. */
@@ -43,7 +50,7 @@ export function probeSchema(kind: Kind): z.ZodObject {
 
 /** The kind of this name, if there is one. */
 export function kindNamed(kinds: Readonly<Record<string, Kind>>, name: unknown): Kind | undefined {
-  return typeof name === 'string' && Object.hasOwn(kinds, name) ? kinds[name] : undefined;
+  return typeof name === "string" && Object.hasOwn(kinds, name) ? kinds[name] : undefined;
 }
 
 function selectOf(kind: Kind): z.ZodOptional<z.ZodObject> {

@@ -1,5 +1,5 @@
-import { isAlias, isMap, isScalar, isSeq, parseDocument, type Document, type Node, type Pair } from 'yaml';
-import { isKeyWithOddSpace, slipAt, withoutOddEnds, withoutQuotes } from './yaml-slips.ts';
+import { isAlias, isMap, isScalar, isSeq, parseDocument, type Document, type Node, type Pair } from "yaml";
+import { isKeyWithOddSpace, slipAt, withoutOddEnds, withoutQuotes } from "./yaml-slips.ts";
 
 /** Something wrong at an offset of the text. */
 export interface Finding {
@@ -15,7 +15,7 @@ export interface YamlTree {
   /** The paths (see {@link pathText}) whose value could not be read, with a finding of their own. */
   readonly unreadable: ReadonlySet<string>;
   /** The offset of a value or of the key before it; of the nearest parent for what is missing. */
-  offsetOf(path: Path, of: 'key' | 'value'): number;
+  offsetOf(path: Path, of: "key" | "value"): number;
   /** Line and column, from 1. */
   position(offset: number): { line: number; column: number };
 }
@@ -26,11 +26,14 @@ type Places = Map<string, { key: number; value: number }>;
 /** More than any drill has, and no more than the parser reads within a second, whatever a stranger has put there. */
 export const sizeLimitBytes = 64 * 1024;
 const depthLimit = 32;
-/** The most brackets, dashes and keys that may open a level in a row, checked before parsing: far more than any drill has. */
+/**
+ * The most brackets, dashes and keys that may open a level in a row, checked before parsing: far more than any drill
+ * has.
+ */
 const openingLimit = 200;
 const syntaxFindingLimit = 20;
 /** Keys with a meaning to JavaScript's objects. */
-const forbiddenKeys = new Set(['__proto__', 'constructor', 'prototype']);
+const forbiddenKeys = new Set(["__proto__", "constructor", "prototype"]);
 
 /**
  * Invisible characters that can make a file mean something other than it seems to: controls, bidirectional marks, line
@@ -42,7 +45,9 @@ export const unseen =
 
 /** A path as people write it: `faults[0].select.zone`. */
 export function pathText(path: Path): string {
-  return path.map((key, index) => (typeof key === 'number' ? `[${key}]` : `${index > 0 ? '.' : ''}${String(key)}`)).join('');
+  return path
+    .map((key, index) => (typeof key === "number" ? `[${key}]` : `${index > 0 ? "." : ""}${String(key)}`))
+    .join("");
 }
 
 export interface YamlOptions {
@@ -55,7 +60,10 @@ export interface YamlOptions {
 }
 
 /** Reads YAML 1.2 (the core schema, one document). Never throws. */
-export function readYaml(text: string, { what = 'the drill', quiet = false, limitBytes = sizeLimitBytes }: YamlOptions = {}): YamlTree {
+export function readYaml(
+  text: string,
+  { what = "the drill", quiet = false, limitBytes = sizeLimitBytes }: YamlOptions = {},
+): YamlTree {
   const places: Places = new Map();
   const findings: Finding[] = [];
   const unreadable = new Set<string>();
@@ -83,9 +91,12 @@ export function readYaml(text: string, { what = 'the drill', quiet = false, limi
     findings.push({ offset: 0, text: `the file has ${text.length} characters; give at most ${limitBytes}` });
     return tree(undefined);
   }
-  const hidden = unseen.exec(text.replace(/^\ufeff/, ' '));
+  const hidden = unseen.exec(text.replace(/^\ufeff/, " "));
   if (hidden) {
-    findings.push({ offset: hidden.index, text: `the file has an invisible character here, ${codeOf(hidden[0])}; remove it` });
+    findings.push({
+      offset: hidden.index,
+      text: `the file has an invisible character here, ${codeOf(hidden[0])}; remove it`,
+    });
     return tree(undefined);
   }
   const tooDeep = tooDeepAt(text);
@@ -96,7 +107,7 @@ export function readYaml(text: string, { what = 'the drill', quiet = false, limi
   const document = parse(withoutOddEnds(text), findings, what, quiet);
   if (findings.length > 0) return tree(undefined);
   if (!document.contents) {
-    findings.push({ offset: 0, text: `the file is empty; give ${what.replace(/^the/, quiet ? 'an' : 'a')}` });
+    findings.push({ offset: 0, text: `the file is empty; give ${what.replace(/^the/, quiet ? "an" : "a")}` });
     return tree(undefined);
   }
   const reader = new Reader(places, findings, unreadable, { what, quiet });
@@ -105,19 +116,19 @@ export function readYaml(text: string, { what = 'the drill', quiet = false, limi
 
 /** Such as U+202E. */
 function codeOf(character: string): string {
-  return `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`;
+  return `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0")}`;
 }
 
 /** Where a text opens so many levels that the recursive parser would take seconds to give up. */
 function tooDeepAt(text: string): number | undefined {
   let open = 0;
   for (const { index, 0: bracket } of text.matchAll(/[[\]{}]/g)) {
-    open = Math.max(0, open + (bracket === '[' || bracket === '{' ? 1 : -1));
+    open = Math.max(0, open + (bracket === "[" || bracket === "{" ? 1 : -1));
     if (open > openingLimit) return index;
   }
   let run = 0;
   for (const { index, 0: word } of text.matchAll(/\n|\S+/g)) {
-    run = '-?:'.includes(word.at(-1)!) ? run + 1 : 0;
+    run = "-?:".includes(word.at(-1)!) ? run + 1 : 0;
     if (run > openingLimit) return index;
   }
   return undefined;
@@ -126,7 +137,7 @@ function tooDeepAt(text: string): number | undefined {
 function parse(text: string, findings: Finding[], what: string, quiet: boolean): Document.Parsed {
   const document = parseDocument(text, {
     prettyErrors: false,
-    schema: 'core',
+    schema: "core",
     resolveKnownTags: false,
     merge: false,
     stringKeys: true,
@@ -138,9 +149,13 @@ function parse(text: string, findings: Finding[], what: string, quiet: boolean):
   for (const { pos, message, code } of [...document.errors, ...document.warnings].slice(0, syntaxFindingLimit)) {
     const slip = slipAt(text, pos[0], quiet);
     // The rest of the parser's message quotes the text, and the file may be the wrong one and hold secrets.
-    const says = ownWords[code] ?? (quiet ? code.toLowerCase().replaceAll('_', ' ') : message.replace(/ in YAML stream: .*$/s, '').replaceAll(/\s+/g, ' '));
+    const says =
+      ownWords[code] ??
+      (quiet
+        ? code.toLowerCase().replaceAll("_", " ")
+        : message.replace(/ in YAML stream: .*$/s, "").replaceAll(/\s+/g, " "));
     const found = slip ?? { offset: pos[0], text: `${what} is not valid YAML: ${says}` };
-    if (slip || code === 'TAB_AS_INDENT') causes.set(found.offset, found);
+    if (slip || code === "TAB_AS_INDENT") causes.set(found.offset, found);
     else others.push(found);
   }
   // Errors on the lines after a typo are only its consequences.
@@ -150,14 +165,14 @@ function parse(text: string, findings: Finding[], what: string, quiet: boolean):
 
 /** What the parser's codes mean, and what to do. */
 const ownWords: Readonly<Record<string, string>> = {
-  BAD_DQ_ESCAPE: 'a backslash in double quotes begins an escape that YAML does not have; use single quotes',
-  BAD_SCALAR_START: 'a string that begins with this character must be quoted',
-  DUPLICATE_KEY: 'a key is given twice; keep one',
-  MISSING_CHAR: 'a quote, bracket, comma or colon is missing',
-  MULTIPLE_DOCS: 'there are several documents; give one',
-  TAB_AS_INDENT: 'there is a tab in the indentation; type spaces',
-  TAG_RESOLVE_FAILED: 'tags are not allowed; a string that begins with ! must be quoted',
-  UNEXPECTED_TOKEN: 'this has no meaning here; is a quote missing?',
+  BAD_DQ_ESCAPE: "a backslash in double quotes begins an escape that YAML does not have; use single quotes",
+  BAD_SCALAR_START: "a string that begins with this character must be quoted",
+  DUPLICATE_KEY: "a key is given twice; keep one",
+  MISSING_CHAR: "a quote, bracket, comma or colon is missing",
+  MULTIPLE_DOCS: "there are several documents; give one",
+  TAB_AS_INDENT: "there is a tab in the indentation; type spaces",
+  TAG_RESOLVE_FAILED: "tags are not allowed; a string that begins with ! must be quoted",
+  UNEXPECTED_TOKEN: "this has no meaning here; is a quote missing?",
 };
 
 /** Turns nodes into plain values and remembers their positions. */
@@ -165,9 +180,14 @@ class Reader {
   readonly #places: Places;
   readonly #findings: Finding[];
   readonly #unreadable: Set<string>;
-  readonly #options: Required<Pick<YamlOptions, 'what' | 'quiet'>>;
+  readonly #options: Required<Pick<YamlOptions, "what" | "quiet">>;
 
-  constructor(places: Places, findings: Finding[], unreadable: Set<string>, options: Required<Pick<YamlOptions, 'what' | 'quiet'>>) {
+  constructor(
+    places: Places,
+    findings: Finding[],
+    unreadable: Set<string>,
+    options: Required<Pick<YamlOptions, "what" | "quiet">>,
+  ) {
     this.#options = options;
     this.#places = places;
     this.#findings = findings;
@@ -178,37 +198,51 @@ class Reader {
   read(node: Node | null, path: Path, keyOffset: number): unknown {
     const offset = node?.range?.[0] ?? keyOffset;
     this.#places.set(pathText(path), { key: keyOffset, value: offset });
-    if (path.length > depthLimit) return this.#refuse(path, offset, `is nested too deeply; give at most ${depthLimit} levels`);
+    if (path.length > depthLimit)
+      return this.#refuse(path, offset, `is nested too deeply; give at most ${depthLimit} levels`);
     if (node === null) return null;
     // Aliases can expand without bound; a drill that needs a value twice has parameters.
     if (isAlias(node)) {
       const { quiet } = this.#options;
-      return this.#refuse(path, offset, quiet ? 'is an alias; write the value out, in quotes where it begins with *' : `is the alias *${node.source}; write the value out, or use a parameter`);
+      return this.#refuse(
+        path,
+        offset,
+        quiet
+          ? "is an alias; write the value out, in quotes where it begins with *"
+          : `is the alias *${node.source}; write the value out, or use a parameter`,
+      );
     }
     if (isSeq<Node | null>(node)) {
       return node.items.map((item, index) => this.read(item, [...path, index], item?.range?.[0] ?? offset));
     }
     if (isMap<Node, Node | null>(node)) return this.#readMap(node.items, path, offset);
     if (isScalar(node) && isPlain(node.value)) {
-      const hidden = typeof node.value === 'string' && unseen.exec(node.value);
+      const hidden = typeof node.value === "string" && unseen.exec(node.value);
       if (hidden) return this.#refuse(path, offset, `has an invisible character, ${codeOf(hidden[0])}; remove it`);
-      return node.type === 'PLAIN' && typeof node.value === 'string' ? withoutQuotes(node.value) : node.value;
+      return node.type === "PLAIN" && typeof node.value === "string" ? withoutQuotes(node.value) : node.value;
     }
-    return this.#refuse(path, offset, 'is not a plain string, number, true or false');
+    return this.#refuse(path, offset, "is not a plain string, number, true or false");
   }
 
   #readMap(items: readonly Pair<Node, Node | null>[], path: Path, offset: number): Record<string, unknown> {
     const map: Record<string, unknown> = {};
     for (const { key: keyNode, value } of items) {
       const keyOffset = keyNode.range?.[0] ?? offset;
-      const key = isScalar(keyNode) && isPlain(keyNode.value) ? String(keyNode.value ?? '') : undefined;
-      const childPath = [...path, key ?? '?'];
-      if (key === undefined) this.#refuse(childPath, keyOffset, 'is a key that is not a plain string');
-      else if (unseen.test(key)) this.#refuse([...path, '?'], keyOffset, 'is a key with an invisible character; remove it');
-      else if (isKeyWithOddSpace(key)) this.#refuse([...path, '?'], keyOffset, 'is a key with a no-break space or the like; type an ordinary space');
-      else if (forbiddenKeys.has(key)) this.#refuse(childPath, keyOffset, 'is not allowed as a key');
-      else if (key === '<<') this.#refuse(childPath, keyOffset, `is a merge key, which ${this.#options.what.replace('the ', '')}s don't have; write the keys out`);
-      else if (Object.hasOwn(map, key)) this.#refuse(childPath, keyOffset, 'is given twice; keep one');
+      const key = isScalar(keyNode) && isPlain(keyNode.value) ? String(keyNode.value ?? "") : undefined;
+      const childPath = [...path, key ?? "?"];
+      if (key === undefined) this.#refuse(childPath, keyOffset, "is a key that is not a plain string");
+      else if (unseen.test(key))
+        this.#refuse([...path, "?"], keyOffset, "is a key with an invisible character; remove it");
+      else if (isKeyWithOddSpace(key))
+        this.#refuse([...path, "?"], keyOffset, "is a key with a no-break space or the like; type an ordinary space");
+      else if (forbiddenKeys.has(key)) this.#refuse(childPath, keyOffset, "is not allowed as a key");
+      else if (key === "<<")
+        this.#refuse(
+          childPath,
+          keyOffset,
+          `is a merge key, which ${this.#options.what.replace("the ", "")}s don't have; write the keys out`,
+        );
+      else if (Object.hasOwn(map, key)) this.#refuse(childPath, keyOffset, "is given twice; keep one");
       else map[key] = this.read(value, childPath, keyOffset);
     }
     return map;
@@ -223,5 +257,5 @@ class Reader {
 }
 
 function isPlain(value: unknown): value is string | number | boolean | null {
-  return value === null || ['string', 'number', 'boolean'].includes(typeof value);
+  return value === null || ["string", "number", "boolean"].includes(typeof value);
 }

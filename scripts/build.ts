@@ -1,64 +1,79 @@
 /**
  * node scripts/build.ts [folder]
  *
- * Makes `dist/`, what the package runs: firedrill with what it uses of other packages, bundled into a few files. So nothing else has to be
- * installed, and Node finds it all at once. What is loaded by its path keeps its place: kinds, formats, the programs of the lab's machines,
- * and the functions of the report page. Beside it are the types of what can be imported, the licences, and a list of its components.
+ * Makes `dist/`, what the package runs: firedrill with what it uses of other packages, bundled into a few files. So
+ * nothing else has to be installed, and Node finds it all at once. What is loaded by its path keeps its place: kinds,
+ * formats, the programs of the lab's machines, and the functions of the report page. Beside it are the types of what
+ * can be imported, the licences, and a list of its components.
  */
-import { spawnSync } from 'node:child_process';
-import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
-import { build, type BuildOptions, type Plugin } from 'esbuild';
-import { declarations } from './build/declarations.ts';
-import { licences, packagesIn } from './build/made-of.ts';
-import { oneFile } from './build/one-file.ts';
-import { ownPlaces, placed } from './build/own-places.ts';
-import { packages } from './build/packages.ts';
-import { softwareBill } from './build/sbom.ts';
+import { spawnSync } from "node:child_process";
+import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, relative, resolve } from "node:path";
+import { build, type BuildOptions, type Plugin } from "esbuild";
+import { declarations } from "./build/declarations.ts";
+import { licences, packagesIn } from "./build/made-of.ts";
+import { oneFile } from "./build/one-file.ts";
+import { ownPlaces, placed } from "./build/own-places.ts";
+import { packages } from "./build/packages.ts";
+import { softwareBill } from "./build/sbom.ts";
 
-const root = join(import.meta.dirname, '..');
-const dist = resolve(process.argv[2] ?? join(root, 'dist'));
+const root = join(import.meta.dirname, "..");
+const dist = resolve(process.argv[2] ?? join(root, "dist"));
 
 const byPath = [
-  'cli/{main.js,library.ts}',
-  'runner/{faults,probes}/*.ts',
-  'reports/!(format).ts',
-  'lab/world/main.ts',
-  'lab/balancer/main.ts',
-  'lab/roles/etcd-member-boot.ts',
-  'lab/lies/etcd-layer-main.ts',
-  'lab/kubernetes/{control-plane,node}.ts',
-  'lab/specimen/{linkerd,services}/main.ts',
+  "cli/{main.js,library.ts}",
+  "runner/{faults,probes}/*.ts",
+  "reports/!(format).ts",
+  "lab/world/main.ts",
+  "lab/balancer/main.ts",
+  "lab/roles/etcd-member-boot.ts",
+  "lab/lies/etcd-layer-main.ts",
+  "lab/kubernetes/{control-plane,node}.ts",
+  "lab/specimen/{linkerd,services}/main.ts",
 ];
 /** The report page embeds their functions as Node has them in memory. */
-const forPages = ['reports/page/browser/*.ts', 'reports/words/lengths.ts', 'runner/core/durations.ts'];
+const forPages = ["reports/page/browser/*.ts", "reports/words/lengths.ts", "runner/core/durations.ts"];
 /** Commands that take less time than loading the whole program: each is one file with just what it needs. */
-const quick = ['check-at-once', 'validate-at-once'];
+const quick = ["check-at-once", "validate-at-once"];
 const apart: Plugin = {
-  name: 'apart',
+  name: "apart",
   setup({ onResolve }) {
-    onResolve({ filter: new RegExp(`^\\./(${quick.join('|')})\\.ts$`) }, ({ path }) => ({ path: path.replace(/ts$/, 'js'), external: true }));
+    onResolve({ filter: new RegExp(`^\\./(${quick.join("|")})\\.ts$`) }, ({ path }) => ({
+      path: path.replace(/ts$/, "js"),
+      external: true,
+    }));
   },
 };
 /** Schemas are made as their file is loaded: without this, whatever uses core's door would get zod with them. */
 const onlyWhatIsUsed: Plugin = {
-  name: 'only-what-is-used',
+  name: "only-what-is-used",
   setup({ onResolve }) {
-    onResolve({ filter: /^\.\/.+\.ts$/ }, ({ path, importer, resolveDir }) => (importer.endsWith('/runner/core/index.ts') ? { path: join(resolveDir, path), sideEffects: false } : null));
+    onResolve({ filter: /^\.\/.+\.ts$/ }, ({ path, importer, resolveDir }) =>
+      importer.endsWith("/runner/core/index.ts") ? { path: join(resolveDir, path), sideEffects: false } : null,
+    );
   },
 };
 
-const making = { absWorkingDir: root, outdir: dist, outbase: root, format: 'esm', platform: 'node', target: 'node22', write: false, logLevel: 'warning' } satisfies BuildOptions;
+const making = {
+  absWorkingDir: root,
+  outdir: dist,
+  outbase: root,
+  format: "esm",
+  platform: "node",
+  target: "node22",
+  write: false,
+  logLevel: "warning",
+} satisfies BuildOptions;
 const joining = {
   ...making,
   bundle: true,
   splitting: true,
   minifySyntax: true,
-  legalComments: 'none',
-  mainFields: ['module', 'main'],
+  legalComments: "none",
+  mainFields: ["module", "main"],
   preserveSymlinks: true,
-  chunkNames: 'shared/[name]-[hash]',
+  chunkNames: "shared/[name]-[hash]",
   metafile: true,
 } satisfies BuildOptions;
 
@@ -79,26 +94,49 @@ const write = (place: string, text: string): void => {
   mkdirSync(dirname(join(dist, place)), { recursive: true });
   writeFileSync(join(dist, place), text);
 };
-for (const { path, text } of [check, validate, together].flatMap(({ outputFiles }) => outputFiles)) write(relative(dist, path), placed(text, relative(dist, path)));
-for (const { path, text } of pages.outputFiles) write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, '.js'));
+for (const { path, text } of [check, validate, together].flatMap(({ outputFiles }) => outputFiles))
+  write(relative(dist, path), placed(text, relative(dist, path)));
+for (const { path, text } of pages.outputFiles)
+  write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
 // npm makes the command executable when it links it, not when an existing link gets a new build.
-chmodSync(join(dist, 'cli/main.js'), 0o755);
+chmodSync(join(dist, "cli/main.js"), 0o755);
 
-const types = mkdtempSync(join(tmpdir(), 'firedrill-types-'));
+const types = mkdtempSync(join(tmpdir(), "firedrill-types-"));
 try {
-  const { stdout } = spawnSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', types, '--pretty', 'false'], { cwd: root, encoding: 'utf8' });
-  const seen = declarations(types, 'cli/library.d.ts', join(root, 'node_modules/zod'));
+  const { stdout } = spawnSync(
+    process.execPath,
+    [
+      join(root, "node_modules/typescript/bin/tsc"),
+      "-p",
+      "tsconfig.build.json",
+      "--outDir",
+      types,
+      "--pretty",
+      "false",
+    ],
+    { cwd: root, encoding: "utf8" },
+  );
+  const seen = declarations(types, "cli/library.d.ts", join(root, "node_modules/zod"));
   // The compiler writes declarations for the whole library: unnameable types only matter if they are visible to users.
-  const wrong = stdout.split('\n').filter((line) => seen.has(line.replace(/\.ts\(.*/, '.d.ts')));
-  if (wrong.length > 0) throw new Error(`types that the package would lack:\n${wrong.join('\n')}`);
+  const wrong = stdout.split("\n").filter((line) => seen.has(line.replace(/\.ts\(.*/, ".d.ts")));
+  if (wrong.length > 0) throw new Error(`types that the package would lack:\n${wrong.join("\n")}`);
   // The types of schemas are nested so deeply that half of their text is indentation.
-  for (const [place, text] of seen) write(place, text.replaceAll(/^(?: {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4)));
+  for (const [place, text] of seen)
+    write(
+      place,
+      text.replaceAll(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)),
+    );
 } finally {
   rmSync(types, { recursive: true });
 }
 
-const nameless = Object.values(together.metafile.outputs).find(({ entryPoint = '', exports }) => entryPoint.startsWith('node_modules/') && exports.join() === 'default');
-if (nameless) throw new Error(`${nameless.entryPoint} is CommonJS, so "await import()" would get no named exports: add it where scripts/build/packages.ts does that`);
+const nameless = Object.values(together.metafile.outputs).find(
+  ({ entryPoint = "", exports }) => entryPoint.startsWith("node_modules/") && exports.join() === "default",
+);
+if (nameless)
+  throw new Error(
+    `${nameless.entryPoint} is CommonJS, so "await import()" would get no named exports: add it where scripts/build/packages.ts does that`,
+  );
 const parts = packagesIn([check, validate, together].map(({ metafile }) => metafile));
-write('LICENSES', licences(root, parts));
-write('sbom.cdx.json', softwareBill(root, parts));
+write("LICENSES", licences(root, parts));
+write("sbom.cdx.json", softwareBill(root, parts));

@@ -1,40 +1,50 @@
-// Prints a headline for each kind of verdict and fault, all made from journals: `npm run headlines`. Read it aloud after changing reports/words.
-import { globSync } from 'node:fs';
-import { join } from 'node:path';
-import { reportOf } from '../cli/judged-run.ts';
-import type { JudgedRun } from '../runner/judging/index.ts';
-import { loadKinds } from '../runner/kinds/index.ts';
-import { someTargets } from '../test/contracts/some-targets.ts';
-import { liveThrough } from '../test/contracts/whole-life.ts';
-import { sabotaged } from '../test/e2e/catalogue-drills.ts';
-import { judge } from '../test/judged.ts';
-import { verdictJournals } from '../test/reports/verdict-journals.ts';
-import { catalogue } from '../test/simulation/catalogue.ts';
-import { drills, impatient, judged } from '../test/simulation/catalogue-runs.ts';
+// Prints a headline for each kind of verdict and fault, all made from journals: `npm run headlines`. Read it aloud
+// after changing reports/words.
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import { reportOf } from "../cli/judged-run.ts";
+import type { JudgedRun } from "../runner/judging/index.ts";
+import { loadKinds } from "../runner/kinds/index.ts";
+import { someTargets } from "../test/contracts/some-targets.ts";
+import { liveThrough } from "../test/contracts/whole-life.ts";
+import { sabotaged } from "../test/e2e/catalogue-drills.ts";
+import { judge } from "../test/judged.ts";
+import { verdictJournals } from "../test/reports/verdict-journals.ts";
+import { catalogue } from "../test/simulation/catalogue.ts";
+import { drills, impatient, judged } from "../test/simulation/catalogue-runs.ts";
 
 const chapter = (title: string): void => console.log(`\n── ${title}\n`);
 const show = (name: string, { verdict }: JudgedRun): void => console.log(`${name}\n    ${verdict.headline}`);
 
-chapter('Each kind of verdict');
+chapter("Each kind of verdict");
 for (const [name, entries] of Object.entries(verdictJournals)) show(name, judge(entries));
 
-chapter('Stored runs');
-for (const path of globSync(join(import.meta.dirname, '../test/{journals/*,released/stored/*/journal}.ndjson')).sort()) {
+chapter("Stored runs");
+for (const path of globSync(
+  join(import.meta.dirname, "../test/{journals/*,released/stored/*/journal}.ndjson"),
+).sort()) {
   const { run } = await reportOf(path);
   show(run.run.drill, run);
 }
 
-chapter('Each kind of fault');
+chapter("Each kind of fault");
 for (const [kind, fault] of Object.entries((await loadKinds()).faults)) {
   const { entries } = await liveThrough({ fault, spec: someTargets(fault) });
   // Those drills call every kind by one name.
-  show(kind, judge(entries.map((entry) => (entry.type === 'fault.intent' && entry.fault === 'f' ? { ...entry, kind } : entry))));
+  show(
+    kind,
+    judge(entries.map((entry) => (entry.type === "fault.intent" && entry.fault === "f" ? { ...entry, kind } : entry))),
+  );
 }
 
-chapter('The catalogue in simulated time, and under its sabotage');
+chapter("The catalogue in simulated time, and under its sabotage");
 for (const { of, cluster } of drills) {
   for (const drill of of) {
     show(drill.name, await judged(catalogue.get(drill.name)!, { cluster }));
-    for (const one of sabotaged([drill])) show(`${drill.name} under ${one.sabotage.join(' and ')}`, await judged(impatient(one), { cluster, sabotage: one.sabotage }));
+    for (const one of sabotaged([drill]))
+      show(
+        `${drill.name} under ${one.sabotage.join(" and ")}`,
+        await judged(impatient(one), { cluster, sabotage: one.sabotage }),
+      );
   }
 }

@@ -1,5 +1,5 @@
-import { posix } from 'node:path';
-import type { Import } from './read-imports.ts';
+import { posix } from "node:path";
+import type { Import } from "./read-imports.ts";
 
 /** A source file as the check sees it: its path from the root of the checkout, and its imports. */
 export interface SourceFile {
@@ -17,87 +17,115 @@ export interface Violation {
 const FOLDERS: Record<string, { mayImport: string[]; why: string }> = {
   scenarios: {
     mayImport: [],
-    why: 'scenarios/ is the drill language and knows nothing of how a drill is run, so that a drill can be checked anywhere',
+    why: "scenarios/ is the drill language and knows nothing of how a drill is run, so that a drill can be checked anywhere",
   },
   runner: {
-    mayImport: ['scenarios'],
-    why: 'data flows scenarios → runner → reports; runner/ must not know the lab, the terminal or a report format, so that a drill runs in staging as it does in the lab',
+    mayImport: ["scenarios"],
+    why: "data flows scenarios → runner → reports; runner/ must not know the lab, the terminal or a report format, so that a drill runs in staging as it does in the lab",
   },
   reports: {
-    mayImport: ['runner'],
-    why: 'a report is a pure function of a judged run: it knows the types of runner/, how units are written, and nothing else of ours',
+    mayImport: ["runner"],
+    why: "a report is a pure function of a judged run: it knows the types of runner/, how units are written, and nothing else of ours",
   },
   lab: {
     mayImport: [],
-    why: 'the lab speaks the wire protocols of the real platform and shares no code with the instrument that tests it',
+    why: "the lab speaks the wire protocols of the real platform and shares no code with the instrument that tests it",
   },
   cli: {
-    mayImport: ['scenarios', 'runner', 'reports', 'lab'],
-    why: 'cli/ ties the product together; tests, benchmarks and scripts are not part of it',
+    mayImport: ["scenarios", "runner", "reports", "lab"],
+    why: "cli/ ties the product together; tests, benchmarks and scripts are not part of it",
   },
 };
 
 /** The rooms of runner/, from the bottom up: each may import those before it, through their doors. */
 export const ROOMS = [
-  'core',
-  'environment',
-  'platform',
-  'journal',
-  'kinds',
-  'recovery',
-  'planning',
-  'forecast',
-  'consistency',
-  'judging',
-  'notifying',
-  'faults',
-  'probes',
-  'execution',
-  'campaigns',
-];
-
-/** The one place where each unit is put into words, and what the door of core calls them. Reports import the files: some run in a browser. */
-const UNITS = {
-  files: ['durations', 'figures', 'counts', 'lists'].map((name) => `runner/core/${name}.ts`),
-  names: ['time', 'roughTime', 'clockTime', 'measuredTime', 'formatDuration', 'count', 'percent', 'listed', 'listedInProse'],
-};
-
-/** Folders that deal in the facts of runs, or only pass their words on. A schedule's own messages are about slots, not about a run. */
-const WORDLESS = [
-  ...['journal', 'consistency', 'judging', 'notifying', 'execution'].map((room) => `runner/${room}/`),
-  ...['gate', 'gameday', 'past', 'evidence', 'statistics'].map((part) => `runner/campaigns/${part}/`),
-  'cli/live/',
-  'cli/gameday/',
-];
-
-/** What cli/main.js imports before anything else is loaded: a door would bring its whole room. */
-const BEFORE_ALL = 'runner/core/own-folder.js';
-
-/** Folders that are not part of the product and may import all of it. */
-const FREE = ['test', 'bench', 'scripts'];
-
-/** Packages that only one place may import, and why. */
-const KEPT: { packages: RegExp; place: string; why: string }[] = [
-  { packages: /^@opentelemetry\//, place: 'runner/notifying/telemetry/', why: 'it is heavy, and loaded only where a run is sent' },
-  {
-    packages: /^(@aws-sdk\/|@smithy\/|@kubernetes\/|etcd3$)/,
-    place: 'runner/platform/clients/',
-    why: "a client there hides the SDK's retries, errors and weight from the rest",
-  },
-  { packages: /^(ws|dns-packet|@peculiar\/x509)$/, place: 'lab/', why: 'the harness starts without what the lab needs' },
+  "core",
+  "environment",
+  "platform",
+  "journal",
+  "kinds",
+  "recovery",
+  "planning",
+  "forecast",
+  "consistency",
+  "judging",
+  "notifying",
+  "faults",
+  "probes",
+  "execution",
+  "campaigns",
 ];
 
 /**
- * Judges the imports of all files: who may import whom, rooms by their doors only, some packages in one place only, published code
- * on packages that are meant for it, no cycles.
+ * The one place where each unit is put into words, and what the door of core calls them. Reports import the files: some
+ * run in a browser.
+ */
+const UNITS = {
+  files: ["durations", "figures", "counts", "lists"].map((name) => `runner/core/${name}.ts`),
+  names: [
+    "time",
+    "roughTime",
+    "clockTime",
+    "measuredTime",
+    "formatDuration",
+    "count",
+    "percent",
+    "listed",
+    "listedInProse",
+  ],
+};
+
+/**
+ * Folders that deal in the facts of runs, or only pass their words on. A schedule's own messages are about slots, not
+ * about a run.
+ */
+const WORDLESS = [
+  ...["journal", "consistency", "judging", "notifying", "execution"].map((room) => `runner/${room}/`),
+  ...["gate", "gameday", "past", "evidence", "statistics"].map((part) => `runner/campaigns/${part}/`),
+  "cli/live/",
+  "cli/gameday/",
+];
+
+/** What cli/main.js imports before anything else is loaded: a door would bring its whole room. */
+const BEFORE_ALL = "runner/core/own-folder.js";
+
+/** Folders that are not part of the product and may import all of it. */
+const FREE = ["test", "bench", "scripts"];
+
+/** Packages that only one place may import, and why. */
+const KEPT: { packages: RegExp; place: string; why: string }[] = [
+  {
+    packages: /^@opentelemetry\//,
+    place: "runner/notifying/telemetry/",
+    why: "it is heavy, and loaded only where a run is sent",
+  },
+  {
+    packages: /^(@aws-sdk\/|@smithy\/|@kubernetes\/|etcd3$)/,
+    place: "runner/platform/clients/",
+    why: "a client there hides the SDK's retries, errors and weight from the rest",
+  },
+  {
+    packages: /^(ws|dns-packet|@peculiar\/x509)$/,
+    place: "lab/",
+    why: "the harness starts without what the lab needs",
+  },
+];
+
+/**
+ * Judges the imports of all files: who may import whom, rooms by their doors only, some packages in one place only,
+ * published code on packages that are meant for it, no cycles.
  *
  * @param dependencies names in package.json's `devDependencies`: the build takes them into the published package
  */
 export function checkImports(files: SourceFile[], dependencies: string[]): Violation[] {
   const violations: Violation[] = [];
   for (const file of files) {
-    if (topFolder(file.path) === 'runner' && !ROOMS.includes(roomOf(file.path) ?? '')) {
-      violations.push({ file: file.path, line: 1, message: `runner/ is its rooms and nothing else (${ROOMS.join(', ')}); move it into one` });
+    if (topFolder(file.path) === "runner" && !ROOMS.includes(roomOf(file.path) ?? "")) {
+      violations.push({
+        file: file.path,
+        line: 1,
+        message: `runner/ is its rooms and nothing else (${ROOMS.join(", ")}); move it into one`,
+      });
       continue;
     }
     for (const found of file.imports) {
@@ -114,44 +142,58 @@ function judge(path: string, found: Import, dependencies: string[]): string | un
   const rule = FOLDERS[from];
   if (!rule) return `${from}/ is a folder without a rule; add it to the table in scripts/import-rules.ts`;
 
-  if (!found.specifier.startsWith('.')) return judgePackage(path, found.specifier, dependencies);
+  if (!found.specifier.startsWith(".")) return judgePackage(path, found.specifier, dependencies);
 
   const target = resolve(path, found.specifier);
   const to = topFolder(target);
   // Reports print commands too, and there is one way to quote them.
-  if (from === 'reports' && target === 'scenarios/shell.ts') return undefined;
+  if (from === "reports" && target === "scenarios/shell.ts") return undefined;
   if (to !== from && !rule.mayImport.includes(to)) {
-    const allowed = rule.mayImport.length === 0 ? 'nothing of ours' : rule.mayImport.map((name) => `${name}/`).join(', ');
+    const allowed =
+      rule.mayImport.length === 0 ? "nothing of ours" : rule.mayImport.map((name) => `${name}/`).join(", ");
     return `${from}/ may import ${allowed}, not ${target}: ${rule.why}`;
   }
-  if (from === 'reports' && UNITS.files.includes(target)) return undefined;
+  if (from === "reports" && UNITS.files.includes(target)) return undefined;
   const wordless = WORDLESS.find((folder) => path.startsWith(folder));
-  const unit = wordless && (roomOf(target) === 'core' || to === 'scenarios') ? found.names?.find((name) => UNITS.names.includes(name)) : undefined;
-  if (unit) return `${wordless} may not import ${unit}: it yields facts, with codes and figures, and only reports/words makes sentences about a run`;
-  if (from === 'reports' && to !== from && !found.typeOnly) return `reports/ may only "import type" from ${target}: ${rule.why}`;
-  if (from === 'cli' && to === 'lab') return judgeLab(target, found);
-  return to === 'runner' ? judgeRooms(path, target) : undefined;
+  const unit =
+    wordless && (roomOf(target) === "core" || to === "scenarios")
+      ? found.names?.find((name) => UNITS.names.includes(name))
+      : undefined;
+  if (unit)
+    return `${wordless} may not import ${unit}: it yields facts, with codes and figures, and only reports/words makes sentences about a run`;
+  if (from === "reports" && to !== from && !found.typeOnly)
+    return `reports/ may only "import type" from ${target}: ${rule.why}`;
+  if (from === "cli" && to === "lab") return judgeLab(target, found);
+  return to === "runner" ? judgeRooms(path, target) : undefined;
 }
 
 function judgeLab(target: string, { typeOnly, dynamic }: Import): string | undefined {
-  if (target !== 'lab/index.ts') return `cli/ may import lab/index.ts, not ${target}: the inside of the lab may change without the command line noticing`;
-  return typeOnly || dynamic ? undefined : `cli/ may load the lab only when it is needed, by "await import('…')": the harness starts without its code`;
+  if (target !== "lab/index.ts")
+    return `cli/ may import lab/index.ts, not ${target}: the inside of the lab may change without the command line noticing`;
+  return typeOnly || dynamic
+    ? undefined
+    : `cli/ may load the lab only when it is needed, by "await import('…')": the harness starts without its code`;
 }
 
 /** Rooms are entered by their doors, and know only those below them. */
 function judgeRooms(path: string, target: string): string | undefined {
   const [from, to] = [roomOf(path), roomOf(target)];
   const door = `runner/${to}/index.ts`;
-  if (from === to) return target === door ? `a file of ${to}/ imports what it needs, not its own room's door` : undefined;
-  if (target !== door && !(path === 'cli/main.js' && target === BEFORE_ALL)) return `${target} is inside a room; import it by ${door}, and export it there if others need it`;
+  if (from === to)
+    return target === door ? `a file of ${to}/ imports what it needs, not its own room's door` : undefined;
+  if (target !== door && !(path === "cli/main.js" && target === BEFORE_ALL))
+    return `${target} is inside a room; import it by ${door}, and export it there if others need it`;
   if (from === undefined || ROOMS.indexOf(from) > ROOMS.indexOf(to!)) return undefined;
   const below = ROOMS.slice(0, ROOMS.indexOf(from));
-  return `${from}/ may import ${below.length === 0 ? 'no other room' : below.join(', ')}, not ${to}/, which is above it: move what both need down`;
+  return `${from}/ may import ${below.length === 0 ? "no other room" : below.join(", ")}, not ${to}/, which is above it: move what both need down`;
 }
 
 function judgePackage(path: string, specifier: string, dependencies: string[]): string | undefined {
-  if (specifier.startsWith('node:')) return undefined;
-  const name = specifier.split('/').slice(0, specifier.startsWith('@') ? 2 : 1).join('/');
+  if (specifier.startsWith("node:")) return undefined;
+  const name = specifier
+    .split("/")
+    .slice(0, specifier.startsWith("@") ? 2 : 1)
+    .join("/");
   if (!dependencies.includes(name)) {
     return `"${name}" is not among the devDependencies in package.json, which the published package is made of (Node's own modules begin with "node:")`;
   }
@@ -159,7 +201,10 @@ function judgePackage(path: string, specifier: string, dependencies: string[]): 
   return kept && !path.startsWith(kept.place) ? `only ${kept.place} may import "${name}": ${kept.why}` : undefined;
 }
 
-/** Every cycle is reported once, at the file whose import closes it. Type imports count: two files that name each other are one idea. */
+/**
+ * Every cycle is reported once, at the file whose import closes it. Type imports count: two files that name each other
+ * are one idea.
+ */
 function findCycles(files: SourceFile[]): Violation[] {
   const byPath = new Map(files.map((file) => [file.path, file]));
   const done = new Set<string>();
@@ -169,12 +214,12 @@ function findCycles(files: SourceFile[]): Violation[] {
   const visit = (file: SourceFile): void => {
     trail.push(file.path);
     for (const found of file.imports) {
-      if (!found.specifier.startsWith('.')) continue;
+      if (!found.specifier.startsWith(".")) continue;
       const target = resolve(file.path, found.specifier);
       const start = trail.indexOf(target);
       const next = byPath.get(target);
       if (start >= 0) {
-        const cycle = [...trail.slice(start), target].join(' → ');
+        const cycle = [...trail.slice(start), target].join(" → ");
         violations.push({
           file: file.path,
           line: found.line,
@@ -197,7 +242,7 @@ function resolve(path: string, specifier: string): string {
 }
 
 function topFolder(path: string): string {
-  return path.split('/')[0]!;
+  return path.split("/")[0]!;
 }
 
 /** Undefined for what is not in a room. */

@@ -1,6 +1,6 @@
 /** Fetches the Kubernetes programs that the lab and the tests run, unless this machine has them. */
-import { LabError } from '../lab/errors.ts';
-import { findKubeAssets } from '../lab/host/kube-assets.ts';
+import { LabError } from "../lab/errors.ts";
+import { findKubeAssets } from "../lab/host/kube-assets.ts";
 
 const say = (line: string): void => void process.stderr.write(`setup: ${line}\n`);
 

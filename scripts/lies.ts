@@ -4,18 +4,19 @@
 //   npm run lies -- 0 100
 //
 // A run that could not tell (exit code 4) neither finds nor accuses; it is counted on its own.
-import { parseArgs } from 'node:util';
-import { expectExit, firedrill, RunsFolder } from '../test/e2e/firedrill.ts';
-import { lies, writeLiesDrill, type Lost } from '../test/e2e/lies-drill.ts';
+import { parseArgs } from "node:util";
+import { expectExit, firedrill, RunsFolder } from "../test/e2e/firedrill.ts";
+import { lies, writeLiesDrill, type Lost } from "../test/e2e/lies-drill.ts";
 
 const [rounds, cleanRuns] = parseArgs({ allowPositionals: true }).positionals.map(Number);
-if (!Number.isInteger(rounds) || !Number.isInteger(cleanRuns)) throw new Error('give two numbers: the rounds for each lie, and the runs without any');
+if (!Number.isInteger(rounds) || !Number.isInteger(cleanRuns))
+  throw new Error("give two numbers: the rounds for each lie, and the runs without any");
 const lab = `lies-${process.pid}`;
 let operations = 0;
 // Ctrl-C reaches the run too, which undoes what it did; what is left to do here is to end the lab.
 let interrupted = false;
-process.on('SIGINT', () => (interrupted = true));
-process.on('SIGTERM', () => (interrupted = true));
+process.on("SIGINT", () => (interrupted = true));
+process.on("SIGTERM", () => (interrupted = true));
 
 interface Tally {
   readonly what: string;
@@ -23,21 +24,22 @@ interface Tally {
 }
 
 const tallies: Tally[] = [];
-await expectExit(0, 'lab', 'up', '--lab', lab);
+await expectExit(0, "lab", "up", "--lab", lab);
 try {
   for (const { sabotage, lost, check } of lies) {
     await many(`${sabotage}: ${check} broken`, rounds!, async () => {
-      await expectExit(0, 'lab', 'sabotage', sabotage, 'on', '--lab', lab);
+      await expectExit(0, "lab", "sabotage", sabotage, "on", "--lab", lab);
       const told = await run(lost);
-      await expectExit(0, 'lab', 'reset', '--lab', lab);
-      return told.broken.includes(check) ? 'found' : told.verdict;
+      await expectExit(0, "lab", "reset", "--lab", lab);
+      return told.broken.includes(check) ? "found" : told.verdict;
     });
   }
-  await many('a clean lab', cleanRuns!, async () => (await run('nobody')).verdict);
+  await many("a clean lab", cleanRuns!, async () => (await run("nobody")).verdict);
 } finally {
-  await firedrill('lab', 'down', '--lab', lab);
+  await firedrill("lab", "down", "--lab", lab);
 }
-for (const { what, counts } of tallies) console.log(`${what}: ${[...counts].map(([told, count]) => `${told} ${count}`).join(', ')}`);
+for (const { what, counts } of tallies)
+  console.log(`${what}: ${[...counts].map(([told, count]) => `${told} ${count}`).join(", ")}`);
 console.log(`${operations} operations checked`);
 
 async function many(what: string, times: number, once: () => Promise<string>): Promise<void> {
@@ -54,11 +56,16 @@ async function many(what: string, times: number, once: () => Promise<string>): P
 async function run(lost: Lost): Promise<{ verdict: string; broken: readonly string[] }> {
   const runs = new RunsFolder();
   try {
-    const { code, stderr } = await firedrill('run', writeLiesDrill(runs, lost), '--lab', lab, '--out', runs.path);
+    const { code, stderr } = await firedrill("run", writeLiesDrill(runs, lost), "--lab", lab, "--out", runs.path);
     if (![0, 1, 4].includes(code) && !interrupted) throw new Error(`the run ended with ${code}: ${stderr}`);
     const { slos, consistency } = runs.report();
     operations += consistency?.[0]?.cost?.operations ?? 0;
-    return { verdict: slos[0]!.verdict, broken: (consistency?.[0]?.findings ?? []).filter(({ verdict }) => verdict === 'broken').map(({ check }) => check) };
+    return {
+      verdict: slos[0]!.verdict,
+      broken: (consistency?.[0]?.findings ?? [])
+        .filter(({ verdict }) => verdict === "broken")
+        .map(({ check }) => check),
+    };
   } finally {
     runs.remove();
   }

@@ -1,4 +1,4 @@
-import { stripTypeScriptTypes } from 'node:module';
+import { stripTypeScriptTypes } from "node:module";
 
 /** One import, re-export or `import()` of a literal, as written. */
 export interface Import {
@@ -14,7 +14,8 @@ export interface Import {
 }
 
 // Statements start a line; the class between keyword and `from` has no quote, bracket or `=`, so it can't run on.
-const STATEMENT = /^[ \t]*(?:import|export)\b(?:(?:[\w\s{},*$]|\/\/[^\n]*\n|\/\*[^*]*\*\/)*?\bfrom)?\s*(['"])(?<specifier>[^'"\n]+)\1/gm;
+const STATEMENT =
+  /^[ \t]*(?:import|export)\b(?:(?:[\w\s{},*$]|\/\/[^\n]*\n|\/\*[^*]*\*\/)*?\bfrom)?\s*(['"])(?<specifier>[^'"\n]+)\1/gm;
 const CALL = /\bimport\(\s*(['"`])(?<specifier>[^'"`\n]+)\1/g;
 
 /**
@@ -24,7 +25,8 @@ const CALL = /\bimport\(\s*(['"`])(?<specifier>[^'"`\n]+)\1/g;
  */
 export function readImports(source: string): Import[] {
   const values = new Map<string, number>();
-  for (const { specifier } of scan(stripTypeScriptTypes(source))) values.set(specifier, (values.get(specifier) ?? 0) + 1);
+  for (const { specifier } of scan(stripTypeScriptTypes(source)))
+    values.set(specifier, (values.get(specifier) ?? 0) + 1);
 
   // What disappears when the types are stripped was a type import. Type imports come first in the count, because
   // of two imports of one module the statement at the top is the one people write as a type.
@@ -38,17 +40,26 @@ export function readImports(source: string): Import[] {
     .reverse();
 }
 
-function scan(source: string): Omit<Import, 'typeOnly'>[] {
+function scan(source: string): Omit<Import, "typeOnly">[] {
   const found: { specifier: string; index: number; dynamic: boolean; names?: string[] }[] = [];
   for (const pattern of [STATEMENT, CALL]) {
     for (const match of source.matchAll(pattern)) {
-      const lineStart = source.lastIndexOf('\n', match.index) + 1;
+      const lineStart = source.lastIndexOf("\n", match.index) + 1;
       const inComment = /^\s*(\*|\/\/|\/\*)/.test(source.slice(lineStart, match.index + 1));
-      const names = /\{([^}]*)\}/.exec(match[0])?.[1]!.split(',').map((name) => name.trim().split(' as ')[0]!);
-      if (!inComment) found.push({ specifier: match.groups!.specifier!, index: match.index, dynamic: pattern === CALL, ...(names && { names }) });
+      const names = /\{([^}]*)\}/
+        .exec(match[0])?.[1]!
+        .split(",")
+        .map((name) => name.trim().split(" as ")[0]!);
+      if (!inComment)
+        found.push({
+          specifier: match.groups!.specifier!,
+          index: match.index,
+          dynamic: pattern === CALL,
+          ...(names && { names }),
+        });
     }
   }
   return found
     .sort((a, b) => a.index - b.index)
-    .map(({ index, ...rest }) => ({ ...rest, line: source.slice(0, index).split('\n').length }));
+    .map(({ index, ...rest }) => ({ ...rest, line: source.slice(0, index).split("\n").length }));
 }

@@ -1,23 +1,23 @@
-// Runs drills many times over in one lab, those of Kubernetes and of the mesh in others, and prints how often each passed. A witness probes
-// alongside each: a report that looks better than what it saw is not a pass.
+// Runs drills many times over in one lab, those of Kubernetes and of the mesh in others, and prints how often each
+// passed. A witness probes alongside each: a report that looks better than what it saw is not a pass.
 //
 //   npm run soak -- 10                                the whole catalogue ten times
 //   npm run soak -- 3 --drill etcd-leader-loss        one drill
 //   npm run soak -- 3 --sabotage no-replacement       in a lab sabotaged on purpose: a pass is exit code 1
 //
 // `--recovery-timeout` and `--set` are passed on to every run.
-import { spawn } from 'node:child_process';
-import { globSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { parseArgs, styleText } from 'node:util';
-import { chooseDrill } from '../cli/drill.ts';
-import { labFor } from '../cli/own-lab.ts';
-import { loadKinds } from '../runner/kinds/kinds.ts';
-import { RunsFolder } from '../test/e2e/firedrill.ts';
-import { newerNats } from '../test/e2e/newer-nats.ts';
-import { besideWitness } from '../test/witness/beside-witness.ts';
-import { contradictions } from '../test/witness/contradictions.ts';
-import { customersOf } from '../test/witness/customers.ts';
+import { spawn } from "node:child_process";
+import { globSync } from "node:fs";
+import { basename, join } from "node:path";
+import { parseArgs, styleText } from "node:util";
+import { chooseDrill } from "../cli/drill.ts";
+import { labFor } from "../cli/own-lab.ts";
+import { loadKinds } from "../runner/kinds/kinds.ts";
+import { RunsFolder } from "../test/e2e/firedrill.ts";
+import { newerNats } from "../test/e2e/newer-nats.ts";
+import { besideWitness } from "../test/witness/beside-witness.ts";
+import { contradictions } from "../test/witness/contradictions.ts";
+import { customersOf } from "../test/witness/customers.ts";
 
 interface Arguments {
   rounds: number;
@@ -38,39 +38,50 @@ interface Tally {
   surprises: string[];
 }
 
-const root = join(import.meta.dirname, '..');
+const root = join(import.meta.dirname, "..");
 const { rounds, drills, isWhole, sabotage, expected, runOptions, impatient } = readArguments();
 const lab = `soak-${process.pid}`;
 /** They stay, for whoever wants to know why one did not pass. */
-const runs = new RunsFolder(join(root, 'runs', lab));
-const everyWay = 'test/e2e/faults-by-every-way.test.ts';
-const tallies = new Map([...drills, ...(isWhole ? [everyWay] : [])].map((name): [string, Tally] => [name, { passes: 0, seconds: [], surprises: [] }]));
+const runs = new RunsFolder(join(root, "runs", lab));
+const everyWay = "test/e2e/faults-by-every-way.test.ts";
+const tallies = new Map(
+  [...drills, ...(isWhole ? [everyWay] : [])].map((name): [string, Tally] => [
+    name,
+    { passes: 0, seconds: [], surprises: [] },
+  ]),
+);
 
 // Ctrl-C reaches the drill too, which undoes what it did; what is left to do here is to end the lab.
 let interrupted = false;
-process.on('SIGINT', () => (interrupted = true));
-process.on('SIGTERM', () => (interrupted = true));
+process.on("SIGINT", () => (interrupted = true));
+process.on("SIGTERM", () => (interrupted = true));
 
 const kinds = await loadKinds();
 /** Drills by the lab that they need, as flags of `lab up`. */
-const byLab = new Map<string, string[]>([['', []], ['--kubernetes', []], ['--specimen', []], ['--events', []]]);
+const byLab = new Map<string, string[]>([
+  ["", []],
+  ["--kubernetes", []],
+  ["--specimen", []],
+  ["--events", []],
+]);
 /** What each drill is run with. */
 const optionsOf = new Map<string, string[]>();
 for (const drill of drills) {
   const { scenario } = await chooseDrill(drill, kinds, {});
-  if (scenario.lab === 'none') {
+  if (scenario.lab === "none") {
     console.log(`${drill} is left out: no lab can run it`);
     tallies.delete(drill);
     continue;
   }
   const { kubernetes, specimen, events } = labFor(scenario, kinds);
-  const limits = impatient ? Object.keys(scenario.parameters).filter((name) => name.endsWith('-within')) : [];
-  optionsOf.set(drill, [...runOptions, ...limits.flatMap((name) => ['--set', `${name}=15s`])]);
-  byLab.get(events ? '--events' : specimen ? '--specimen' : kubernetes ? '--kubernetes' : '')!.push(drill);
+  const limits = impatient ? Object.keys(scenario.parameters).filter((name) => name.endsWith("-within")) : [];
+  optionsOf.set(drill, [...runOptions, ...limits.flatMap((name) => ["--set", `${name}=15s`])]);
+  byLab.get(events ? "--events" : specimen ? "--specimen" : kubernetes ? "--kubernetes" : "")!.push(drill);
 }
 
 try {
-  for (const [flag, names] of byLab) await soak(names, ...(flag === '' ? [] : [flag]), ...(flag === '--events' ? newerNats : []));
+  for (const [flag, names] of byLab)
+    await soak(names, ...(flag === "" ? [] : [flag]), ...(flag === "--events" ? newerNats : []));
   if (tallies.has(everyWay)) await soakEveryWay();
 } finally {
   printTable();
@@ -80,26 +91,33 @@ process.exitCode = interrupted ? 130 : allPassed ? 0 : 1;
 
 async function soak(names: readonly string[], ...flags: string[]): Promise<void> {
   if (names.length === 0 || interrupted) return;
-  await must('lab', 'up', '--lab', lab, ...flags);
+  await must("lab", "up", "--lab", lab, ...flags);
   try {
     for (let round = 1; round <= rounds && !interrupted; round++) await soakOnce(names, round);
   } finally {
-    await firedrill('lab', 'down', '--lab', lab);
+    await firedrill("lab", "down", "--lab", lab);
   }
 }
 
 async function soakOnce(names: readonly string[], round: number): Promise<void> {
   for (const drill of names) {
-    if (sabotage !== undefined) await must('lab', 'sabotage', sabotage, 'on', '--lab', lab);
+    if (sabotage !== undefined) await must("lab", "sabotage", sabotage, "on", "--lab", lab);
     const startedAt = performance.now();
-    const run = (): ReturnType<typeof firedrill> => firedrill('run', drill, '--lab', lab, '--out', runs.path, '--json', '--yes', ...optionsOf.get(drill)!);
-    const { ended: { status, lastWords }, testimony } = await besideWitness(await customersOf(lab, drill), run, lab);
+    const run = (): ReturnType<typeof firedrill> =>
+      firedrill("run", drill, "--lab", lab, "--out", runs.path, "--json", "--yes", ...optionsOf.get(drill)!);
+    const {
+      ended: { status, lastWords },
+      testimony,
+    } = await besideWitness(await customersOf(lab, drill), run, lab);
     if (interrupted) return;
     const lies = runs.isEmpty() ? [] : contradictions(runs.report(), testimony);
-    const surprises = [...(status === expected ? [] : [`exit code ${status}, ${expected} was expected${lastWords && `: ${lastWords}`}`]), ...lies];
+    const surprises = [
+      ...(status === expected ? [] : [`exit code ${status}, ${expected} was expected${lastWords && `: ${lastWords}`}`]),
+      ...lies,
+    ];
     count(drill, round, startedAt, surprises);
-    if (sabotage !== undefined) await must('lab', 'sabotage', sabotage, 'off', '--lab', lab);
-    await must('lab', 'reset', '--lab', lab);
+    if (sabotage !== undefined) await must("lab", "sabotage", sabotage, "off", "--lab", lab);
+    await must("lab", "reset", "--lab", lab);
   }
 }
 
@@ -109,45 +127,52 @@ function count(name: string, round: number, startedAt: number, surprises: readon
   tally.seconds.push(seconds);
   if (surprises.length === 0) tally.passes++;
   tally.surprises.push(...surprises.map((one) => `round ${round}: ${one}`));
-  const mark = surprises.length === 0 ? styleText('green', '✔') : styleText('red', '✘');
-  console.log(`${mark} ${round}/${rounds} ${name}  ${seconds.toFixed(1)} s${surprises.map((one) => `\n  ${one}`).join('')}`);
+  const mark = surprises.length === 0 ? styleText("green", "✔") : styleText("red", "✘");
+  console.log(
+    `${mark} ${round}/${rounds} ${name}  ${seconds.toFixed(1)} s${surprises.map((one) => `\n  ${one}`).join("")}`,
+  );
 }
 
 /** Faults on machines without a lab: their test has a customer of its own. */
 async function soakEveryWay(): Promise<void> {
   for (let round = 1; round <= rounds && !interrupted; round++) {
     const startedAt = performance.now();
-    const { status } = await node('node_modules/mocha/bin/mocha.js', everyWay);
+    const { status } = await node("node_modules/mocha/bin/mocha.js", everyWay);
     if (!interrupted) count(everyWay, round, startedAt, status === 0 ? [] : [`it failed: npx mocha ${everyWay}`]);
   }
 }
 
 function firedrill(...args: string[]): ReturnType<typeof node> {
-  return node('cli/main.js', ...args);
+  return node("cli/main.js", ...args);
 }
 
 /** Runs a program to its end. `lastWords` is the last line it wrote to stderr. */
 function node(program: string, ...args: string[]): Promise<{ status: number; lastWords: string }> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [join(root, program), ...args], { cwd: root, stdio: ['ignore', 'ignore', 'pipe'] });
-    let words = '';
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (words = (words + text).slice(-4096)));
-    child.on('error', reject);
-    child.on('close', (code) => resolve({ status: code ?? 130, lastWords: words.trim().split('\n').at(-1) ?? '' }));
+    const child = spawn(process.execPath, [join(root, program), ...args], {
+      cwd: root,
+      stdio: ["ignore", "ignore", "pipe"],
+    });
+    let words = "";
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (words = (words + text).slice(-4096)));
+    child.on("error", reject);
+    child.on("close", (code) => resolve({ status: code ?? 130, lastWords: words.trim().split("\n").at(-1) ?? "" }));
   });
 }
 
 async function must(...args: string[]): Promise<void> {
   const { status, lastWords } = await firedrill(...args);
-  if (status !== 0) throw new Error(`firedrill ${args.join(' ')} ended with exit code ${status}: ${lastWords}`);
+  if (status !== 0) throw new Error(`firedrill ${args.join(" ")} ended with exit code ${status}: ${lastWords}`);
 }
 
 function printTable(): void {
-  const width = Math.max(...[...tallies.keys()].map((name) => name.length), 'drill'.length);
-  console.log(`\n${'drill'.padEnd(width)}  passes  median    slowest`);
+  const width = Math.max(...[...tallies.keys()].map((name) => name.length), "drill".length);
+  console.log(`\n${"drill".padEnd(width)}  passes  median    slowest`);
   for (const [drill, { passes, seconds, surprises }] of tallies) {
     const sorted = seconds.toSorted((a, b) => a - b);
-    const times = [sorted[Math.floor(sorted.length / 2)], sorted.at(-1)].map((s) => (s === undefined ? '–' : `${s.toFixed(1)} s`));
+    const times = [sorted[Math.floor(sorted.length / 2)], sorted.at(-1)].map((s) =>
+      s === undefined ? "–" : `${s.toFixed(1)} s`,
+    );
     console.log(`${drill.padEnd(width)}  ${`${passes}/${rounds}`.padEnd(6)}  ${times[0]!.padEnd(8)}  ${times[1]!}`);
     for (const surprise of surprises) console.log(`  ${surprise}`);
   }
@@ -157,22 +182,25 @@ function readArguments(): Arguments {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
-      sabotage: { type: 'string' },
-      drill: { type: 'string', multiple: true },
-      'recovery-timeout': { type: 'string' },
-      set: { type: 'string', multiple: true },
+      sabotage: { type: "string" },
+      drill: { type: "string", multiple: true },
+      "recovery-timeout": { type: "string" },
+      set: { type: "string", multiple: true },
     },
   });
-  const written = positionals[0] ?? '1';
+  const written = positionals[0] ?? "1";
   const rounds = Number(written);
-  if (!Number.isInteger(rounds) || rounds < 1) refuse(`"${written}" is not a valid number of rounds; give a whole number from 1`);
-  const catalogue = globSync('scenarios/catalogue/*.yaml', { cwd: root }).map((path) => basename(path, '.yaml')).sort();
+  if (!Number.isInteger(rounds) || rounds < 1)
+    refuse(`"${written}" is not a valid number of rounds; give a whole number from 1`);
+  const catalogue = globSync("scenarios/catalogue/*.yaml", { cwd: root })
+    .map((path) => basename(path, ".yaml"))
+    .sort();
   const { sabotage, drill, drill: drills = catalogue } = values;
-  const { 'recovery-timeout': recoveryTimeout = sabotage && '25s', set = [] } = values;
+  const { "recovery-timeout": recoveryTimeout = sabotage && "25s", set = [] } = values;
   for (const name of drills) {
-    if (!catalogue.includes(name)) refuse(`"${name}" is not in the catalogue; choose from ${catalogue.join(', ')}`);
+    if (!catalogue.includes(name)) refuse(`"${name}" is not in the catalogue; choose from ${catalogue.join(", ")}`);
   }
-  if (drills.length === 0) refuse('there is no drill in scenarios/catalogue/');
+  if (drills.length === 0) refuse("there is no drill in scenarios/catalogue/");
   return {
     rounds,
     drills,
@@ -180,8 +208,8 @@ function readArguments(): Arguments {
     sabotage,
     expected: sabotage === undefined ? 0 : 1,
     runOptions: [
-      ...(recoveryTimeout === undefined ? [] : ['--recovery-timeout', recoveryTimeout]),
-      ...set.flatMap((assignment) => ['--set', assignment]),
+      ...(recoveryTimeout === undefined ? [] : ["--recovery-timeout", recoveryTimeout]),
+      ...set.flatMap((assignment) => ["--set", assignment]),
     ],
     impatient: sabotage !== undefined && !values.set,
   };

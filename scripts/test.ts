@@ -1,12 +1,12 @@
 // Runs every check and every test, and ends with the plain line "N passed, N failed". Each check counts as one.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fetchKubeAssets, usualRelease, type Release } from '../lab/host/fetch-kube-assets.ts';
-import { kubePrograms } from '../lab/kubernetes/assets/programs.ts';
-import { all } from '../test/e2e/sample.ts';
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fetchKubeAssets, usualRelease, type Release } from "../lab/host/fetch-kube-assets.ts";
+import { kubePrograms } from "../lab/kubernetes/assets/programs.ts";
+import { all } from "../test/e2e/sample.ts";
 
 interface Counts {
   passed: number;
@@ -23,51 +23,123 @@ interface Section {
   run(output: Output): Promise<Counts>;
 }
 
-type Output = number | 'inherit';
+type Output = number | "inherit";
 
-const root = join(import.meta.dirname, '..');
-const scratch = mkdtempSync(join(tmpdir(), 'firedrill-test-'));
+const root = join(import.meta.dirname, "..");
+const scratch = mkdtempSync(join(tmpdir(), "firedrill-test-"));
 
 /** The oldest from 1.26 on that conda-forge has, and its newest. */
-const releases: readonly Release[] = [{ version: '1.29.4', condaMegabytes: 73 }, usualRelease];
+const releases: readonly Release[] = [{ version: "1.29.4", condaMegabytes: 73 }, usualRelease];
 
 /** One list after another; those of a list at the same time: with a lab in each, they mostly wait. */
 const sections: readonly (readonly Section[])[] = [
-  [{ title: 'Types', run: (output) => check('typecheck', output) }],
-  [{ title: 'Format', run: (output) => check('lint:format', output) }],
-  [{ title: 'Lint', run: (output) => check('lint:code', output) }],
-  [{ title: 'Import directions', run: (output) => check('lint:imports', output) }],
-  [{ title: 'Unit and contract tests', run: (output) => mocha('test:unit', output) }],
-  [{ title: 'Unit tests of the lab', run: (output) => mocha('test:lab', output) }],
+  [{ title: "Types", run: (output) => check("typecheck", output) }],
+  [{ title: "Format", run: (output) => check("lint:format", output) }],
+  [{ title: "Lint", run: (output) => check("lint:code", output) }],
+  [{ title: "Import directions", run: (output) => check("lint:imports", output) }],
+  [{ title: "Unit and contract tests", run: (output) => mocha("test:unit", output) }],
+  [{ title: "Unit tests of the lab", run: (output) => mocha("test:lab", output) }],
   [
-    { title: 'End-to-end tests', run: (output) => mocha('test:e2e', output, leftOut('test/e2e')) },
+    { title: "End-to-end tests", run: (output) => mocha("test:e2e", output, leftOut("test/e2e")) },
     // Needs nothing but processors, and takes what the others leave of them.
-    { title: 'Drills in simulated time', run: async (output) => sum(counted(await runs('nice', ['-n', '19', 'npm', 'run', '--silent', 'simulate', '--', all ? '1000' : '300'], output)), await mocha('test:simulation', output)) },
+    {
+      title: "Drills in simulated time",
+      run: async (output) =>
+        sum(
+          counted(
+            await runs("nice", ["-n", "19", "npm", "run", "--silent", "simulate", "--", all ? "1000" : "300"], output),
+          ),
+          await mocha("test:simulation", output),
+        ),
+    },
   ],
   [
-    { title: 'In the lab', run: (output) => mocha('test:in-lab', output, leftOut('test/in-lab')) },
-    { title: 'In the lab with Kubernetes', run: (output) => mocha('test:in-cluster', output, leftOut('test/in-cluster')) },
+    { title: "In the lab", run: (output) => mocha("test:in-lab", output, leftOut("test/in-lab")) },
+    {
+      title: "In the lab with Kubernetes",
+      run: (output) => mocha("test:in-cluster", output, leftOut("test/in-cluster")),
+    },
   ],
   // Alone: what is asked there has to be answered in time.
-  ...(all ? [[{ title: 'In the lab, alone', run: (output: Output) => mocha('test:alone', output) }]] : []),
-  ...(all ? releases.map((release) => [{ title: `On Kubernetes ${release.version}`, run: (output: Output) => onRelease(release, output) }]) : []),
+  ...(all ? [[{ title: "In the lab, alone", run: (output: Output) => mocha("test:alone", output) }]] : []),
+  ...(all
+    ? releases.map((release) => [
+        { title: `On Kubernetes ${release.version}`, run: (output: Output) => onRelease(release, output) },
+      ])
+    : []),
 ];
 
 /**
- * What only `npm run test:all` runs, so that `npm test` answers within a quarter of an hour: labs for minutes, and tests of the lab
- * itself. Of long tables it takes some rows (`test/e2e/sample.ts`). Runs that are killed at any step, and the drills of the
- * catalogue, it has in simulated time.
+ * What only `npm run test:all` runs, so that `npm test` answers within a quarter of an hour: labs for minutes, and
+ * tests of the lab itself. Of long tables it takes some rows (`test/e2e/sample.ts`). Runs that are killed at any step,
+ * and the drills of the catalogue, it has in simulated time.
  */
 const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
-  'test/e2e': [
-    'ci-change-templates', 'ci-templates', 'clock-skew', 'contributing', 'disk-fill', 'during', 'faults-by-every-way', 'forecast', 'given-up-services', 'kubernetes-resize', 'kubernetes-weather', 'lab-aws-cli', 'late-aws',
-    'network-slow', 'own-etcd', 'own-kernel-ways', 'package', 'pressure', 'process-kill', 'service-stop', 'specimen-mesh', 'specimen-programs',
+  "test/e2e": [
+    "ci-change-templates",
+    "ci-templates",
+    "clock-skew",
+    "contributing",
+    "disk-fill",
+    "during",
+    "faults-by-every-way",
+    "forecast",
+    "given-up-services",
+    "kubernetes-resize",
+    "kubernetes-weather",
+    "lab-aws-cli",
+    "late-aws",
+    "network-slow",
+    "own-etcd",
+    "own-kernel-ways",
+    "package",
+    "pressure",
+    "process-kill",
+    "service-stop",
+    "specimen-mesh",
+    "specimen-programs",
   ],
-  'test/in-lab': ['approval', 'bad-weather', 'disk-full', 'during', 'etcd-lies', 'init', 'kill-at-every-step', 'killed-runs', 'lab', 'lab-life', 'lab-network', 'machine-ways', 'open-limits', 'prometheus', 'sweep'],
-  'test/in-cluster': [
-    'audit-trail', 'cpu-throttle', 'during', 'emit', 'forecast', 'gameday', 'gate', 'init', 'kubernetes-assets', 'kubernetes-bad-weather', 'kubernetes-faults', 'kubernetes-kill-at-every-step',
-    'kubernetes-kubectl', 'kubernetes-lab', 'kubernetes-permissions', 'kubernetes-watchdog-job', 'node-ways', 'resource-limits', 'restricted-namespaces', 'schedule', 'secrets',
-    'static-pods', 'sweep-kubernetes',
+  "test/in-lab": [
+    "approval",
+    "bad-weather",
+    "disk-full",
+    "during",
+    "etcd-lies",
+    "init",
+    "kill-at-every-step",
+    "killed-runs",
+    "lab",
+    "lab-life",
+    "lab-network",
+    "machine-ways",
+    "open-limits",
+    "prometheus",
+    "sweep",
+  ],
+  "test/in-cluster": [
+    "audit-trail",
+    "cpu-throttle",
+    "during",
+    "emit",
+    "forecast",
+    "gameday",
+    "gate",
+    "init",
+    "kubernetes-assets",
+    "kubernetes-bad-weather",
+    "kubernetes-faults",
+    "kubernetes-kill-at-every-step",
+    "kubernetes-kubectl",
+    "kubernetes-lab",
+    "kubernetes-permissions",
+    "kubernetes-watchdog-job",
+    "node-ways",
+    "resource-limits",
+    "restricted-namespaces",
+    "schedule",
+    "secrets",
+    "static-pods",
+    "sweep-kubernetes",
   ],
 };
 
@@ -81,20 +153,39 @@ async function onRelease(release: Release, output: Output): Promise<Counts> {
   const isThere = kubePrograms.every((program) => existsSync(join(folder, program)));
   const failures = isThere ? [] : await fetchKubeAssets({ release, folder, say: (line) => console.log(line) });
   if (failures.length > 0) return { passed: 0, failed: 1, failures };
-  return mocha('test:kubernetes', output, [], { KUBEBUILDER_ASSETS: folder });
+  return mocha("test:kubernetes", output, [], { KUBEBUILDER_ASSETS: folder });
 }
 
 /** Runs an npm script with its output passed on; true when it exits with 0. */
-const npmRun = (script: string, output: Output, args: string[] = [], variables: NodeJS.ProcessEnv = {}): Promise<boolean> => runs('npm', ['run', '--silent', script, '--', ...args], output, variables);
+const npmRun = (
+  script: string,
+  output: Output,
+  args: string[] = [],
+  variables: NodeJS.ProcessEnv = {},
+): Promise<boolean> => runs("npm", ["run", "--silent", script, "--", ...args], output, variables);
 
-async function runs(program: string, args: string[], output: Output, variables: NodeJS.ProcessEnv = {}): Promise<boolean> {
-  const child = spawn(program, args, { cwd: root, env: { ...process.env, ...variables }, stdio: ['ignore', output, output] });
-  const [code] = (await once(child, 'close')) as [number | null];
+async function runs(
+  program: string,
+  args: string[],
+  output: Output,
+  variables: NodeJS.ProcessEnv = {},
+): Promise<boolean> {
+  const child = spawn(program, args, {
+    cwd: root,
+    env: { ...process.env, ...variables },
+    stdio: ["ignore", output, output],
+  });
+  const [code] = (await once(child, "close")) as [number | null];
   return code === 0;
 }
 
 const counted = (ok: boolean): Counts => (ok ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 });
-const sum = (a: Counts, b: Counts): Counts => ({ passed: a.passed + b.passed, failed: a.failed + b.failed, failures: [...(a.failures ?? []), ...(b.failures ?? [])], suites: [...(a.suites ?? []), ...(b.suites ?? [])] });
+const sum = (a: Counts, b: Counts): Counts => ({
+  passed: a.passed + b.passed,
+  failed: a.failed + b.failed,
+  failures: [...(a.failures ?? []), ...(b.failures ?? [])],
+  suites: [...(a.suites ?? []), ...(b.suites ?? [])],
+});
 const check = async (script: string, output: Output): Promise<Counts> => counted(await npmRun(script, output));
 
 /**
@@ -102,11 +193,28 @@ const check = async (script: string, output: Output): Promise<Counts> => counted
  *
  * @param left files that are not run
  */
-async function mocha(script: string, output: Output, left: readonly string[] = [], variables: NodeJS.ProcessEnv = {}): Promise<Counts> {
-  const countsFile = join(mkdtempSync(join(scratch, 'counts-')), 'counts.json');
+async function mocha(
+  script: string,
+  output: Output,
+  left: readonly string[] = [],
+  variables: NodeJS.ProcessEnv = {},
+): Promise<Counts> {
+  const countsFile = join(mkdtempSync(join(scratch, "counts-")), "counts.json");
   // A log wants no colours, which mocha would use for every CI it knows.
-  const colour = process.stdout.isTTY ? [] : ['--no-color'];
-  const ok = await npmRun(script, output, ['--reporter', 'scripts/reporter.ts', '--reporter-option', `counts=${countsFile}`, ...colour, ...left.flatMap((file) => ['--ignore', file])], variables);
+  const colour = process.stdout.isTTY ? [] : ["--no-color"];
+  const ok = await npmRun(
+    script,
+    output,
+    [
+      "--reporter",
+      "scripts/reporter.ts",
+      "--reporter-option",
+      `counts=${countsFile}`,
+      ...colour,
+      ...left.flatMap((file) => ["--ignore", file]),
+    ],
+    variables,
+  );
   const counts = readCounts(countsFile);
   if (!counts) return { passed: 0, failed: 1 };
   const failedOtherwise = counts.failed === 0 && (!ok || counts.passed === 0);
@@ -115,9 +223,11 @@ async function mocha(script: string, output: Output, left: readonly string[] = [
 
 function readCounts(path: string): Counts | undefined {
   try {
-    return JSON.parse(readFileSync(path, 'utf8')) as Counts;
+    return JSON.parse(readFileSync(path, "utf8")) as Counts;
   } catch (error) {
-    console.error(`the test run ended before it could be counted: ${error instanceof Error ? error.message : String(error)}`);
+    console.error(
+      `the test run ended before it could be counted: ${error instanceof Error ? error.message : String(error)}`,
+    );
     return undefined;
   }
 }
@@ -139,19 +249,21 @@ async function runSection({ title, run }: Section, output: Output): Promise<void
   failed.push(...(counts.failures ?? []));
   slow.push(...(counts.suites ?? []));
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  summary.push(`${counts.failed === 0 ? '✔' : '✘'} ${title.padEnd(28)}${`${counts.passed} passed, ${counts.failed} failed`.padEnd(24)}${seconds.padStart(7)} s`);
+  summary.push(
+    `${counts.failed === 0 ? "✔" : "✘"} ${title.padEnd(28)}${`${counts.passed} passed, ${counts.failed} failed`.padEnd(24)}${seconds.padStart(7)} s`,
+  );
 }
 
-const headline = ({ title }: Section): void => console.log(`\n── ${title} ${'─'.repeat(60 - title.length)}`);
+const headline = ({ title }: Section): void => console.log(`\n── ${title} ${"─".repeat(60 - title.length)}`);
 
 /** The first is seen as it runs, the others when all have ended. */
 async function runTogether([first, ...others]: readonly Section[]): Promise<void> {
   const files = others.map((_, index) => join(scratch, `output-${index}`));
   headline(first!);
   await Promise.all([
-    runSection(first!, 'inherit'),
+    runSection(first!, "inherit"),
     ...others.map(async (section, index) => {
-      const output = openSync(files[index]!, 'w');
+      const output = openSync(files[index]!, "w");
       await runSection(section, output);
       closeSync(output);
     }),
@@ -168,13 +280,19 @@ try {
   rmSync(scratch, { recursive: true });
 }
 
-if (failed.length > 0) console.log(`\n── Failed ${'─'.repeat(54)}\n${failed.join('\n')}`);
+if (failed.length > 0) console.log(`\n── Failed ${"─".repeat(54)}\n${failed.join("\n")}`);
 const slowest = slow.sort((a, b) => b.tookMs - a.tookMs).slice(0, slowestNamed);
-console.log(`\n── Slowest ${'─'.repeat(53)}\n${slowest.map(({ title, tookMs }) => `${(tookMs / 1000).toFixed(1).padStart(7)} s  ${title}`).join('\n')}`);
-const left = [...Object.keys(onlyWithAll).flatMap(leftOut), ...(all ? [] : ['test/alone/'])];
-if (left.length > 0) console.log(`\n── Only with npm run test:all ${'─'.repeat(35)}\n${left.join('\n')}`);
-console.log(`\n── Summary ${'─'.repeat(53)}\n${summary.join('\n')}\n`);
+console.log(
+  `\n── Slowest ${"─".repeat(53)}\n${slowest.map(({ title, tookMs }) => `${(tookMs / 1000).toFixed(1).padStart(7)} s  ${title}`).join("\n")}`,
+);
+const left = [...Object.keys(onlyWithAll).flatMap(leftOut), ...(all ? [] : ["test/alone/"])];
+if (left.length > 0) console.log(`\n── Only with npm run test:all ${"─".repeat(35)}\n${left.join("\n")}`);
+console.log(`\n── Summary ${"─".repeat(53)}\n${summary.join("\n")}\n`);
 const minutes = ((performance.now() - startedAt) / 60_000).toFixed(1);
-console.log(all ? `All tests there are, in ${minutes} minutes.` : `The same tests every time, in ${minutes} minutes; two cores should need 15 at most.`);
+console.log(
+  all
+    ? `All tests there are, in ${minutes} minutes.`
+    : `The same tests every time, in ${minutes} minutes; two cores should need 15 at most.`,
+);
 console.log(`${total.passed} passed, ${total.failed} failed`);
 process.exitCode = total.failed === 0 ? 0 : 1;

@@ -1,16 +1,16 @@
 /**
- * A service in a process of its own whose outages are known: `node target.ts <http|tcp> <outages> <seed>`. Reports its port,
- * waits to be told to go, goes through the outages, and reports when each began and ended, on the machine's monotonic
- * clock, which is the same in all processes.
+ * A service in a process of its own whose outages are known: `node target.ts <http|tcp> <outages> <seed>`. Reports its
+ * port, waits to be told to go, goes through the outages, and reports when each began and ended, on the machine's
+ * monotonic clock, which is the same in all processes.
  */
-import { constants, setPriority } from 'node:os';
-import { createServer as createHttpServer } from 'node:http';
-import { createServer as createTcpServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { seeded } from '../../runner/core/rng.ts';
+import { constants, setPriority } from "node:os";
+import { createServer as createHttpServer } from "node:http";
+import { createServer as createTcpServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { seeded } from "../../runner/core/rng.ts";
 
-export type Kind = 'refuse' | 'error' | 'hang' | 'hold';
-const kinds: readonly Kind[] = ['refuse', 'error', 'hang', 'hold'];
+export type Kind = "refuse" | "error" | "hang" | "hold";
+const kinds: readonly Kind[] = ["refuse", "error", "hang", "hold"];
 
 export interface TrueOutage {
   readonly kind: Kind;
@@ -43,22 +43,22 @@ const calmMs = { least: 150, most: 400 };
 const standstillMs = 4;
 
 /** What the service does with a request now, and with those that it keeps waiting. */
-let state: Kind | 'fine' = 'fine';
+let state: Kind | "fine" = "fine";
 let waiting: (() => void)[] = [];
 const sockets = new Set<Socket>();
 
 /** Answers, refuses, keeps waiting or forgets one request. */
 function handle(answer: (ok: boolean) => void): void {
-  if (state === 'fine') answer(true);
-  else if (state === 'error') answer(false);
-  else if (state === 'hold') waiting.push(() => answer(true));
+  if (state === "fine") answer(true);
+  else if (state === "error") answer(false);
+  else if (state === "hold") waiting.push(() => answer(true));
 }
 
 function httpService(): Server {
   return createHttpServer((_, response) => {
     handle((ok) => {
       response.statusCode = ok ? 200 : 503;
-      response.end('answer');
+      response.end("answer");
     });
   });
 }
@@ -66,27 +66,27 @@ function httpService(): Server {
 /** Like etcd's: numbered requests and responses over one persistent connection. */
 function tcpService(): Server {
   return createTcpServer({ noDelay: true }, (socket) => {
-    let rest = '';
-    socket.setEncoding('latin1');
-    socket.on('error', () => socket.destroy());
-    socket.on('data', (chunk: string) => {
-      const lines = (rest + chunk).split('\n');
+    let rest = "";
+    socket.setEncoding("latin1");
+    socket.on("error", () => socket.destroy());
+    socket.on("data", (chunk: string) => {
+      const lines = (rest + chunk).split("\n");
       rest = lines.pop()!;
-      for (const line of lines) handle((ok) => socket.write(`${line} ${ok ? 'ok' : 'error'}\n`));
+      for (const line of lines) handle((ok) => socket.write(`${line} ${ok ? "ok" : "error"}\n`));
     });
   });
 }
 
 async function main([protocol, count, seed]: string[]): Promise<void> {
   goFirst();
-  const server = protocol === 'http' ? httpService() : tcpService();
-  server.on('connection', (socket: Socket) => {
+  const server = protocol === "http" ? httpService() : tcpService();
+  server.on("connection", (socket: Socket) => {
     sockets.add(socket);
-    socket.on('close', () => sockets.delete(socket));
+    socket.on("close", () => sockets.delete(socket));
   });
   await listen(server, 0);
   const { port } = server.address() as AddressInfo;
-  const going = new Promise((resolve) => process.once('message', resolve));
+  const going = new Promise((resolve) => process.once("message", resolve));
   tell({ port });
   await going;
 
@@ -109,16 +109,16 @@ async function main([protocol, count, seed]: string[]): Promise<void> {
 async function beOut(kind: Kind, lengthMs: number, server: Server, port: number): Promise<TrueOutage> {
   const from = monotonicMs();
   state = kind;
-  if (kind === 'refuse') {
+  if (kind === "refuse") {
     server.close();
     for (const socket of sockets) socket.resetAndDestroy();
   }
   const brokenAt = monotonicMs();
   await sleep(lengthMs);
   const mendingAt = monotonicMs();
-  if (kind === 'refuse') await listen(server, port);
+  if (kind === "refuse") await listen(server, port);
   const to = monotonicMs();
-  state = 'fine';
+  state = "fine";
   for (const answer of waiting) answer();
   waiting = [];
   return { kind, from, to, fuzzMs: Math.max(brokenAt - from, to - mendingAt) };
@@ -126,9 +126,9 @@ async function beOut(kind: Kind, lengthMs: number, server: Server, port: number)
 
 function listen(server: Server, port: number): Promise<void> {
   return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ port, host: '127.0.0.1', backlog: 1_024 }, () => {
-      server.off('error', reject);
+    server.once("error", reject);
+    server.listen({ port, host: "127.0.0.1", backlog: 1_024 }, () => {
+      server.off("error", reject);
       resolve();
     });
   });
@@ -145,7 +145,10 @@ function watchStandstills(): Stall[] {
   return found;
 }
 
-/** Raises this process's priority, where that is allowed. Not to a real-time class: a busy loop there freezes the machine. */
+/**
+ * Raises this process's priority, where that is allowed. Not to a real-time class: a busy loop there freezes the
+ * machine.
+ */
 export function goFirst(): boolean {
   try {
     setPriority(constants.priority.PRIORITY_HIGHEST);

@@ -1,28 +1,28 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { labEnvironmentFile, labReset } from '../../lab/index.ts';
-import type { Forecast } from '../../runner/forecast/report.ts';
-import { expectExit, firedrill } from '../../test/e2e/firedrill.ts';
-import { expectInside } from '../../test/e2e/inside-lab.ts';
-import type { Figure } from '../figures.ts';
-import type { Broken } from './labs/break.ts';
-import { drawServices, namespace } from './labs/draw.ts';
-import { count, figuresOf, newTally, tallyText, type Tally } from './tally.ts';
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { labEnvironmentFile, labReset } from "../../lab/index.ts";
+import type { Forecast } from "../../runner/forecast/report.ts";
+import { expectExit, firedrill } from "../../test/e2e/firedrill.ts";
+import { expectInside } from "../../test/e2e/inside-lab.ts";
+import type { Figure } from "../figures.ts";
+import type { Broken } from "./labs/break.ts";
+import { drawServices, namespace } from "./labs/draw.ts";
+import { count, figuresOf, newTally, tallyText, type Tally } from "./tally.ts";
 
 /**
- * Brings up one lab with linkerd. Each time it gets other services, is forecast by the command that users have, and loses the linkerd of
- * a node, a zone and a machine; after each, all services are asked directly.
+ * Brings up one lab with linkerd. Each time it gets other services, is forecast by the command that users have, and
+ * loses the linkerd of a node, a zone and a machine; after each, all services are asked directly.
  */
 export async function calibrateLabs(times: number): Promise<Figure[]> {
   const lab = `bench-forecast-${process.pid}`;
-  const folder = mkdtempSync(join(tmpdir(), 'firedrill-bench-'));
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-bench-"));
   const tally = newTally();
   const took: number[] = [];
   // Different from last time.
   const firstSeed = Math.floor(Date.now() / 1_000);
   try {
-    await expectExit(0, 'lab', 'up', '--lab', lab, '--specimen');
+    await expectExit(0, "lab", "up", "--lab", lab, "--specimen");
     for (let time = 0; time < times; time += 1) {
       const startMs = performance.now();
       await calibrateLab(lab, folder, firstSeed + time, tally);
@@ -31,32 +31,67 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
       process.stdout.write(`${took.at(-1)!.toFixed(0)} s; so far: ${tallyText(tally)}\n`);
     }
   } finally {
-    await firedrill('lab', 'down', '--lab', lab);
+    await firedrill("lab", "down", "--lab", lab);
     rmSync(folder, { recursive: true });
   }
-  return [...figuresOf(tally, 'in labs'), { what: 'a lab forecast, broken three times and restored, the slowest', measured: Math.max(...took), limit: 60, unit: 's' }];
+  return [
+    ...figuresOf(tally, "in labs"),
+    {
+      what: "a lab forecast, broken three times and restored, the slowest",
+      measured: Math.max(...took),
+      limit: 60,
+      unit: "s",
+    },
+  ];
 }
 
 /** Once, in a lab that is healthy; it has to be restored afterwards. */
 export async function calibrateLab(lab: string, folder: string, seed: number, tally: Tally): Promise<void> {
   const made = await forecastWithServices(lab, folder, seed);
-  const { stdout } = await expectInside(lab, process.execPath, join(import.meta.dirname, 'labs/break.ts'), await labEnvironmentFile(lab), made, String(seed));
-  for (const { lost, cells } of stdout.trim().split('\n').map((line) => JSON.parse(line) as Broken)) {
-    const wrong = cells.flatMap(({ id, cell, before, left }) => count(tally, { service: { id }, cell }, before, left) ?? []);
-    process.stdout.write(`services ${seed}, without ${lost}: ${cells.length} cells${wrong.map((one) => `\n  ${one}`).join('')}\n`);
+  const { stdout } = await expectInside(
+    lab,
+    process.execPath,
+    join(import.meta.dirname, "labs/break.ts"),
+    await labEnvironmentFile(lab),
+    made,
+    String(seed),
+  );
+  for (const { lost, cells } of stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Broken)) {
+    const wrong = cells.flatMap(
+      ({ id, cell, before, left }) => count(tally, { service: { id }, cell }, before, left) ?? [],
+    );
+    process.stdout.write(
+      `services ${seed}, without ${lost}: ${cells.length} cells${wrong.map((one) => `\n  ${one}`).join("")}\n`,
+    );
   }
 }
 
 /** @returns the file of the forecast */
 async function forecastWithServices(lab: string, folder: string, seed: number): Promise<string> {
-  const { stdout } = await expectInside(lab, 'kubectl', 'get', 'nodes', '-o', 'json');
+  const { stdout } = await expectInside(lab, "kubectl", "get", "nodes", "-o", "json");
   const { items } = JSON.parse(stdout) as { items: { metadata: { name: string; labels: Record<string, string> } }[] };
-  const { objects, names } = drawServices(seed, items.map(({ metadata }) => ({ name: metadata.name, zone: metadata.labels['topology.kubernetes.io/zone']! })));
-  const [manifest, file] = [join(folder, 'services.json'), join(folder, 'forecast.json')];
-  writeFileSync(manifest, objects.map((object) => JSON.stringify(object)).join('\n'));
-  await expectInside(lab, 'kubectl', 'apply', '-f', manifest);
-  for (const name of names) await expectInside(lab, 'kubectl', 'rollout', 'status', `deployment/${name}`, '--namespace', namespace, '--timeout=90s');
-  const forecast = await expectExit(0, 'forecast', '--lab', lab, '--out', join(folder, 'none'), '--json');
+  const { objects, names } = drawServices(
+    seed,
+    items.map(({ metadata }) => ({ name: metadata.name, zone: metadata.labels["topology.kubernetes.io/zone"]! })),
+  );
+  const [manifest, file] = [join(folder, "services.json"), join(folder, "forecast.json")];
+  writeFileSync(manifest, objects.map((object) => JSON.stringify(object)).join("\n"));
+  await expectInside(lab, "kubectl", "apply", "-f", manifest);
+  for (const name of names)
+    await expectInside(
+      lab,
+      "kubectl",
+      "rollout",
+      "status",
+      `deployment/${name}`,
+      "--namespace",
+      namespace,
+      "--timeout=90s",
+    );
+  const forecast = await expectExit(0, "forecast", "--lab", lab, "--out", join(folder, "none"), "--json");
   const { unread } = JSON.parse(forecast.stdout) as Forecast;
   if (Object.keys(unread).length > 0) throw new Error(`not all of the lab was read: ${JSON.stringify(unread)}`);
   writeFileSync(file, forecast.stdout);

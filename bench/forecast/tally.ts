@@ -1,10 +1,10 @@
-import type { Forecast } from '../../runner/forecast/report.ts';
-import type { Figure } from '../figures.ts';
+import type { Forecast } from "../../runner/forecast/report.ts";
+import type { Figure } from "../figures.ts";
 
-type Service = Forecast['services'][number];
+type Service = Forecast["services"][number];
 
 /** What a forecast says that can be right or wrong. */
-const claims = ['down', 'cut off', 'weaker', 'fine'] as const;
+const claims = ["down", "cut off", "weaker", "fine"] as const;
 type Claim = (typeof claims)[number];
 
 /** How often cells of each kind were right. */
@@ -12,12 +12,18 @@ export type Tally = Record<Claim, { right: number; all: number }> & { unknown: n
 
 /** A cell of the what-if table, and its service. */
 export interface Claimed {
-  readonly service: Pick<Service, 'id'>;
-  readonly cell: { readonly state: Service['zones'][number]['state']; readonly cutOff?: true };
+  readonly service: Pick<Service, "id">;
+  readonly cell: { readonly state: Service["zones"][number]["state"]; readonly cutOff?: true };
 }
 
 export function newTally(): Tally {
-  return { down: { right: 0, all: 0 }, 'cut off': { right: 0, all: 0 }, weaker: { right: 0, all: 0 }, fine: { right: 0, all: 0 }, unknown: 0 };
+  return {
+    down: { right: 0, all: 0 },
+    "cut off": { right: 0, all: 0 },
+    weaker: { right: 0, all: 0 },
+    fine: { right: 0, all: 0 },
+    unknown: 0,
+  };
 }
 
 /**
@@ -27,29 +33,42 @@ export function newTally(): Tally {
  * @param least how many did after the failure
  * @returns what was wrong, for people; undefined where it was right, or said nothing
  */
-export function count(tally: Tally, { service: { id }, cell: { state, cutOff } }: Claimed, before: number, least: number): string | undefined {
-  if (state === 'unknown' && !cutOff) {
+export function count(
+  tally: Tally,
+  { service: { id }, cell: { state, cutOff } }: Claimed,
+  before: number,
+  least: number,
+): string | undefined {
+  if (state === "unknown" && !cutOff) {
     tally.unknown += 1;
     return undefined;
   }
-  const claim = cutOff ? 'cut off' : (state as Claim);
-  const was = least === 0 ? 'down' : least < before ? 'weaker' : 'fine';
-  const isRight = was === (cutOff ? 'down' : state);
+  const claim = cutOff ? "cut off" : (state as Claim);
+  const was = least === 0 ? "down" : least < before ? "weaker" : "fine";
+  const isRight = was === (cutOff ? "down" : state);
   tally[claim].all += 1;
   if (isRight) tally[claim].right += 1;
   return isRight ? undefined : `${id}: ${claim} was forecast, and ${least} of ${before} kept working`;
 }
 
 /** The least share that has to be right, in percent: a false "fine" is the worst of all. */
-const limits: Readonly<Record<Claim, number>> = { down: 95, 'cut off': 95, weaker: 95, fine: 99 };
+const limits: Readonly<Record<Claim, number>> = { down: 95, "cut off": 95, weaker: 95, fine: 99 };
 
 export function figuresOf(tally: Tally, where: string): Figure[] {
-  return claims.filter((claim) => tally[claim].all > 0).map((claim) => {
-    const { right, all } = tally[claim];
-    return { what: `cells that say ${claim} and were right, of ${all} ${where}`, measured: (100 * right) / all, limit: limits[claim], unit: '%', atLeast: true };
-  });
+  return claims
+    .filter((claim) => tally[claim].all > 0)
+    .map((claim) => {
+      const { right, all } = tally[claim];
+      return {
+        what: `cells that say ${claim} and were right, of ${all} ${where}`,
+        measured: (100 * right) / all,
+        limit: limits[claim],
+        unit: "%",
+        atLeast: true,
+      };
+    });
 }
 
 export function tallyText(tally: Tally): string {
-  return `${claims.map((claim) => `${claim} ${tally[claim].right} of ${tally[claim].all}`).join(', ')}; unknown: ${tally.unknown}`;
+  return `${claims.map((claim) => `${claim} ${tally[claim].right} of ${tally[claim].all}`).join(", ")}; unknown: ${tally.unknown}`;
 }

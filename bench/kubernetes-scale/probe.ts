@@ -1,20 +1,20 @@
 /** The measuring process: a probe over all pods, as the engine runs it. Prints what it cost as JSON. */
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { journalWords } from '../../reports/words/journal.ts';
-import { realClock } from '../../runner/core/clock.ts';
-import { keepHeapSmall } from '../../runner/core/heap.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { startWatching } from '../../runner/execution/run-probes.ts';
-import { openJournal } from '../../runner/journal/journal-file.ts';
-import type { Entry } from '../../runner/journal/journal.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { connect } from '../../runner/platform/clients/connect.ts';
-import type { KubernetesRequest } from '../../runner/platform/clients/kubernetes-connection.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
+import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { journalWords } from "../../reports/words/journal.ts";
+import { realClock } from "../../runner/core/clock.ts";
+import { keepHeapSmall } from "../../runner/core/heap.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { startWatching } from "../../runner/execution/run-probes.ts";
+import { openJournal } from "../../runner/journal/journal-file.ts";
+import type { Entry } from "../../runner/journal/journal.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { connect } from "../../runner/platform/clients/connect.ts";
+import type { KubernetesRequest } from "../../runner/platform/clients/kubernetes-connection.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
 
 export interface ProbeCost {
   readonly rssMb: number;
@@ -36,20 +36,26 @@ export interface ProbeCost {
 /** @param measureMs how long, after all is listed */
 export async function measureProbe(kubeconfig: string, measureMs: number): Promise<ProbeCost> {
   keepHeapSmall();
-  const folder = mkdtempSync(join(tmpdir(), 'firedrill-bench-'));
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-bench-"));
   const journal = await openJournal({ folder, clock: realClock, mask: createMask() });
-  const environment = environmentSchema.parse({ name: 'bench', kubernetes: { kubeconfig, context: 'local' } });
-  const world = connect(environment, { run: 'bench', version: 'bench', clock: realClock, mask: createMask() });
+  const environment = environmentSchema.parse({ name: "bench", kubernetes: { kubeconfig, context: "local" } });
+  const world = connect(environment, { run: "bench", version: "bench", clock: realClock, mask: createMask() });
   const client = await world.kubernetes();
   let podPages = 0;
   const count = ({ verb, resource, query }: KubernetesRequest): void => {
-    if (verb === 'list' && resource === 'pods' && query?.['limit'] !== 1) podPages += 1;
+    if (verb === "list" && resource === "pods" && query?.["limit"] !== 1) podPages += 1;
   };
-  const connection = { ...client.connection, request: <T>(...[request, options]: Parameters<typeof client.connection.request>): Promise<T> => (count(request), client.connection.request<T>(request, options)) };
+  const connection = {
+    ...client.connection,
+    request: <T>(...[request, options]: Parameters<typeof client.connection.request>): Promise<T> => (
+      count(request),
+      client.connection.request<T>(request, options)
+    ),
+  };
   let rssBytes = 0;
   const sampling = setInterval(() => (rssBytes = Math.max(rssBytes, process.memoryUsage.rss())), 50);
   const startMs = performance.now();
-  const probes = { pods: { kind: 'pods-ready', every: 500, timeout: 3_000, atLeast: '99%' } };
+  const probes = { pods: { kind: "pods-ready", every: 500, timeout: 3_000, atLeast: "99%" } };
   const watching = await startWatching({
     words: journalWords,
     scenario: { faults: [], probes } as unknown as Scenario,
@@ -58,11 +64,13 @@ export async function measureProbe(kubeconfig: string, measureMs: number): Promi
     kinds: await loadKinds(),
     journal,
     clock: realClock,
-    run: { id: 'bench', drill: 'bench' },
-    hit: () => [], changes: () => [], inForce: () => undefined,
+    run: { id: "bench", drill: "bench" },
+    hit: () => [],
+    changes: () => [],
+    inForce: () => undefined,
   });
   const openedMs = performance.now() - startMs;
-  process.stderr.write('listed\n');
+  process.stderr.write("listed\n");
   const before = process.cpuUsage();
   const measuredMs = performance.now();
   await sleep(measureMs);
@@ -73,21 +81,24 @@ export async function measureProbe(kubeconfig: string, measureMs: number): Promi
   await world.close();
   await journal.close();
   // Without a run around it, the product wouldn't read this journal.
-  const entries = readFileSync(join(folder, 'journal.ndjson'), 'utf8').trimEnd().split('\n').map((line) => JSON.parse(line) as Entry);
-  const raw = entries.flatMap((entry) => (entry.type === 'observations' ? entry.raw : []));
+  const entries = readFileSync(join(folder, "journal.ndjson"), "utf8")
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Entry);
+  const raw = entries.flatMap((entry) => (entry.type === "observations" ? entry.raw : []));
   const having = (letter: string): number => raw.filter(([, , value]) => value === letter).length;
   const cost = {
     rssMb: rssBytes / 1e6,
     openedMs,
     cpuPercent: (user + system) / 10 / tookMs,
-    good: having('g'),
-    bad: having('b'),
-    unknown: having('u'),
+    good: having("g"),
+    bad: having("b"),
+    unknown: having("u"),
     turns: raw.filter(([start, end]) => start === end).length / 2,
-    journalKbPerMinute: (statSync(join(folder, 'journal.ndjson')).size / 1e3 / tookMs) * 60_000,
+    journalKbPerMinute: (statSync(join(folder, "journal.ndjson")).size / 1e3 / tookMs) * 60_000,
     podPages,
-    unknownBecause: [...new Set(raw.flatMap(([, , value, why]) => (value === 'u' ? [why ?? ''] : [])))],
-    notes: entries.flatMap((entry) => (entry.type === 'note' ? [entry.text] : [])),
+    unknownBecause: [...new Set(raw.flatMap(([, , value, why]) => (value === "u" ? [why ?? ""] : [])))],
+    notes: entries.flatMap((entry) => (entry.type === "note" ? [entry.text] : [])),
   };
   rmSync(folder, { recursive: true });
   return cost;
@@ -95,5 +106,5 @@ export async function measureProbe(kubeconfig: string, measureMs: number): Promi
 
 /** The most memory that a process has had, in megabytes, as far as the kernel has counted it. */
 export function peakMb(pid: number): number {
-  return Number(/VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1e3;
+  return Number(/VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1e3;
 }

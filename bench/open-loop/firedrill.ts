@@ -1,15 +1,15 @@
 /** Sends requests as the probe `http` does. Prints what it took, and how punctual it was. */
-import { realClock } from '../../runner/core/clock.ts';
-import { keepHeapSmall } from '../../runner/core/heap.ts';
-import { arrivalsAt } from '../../runner/execution/traffic/arrivals.ts';
-import { startOpenLoop } from '../../runner/execution/traffic/open-loop.ts';
-import { Latencies } from '../../runner/judging/traffic/latencies.ts';
-import { connectDns } from '../../runner/platform/clients/dns.ts';
-import { lookupBy } from '../../runner/platform/clients/http-lookup.ts';
-import { httpSender } from '../../runner/platform/clients/http-sender.ts';
-import { openPatterns } from '../../runner/platform/clients/patterns.ts';
-import { requestSchema } from '../../scenarios/traffic.ts';
-import { measure, type Measured } from './measured.ts';
+import { realClock } from "../../runner/core/clock.ts";
+import { keepHeapSmall } from "../../runner/core/heap.ts";
+import { arrivalsAt } from "../../runner/execution/traffic/arrivals.ts";
+import { startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
+import { Latencies } from "../../runner/judging/traffic/latencies.ts";
+import { connectDns } from "../../runner/platform/clients/dns.ts";
+import { lookupBy } from "../../runner/platform/clients/http-lookup.ts";
+import { httpSender } from "../../runner/platform/clients/http-sender.ts";
+import { openPatterns } from "../../runner/platform/clients/patterns.ts";
+import { requestSchema } from "../../scenarios/traffic.ts";
+import { measure, type Measured } from "./measured.ts";
 
 export interface MeasuredLoop extends Measured {
   /** How far from their time requests were sent, in milliseconds: the 99th percentile, and the most. */
@@ -28,7 +28,7 @@ let measuring = false;
 const loop = startOpenLoop({
   sender: httpSender(requestSchema.parse({ url }), {
     lookup: lookupBy(connectDns(undefined), realClock),
-    userAgent: 'firedrill/bench',
+    userAgent: "firedrill/bench",
     patterns: openPatterns({ clock: realClock, note: () => {} }),
     clock: realClock,
   }),
@@ -51,5 +51,9 @@ const measured = await measure(Number(seconds), () => {
   return answered;
 });
 await loop.stop();
-const result: MeasuredLoop = { ...measured, lateMs: { p99: lateness.quantile(0.99).max, most: lateness.maxMs }, unsent };
+const result: MeasuredLoop = {
+  ...measured,
+  lateMs: { p99: lateness.quantile(0.99).max, most: lateness.maxMs },
+  unsent,
+};
 process.stdout.write(JSON.stringify(result));

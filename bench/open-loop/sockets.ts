@@ -1,6 +1,6 @@
 /** Sends requests over Node's sockets, evenly spaced, and does nothing else: the bare minimum. Prints what it took. */
-import { connect, type Socket } from 'node:net';
-import { measure } from './measured.ts';
+import { connect, type Socket } from "node:net";
+import { measure } from "./measured.ts";
 
 const [url, perSecond, seconds] = process.argv.slice(2) as [string, string, string];
 const { host, hostname, port } = new URL(url);
@@ -27,7 +27,7 @@ function tick(): void {
   const due = ((performance.now() - startMs) * Number(perSecond)) / 1_000;
   // As for a probe, there is no use in sending what is late.
   sent = Math.max(sent, due - Number(perSecond) * tooLateSeconds);
-  for (; sent < due; sent += 1) (idle.pop() ?? open()).write(request, 'latin1');
+  for (; sent < due; sent += 1) (idle.pop() ?? open()).write(request, "latin1");
   setTimeout(tick, everyMs);
 }
 

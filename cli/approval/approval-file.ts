@@ -1,11 +1,11 @@
-import { join } from 'node:path';
-import { z } from 'zod';
-import { ExpectedError } from '../../runner/core/index.ts';
-import { approvalRule, type Environment } from '../../runner/environment/index.ts';
-import { FileRefused, readText } from '../../scenarios/read-file.ts';
+import { join } from "node:path";
+import { z } from "zod";
+import { ExpectedError } from "../../runner/core/index.ts";
+import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import { FileRefused, readText } from "../../scenarios/read-file.ts";
 
-const title = 'firedrill approval';
-const signatureBegins = '-----BEGIN SSH SIGNATURE-----';
+const title = "firedrill approval";
+const signatureBegins = "-----BEGIN SSH SIGNATURE-----";
 const mostBytes = 64 * 1024;
 
 const wordsSchema = z.strictObject({
@@ -41,7 +41,9 @@ export function approvalPath(hash: string, environment: Environment, out: string
 
 /** The text of an approval, ready to be signed. Ends in a newline. */
 export function approvalText({ approves, drill, environment, by, at }: ApprovalWords): string {
-  return `${title}\n${Object.entries({ approves, drill, environment, by, at }).map(([key, value]) => `${key}: ${value}\n`).join('')}`;
+  return `${title}\n${Object.entries({ approves, drill, environment, by, at })
+    .map(([key, value]) => `${key}: ${value}\n`)
+    .join("")}`;
 }
 
 /**
@@ -52,10 +54,11 @@ export function approvalText({ approves, drill, environment, by, at }: ApprovalW
 export async function readApprovals(path: string): Promise<ApprovalFile[]> {
   try {
     // Mail and some editors change line endings.
-    const whole = (await readText(path, mostBytes)).replaceAll('\r\n', '\n');
-    return whole.split(new RegExp(`^(?=${title}$)`, 'm')).map((one) => parseApproval(one, path));
+    const whole = (await readText(path, mostBytes)).replaceAll("\r\n", "\n");
+    return whole.split(new RegExp(`^(?=${title}$)`, "m")).map((one) => parseApproval(one, path));
   } catch (error) {
-    if (error instanceof FileRefused) throw new ExpectedError(`the approval ${path} ${error.message}`, undefined, { cause: error });
+    if (error instanceof FileRefused)
+      throw new ExpectedError(`the approval ${path} ${error.message}`, undefined, { cause: error });
     throw error;
   }
 }
@@ -63,11 +66,16 @@ export async function readApprovals(path: string): Promise<ApprovalFile[]> {
 function parseApproval(whole: string, path: string): ApprovalFile {
   const begins = whole.indexOf(signatureBegins);
   const text = begins < 0 ? whole : whole.slice(0, begins);
-  const [first, ...lines] = text.trimEnd().split('\n');
-  const pairs = lines.map((line) => /^([a-z]+): (.*)$/.exec(line)?.slice(1) ?? [line, '']);
+  const [first, ...lines] = text.trimEnd().split("\n");
+  const pairs = lines.map((line) => /^([a-z]+): (.*)$/.exec(line)?.slice(1) ?? [line, ""]);
   const words = wordsSchema.safeParse(Object.fromEntries(pairs));
   if (first !== title || !words.success || pairs.length !== Object.keys(wordsSchema.shape).length) {
     throw new ExpectedError(`${path} is not an approval; give the file that firedrill approve wrote`);
   }
-  return { ...words.data, hash: words.data.approves.split(' ')[1]!, text, signature: begins < 0 ? undefined : whole.slice(begins) };
+  return {
+    ...words.data,
+    hash: words.data.approves.split(" ")[1]!,
+    text,
+    signature: begins < 0 ? undefined : whole.slice(begins),
+  };
 }

@@ -1,11 +1,11 @@
-import { ExpectedError, realClock, Refused } from '../../runner/core/index.ts';
-import { approvalRule, type Environment } from '../../runner/environment/index.ts';
-import { drillFingerprint, whyNotApproved } from '../../runner/planning/index.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { drillWords, type DrillWords } from '../drill-words.ts';
-import { shellWords } from '../shell-words.ts';
-import { approvalPath } from './approval-file.ts';
-import { givenApproval } from './given-approval.ts';
+import { ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
+import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import { drillFingerprint, whyNotApproved } from "../../runner/planning/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { drillWords, type DrillWords } from "../drill-words.ts";
+import { shellWords } from "../shell-words.ts";
+import { approvalPath } from "./approval-file.ts";
+import { givenApproval } from "./given-approval.ts";
 
 /** A drill that is to run, and how the command line names it. */
 export interface DrillToRun {
@@ -34,18 +34,37 @@ export interface ApprovalState {
 }
 
 /** Looks for the approval that a drill would be given if it ran now. */
-export async function approvalState({ scenario, environment, planHash, drill, platform, allowProtected, out }: DrillToRun): Promise<ApprovalState> {
+export async function approvalState({
+  scenario,
+  environment,
+  planHash,
+  drill,
+  platform,
+  allowProtected,
+  out,
+}: DrillToRun): Promise<ApprovalState> {
   const rule = approvalRule(environment);
-  const words = ['firedrill', 'approve', ...(planHash === undefined ? [] : [planHash]), ...drillWords({ ...drill, seed: undefined }, platform, allowProtected)];
+  const words = [
+    "firedrill",
+    "approve",
+    ...(planHash === undefined ? [] : [planHash]),
+    ...drillWords({ ...drill, seed: undefined }, platform, allowProtected),
+  ];
   const how = {
-    command: `${shellWords(words)}${rule?.signers === undefined ? '' : ' --key <your SSH key>'}`,
+    command: `${shellWords(words)}${rule?.signers === undefined ? "" : " --key <your SSH key>"}`,
     file: approvalPath(planHash ?? drillFingerprint(scenario, environment), environment, out),
   };
   if (!rule) return { ...how, lacks: [] };
   try {
     const approval = await givenApproval({ plan: planHash, out }, environment, scenario);
     const lacks = whyNotApproved({ scenario, environment, planHash, approval, nowMs: realClock.wall() });
-    return { ...how, lacks, ...(approval && lacks.length === 0 ? { by: [approval.by, ...(approval.cosigner ? [approval.cosigner.by] : [])].join(' and ') } : {}) };
+    return {
+      ...how,
+      lacks,
+      ...(approval && lacks.length === 0
+        ? { by: [approval.by, ...(approval.cosigner ? [approval.cosigner.by] : [])].join(" and ") }
+        : {}),
+    };
   } catch (error) {
     if (error instanceof ExpectedError) return { ...how, lacks: [error.message] };
     throw error;

@@ -1,26 +1,36 @@
-import { lstatSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { exitCodes, ExpectedError, messageOf, privateFolder, randomSeed, realClock, Refused, signWithSsh, writeNamedFile } from '../../runner/core/index.ts';
-import { approvalRule, type Environment } from '../../runner/environment/index.ts';
-import { loadKinds } from '../../runner/kinds/index.ts';
-import { drillFingerprint, seedOf } from '../../runner/planning/index.ts';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { askForName } from '../confirm.ts';
-import { chooseDrill } from '../drill.ts';
-import { platformWords } from '../drill-words.ts';
-import { chooseEnvironment } from '../environment-file.ts';
-import { lookOnly, planText, powersFor } from '../plan.ts';
-import { shellWords } from '../shell-words.ts';
-import { terminalColumns } from '../terminal-columns.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { userAtHost } from '../who-runs.ts';
-import { approvalPath, approvalText, readApprovals } from './approval-file.ts';
-import { approvalNamespace, signerOf } from './ssh-signature.ts';
+import { lstatSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import {
+  exitCodes,
+  ExpectedError,
+  messageOf,
+  privateFolder,
+  randomSeed,
+  realClock,
+  Refused,
+  signWithSsh,
+  writeNamedFile,
+} from "../../runner/core/index.ts";
+import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { drillFingerprint, seedOf } from "../../runner/planning/index.ts";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { askForName } from "../confirm.ts";
+import { chooseDrill } from "../drill.ts";
+import { platformWords } from "../drill-words.ts";
+import { chooseEnvironment } from "../environment-file.ts";
+import { lookOnly, planText, powersFor } from "../plan.ts";
+import { shellWords } from "../shell-words.ts";
+import { terminalColumns } from "../terminal-columns.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { userAtHost } from "../who-runs.ts";
+import { approvalPath, approvalText, readApprovals } from "./approval-file.ts";
+import { approvalNamespace, signerOf } from "./ssh-signature.ts";
 
 /** Long enough to type a passphrase. */
 const passphraseMs = 120_000;
-const runsFolder = 'runs';
+const runsFolder = "runs";
 
 export interface ApproveOptions {
   readonly env?: string;
@@ -35,51 +45,102 @@ export interface ApproveOptions {
 }
 
 /**
- * `firedrill approve`: the second person's part. Plans again, shows the plan, and records its approval. A whole drill can be
- * approved instead, whatever it selects; the plan is then only an example.
+ * `firedrill approve`: the second person's part. Plans again, shows the plan, and records its approval. A whole drill
+ * can be approved instead, whatever it selects; the plan is then only an example.
  *
  * @param what the hash of a plan; the drill itself where all its plans are approved
  * @param ofPlan the drill that the plan belongs to
  * @returns the exit code
- * @throws Refused when the plan has changed or would be refused; ExpectedError for bad input, and when nobody confirms it
+ * @throws Refused when the plan has changed or would be refused; ExpectedError for bad input, and when nobody confirms
+ *   it
  */
-export async function approveCommand(what: string, ofPlan: string | undefined, options: ApproveOptions): Promise<number> {
+export async function approveCommand(
+  what: string,
+  ofPlan: string | undefined,
+  options: ApproveOptions,
+): Promise<number> {
   const seed = seedOf(what);
-  if (ofPlan !== undefined && seed === undefined) throw new ExpectedError(`"${what}" is not a plan; give the hash that firedrill plan prints, such as 1712101709-5f0c2a9be1d43a77`);
-  if (ofPlan === undefined && seed !== undefined) throw new ExpectedError(`${what} is a plan; name its drill as well: firedrill approve ${what} <drill>`);
+  if (ofPlan !== undefined && seed === undefined)
+    throw new ExpectedError(
+      `"${what}" is not a plan; give the hash that firedrill plan prints, such as 1712101709-5f0c2a9be1d43a77`,
+    );
+  if (ofPlan === undefined && seed !== undefined)
+    throw new ExpectedError(`${what} is a plan; name its drill as well: firedrill approve ${what} <drill>`);
   const name = ofPlan ?? what;
   const kinds = await loadKinds();
   const { scenario } = await chooseDrill(name, kinds, options);
   const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError('specify the platform to run on with --env or --lab, as for firedrill plan');
+  if (!chosen) throw new ExpectedError("specify the platform to run on with --env or --lab, as for firedrill plan");
   const { environment } = chosen;
   requireUseful(environment, options, ofPlan === undefined);
-  const prepared = await lookOnly({ scenario, kinds, environment, seed: seed ?? randomSeed(), allowProtected: options.allowProtected }, async (seen) => seen);
+  const prepared = await lookOnly(
+    { scenario, kinds, environment, seed: seed ?? randomSeed(), allowProtected: options.allowProtected },
+    async (seen) => seen,
+  );
   if (ofPlan !== undefined && prepared.planHash !== what) {
-    const again = shellWords(['firedrill', 'plan', name, ...options.set.flatMap((set) => ['--set', set]), ...platformWords(options)]);
-    throw new Refused([`this is plan ${prepared.planHash}, not ${what}: the drill, its settings, the environment or the platform changed since it was planned; plan again: ${again}`]);
+    const again = shellWords([
+      "firedrill",
+      "plan",
+      name,
+      ...options.set.flatMap((set) => ["--set", set]),
+      ...platformWords(options),
+    ]);
+    throw new Refused([
+      `this is plan ${prepared.planHash}, not ${what}: the drill, its settings, the environment or the platform changed since it was planned; plan again: ${again}`,
+    ]);
   }
   // A drill may be approved at an hour at which it may not run.
   if (ofPlan !== undefined && prepared.refusals.length > 0) throw new Refused(prepared.refusals);
   const hash = ofPlan === undefined ? drillFingerprint(scenario, environment) : what;
-  process.stdout.write(planText(scenario, environment, { ...prepared, powers: powersFor(scenario, kinds, environment) }, { seed, columns: terminalColumns(process.stdout) }));
-  if (ofPlan === undefined) process.stdout.write(visibleLines(`${prepared.refusals.map((reason) => `now refused    ${reason}\n`).join('')}\n${ofAllPlans(environment)}\n`));
+  process.stdout.write(
+    planText(
+      scenario,
+      environment,
+      { ...prepared, powers: powersFor(scenario, kinds, environment) },
+      { seed, columns: terminalColumns(process.stdout) },
+    ),
+  );
+  if (ofPlan === undefined)
+    process.stdout.write(
+      visibleLines(
+        `${prepared.refusals.map((reason) => `now refused    ${reason}\n`).join("")}\n${ofAllPlans(environment)}\n`,
+      ),
+    );
   else process.stdout.write(`\n${asOftenAs(environment)}\n`);
-  const kind = ofPlan === undefined ? 'drill' : 'plan';
+  const kind = ofPlan === undefined ? "drill" : "plan";
   if (!options.yes) await askForName(environment, `approve this ${kind}`, `approving a ${kind}`);
 
   const by = userAtHost(environment);
-  const text = approvalText({ approves: `${kind} ${hash}`, drill: scenario.name, environment: environment.name, by, at: new Date(realClock.wall()).toISOString() });
-  const signature = options.key === undefined ? '' : await signWithSsh(text, options.key, { namespace: await approvalNamespace(environment), asks: true, deadlineMs: passphraseMs });
+  const text = approvalText({
+    approves: `${kind} ${hash}`,
+    drill: scenario.name,
+    environment: environment.name,
+    by,
+    at: new Date(realClock.wall()).toISOString(),
+  });
+  const signature =
+    options.key === undefined
+      ? ""
+      : await signWithSsh(text, options.key, {
+          namespace: await approvalNamespace(environment),
+          asks: true,
+          deadlineMs: passphraseMs,
+        });
   const file = options.out ?? approvalPath(hash, environment, runsFolder);
   const needsTwo = approvalRule(environment)?.needsTwo === true;
   const others = needsTwo ? await ofOtherSigners(file, { hash, text, signature }, environment) : [];
-  await write(file, [...others, text + signature].join(''));
-  const how = options.key === undefined ? 'not signed' : `signed with ${options.key}`;
+  await write(file, [...others, text + signature].join(""));
+  const how = options.key === undefined ? "not signed" : `signed with ${options.key}`;
   const isShared = options.out === undefined && approvalRule(environment)?.folder !== undefined;
-  const add = [...(ofPlan === undefined ? [] : ['--plan', hash]), ...(isShared ? [] : ['--approval', file])];
-  const second = needsTwo && others.length === 0 ? `environment ${environment.name} requires two signers: a second person types the same command with their own key, which adds their signature to that file\n` : '';
-  const next = add.length === 0 ? 'firedrill run will find it there' : `to run it, ${needsTwo ? 'add' : 'someone else must add'}: ${shellWords(add)}`;
+  const add = [...(ofPlan === undefined ? [] : ["--plan", hash]), ...(isShared ? [] : ["--approval", file])];
+  const second =
+    needsTwo && others.length === 0
+      ? `environment ${environment.name} requires two signers: a second person types the same command with their own key, which adds their signature to that file\n`
+      : "";
+  const next =
+    add.length === 0
+      ? "firedrill run will find it there"
+      : `to run it, ${needsTwo ? "add" : "someone else must add"}: ${shellWords(add)}`;
   process.stdout.write(visibleLines(`approved by ${by}, ${how}; written to ${file}\n${second}${next}\n`));
   return exitCodes.held;
 }
@@ -89,7 +150,11 @@ export async function approveCommand(what: string, ofPlan: string | undefined, o
  *
  * @throws ExpectedError when the new signature would not count, or the file is something else
  */
-export async function ofOtherSigners(file: string, own: { readonly hash: string; readonly text: string; readonly signature: string }, environment: Environment): Promise<string[]> {
+export async function ofOtherSigners(
+  file: string,
+  own: { readonly hash: string; readonly text: string; readonly signature: string },
+  environment: Environment,
+): Promise<string[]> {
   const { name, doubt } = await signerOf(own.text, own.signature, environment);
   if (doubt !== undefined) throw new ExpectedError(`this approval would not count: ${doubt}`);
   const existing = lstatSync(file, { throwIfNoEntry: false });
@@ -105,20 +170,28 @@ export async function ofOtherSigners(file: string, own: { readonly hash: string;
 /** @throws ExpectedError when the environment would not take such an approval */
 function requireUseful(environment: Environment, { key }: ApproveOptions, isOfDrill: boolean): void {
   const rule = approvalRule(environment);
-  if (rule?.signers !== undefined && key === undefined) throw new ExpectedError(`environment ${environment.name} requires a signature; add --key with an SSH key of yours that ${rule.signers} allows`);
+  if (rule?.signers !== undefined && key === undefined)
+    throw new ExpectedError(
+      `environment ${environment.name} requires a signature; add --key with an SSH key of yours that ${rule.signers} allows`,
+    );
   if (isOfDrill && rule && rule.drillValidMs === undefined) {
-    throw new ExpectedError(`environment ${environment.name} accepts approvals of plans only: put the hash from firedrill plan before the drill's name, or set requireApproval.drillDays`);
+    throw new ExpectedError(
+      `environment ${environment.name} accepts approvals of plans only: put the hash from firedrill plan before the drill's name, or set requireApproval.drillDays`,
+    );
   }
 }
 
 function asOftenAs(environment: Environment): string {
   const { validMs } = approvalRule(environment) ?? {};
-  return `An approval isn't used up: this plan may be run any number of times${validMs === undefined ? '' : ` in the next ${formatDuration(validMs)}`}.`;
+  return `An approval isn't used up: this plan may be run any number of times${validMs === undefined ? "" : ` in the next ${formatDuration(validMs)}`}.`;
 }
 
 function ofAllPlans(environment: Environment): string {
   const { drillValidMs } = approvalRule(environment) ?? {};
-  const until = drillValidMs === undefined ? '' : `, until ${new Date(realClock.wall() + drillValidMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+  const until =
+    drillValidMs === undefined
+      ? ""
+      : `, until ${new Date(realClock.wall() + drillValidMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
   return `The plan above is an example. You approve every run of this drill in ${environment.name}${until}: whatever it selects within its limits.`;
 }
 
@@ -128,6 +201,8 @@ async function write(file: string, text: string): Promise<void> {
     await mkdir(dirname(file), dirname(file) === runsFolder ? privateFolder : { recursive: true });
     writeNamedFile(file, text, { mode: 0o666 });
   } catch (error) {
-    throw new ExpectedError(`${file} can't be written: ${messageOf(error)}; name another file with --out`, undefined, { cause: error });
+    throw new ExpectedError(`${file} can't be written: ${messageOf(error)}; name another file with --out`, undefined, {
+      cause: error,
+    });
   }
 }

@@ -1,11 +1,11 @@
-import { existsSync } from 'node:fs';
-import { ExpectedError } from '../../runner/core/index.ts';
-import { approvalRule, type Environment } from '../../runner/environment/index.ts';
-import { drillFingerprint, isSameSigner, seedOf, type GivenApproval } from '../../runner/planning/index.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { userAtHost } from '../who-runs.ts';
-import { approvalPath, readApprovals, type ApprovalFile } from './approval-file.ts';
-import { keyThatSigns, ownKeys, signerOf, type Signer } from './ssh-signature.ts';
+import { existsSync } from "node:fs";
+import { ExpectedError } from "../../runner/core/index.ts";
+import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import { drillFingerprint, isSameSigner, seedOf, type GivenApproval } from "../../runner/planning/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { userAtHost } from "../who-runs.ts";
+import { approvalPath, readApprovals, type ApprovalFile } from "./approval-file.ts";
+import { keyThatSigns, ownKeys, signerOf, type Signer } from "./ssh-signature.ts";
 
 export interface ApprovalOptions {
   /** The plan's hash. */
@@ -17,15 +17,21 @@ export interface ApprovalOptions {
 }
 
 /**
- * The approval that a run was given: the file that was named, or, where the environment requires one, the plan's or else the
- * drill's, from the approvals folder.
+ * The approval that a run was given: the file that was named, or, where the environment requires one, the plan's or
+ * else the drill's, from the approvals folder.
  *
  * @returns undefined when there is none
  * @throws ExpectedError when the file is not an approval
  */
-export async function givenApproval({ plan, approval: named, out }: ApprovalOptions, environment: Environment, scenario: Scenario): Promise<GivenApproval | undefined> {
+export async function givenApproval(
+  { plan, approval: named, out }: ApprovalOptions,
+  environment: Environment,
+  scenario: Scenario,
+): Promise<GivenApproval | undefined> {
   const rule = approvalRule(environment);
-  const usual = [...(plan === undefined ? [] : [plan]), drillFingerprint(scenario, environment)].map((hash) => approvalPath(hash, environment, out));
+  const usual = [...(plan === undefined ? [] : [plan]), drillFingerprint(scenario, environment)].map((hash) =>
+    approvalPath(hash, environment, out),
+  );
   const path = named ?? (rule && usual.find((file) => existsSync(file)));
   if (path === undefined) return undefined;
   const written = await readApprovals(path);
@@ -36,21 +42,39 @@ export async function givenApproval({ plan, approval: named, out }: ApprovalOpti
 
   const isSigned = checked.some(({ key }) => key !== undefined);
   const keys = isSigned ? await ownKeys(process.env) : new Set<string>();
-  const journalKey = isSigned && environment.signingKey !== undefined ? await keyThatSigns(environment.signingKey) : undefined;
-  const ofPeople = checked.map((one) => (journalKey !== undefined && one.key === journalKey ? { ...one, own: `the key that approved it, ${journalKey}, signs this environment's journals` } : one));
+  const journalKey =
+    isSigned && environment.signingKey !== undefined ? await keyThatSigns(environment.signingKey) : undefined;
+  const ofPeople = checked.map((one) =>
+    journalKey !== undefined && one.key === journalKey
+      ? { ...one, own: `the key that approved it, ${journalKey}, signs this environment's journals` }
+      : one,
+  );
   const ofOthers = ofPeople.map((one, index): GivenApproval => {
-    if (one.key !== undefined && keys.has(one.key)) return { own: `the key that approved it, ${one.key}, is one of yours`, ...one };
+    if (one.key !== undefined && keys.has(one.key))
+      return { own: `the key that approved it, ${one.key}, is one of yours`, ...one };
     // Two signers are told apart by their keys, even on a shared account.
-    return !rule?.needsTwo && written[index]!.by === userAtHost(environment) ? { own: `${written[index]!.by} has approved it`, ...one } : one;
+    return !rule?.needsTwo && written[index]!.by === userAtHost(environment)
+      ? { own: `${written[index]!.by} has approved it`, ...one }
+      : one;
   });
   const first = best(ofOthers)!;
   const cosigner = rule?.needsTwo ? best(ofPeople.filter((one) => !isSameSigner(one, first))) : undefined;
   return { ...first, ...(cosigner && { cosigner }) };
 }
 
-async function check({ by, at, hash, text, signature }: ApprovalFile, environment: Environment): Promise<GivenApproval> {
+async function check(
+  { by, at, hash, text, signature }: ApprovalFile,
+  environment: Environment,
+): Promise<GivenApproval> {
   const { key, name, doubt }: Signer = signature === undefined ? {} : await signerOf(text, signature, environment);
-  return { by: name ?? by, at, hash, verified: name !== undefined && doubt === undefined, ...(key === undefined ? {} : { key }), ...(doubt === undefined ? {} : { doubt }) };
+  return {
+    by: name ?? by,
+    at,
+    hash,
+    verified: name !== undefined && doubt === undefined,
+    ...(key === undefined ? {} : { key }),
+    ...(doubt === undefined ? {} : { doubt }),
+  };
 }
 
 /** The one most likely to count: verified, not the runner's own, and the newest. */

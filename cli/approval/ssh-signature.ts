@@ -1,11 +1,11 @@
-import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { checkSshSignature, privateFile, signWithSsh } from '../../runner/core/index.ts';
-import { approvalRule, type Environment } from '../../runner/environment/index.ts';
-import { FileRefused, readText } from '../../scenarios/read-file.ts';
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { homedir, tmpdir } from "node:os";
+import { join } from "node:path";
+import { checkSshSignature, privateFile, signWithSsh } from "../../runner/core/index.ts";
+import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import { FileRefused, readText } from "../../scenarios/read-file.ts";
 
 const agentDeadlineMs = 30_000;
 const limitBytes = 1024 * 1024;
@@ -20,16 +20,18 @@ export interface Signer {
   readonly doubt?: string;
 }
 
-const ofApprovals = 'firedrill-approval';
-const ofJournals = 'firedrill';
+const ofApprovals = "firedrill-approval";
+const ofJournals = "firedrill";
 
 /**
- * The namespace that an approval must be signed for. A key that may sign journals must not thereby approve, so approvals have their
- * own namespace. The journals' namespace is accepted only if no journal is signed and the signers file doesn't mention the other.
+ * The namespace that an approval must be signed for. A key that may sign journals must not thereby approve, so
+ * approvals have their own namespace. The journals' namespace is accepted only if no journal is signed and the signers
+ * file doesn't mention the other.
  */
 export async function approvalNamespace(environment: Environment): Promise<string> {
   const { signers } = approvalRule(environment) ?? {};
-  const isShared = environment.signingKey === undefined && signers !== undefined && !(await textIn(signers)).includes(ofApprovals);
+  const isShared =
+    environment.signingKey === undefined && signers !== undefined && !(await textIn(signers)).includes(ofApprovals);
   return isShared ? ofJournals : ofApprovals;
 }
 
@@ -46,18 +48,24 @@ export async function signerOf(text: string, signature: string, environment: Env
       const { key } = await checkSshSignature(text, file, { namespace });
       if (key === null) continue;
       if (signers === undefined) return { key };
-      if (namespace === ofJournals && wanted === ofApprovals) return { key, doubt: `it is signed for journals, not for ${ofApprovals}; have it approved again` };
+      if (namespace === ofJournals && wanted === ofApprovals)
+        return { key, doubt: `it is signed for journals, not for ${ofApprovals}; have it approved again` };
       const { signer } = await checkSshSignature(text, file, { signers, namespace });
-      return signer === null ? { key, doubt: `${signers} doesn't allow key ${key} to approve; an approver's line there has namespaces="${ofApprovals}"` } : { key, name: signer };
+      return signer === null
+        ? {
+            key,
+            doubt: `${signers} doesn't allow key ${key} to approve; an approver's line there has namespaces="${ofApprovals}"`,
+          }
+        : { key, name: signer };
     }
-    return { doubt: 'its signature does not match its text; the file was changed, or signed for something else' };
+    return { doubt: "its signature does not match its text; the file was changed, or signed for something else" };
   });
 }
 
 async function withFile<T>(signature: string, use: (file: string) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), 'firedrill-signature-'));
+  const folder = await mkdtemp(join(tmpdir(), "firedrill-signature-"));
   try {
-    const file = join(folder, 'signature');
+    const file = join(folder, "signature");
     await writeFile(file, signature, privateFile);
     return await use(file);
   } finally {
@@ -67,8 +75,8 @@ async function withFile<T>(signature: string, use: (file: string) => Promise<T>)
 
 /** The fingerprints of the keys that whoever runs this is known to have: those in the agent and in `~/.ssh`. */
 export async function ownKeys(variables: NodeJS.ProcessEnv): Promise<ReadonlySet<string>> {
-  const inAgent = variables['SSH_AUTH_SOCK'] ? await agentKeys() : '';
-  const keys = [inAgent, ...(await keyFilesIn(join(homedir(), '.ssh')))].flatMap(publicKeysIn);
+  const inAgent = variables["SSH_AUTH_SOCK"] ? await agentKeys() : "";
+  const keys = [inAgent, ...(await keyFilesIn(join(homedir(), ".ssh")))].flatMap(publicKeysIn);
   return new Set(keys.map(fingerprintOf));
 }
 
@@ -78,22 +86,26 @@ export async function ownKeys(variables: NodeJS.ProcessEnv): Promise<ReadonlySet
  * @throws ExpectedError when it can't sign
  */
 export async function keyThatSigns(key: string): Promise<string> {
-  const text = 'whose key is this?';
+  const text = "whose key is this?";
   return withFile(await signWithSsh(text, key), async (file) => (await checkSshSignature(text, file)).key!);
 }
 
 /** An agent that has no keys or doesn't answer exits with an error: its keys are unknown then. */
 function agentKeys(): Promise<string> {
-  return new Promise((resolve) => execFile('ssh-add', ['-L'], { timeout: agentDeadlineMs }, (_error, stdout) => resolve(stdout)));
+  return new Promise((resolve) =>
+    execFile("ssh-add", ["-L"], { timeout: agentDeadlineMs }, (_error, stdout) => resolve(stdout)),
+  );
 }
 
 async function keyFilesIn(folder: string): Promise<string[]> {
   try {
-    const files = await Promise.all((await readdir(folder)).map(async (name) => ({ name, text: await textIn(join(folder, name)) })));
+    const files = await Promise.all(
+      (await readdir(folder)).map(async (name) => ({ name, text: await textIn(join(folder, name)) })),
+    );
     // Others, such as authorized_keys, list the keys of other people.
-    return files.flatMap(({ name, text }) => (name.endsWith('.pub') || text.startsWith('-----BEGIN') ? [text] : []));
+    return files.flatMap(({ name, text }) => (name.endsWith(".pub") || text.startsWith("-----BEGIN") ? [text] : []));
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return [];
+    if (["ENOENT", "ENOTDIR", "EACCES"].includes((error as NodeJS.ErrnoException).code ?? "")) return [];
     throw error;
   }
 }
@@ -103,16 +115,22 @@ async function textIn(file: string): Promise<string> {
   try {
     return await readText(file, limitBytes);
   } catch (error) {
-    if (error instanceof FileRefused) return '';
+    if (error instanceof FileRefused) return "";
     throw error;
   }
 }
 
-/** Of lines such as `ssh-ed25519 AAAA… drills@ops-1`, or of a private key, which has its public half in the clear (OpenSSH's PROTOCOL.key). */
+/**
+ * Of lines such as `ssh-ed25519 AAAA… drills@ops-1`, or of a private key, which has its public half in the clear
+ * (OpenSSH's PROTOCOL.key).
+ */
 function publicKeysIn(text: string): Buffer[] {
   const [, body] = /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)/.exec(text) ?? [];
-  if (body === undefined) return [...text.matchAll(/^\s*(?:ssh|ecdsa|sk)-[\w@.-]+ ([\w+/]+=*)(?=\s|$)/gm)].map(([, key]) => Buffer.from(key!, 'base64'));
-  let rest = Buffer.from(body, 'base64').subarray('openssh-key-v1\0'.length);
+  if (body === undefined)
+    return [...text.matchAll(/^\s*(?:ssh|ecdsa|sk)-[\w@.-]+ ([\w+/]+=*)(?=\s|$)/gm)].map(([, key]) =>
+      Buffer.from(key!, "base64"),
+    );
+  let rest = Buffer.from(body, "base64").subarray("openssh-key-v1\0".length);
   const lengthAt = (offset: number): number => (rest.length < offset + 4 ? 0 : rest.readUInt32BE(offset));
   // Cipher, key derivation and its options; then the number of keys, and the first one.
   for (let field = 0; field < 3; field += 1) rest = rest.subarray(4 + lengthAt(0));
@@ -120,5 +138,5 @@ function publicKeysIn(text: string): Buffer[] {
 }
 
 function fingerprintOf(key: Buffer): string {
-  return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
+  return `SHA256:${createHash("sha256").update(key).digest("base64").replace(/=+$/, "")}`;
 }

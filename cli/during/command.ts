@@ -1,14 +1,14 @@
-import { exitCodes, ExpectedError } from '../../runner/core/index.ts';
-import { runDrill } from '../../runner/execution/index.ts';
-import { workOfCommand } from '../../runner/judging/index.ts';
-import { loadKinds, type Kinds } from '../../runner/kinds/index.ts';
-import { comeFirst } from '../priority.ts';
-import { mask } from '../secrets.ts';
-import { shellWords } from '../shell-words.ts';
-import { tellRun } from '../tell-run.ts';
-import { commandName } from './command-name.ts';
-import { followCommand } from './followed-command.ts';
-import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from './watched-drill.ts';
+import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
+import { runDrill } from "../../runner/execution/index.ts";
+import { workOfCommand } from "../../runner/judging/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { comeFirst } from "../priority.ts";
+import { mask } from "../secrets.ts";
+import { shellWords } from "../shell-words.ts";
+import { tellRun } from "../tell-run.ts";
+import { commandName } from "./command-name.ts";
+import { followCommand } from "./followed-command.ts";
+import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from "./watched-drill.ts";
 
 /**
  * `firedrill during -- <command>`: what the platform went through while the command ran.
@@ -19,17 +19,27 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
   const environment = await watchedEnvironment(options);
   const say = (line: string): void => void process.stderr.write(`firedrill: ${line}\n`);
   const name = commandName(words, process.env, mask);
-  const followed = followCommand(words, name, { output: process.stdout, errors: process.stderr, input: process.stdin, say });
+  const followed = followCommand(words, name, {
+    output: process.stdout,
+    errors: process.stderr,
+    input: process.stdin,
+    say,
+  });
   const known = await loadKinds();
   const kinds: Kinds = { ...known, faults: { ...known.faults, [workOfCommand.kind]: followed.fault } };
-  const watched = await watchedRun({ command: name }, options, environment, { known, kinds, source: 'firedrill during' });
+  const watched = await watchedRun({ command: name }, options, environment, {
+    known,
+    kinds,
+    source: "firedrill during",
+  });
   comeFirst();
   const judged = await runDrill({
     ...watched,
-    command: `${shellWords(['firedrill', 'during', ...watchWords(options)])} -- ${name}`,
+    command: `${shellWords(["firedrill", "during", ...watchWords(options)])} -- ${name}`,
     interrupt: interruptAfter(followed.signal),
     // Only the command breaks anything, and the user typed it.
-    confirm: async () => say(`waiting for ${Object.keys(watched.scenario.probes).join(', ')} to be steady before starting`),
+    confirm: async () =>
+      say(`waiting for ${Object.keys(watched.scenario.probes).join(", ")} to be steady before starting`),
     onEntry: () => {},
     say,
   });
@@ -44,10 +54,10 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
 /** While the command runs, signals go to it; a terminal already sends it Ctrl-C. */
 function interruptAfter(signal: (name: NodeJS.Signals) => boolean): AbortSignal {
   const controller = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM'] as const) {
+  for (const name of ["SIGINT", "SIGTERM"] as const) {
     process.on(name, () => {
-      const isItsOwn = name === 'SIGINT' && process.stdin.isTTY;
-      if (signal(isItsOwn ? 'SIGCONT' : name)) return;
+      const isItsOwn = name === "SIGINT" && process.stdin.isTTY;
+      if (signal(isItsOwn ? "SIGCONT" : name)) return;
       controller.abort(new ExpectedError(`interrupted by ${name}`, exitCodes.interrupted));
     });
   }

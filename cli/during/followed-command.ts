@@ -1,15 +1,15 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { stripVTControlCharacters } from 'node:util';
-import { z } from 'zod';
-import { ExpectedError, maskForProgram, messageOf, time } from '../../runner/core/index.ts';
-import { defineFault, type Fault } from '../../runner/kinds/index.ts';
-import { exitNumber } from '../child.ts';
-import { findProgram } from '../find-program.ts';
-import { mask } from '../secrets.ts';
-import { shellWords } from '../shell-words.ts';
-import { commandVariables } from './lab-variables.ts';
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { stripVTControlCharacters } from "node:util";
+import { z } from "zod";
+import { ExpectedError, maskForProgram, messageOf, time } from "../../runner/core/index.ts";
+import { defineFault, type Fault } from "../../runner/kinds/index.ts";
+import { exitNumber } from "../child.ts";
+import { findProgram } from "../find-program.ts";
+import { mask } from "../secrets.ts";
+import { shellWords } from "../shell-words.ts";
+import { commandVariables } from "./lab-variables.ts";
 
 /** Lines of the command's output that the journal keeps. */
 const mostLines = 500;
@@ -38,24 +38,34 @@ interface Surroundings {
  * @param words the program and its arguments
  * @param text its name in all output
  */
-export function followCommand(words: readonly string[], text: string, { output, errors, input, say }: Surroundings): FollowedCommand {
+export function followCommand(
+  words: readonly string[],
+  text: string,
+  { output, errors, input, say }: Surroundings,
+): FollowedCommand {
   let child: ChildProcess | undefined;
   let exitCode: number | undefined;
-  let said = '';
+  let said = "";
   const given = maskForProgram(words, env);
   const program = words[0]!;
-  if (program.includes('/') ? !existsSync(program) : findProgram(program) === undefined) throw new ExpectedError(`there is no program ${program}; give one, with its arguments, after --`);
+  if (program.includes("/") ? !existsSync(program) : findProgram(program) === undefined)
+    throw new ExpectedError(`there is no program ${program}; give one, with its arguments, after --`);
 
   const run = async (note: (line: string) => void): Promise<void> => {
     const startMs = performance.now();
     say(`steady; now running: ${text}`);
-    child = start(words, [input, output, errors].every((one) => one.isTTY));
+    child = start(
+      words,
+      [input, output, errors].every((one) => one.isTTY),
+    );
     let lines = 0;
-    const hear = lineReader((line) => void ((lines += 1) <= mostLines && note(given.text(mask.text(line)).slice(0, 300))));
-    child.stdout?.on('data', (chunk: Buffer) => (output.write(chunk), hear(chunk)));
-    child.stderr?.on('data', (chunk: Buffer) => (errors.write(chunk), hear(chunk)));
+    const hear = lineReader(
+      (line) => void ((lines += 1) <= mostLines && note(given.text(mask.text(line)).slice(0, 300))),
+    );
+    child.stdout?.on("data", (chunk: Buffer) => (output.write(chunk), hear(chunk)));
+    child.stderr?.on("data", (chunk: Buffer) => (errors.write(chunk), hear(chunk)));
     try {
-      const [code, killedBy] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null];
+      const [code, killedBy] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
       exitCode = exitNumber({ code, killedBy });
     } catch (error) {
       throw new ExpectedError(`${program} can't be started: ${messageOf(error)}`);
@@ -68,14 +78,16 @@ export function followCommand(words: readonly string[], text: string, { output, 
   };
 
   const fault = defineFault({
-    summary: 'runs a command',
+    summary: "runs a command",
     example: {},
     schema: z.strictObject({}),
     selects: [],
     permissions: { iam: [] },
     plan: async () => ({ targets: [], says: text, undo: null, waitsMs: longestMs, objections: [] }),
     inject: (_plan, { note, output: record = note }) => run(record),
-    observe: async () => [{ id: 'command', took: exitCode !== undefined, says: said, ...(exitCode === undefined ? {} : { exitCode }) }],
+    observe: async () => [
+      { id: "command", took: exitCode !== undefined, says: said, ...(exitCode === undefined ? {} : { exitCode }) },
+    ],
   });
   return {
     fault,
@@ -90,22 +102,27 @@ const env = commandVariables(process.env);
 /** On a terminal, `script` gives it a terminal of its own, so that its output can be captured. */
 function start(words: readonly string[], isTerminal: boolean): ChildProcess {
   const [program, ...args] = words as [string, ...string[]];
-  if (!isTerminal) return spawn(program, args, { stdio: ['inherit', 'pipe', 'pipe'], env });
-  const script = findProgram('script');
-  if (script === undefined) return spawn(program, args, { stdio: 'inherit', env });
-  return spawn(script, ['-qefc', shellWords(words), '/dev/null'], { stdio: ['inherit', 'pipe', 'inherit'], env });
+  if (!isTerminal) return spawn(program, args, { stdio: ["inherit", "pipe", "pipe"], env });
+  const script = findProgram("script");
+  if (script === undefined) return spawn(program, args, { stdio: "inherit", env });
+  return spawn(script, ["-qefc", shellWords(words), "/dev/null"], { stdio: ["inherit", "pipe", "inherit"], env });
 }
 
 /** Whole lines as people see them: without colours, and only the last state of a progress bar. */
 function lineReader(each: (line: string) => void): (chunk: Buffer) => void {
-  let rest = '';
+  let rest = "";
   return (chunk) => {
-    const lines = (rest + chunk.toString()).split('\n');
+    const lines = (rest + chunk.toString()).split("\n");
     rest = lines.pop()!.slice(-4_000);
     for (const line of lines) {
       // oxlint-disable-next-line no-control-regex
-      const seen = stripVTControlCharacters(line).replace(/\r$/, '').split('\r').at(-1)!.replaceAll(/[\u0000-\u001F]/g, ' ').trim();
-      if (seen !== '') each(seen);
+      const seen = stripVTControlCharacters(line)
+        .replace(/\r$/, "")
+        .split("\r")
+        .at(-1)!
+        .replaceAll(/[\u0000-\u001F]/g, " ")
+        .trim();
+      if (seen !== "") each(seen);
     }
   };
 }

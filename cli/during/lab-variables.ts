@@ -1,12 +1,14 @@
 /** Carries the variables that a command needs to find its lab into the lab, where they can no longer be looked up. */
-const marker = 'FIREDRILL_COMMAND_VARIABLES';
+const marker = "FIREDRILL_COMMAND_VARIABLES";
 
 /** Called before this process steps into the lab. */
 export async function keepVariables(lab: string): Promise<void> {
-  const { labExec } = await import('../../lab/index.ts');
-  const { env } = await labExec(lab, ['sh']);
+  const { labExec } = await import("../../lab/index.ts");
+  const { env } = await labExec(lab, ["sh"]);
   // A variable holds at most 128 KB, and the unchanged ones are inherited anyway.
-  process.env[marker] = JSON.stringify(Object.fromEntries(Object.entries(env).filter(([name, value]) => process.env[name] !== value)));
+  process.env[marker] = JSON.stringify(
+    Object.fromEntries(Object.entries(env).filter(([name, value]) => process.env[name] !== value)),
+  );
 }
 
 /** The measured command's variables: in a lab, as `firedrill lab exec` sets them; elsewhere, this process's own. */

@@ -1,37 +1,40 @@
-import { ExpectedError } from '../../runner/core/index.ts';
-import { runDrill } from '../../runner/execution/index.ts';
-import { loadKinds } from '../../runner/kinds/index.ts';
-import { givenDuration } from '../given-duration.ts';
-import { interruptSignal } from '../interrupt.ts';
-import { liveOutput, type LiveOutput } from '../live/output.ts';
-import { comeFirst } from '../priority.ts';
-import { shellWords } from '../shell-words.ts';
-import { tellRun } from '../tell-run.ts';
-import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from './watched-drill.ts';
+import { ExpectedError } from "../../runner/core/index.ts";
+import { runDrill } from "../../runner/execution/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { givenDuration } from "../given-duration.ts";
+import { interruptSignal } from "../interrupt.ts";
+import { liveOutput, type LiveOutput } from "../live/output.ts";
+import { comeFirst } from "../priority.ts";
+import { shellWords } from "../shell-words.ts";
+import { tellRun } from "../tell-run.ts";
+import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from "./watched-drill.ts";
 
 /**
- * `firedrill observe 2h`: what the platform goes through while others work. It ends after that time, or when it is interrupted:
- * either way with a verdict on what was seen.
+ * `firedrill observe 2h`: what the platform goes through while others work. It ends after that time, or when it is
+ * interrupted: either way with a verdict on what was seen.
  *
  * @returns the exit code
  */
 export async function observeCommand(time: string, options: WatchOptions): Promise<number> {
-  const forMs = givenDuration('the time', time);
+  const forMs = givenDuration("the time", time);
   if (forMs === 0) throw new ExpectedError(`the time is "${time}"; give more than zero, such as 2h`);
   const environment = await watchedEnvironment(options);
-  const watched = await watchedRun({ forMs }, options, environment, { known: await loadKinds(), source: 'firedrill observe' });
+  const watched = await watchedRun({ forMs }, options, environment, {
+    known: await loadKinds(),
+    source: "firedrill observe",
+  });
   comeFirst();
   let live: LiveOutput | undefined;
   const judged = await runDrill({
     ...watched,
-    command: shellWords(['firedrill', 'observe', time, ...watchWords(options)]),
-    interrupt: interruptSignal('the reports are being written; firedrill will then exit'),
+    command: shellWords(["firedrill", "observe", time, ...watchWords(options)]),
+    interrupt: interruptSignal("the reports are being written; firedrill will then exit"),
     async confirm() {
       live = await liveOutput(process.stdout, false);
     },
     onEntry(entry) {
       live?.onEntry(entry);
-      if (entry.type === 'run.ended') live?.end();
+      if (entry.type === "run.ended") live?.end();
     },
     say: (line) => void process.stderr.write(`${line}\n`),
   });

@@ -1,11 +1,11 @@
-import { parse } from 'yaml';
-import { ExpectedError, type Group } from '../../runner/core/index.ts';
-import type { Environment } from '../../runner/environment/index.ts';
-import { workOfCommand } from '../../runner/judging/index.ts';
-import { withDefaults, type Kinds } from '../../runner/kinds/index.ts';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { loadScenario } from '../../scenarios/load.ts';
-import { sloForms, type Scenario, type Slo } from '../../scenarios/schema.ts';
+import { parse } from "yaml";
+import { ExpectedError, type Group } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { workOfCommand } from "../../runner/judging/index.ts";
+import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { loadScenario } from "../../scenarios/load.ts";
+import { sloForms, type Scenario, type Slo } from "../../scenarios/schema.ts";
 
 /** What is measured: a command, by its recorded name, or other people's work for so many milliseconds. */
 export type Work = { readonly command: string } | { readonly forMs: number };
@@ -19,12 +19,15 @@ export interface Watched {
   /** `longestOutage: 5s` */
   readonly objectives: readonly string[];
   /** The existing Auto Scaling Groups. */
-  readonly groups?: readonly Pick<Group, 'roles'>[];
+  readonly groups?: readonly Pick<Group, "roles">[];
 }
 
-/** What a client of the platform sees: an objective is about that, and not about each machine that is replaced meanwhile. */
-const ofClients = ['etcd-write', 'http'];
-const longest = '10m';
+/**
+ * What a client of the platform sees: an objective is about that, and not about each machine that is replaced
+ * meanwhile.
+ */
+const ofClients = ["etcd-write", "http"];
+const longest = "10m";
 
 /**
  * The drill that measures what others do: firedrill breaks nothing in it.
@@ -32,91 +35,152 @@ const longest = '10m';
  * @param kinds including the command's own kind
  * @throws ExpectedError when the environment has nothing to watch; ScenarioError for an invalid probe or objective
  */
-export function scenarioFor({ work, name, probes, objectives, groups = [] }: Watched, environment: Environment, kinds: Kinds): Scenario {
+export function scenarioFor(
+  { work, name, probes, objectives, groups = [] }: Watched,
+  environment: Environment,
+  kinds: Kinds,
+): Scenario {
   const watched = probes.length === 0 ? usualProbes(environment, groups) : Object.fromEntries(probes.map(asProbe));
   const names = Object.keys(watched);
-  if (names.length === 0) throw new ExpectedError(`environment ${environment.name} has nothing to watch (etcd, kubernetes, Auto Scaling Groups, traffic.urls): specify something with --probe 'http https://…' or --drill <file>`);
+  if (names.length === 0)
+    throw new ExpectedError(
+      `environment ${environment.name} has nothing to watch (etcd, kubernetes, Auto Scaling Groups, traffic.urls): specify something with --probe 'http https://…' or --drill <file>`,
+    );
   const seen = names.filter((probe) => ofClients.includes(watched[probe]!.kind));
   // Their names contain no figure, so runs with different limits can be compared.
   const asked = objectives.flatMap((text) => {
     const objective = objectiveIn(text);
-    return (seen.length > 0 ? seen : names).map((probe) => ({ name: `${probe}: ${formOf(objective)}`, probe, ...objective }));
+    return (seen.length > 0 ? seen : names).map((probe) => ({
+      name: `${probe}: ${formOf(objective)}`,
+      probe,
+      ...objective,
+    }));
   });
-  const others = names.map((probe) => ({ name: `${probe}: ${formOf({ longestOutage: 0 })}`, probe, longestOutage: longest })).filter((one) => !asked.some((other) => other.name === one.name));
+  const others = names
+    .map((probe) => ({ name: `${probe}: ${formOf({ longestOutage: 0 })}`, probe, longestOutage: longest }))
+    .filter((one) => !asked.some((other) => other.name === one.name));
   const drill = {
     name: name ?? usualName(work),
-    title: 'command' in work ? `While running: ${work.command}` : 'While others worked',
-    why: 'Changes ship every day, and each has a cost. This shows what was down, and for how long.',
+    title: "command" in work ? `While running: ${work.command}` : "While others worked",
+    why: "Changes ship every day, and each has a cost. This shows what was down, and for how long.",
     probes: watched,
     // Nobody has to wait before others work.
-    baseline: { for: '5s', within: 'command' in work ? '2m' : '30s' },
-    ...('command' in work ? { faults: [{ ...workOfCommand, at: '0s' }] } : { faults: [], observe: formatDuration(work.forMs) }),
+    baseline: { for: "5s", within: "command" in work ? "2m" : "30s" },
+    ...("command" in work
+      ? { faults: [{ ...workOfCommand, at: "0s" }] }
+      : { faults: [], observe: formatDuration(work.forMs) }),
     slos: [...asked, ...others],
-    recovery: { timeout: longest, stableFor: '5s' },
+    recovery: { timeout: longest, stableFor: "5s" },
   };
-  return withDefaults(loadScenario(JSON.stringify(drill), { file: 'command' in work ? 'firedrill during' : 'firedrill observe', vocabulary: kinds }), kinds);
+  return withDefaults(
+    loadScenario(JSON.stringify(drill), {
+      file: "command" in work ? "firedrill during" : "firedrill observe",
+      vocabulary: kinds,
+    }),
+    kinds,
+  );
 }
 
 /** The probes and objectives of a drill, with the work of others in place of its faults. */
-export function inPlaceOfFaults({ observe: _observe, ...drill }: Scenario, work: Work, name = usualName(work)): Scenario {
+export function inPlaceOfFaults(
+  { observe: _observe, ...drill }: Scenario,
+  work: Work,
+  name = usualName(work),
+): Scenario {
   const named = { ...drill, name, slos: drill.slos.map(countedFromNoFault) };
-  if ('command' in work) return { ...named, title: `${drill.title}, while running: ${work.command}`, faults: [{ ...workOfCommand, at: 0 }] };
+  if ("command" in work)
+    return { ...named, title: `${drill.title}, while running: ${work.command}`, faults: [{ ...workOfCommand, at: 0 }] };
   return { ...named, title: `${drill.title}, while others worked`, faults: [], observe: work.forMs };
 }
 
-/** A recovery time limit becomes a limit on the longest outage: other people's work has no moment of injection to count from. */
+/**
+ * A recovery time limit becomes a limit on the longest outage: other people's work has no moment of injection to count
+ * from.
+ */
 function countedFromNoFault({ from: _from, during: _during, recoversWithin, ...slo }: Slo): Slo {
   return recoversWithin === undefined ? slo : { ...slo, longestOutage: recoversWithin };
 }
 
-function usualProbes({ etcd, kubernetes, roles, traffic }: Environment, groups: readonly Pick<Group, 'roles'>[]): Record<string, { kind: string }> {
+function usualProbes(
+  { etcd, kubernetes, roles, traffic }: Environment,
+  groups: readonly Pick<Group, "roles">[],
+): Record<string, { kind: string }> {
   const namespaces = kubernetes?.namespaces ?? [];
-  const workloads = namespaces.map((namespace) => [`workloads-in-${namespace}`, { kind: 'workload-available', select: { namespace } }]);
+  const workloads = namespaces.map((namespace) => [
+    `workloads-in-${namespace}`,
+    { kind: "workload-available", select: { namespace } },
+  ]);
   return {
     ...Object.fromEntries((traffic?.urls ?? []).map((url, index) => asProbe(`http ${url}`, index))),
-    ...(etcd && { writes: { kind: 'etcd-write', every: '20ms', timeout: '1s' }, members: { kind: 'etcd-members', every: '500ms' } }),
+    ...(etcd && {
+      writes: { kind: "etcd-write", every: "20ms", timeout: "1s" },
+      members: { kind: "etcd-members", every: "500ms" },
+    }),
     ...groupProbes(Object.keys(roles), groups),
-    ...(kubernetes && { nodes: { kind: 'nodes-ready' }, ...(namespaces.length === 0 ? { workloads: { kind: 'workload-available' } } : Object.fromEntries(workloads)) }),
+    ...(kubernetes && {
+      nodes: { kind: "nodes-ready" },
+      ...(namespaces.length === 0 ? { workloads: { kind: "workload-available" } } : Object.fromEntries(workloads)),
+    }),
   };
 }
 
 /** If the environment defines roles, groups without one belong to other people. */
-function groupProbes(roles: readonly string[], groups: readonly Pick<Group, 'roles'>[]): Record<string, { kind: string }> {
-  if (groups.length > 0 && roles.length === 0) return { groups: { kind: 'asg-capacity' } };
+function groupProbes(
+  roles: readonly string[],
+  groups: readonly Pick<Group, "roles">[],
+): Record<string, { kind: string }> {
+  if (groups.length > 0 && roles.length === 0) return { groups: { kind: "asg-capacity" } };
   const meant = roles.filter((role) => groups.some((group) => group.roles.includes(role)));
-  return Object.fromEntries(meant.map((role, index) => [/^[a-z][a-z0-9-]*$/.test(role) ? `groups-of-${role}` : `groups-${index + 1}`, { kind: 'asg-capacity', select: { role } }]));
+  return Object.fromEntries(
+    meant.map((role, index) => [
+      /^[a-z][a-z0-9-]*$/.test(role) ? `groups-of-${role}` : `groups-${index + 1}`,
+      { kind: "asg-capacity", select: { role } },
+    ]),
+  );
 }
 
 function asProbe(text: string, index: number): [string, { kind: string }] {
-  const [kind = '', url, ...more] = text.trim().split(/\s+/);
-  if (more.length > 0 || (kind === 'http') !== (url !== undefined)) throw new ExpectedError(`--probe is "${text}"; give 'http <url>', or a kind such as etcd-write (firedrill list probes)`);
-  const host = url === undefined ? kind : (URL.parse(url)?.hostname.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-').replaceAll(/^-|-$/g, '') ?? kind);
+  const [kind = "", url, ...more] = text.trim().split(/\s+/);
+  if (more.length > 0 || (kind === "http") !== (url !== undefined))
+    throw new ExpectedError(
+      `--probe is "${text}"; give 'http <url>', or a kind such as etcd-write (firedrill list probes)`,
+    );
+  const host =
+    url === undefined
+      ? kind
+      : (URL.parse(url)
+          ?.hostname.toLowerCase()
+          .replaceAll(/[^a-z0-9]+/g, "-")
+          .replaceAll(/^-|-$/g, "") ?? kind);
   // Names begin with a letter, and addresses don't.
   const name = /^[a-z]/.test(host) ? host : `${kind}-${host}`;
   return [index === 0 ? name : `${name}-${index + 1}`, { kind, ...(url === undefined ? {} : { url }) }];
 }
 
 function objectiveIn(text: string): object {
-  const value: unknown = parse(text.includes(':') ? text : `${text}: true`);
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
+  const value: unknown = parse(text.includes(":") ? text : `${text}: true`);
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
   throw new ExpectedError(`--objective is "${text}"; give an SLO form and its limit, such as 'longestOutage: 5s'`);
 }
 
 /** What an objective is about, without its limit: `downtime`, `error budget`. */
 function formOf(objective: object): string {
-  const form = sloForms.find((one) => one in objective) ?? Object.keys(objective).join(' ');
-  return form === 'longestOutage' ? 'downtime' : form.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  const form = sloForms.find((one) => one in objective) ?? Object.keys(objective).join(" ");
+  return form === "longestOutage" ? "downtime" : form.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
 
 /** Not the name of the drill whose probes it borrows: that drill was not run. */
 function usualName(work: Work): string {
-  return 'command' in work ? `during-${nameOf(work.command)}` : 'observe';
+  return "command" in work ? `during-${nameOf(work.command)}` : "observe";
 }
 
 /** For the folder of the run: the program, and its first word that is no flag. */
 function nameOf(command: string): string {
-  const [program = 'command', ...words] = command.split(/\s+/);
-  const first = words.find((word) => /^[a-z]/i.test(word)) ?? '';
-  const name = `${program.replace(/^.*\//, '')}-${first}`.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-').replaceAll(/^-+|-+$/g, '');
-  return name.slice(0, 40).replace(/-+$/, '') || 'command';
+  const [program = "command", ...words] = command.split(/\s+/);
+  const first = words.find((word) => /^[a-z]/i.test(word)) ?? "";
+  const name = `${program.replace(/^.*\//, "")}-${first}`
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, "-")
+    .replaceAll(/^-+|-+$/g, "");
+  return name.slice(0, 40).replace(/-+$/, "") || "command";
 }

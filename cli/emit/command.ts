@@ -1,29 +1,29 @@
-import { drillsOf } from '../../runner/campaigns/index.ts';
-import { exitCodes, ExpectedError, messageOf, realClock, replaceFile } from '../../runner/core/index.ts';
-import { environmentLimitBytes, type Environment } from '../../runner/environment/index.ts';
-import { loadKinds, type Kinds } from '../../runner/kinds/index.ts';
-import { rightsOf, rolesFor } from '../../runner/planning/index.ts';
-import { namedIn, readGameday, type GamedaySlot } from '../../scenarios/gameday.ts';
-import { readText } from '../../scenarios/read-file.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { sizeLimitBytes } from '../../scenarios/yaml-tree.ts';
-import { chooseEnvironment } from '../environment-file.ts';
-import { candidates, scenarioOf } from '../gameday/drills.ts';
-import { platformOptions } from '../gameday/platform.ts';
-import { recurringOf, scheduleOf } from '../schedule/command.ts';
-import { version } from '../version.js';
-import { quoted } from '../../scenarios/shell.ts';
-import { environmentInCluster } from './environment.ts';
-import { emitGithub } from './github.ts';
-import { accountName } from './in-cluster.ts';
-import { emitKubernetes } from './kubernetes.ts';
-import type { EmitInput, EmittedFile } from './schedule.ts';
-import { emitSystemd } from './systemd.ts';
-import { mkdir } from 'node:fs/promises';
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { drillsOf } from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock, replaceFile } from "../../runner/core/index.ts";
+import { environmentLimitBytes, type Environment } from "../../runner/environment/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { rightsOf, rolesFor } from "../../runner/planning/index.ts";
+import { namedIn, readGameday, type GamedaySlot } from "../../scenarios/gameday.ts";
+import { readText } from "../../scenarios/read-file.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
+import { chooseEnvironment } from "../environment-file.ts";
+import { candidates, scenarioOf } from "../gameday/drills.ts";
+import { platformOptions } from "../gameday/platform.ts";
+import { recurringOf, scheduleOf } from "../schedule/command.ts";
+import { version } from "../version.js";
+import { quoted } from "../../scenarios/shell.ts";
+import { environmentInCluster } from "./environment.ts";
+import { emitGithub } from "./github.ts";
+import { accountName } from "./in-cluster.ts";
+import { emitKubernetes } from "./kubernetes.ts";
+import type { EmitInput, EmittedFile } from "./schedule.ts";
+import { emitSystemd } from "./systemd.ts";
+import { mkdir } from "node:fs/promises";
+import { basename, dirname, join, relative, resolve } from "node:path";
 
 export interface EmitOptions {
-  readonly emit: 'kubernetes' | 'systemd' | 'github';
+  readonly emit: "kubernetes" | "systemd" | "github";
   readonly to?: string;
   readonly image?: string;
   readonly source?: string;
@@ -42,14 +42,19 @@ export async function emitCommand(file: string, options: EmitOptions): Promise<n
   const gameday = await readGameday(file);
   const schedule = scheduleOf(gameday);
   const chosen = await chooseEnvironment(platformOptions(gameday, file, options));
-  if (!chosen) throw new ExpectedError('specify the platform with --env or --lab, or with environment in the file');
+  if (!chosen) throw new ExpectedError("specify the platform with --env or --lab, or with environment in the file");
   const kinds = await loadKinds();
   const drills = await drillsOfAll(schedule, file, kinds, chosen.environment);
   const input: EmitInput = {
     name: gameday.name,
     title: gameday.title,
     recurring: schedule.map((slot) => recurringOf(slot, gameday)),
-    files: await Promise.all(filesOf(schedule, file).map(async (path) => ({ path, text: await readText(join(dirname(file), path), sizeLimitBytes) }))),
+    files: await Promise.all(
+      filesOf(schedule, file).map(async (path) => ({
+        path,
+        text: await readText(join(dirname(file), path), sizeLimitBytes),
+      })),
+    ),
     gamedayFile: basename(file),
     environment: await readText(chosen.file, environmentLimitBytes),
     version: version(),
@@ -60,14 +65,30 @@ export async function emitCommand(file: string, options: EmitOptions): Promise<n
   return exitCodes.held;
 }
 
-function emit(input: EmitInput, drills: readonly Scenario[], { emit: target, namespace, image, source }: EmitOptions, file: string, platform: { readonly file: string; readonly environment: Environment }, kinds: Kinds): EmittedFile[] {
+function emit(
+  input: EmitInput,
+  drills: readonly Scenario[],
+  { emit: target, namespace, image, source }: EmitOptions,
+  file: string,
+  platform: { readonly file: string; readonly environment: Environment },
+  kinds: Kinds,
+): EmittedFile[] {
   switch (target) {
-    case 'systemd':
+    case "systemd":
       return emitSystemd(input);
-    case 'github':
-      return emitGithub({ ...input, source: requireSource(source), fromMs: realClock.wall(), folder: inRepository(dirname(file)), environmentFile: relative(dirname(file), platform.file) });
-    case 'kubernetes':
-      if (image === undefined) throw new ExpectedError('specify the image that the schedule runs with --image <registry>/firedrill@sha256:…; there is no public one, so build it from deploy/Dockerfile');
+    case "github":
+      return emitGithub({
+        ...input,
+        source: requireSource(source),
+        fromMs: realClock.wall(),
+        folder: inRepository(dirname(file)),
+        environmentFile: relative(dirname(file), platform.file),
+      });
+    case "kubernetes":
+      if (image === undefined)
+        throw new ExpectedError(
+          "specify the image that the schedule runs with --image <registry>/firedrill@sha256:…; there is no public one, so build it from deploy/Dockerfile",
+        );
       return emitKubernetes({
         ...input,
         namespace,
@@ -82,17 +103,27 @@ function emit(input: EmitInput, drills: readonly Scenario[], { emit: target, nam
 /** firedrill is not in any package registry, so anybody could publish under its name. */
 function requireSource(source: string | undefined): string {
   if (source !== undefined && /^git\+(?:https|ssh):\/\/[\w.@:/~+-]+#[0-9a-f]{40}$/.test(source)) return source;
-  throw new ExpectedError(`${source === undefined ? 'specify where the workflow installs firedrill from' : `--source is "${source}"; give a repository and a full commit hash`}: --source git+https://<where firedrill is>#<commit>`);
+  throw new ExpectedError(
+    `${source === undefined ? "specify where the workflow installs firedrill from" : `--source is "${source}"; give a repository and a full commit hash`}: --source git+https://<where firedrill is>#<commit>`,
+  );
 }
 
 /** Every drill that a slot names or may draw, loaded as it will be run. */
-async function drillsOfAll(schedule: readonly GamedaySlot[], file: string, kinds: Kinds, environment: Parameters<typeof candidates>[1]): Promise<Scenario[]> {
+async function drillsOfAll(
+  schedule: readonly GamedaySlot[],
+  file: string,
+  kinds: Kinds,
+  environment: Parameters<typeof candidates>[1],
+): Promise<Scenario[]> {
   const named = (drill: string): string => namedIn(file, drill);
-  const catalogue = schedule.some(({ draw }) => draw && 'tag' in draw.of) ? await candidates(kinds, environment) : [];
+  const catalogue = schedule.some(({ draw }) => draw && "tag" in draw.of) ? await candidates(kinds, environment) : [];
   const all = schedule.flatMap((slot) => {
     const { draw } = slot;
-    if (!draw) return drillsOf({ key: '' }, slot, [], named);
-    const names = 'tag' in draw.of ? catalogue.filter(({ tags }) => 'tag' in draw.of && tags.includes(draw.of.tag)).map(({ drill }) => drill) : draw.of.drills;
+    if (!draw) return drillsOf({ key: "" }, slot, [], named);
+    const names =
+      "tag" in draw.of
+        ? catalogue.filter(({ tags }) => "tag" in draw.of && tags.includes(draw.of.tag)).map(({ drill }) => drill)
+        : draw.of.drills;
     return names.map((drill) => ({ drill: named(drill), set: [] as string[], seed: 0 }));
   });
   return Promise.all(all.map((drill) => scenarioOf(drill, kinds)));
@@ -100,21 +131,36 @@ async function drillsOfAll(schedule: readonly GamedaySlot[], file: string, kinds
 
 /** The game day's file and its drills that aren't in the catalogue, as paths relative to its folder. */
 function filesOf(schedule: readonly GamedaySlot[], file: string): string[] {
-  const named = schedule.flatMap(({ drills = [], draw }) => [...drills.map(({ drill }) => drill), ...(draw && 'drills' in draw.of ? draw.of.drills : [])]);
-  const paths = named.filter((drill) => !/^[a-z][a-z0-9-]*$/.test(drill)).map((drill) => relative(dirname(resolve(file)), resolve(dirname(file), drill)));
-  const outside = paths.find((path) => path.startsWith('..'));
-  if (outside !== undefined) throw new ExpectedError(`drill ${outside} is outside the folder of ${file}, and would not be found at run time; move it into that folder`);
+  const named = schedule.flatMap(({ drills = [], draw }) => [
+    ...drills.map(({ drill }) => drill),
+    ...(draw && "drills" in draw.of ? draw.of.drills : []),
+  ]);
+  const paths = named
+    .filter((drill) => !/^[a-z][a-z0-9-]*$/.test(drill))
+    .map((drill) => relative(dirname(resolve(file)), resolve(dirname(file), drill)));
+  const outside = paths.find((path) => path.startsWith(".."));
+  if (outside !== undefined)
+    throw new ExpectedError(
+      `drill ${outside} is outside the folder of ${file}, and would not be found at run time; move it into that folder`,
+    );
   return [...new Set([basename(file), ...paths])];
 }
 
 /** Zones that faults name; randomly drawn ones are only known at run time. */
 function zonesOf(drills: readonly Scenario[]): string[] {
-  return [...new Set(drills.flatMap(({ faults }) => faults.flatMap(({ select }) => (typeof select?.zone === 'string' ? [select.zone] : []))))].sort();
+  return [
+    ...new Set(
+      drills.flatMap(({ faults }) =>
+        faults.flatMap(({ select }) => (typeof select?.zone === "string" ? [select.zone] : [])),
+      ),
+    ),
+  ].sort();
 }
 
 function inRepository(folder: string): string {
-  const path = relative('.', folder);
-  if (path.startsWith('..')) throw new ExpectedError(`the game day is outside the working directory; run this from the root of its repository`);
+  const path = relative(".", folder);
+  if (path.startsWith(".."))
+    throw new ExpectedError(`the game day is outside the working directory; run this from the root of its repository`);
   return path;
 }
 
@@ -130,7 +176,7 @@ async function write(folder: string, files: readonly EmittedFile[]): Promise<voi
   }
 }
 
-const nextStep: Readonly<Record<EmitOptions['emit'], (folder: string) => string>> = {
+const nextStep: Readonly<Record<EmitOptions["emit"], (folder: string) => string>> = {
   kubernetes: (folder) => `written to ${folder}; review it, then run: kubectl apply -k ${quoted(folder)}\n`,
   systemd: (folder) => `written to ${folder}; review it, then run as root in that folder: sh install.sh\n`,
   github: (folder) => `written to ${folder}; review it, then put ${folder}/.github/workflows into your repository\n`,

@@ -1,5 +1,5 @@
-import type { Role } from '../../runner/planning/index.ts';
-import type { EmitInput } from './schedule.ts';
+import type { Role } from "../../runner/planning/index.ts";
+import type { EmitInput } from "./schedule.ts";
 
 /** What is written for a cluster. */
 export interface KubernetesInput extends EmitInput {
@@ -12,9 +12,9 @@ export interface KubernetesInput extends EmitInput {
 }
 
 /** The service account of the harness and of its watchdog. */
-export const accountName = 'firedrill';
+export const accountName = "firedrill";
 
 /** A key can't contain a slash: the volume restores each file's path. */
 export function configKey(path: string): string {
-  return path.replaceAll('/', '__');
+  return path.replaceAll("/", "__");
 }

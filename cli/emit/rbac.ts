@@ -1,8 +1,9 @@
-import { addHarnessRules, rolesFor, RuleSet, type Role } from '../../runner/planning/index.ts';
+import { addHarnessRules, rolesFor, RuleSet, type Role } from "../../runner/planning/index.ts";
 
 /**
- * What the harness needs besides what its drills do, where the environment file names nothing else: in its own namespace the lock, the
- * watchdog's Job, and the undo records that the two share; in the cluster its nodes, to find out where it runs.
+ * What the harness needs besides what its drills do, where the environment file names nothing else: in its own
+ * namespace the lock, the watchdog's Job, and the undo records that the two share; in the cluster its nodes, to find
+ * out where it runs.
  */
 export function ownRights(name: string, namespace: string, labels: Readonly<Record<string, string>>): Role[] {
   const rules = new RuleSet();

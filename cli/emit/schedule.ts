@@ -1,5 +1,5 @@
-import type { Recurring } from '../../runner/campaigns/index.ts';
-import { ExpectedError } from '../../runner/core/index.ts';
+import type { Recurring } from "../../runner/campaigns/index.ts";
+import { ExpectedError } from "../../runner/core/index.ts";
 
 /** A file that is written for another system. */
 export interface EmittedFile {
@@ -39,12 +39,18 @@ export function timerGroups(recurring: readonly Recurring[]): TimerGroup[] {
   return [...groups.values()].map((of) => ({ name: of[0]!.name, cron: of[0]!.cron, timeZone: of[0]!.timeZone, of }));
 }
 
-/** A time zone as CronJobs and systemd take it: an offset by its name in the IANA database, where signs are the other way round. */
+/**
+ * A time zone as CronJobs and systemd take it: an offset by its name in the IANA database, where signs are the other
+ * way round.
+ */
 export function zoneName(timeZone: string): string {
   const [, sign, hours, minutes] = /^([+-])(\d\d):?(\d\d)?$/.exec(timeZone) ?? [];
   if (sign === undefined) return timeZone;
-  if (Number(minutes ?? 0) !== 0 || Number(hours) > 12) throw new ExpectedError(`timeZone is ${timeZone}, which only firedrill itself understands; give the name of a time zone, such as Asia/Kolkata`);
-  return Number(hours) === 0 ? 'UTC' : `Etc/GMT${sign === '+' ? '-' : '+'}${Number(hours)}`;
+  if (Number(minutes ?? 0) !== 0 || Number(hours) > 12)
+    throw new ExpectedError(
+      `timeZone is ${timeZone}, which only firedrill itself understands; give the name of a time zone, such as Asia/Kolkata`,
+    );
+  return Number(hours) === 0 ? "UTC" : `Etc/GMT${sign === "+" ? "-" : "+"}${Number(hours)}`;
 }
 
 /** The longest delay after its slot at which one of these runs may start, jitter included; seconds. */

@@ -1,10 +1,11 @@
-import { cronFields, type CronFields } from './cron-fields.ts';
-import { timerGroups, zoneName, type EmitInput, type EmittedFile, type TimerGroup } from './schedule.ts';
+import { cronFields, type CronFields } from "./cron-fields.ts";
+import { timerGroups, zoneName, type EmitInput, type EmittedFile, type TimerGroup } from "./schedule.ts";
 
-const weekdayNames = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
+const weekdayNames = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
 /**
- * The schedule as a service and timers of systemd: each timer starts the service, which runs what is due and ends. Pure.
+ * The schedule as a service and timers of systemd: each timer starts the service, which runs what is due and ends.
+ * Pure.
  */
 export function emitSystemd(input: EmitInput): EmittedFile[] {
   const { name, title, files, gamedayFile, environment, version } = input;
@@ -43,9 +44,9 @@ PrivateTmp=no
     },
     ...timerGroups(input.recurring).map((group) => timer(unit, group)),
     ...files.map((file) => ({ ...file, path: `config/${file.path}` })),
-    { path: 'config/environment.yaml', text: environment },
+    { path: "config/environment.yaml", text: environment },
     {
-      path: 'install.sh',
+      path: "install.sh",
       text: `#!/bin/sh
 # Installs the schedule's units and files, and starts its timers. Run as root, in this folder.
 set -eu
@@ -54,7 +55,9 @@ install -d -m 0755 ${config}
 cp -R config/. ${config}/
 install -m 0644 ${unit}*.service ${unit}*.timer /etc/systemd/system/
 systemctl daemon-reload
-systemctl enable --now ${timerGroups(input.recurring).map((group) => `${unit}-${group.name}.timer`).join(' ')}
+systemctl enable --now ${timerGroups(input.recurring)
+        .map((group) => `${unit}-${group.name}.timer`)
+        .join(" ")}
 `,
     },
   ];
@@ -64,12 +67,12 @@ function timer(unit: string, { name, cron, timeZone, of }: TimerGroup): EmittedF
   const calendars = onCalendar(cronFields(cron), zoneName(timeZone));
   return {
     path: `${unit}-${name}.timer`,
-    text: `# ${of.map((slot) => slot.name).join(', ')}: "${cron}" in ${timeZone}
+    text: `# ${of.map((slot) => slot.name).join(", ")}: "${cron}" in ${timeZone}
 [Unit]
-Description=firedrill: when ${of.map((slot) => slot.name).join(', ')} of ${unit} is due
+Description=firedrill: when ${of.map((slot) => slot.name).join(", ")} of ${unit} is due
 
 [Timer]
-${calendars.map((calendar) => `OnCalendar=${calendar}`).join('\n')}
+${calendars.map((calendar) => `OnCalendar=${calendar}`).join("\n")}
 # On the minute: firedrill adds its own jitter, which depends on the slot.
 AccuracySec=1s
 # Slots that were due while this machine was off are not caught up at boot: firedrill reports them as missed the next
@@ -83,17 +86,20 @@ WantedBy=timers.target
   };
 }
 
-/** Given both a day of the month and a day of the week, cron matches either and systemd requires both: hence two lines. */
+/**
+ * Given both a day of the month and a day of the week, cron matches either and systemd requires both: hence two lines.
+ */
 export function onCalendar({ minutes, hours, days, months, weekdays }: CronFields, timeZone: string): string[] {
-  const list = (values: readonly number[] | undefined): string => (values === undefined ? '*' : values.map((value) => String(value).padStart(2, '0')).join(','));
-  const every = (values: readonly number[], count: number): string => (values.length === count ? '*' : list(values));
+  const list = (values: readonly number[] | undefined): string =>
+    values === undefined ? "*" : values.map((value) => String(value).padStart(2, "0")).join(",");
+  const every = (values: readonly number[], count: number): string => (values.length === count ? "*" : list(values));
   const time = `${every(hours, 24)}:${every(minutes, 60)}:00 ${timeZone}`;
   const byDay = `*-${list(months)}-${list(days)} ${time}`;
   if (weekdays === undefined) return [byDay];
-  const byWeekday = `${weekdays.map((day) => weekdayNames[day]).join(',')} *-${list(months)}-* ${time}`;
+  const byWeekday = `${weekdays.map((day) => weekdayNames[day]).join(",")} *-${list(months)}-* ${time}`;
   return days === undefined ? [byWeekday] : [byDay, byWeekday];
 }
 
 function oneLine(text: string): string {
-  return text.replaceAll(/\s+/g, ' ').trim();
+  return text.replaceAll(/\s+/g, " ").trim();
 }

@@ -1,6 +1,6 @@
-import { ExpectedError, offsetAt } from '../../runner/core/index.ts';
-import { plainCron } from '../../scenarios/cron.ts';
-import { cronFields } from './cron-fields.ts';
+import { ExpectedError, offsetAt } from "../../runner/core/index.ts";
+import { plainCron } from "../../scenarios/cron.ts";
+import { cronFields } from "./cron-fields.ts";
 
 const dayMinutes = 24 * 60;
 const halfMonthMs = 15 * 24 * 3_600_000;
@@ -13,19 +13,27 @@ export interface UtcCron {
 }
 
 /**
- * A cron expression of a time zone in UTC, once for each offset that the zone has within two years: one where its clocks are
- * never changed.
+ * A cron expression of a time zone in UTC, once for each offset that the zone has within two years: one where its
+ * clocks are never changed.
  *
  * @param fromMs from when it must be correct: UTC, milliseconds since 1970
  * @throws ExpectedError when UTC can't express it: a day of the month or a month, at a time that is another day in UTC
  */
 export function utcCrons(expression: string, timeZone: string, fromMs: number): UtcCron[] {
-  const offsets = new Set(Array.from({ length: 50 }, (_, index) => offsetAt(timeZone, fromMs + index * halfMonthMs) / 60_000));
+  const offsets = new Set(
+    Array.from({ length: 50 }, (_, index) => offsetAt(timeZone, fromMs + index * halfMonthMs) / 60_000),
+  );
   return [...offsets].map((offsetMinutes) => ({ offsetMinutes, crons: shifted(expression, timeZone, offsetMinutes) }));
 }
 
 function shifted(expression: string, timeZone: string, offsetMinutes: number): string[] {
-  const [, , dayField, monthField, weekdayField] = plainCron(expression).split(' ') as [string, string, string, string, string];
+  const [, , dayField, monthField, weekdayField] = plainCron(expression).split(" ") as [
+    string,
+    string,
+    string,
+    string,
+    string,
+  ];
   const { minutes, hours, weekdays } = cronFields(expression);
   // Of each day in UTC, from the one before to the one after: which minutes of which hours.
   const days = new Map<number, Map<number, number[]>>();
@@ -39,20 +47,33 @@ function shifted(expression: string, timeZone: string, offsetMinutes: number): s
       byHour.set(Math.floor(within / 60), [...(byHour.get(Math.floor(within / 60)) ?? []), within % 60]);
     }
   }
-  return [...days].sort(([a], [b]) => a - b).flatMap(([day, byHour]) => {
-    if (day !== 0 && (dayField !== '*' || monthField !== '*')) {
-      throw new ExpectedError(`"${expression}" in ${timeZone} falls on another day in UTC, so its day of the month or month can't be converted, and GitHub only supports UTC; choose another time, or use days of the week`);
-    }
-    const weekday = weekdays === undefined || day === 0 ? weekdayField : weekdays.map((one) => (one + day + 7) % 7).sort((a, b) => a - b).join(',');
-    const alike = Map.groupBy([...byHour], ([, list]) => list.toSorted((a, b) => a - b).join(','));
-    return [...alike].map(([list, of]) => {
-      const hoursText = of.map(([hour]) => hour).sort((a, b) => a - b).join(',');
-      return `${short(list, 60)} ${short(hoursText, 24)} ${dayField} ${monthField} ${weekday}`;
+  return [...days]
+    .sort(([a], [b]) => a - b)
+    .flatMap(([day, byHour]) => {
+      if (day !== 0 && (dayField !== "*" || monthField !== "*")) {
+        throw new ExpectedError(
+          `"${expression}" in ${timeZone} falls on another day in UTC, so its day of the month or month can't be converted, and GitHub only supports UTC; choose another time, or use days of the week`,
+        );
+      }
+      const weekday =
+        weekdays === undefined || day === 0
+          ? weekdayField
+          : weekdays
+              .map((one) => (one + day + 7) % 7)
+              .sort((a, b) => a - b)
+              .join(",");
+      const alike = Map.groupBy([...byHour], ([, list]) => list.toSorted((a, b) => a - b).join(","));
+      return [...alike].map(([list, of]) => {
+        const hoursText = of
+          .map(([hour]) => hour)
+          .sort((a, b) => a - b)
+          .join(",");
+        return `${short(list, 60)} ${short(hoursText, 24)} ${dayField} ${monthField} ${weekday}`;
+      });
     });
-  });
 }
 
 /** A star for all of them. */
 function short(list: string, count: number): string {
-  return list.split(',').length === count ? '*' : list;
+  return list.split(",").length === count ? "*" : list;
 }

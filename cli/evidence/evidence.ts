@@ -1,20 +1,30 @@
-import { existsSync, lstatSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { loadFormats } from '../../reports/format.ts';
-import { dayHtml } from '../../reports/gameday/html.ts';
-import { dayInWords } from '../../reports/words/day-minutes.ts';
-import { dayFileName, evidenceOf, heldDay, judgeDay, readDay, testedRun, type Evidence, type HeldDay, type TestedRun } from '../../runner/campaigns/index.ts';
-import { count, exitCodes, ExpectedError, messageOf, realClock, type ExitCode } from '../../runner/core/index.ts';
-import { platformKey } from '../../runner/environment/index.ts';
-import { journalFileName, verifyRun, type Receipt, type VerifiedRun } from '../../runner/journal/index.ts';
-import { chooseEnvironment } from '../environment-file.ts';
-import { reportOf } from '../judged-run.ts';
-import { mayPass, momentOf } from '../past/period.ts';
-import { readEach } from '../past/read-runs.ts';
-import { runningNow } from '../running.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { EvidenceFolder } from './folder.ts';
-import { knownReceipts, notHere } from './known-receipts.ts';
+import { existsSync, lstatSync } from "node:fs";
+import { basename, join } from "node:path";
+import { loadFormats } from "../../reports/format.ts";
+import { dayHtml } from "../../reports/gameday/html.ts";
+import { dayInWords } from "../../reports/words/day-minutes.ts";
+import {
+  dayFileName,
+  evidenceOf,
+  heldDay,
+  judgeDay,
+  readDay,
+  testedRun,
+  type Evidence,
+  type HeldDay,
+  type TestedRun,
+} from "../../runner/campaigns/index.ts";
+import { count, exitCodes, ExpectedError, messageOf, realClock, type ExitCode } from "../../runner/core/index.ts";
+import { platformKey } from "../../runner/environment/index.ts";
+import { journalFileName, verifyRun, type Receipt, type VerifiedRun } from "../../runner/journal/index.ts";
+import { chooseEnvironment } from "../environment-file.ts";
+import { reportOf } from "../judged-run.ts";
+import { mayPass, momentOf } from "../past/period.ts";
+import { readEach } from "../past/read-runs.ts";
+import { runningNow } from "../running.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { EvidenceFolder } from "./folder.ts";
+import { knownReceipts, notHere } from "./known-receipts.ts";
 
 export interface EvidenceOptions {
   readonly since: string;
@@ -33,15 +43,27 @@ export interface EvidenceOptions {
  * @returns 0, whatever the runs' verdicts
  * @throws ExpectedError for bad input, and when the folder already exists or can't be written
  */
-export async function evidenceCommand({ since, until, env, runs: kept, signers, against, journals, out }: EvidenceOptions): Promise<ExitCode> {
-  const fromMs = momentOf('--since', since);
-  const untilMs = until === undefined ? realClock.wall() : momentOf('--until', until);
-  if (fromMs >= untilMs) throw new ExpectedError(`--since is ${since}, which is not before ${until ?? 'now'}; give an earlier time`);
+export async function evidenceCommand({
+  since,
+  until,
+  env,
+  runs: kept,
+  signers,
+  against,
+  journals,
+  out,
+}: EvidenceOptions): Promise<ExitCode> {
+  const fromMs = momentOf("--since", since);
+  const untilMs = until === undefined ? realClock.wall() : momentOf("--until", until);
+  if (fromMs >= untilMs)
+    throw new ExpectedError(`--since is ${since}, which is not before ${until ?? "now"}; give an earlier time`);
   if (!existsSync(kept)) throw new ExpectedError(`there is no folder ${kept}; specify where runs are kept with --runs`);
   const chosen = env !== undefined && existsSync(env) ? (await chooseEnvironment({ env }))?.environment : undefined;
-  const isOf = ({ platform, environment }: TestedRun): boolean => env === undefined || (chosen ? platform === platformKey(chosen) : environment === env);
+  const isOf = ({ platform, environment }: TestedRun): boolean =>
+    env === undefined || (chosen ? platform === platformKey(chosen) : environment === env);
   const isWithin = (at: string): boolean => Date.parse(at) >= fromMs && Date.parse(at) < untilMs;
-  const isHere = (run: string): boolean => [journalFileName, dayFileName].some((file) => existsSync(join(kept, run, file)));
+  const isHere = (run: string): boolean =>
+    [journalFileName, dayFileName].some((file) => existsSync(join(kept, run, file)));
   const known = await knownReceipts(kept, against);
   const verify = (journal: string, name: string): Promise<VerifiedRun> => verifyRun(journal, signers, known.of(name));
   const folder = await EvidenceFolder.create(out ?? `evidence-${dayOf(fromMs)}-to-${dayOf(untilMs)}`);
@@ -52,14 +74,16 @@ export async function evidenceCommand({ since, until, env, runs: kept, signers, 
     const seen = new Set<string>();
     /** A copy is no second test. The original is the folder that has the run's name, or else the first. */
     const countOnce = (run: string, name: string): void => {
-      if (seen.has(run) || (name !== run && isHere(run))) throw new ExpectedError(`it is a copy of ${run}, which counts once`);
+      if (seen.has(run) || (name !== run && isHere(run)))
+        throw new ExpectedError(`it is a copy of ${run}, which counts once`);
       seen.add(run);
     };
     const { runs, odd, campaigns } = await readEach(kept, mayPass({ sinceMs: fromMs, untilMs }), async (name) => {
       const source = join(kept, name);
       requireNoLink(source, journalFileName);
       const { run: judged } = await reportOf(source);
-      if (judged.run.outcome === null && (await isRunning(source, judged.run.id))) throw new ExpectedError('it has not ended, and still seems to be running');
+      if (judged.run.outcome === null && (await isRunning(source, judged.run.id)))
+        throw new ExpectedError("it has not ended, and still seems to be running");
       countOnce(judged.run.id, name);
       const tested = testedRun(judged, await verify(source, name));
       if (!isWithin(tested.startedAt)) return null;
@@ -67,16 +91,37 @@ export async function evidenceCommand({ since, until, env, runs: kept, signers, 
         others.add(tested.environment);
         return null;
       }
-      await folder.add(source, tested.run, html!.render(judged), (file) => journals && (tested.record.files.includes(file) || /^journal\.(?:ndjson|\d+\.sig)$/.test(file)));
+      await folder.add(
+        source,
+        tested.run,
+        html!.render(judged),
+        (file) => journals && (tested.record.files.includes(file) || /^journal\.(?:ndjson|\d+\.sig)$/.test(file)),
+      );
       return tested;
     });
-    const isDayOf = ({ environment, startedAt }: HeldDay): boolean => isWithin(startedAt) && (env === undefined || environment === (chosen?.name ?? env));
-    const gamedays = await addDays(campaigns.flatMap(({ kind, folder: name }) => (kind === 'game day' ? [join(kept, name)] : [])), isDayOf, { folder, verify, countOnce, journals });
+    const isDayOf = ({ environment, startedAt }: HeldDay): boolean =>
+      isWithin(startedAt) && (env === undefined || environment === (chosen?.name ?? env));
+    const gamedays = await addDays(
+      campaigns.flatMap(({ kind, folder: name }) => (kind === "game day" ? [join(kept, name)] : [])),
+      isDayOf,
+      { folder, verify, countOnce, journals },
+    );
     const isMissed = ({ run }: Receipt): boolean => mayPass({ sinceMs: fromMs, untilMs })(run) && !isHere(run);
-    const missing = known.without(seen).filter(isMissed).map((receipt) => ({ folder: receipt.run, why: notHere(receipt) }));
-    const evidence = evidenceOf(runs.filter((run) => run !== null), [...odd, ...gamedays.odd, ...missing], { fromMs, untilMs }, gamedays.days);
+    const missing = known
+      .without(seen)
+      .filter(isMissed)
+      .map((receipt) => ({ folder: receipt.run, why: notHere(receipt) }));
+    const evidence = evidenceOf(
+      runs.filter((run) => run !== null),
+      [...odd, ...gamedays.odd, ...missing],
+      { fromMs, untilMs },
+      gamedays.days,
+    );
     // Otherwise a typo would pass for proof that nothing was tested.
-    if (evidence.runs.length === 0 && others.size > 0) throw new ExpectedError(`--env is ${env}, which has no runs in this period; there are runs in ${[...others].join(', ')}`);
+    if (evidence.runs.length === 0 && others.size > 0)
+      throw new ExpectedError(
+        `--env is ${env}, which has no runs in this period; there are runs in ${[...others].join(", ")}`,
+      );
     await folder.finish(evidence, chosen?.signingKey);
     process.stdout.write(`${visibleLines(closing(evidence, folder.path))}\n`);
     return exitCodes.held;
@@ -94,7 +139,11 @@ interface Adding {
 }
 
 /** Adds the selected game days; an unreadable one doesn't hold back the others. */
-async function addDays(sources: readonly string[], isWanted: (day: HeldDay) => boolean, { folder, verify, countOnce, journals }: Adding): Promise<{ days: HeldDay[]; odd: Evidence['odd'] }> {
+async function addDays(
+  sources: readonly string[],
+  isWanted: (day: HeldDay) => boolean,
+  { folder, verify, countOnce, journals }: Adding,
+): Promise<{ days: HeldDay[]; odd: Evidence["odd"] }> {
   const days: HeldDay[] = [];
   const odd: { folder: string; why: string }[] = [];
   for (const source of sources) {
@@ -105,7 +154,12 @@ async function addDays(sources: readonly string[], isWanted: (day: HeldDay) => b
       countOnce(day.day, basename(source));
       if (!isWanted(day)) continue;
       // The findings that people filled in are only in report.md.
-      await folder.add(source, day.day, dayHtml(dayInWords(judged)), (file) => file === 'report.md' || (journals && /^day\.(?:ndjson|\d+\.sig)$/.test(file)));
+      await folder.add(
+        source,
+        day.day,
+        dayHtml(dayInWords(judged)),
+        (file) => file === "report.md" || (journals && /^day\.(?:ndjson|\d+\.sig)$/.test(file)),
+      );
       days.push(day);
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error;
@@ -115,9 +169,13 @@ async function addDays(sources: readonly string[], isWanted: (day: HeldDay) => b
   return { days, odd };
 }
 
-/** @throws ExpectedError for a journal that is a link: it may lead to another of this user's journals, not meant to be handed out */
+/**
+ * @throws ExpectedError for a journal that is a link: it may lead to another of this user's journals, not meant to be
+ *   handed out
+ */
 function requireNoLink(source: string, journal: string): void {
-  if (lstatSync(join(source, journal), { throwIfNoEntry: false })?.isSymbolicLink()) throw new ExpectedError('its journal is a link, and links are not followed');
+  if (lstatSync(join(source, journal), { throwIfNoEntry: false })?.isSymbolicLink())
+    throw new ExpectedError("its journal is a link, and links are not followed");
 }
 
 function dayOf(ms: number): string {
@@ -125,12 +183,14 @@ function dayOf(ms: number): string {
 }
 
 function closing({ runs, days, findings, odd }: Evidence, path: string): string {
-  const open = findings.filter(({ state }) => state !== 'addressed').length;
-  const changed = [...runs, ...days.map((day) => ({ ...day, run: day.day }))].filter(({ record }) => record.changes.length > 0);
+  const open = findings.filter(({ state }) => state !== "addressed").length;
+  const changed = [...runs, ...days.map((day) => ({ ...day, run: day.day }))].filter(
+    ({ record }) => record.changes.length > 0,
+  );
   return [
-    `${count(runs.length, 'test')}, ${count(open, 'open finding')}, ${findings.length - open} addressed`,
-    ...changed.map(({ run, record }) => `${run} was changed after it was written: ${record.changes.join('; ')}`),
+    `${count(runs.length, "test")}, ${count(open, "open finding")}, ${findings.length - open} addressed`,
+    ...changed.map(({ run, record }) => `${run} was changed after it was written: ${record.changes.join("; ")}`),
     ...odd.map(({ folder, why }) => `${folder} is left out: ${why}`),
-    join(path, 'evidence.html'),
-  ].join('\n');
+    join(path, "evidence.html"),
+  ].join("\n");
 }

@@ -1,14 +1,14 @@
-import { constants } from 'node:fs';
-import { mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import type { Readable } from 'node:stream';
-import { evidencePage } from '../../reports/evidence/page.ts';
-import { findingsCsv, testsCsv } from '../../reports/evidence/tables.ts';
-import type { Evidence } from '../../runner/campaigns/index.ts';
-import { ExpectedError, messageOf, privateFile, privateFolder, signWithSsh } from '../../runner/core/index.ts';
-import { fileHash } from '../../runner/journal/index.ts';
+import { constants } from "node:fs";
+import { mkdir, open, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Readable } from "node:stream";
+import { evidencePage } from "../../reports/evidence/page.ts";
+import { findingsCsv, testsCsv } from "../../reports/evidence/tables.ts";
+import type { Evidence } from "../../runner/campaigns/index.ts";
+import { ExpectedError, messageOf, privateFile, privateFolder, signWithSsh } from "../../runner/core/index.ts";
+import { fileHash } from "../../runner/journal/index.ts";
 
-const sumsFile = 'SHA256SUMS';
+const sumsFile = "SHA256SUMS";
 
 /** The folder for an auditor, in the making. Only its owner can read it. */
 export class EvidenceFolder {
@@ -26,8 +26,14 @@ export class EvidenceFolder {
     try {
       await mkdir(path, { mode: privateFolder.mode });
     } catch (error) {
-      const isThere = (error as NodeJS.ErrnoException).code === 'EEXIST';
-      throw new ExpectedError(isThere ? `${path} already exists, and evidence is never overwritten; name another folder with --out` : `${path} can't be created: ${messageOf(error)}`, undefined, { cause: error });
+      const isThere = (error as NodeJS.ErrnoException).code === "EEXIST";
+      throw new ExpectedError(
+        isThere
+          ? `${path} already exists, and evidence is never overwritten; name another folder with --out`
+          : `${path} can't be created: ${messageOf(error)}`,
+        undefined,
+        { cause: error },
+      );
     }
     return new EvidenceFolder(path);
   }
@@ -40,7 +46,7 @@ export class EvidenceFolder {
    */
   async add(source: string, run: string, report: string, isWanted: (file: string) => boolean): Promise<void> {
     // Its name comes from a journal, which may be anybody's.
-    const folder = `runs/${run.replaceAll(/[^\w.-]/g, '_').replace(/^\.+/, '_')}`;
+    const folder = `runs/${run.replaceAll(/[^\w.-]/g, "_").replace(/^\.+/, "_")}`;
     this.#runs.set(run, folder);
     await mkdir(join(this.path, folder), privateFolder);
     await this.#write(`${folder}/report.html`, report);
@@ -58,14 +64,18 @@ export class EvidenceFolder {
    * @param key an SSH key that signs the hashes, and with them the folder
    */
   async finish(evidence: Evidence, key: string | undefined): Promise<void> {
-    await this.#write('evidence.html', evidencePage(evidence, (run) => this.#runs.get(run) ?? null));
-    await this.#write('evidence.json', `${JSON.stringify({ schemaVersion: 1, ...evidence }, null, 2)}\n`);
-    await this.#write('tests.csv', testsCsv(evidence));
-    await this.#write('findings.csv', findingsCsv(evidence));
-    let sums = '';
+    await this.#write(
+      "evidence.html",
+      evidencePage(evidence, (run) => this.#runs.get(run) ?? null),
+    );
+    await this.#write("evidence.json", `${JSON.stringify({ schemaVersion: 1, ...evidence }, null, 2)}\n`);
+    await this.#write("tests.csv", testsCsv(evidence));
+    await this.#write("findings.csv", findingsCsv(evidence));
+    let sums = "";
     for (const file of this.#files.toSorted()) sums += `${await fileHash(join(this.path, file))}  ${file}\n`;
     await writeFile(join(this.path, sumsFile), sums, privateFile);
-    if (key !== undefined) await writeFile(join(this.path, `${sumsFile}.sig`), await signWithSsh(sums, key), privateFile);
+    if (key !== undefined)
+      await writeFile(join(this.path, `${sumsFile}.sig`), await signWithSsh(sums, key), privateFile);
   }
 
   /** A partial folder would be mistaken for a complete one. */

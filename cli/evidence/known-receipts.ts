@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { ExpectedError, messageOf } from '../../runner/core/index.ts';
-import { keptReceipts, previousOf, receiptsIn, type Receipt } from '../../runner/journal/index.ts';
-import { runNames } from '../../runner/recovery/index.ts';
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { keptReceipts, previousOf, receiptsIn, type Receipt } from "../../runner/journal/index.ts";
+import { runNames } from "../../runner/recovery/index.ts";
 
 /** Every receipt for the records in a folder of runs: from this machine, from later runs, and from the user. */
 export interface KnownReceipts {
@@ -20,13 +20,23 @@ export interface KnownReceipts {
  */
 export async function knownReceipts(out: string, against: string | undefined): Promise<KnownReceipts> {
   const brought = against === undefined ? [] : receiptsAt(against);
-  const byRun = Map.groupBy([...brought, ...(await runNames(out)).flatMap((name) => previousOf(join(out, name)) ?? [])], ({ run }) => run);
+  const byRun = Map.groupBy(
+    [...brought, ...(await runNames(out)).flatMap((name) => previousOf(join(out, name)) ?? [])],
+    ({ run }) => run,
+  );
   const kept = await keptReceipts(out, process.env);
   return {
     brought,
     // Also by folder: a rewritten journal may claim any name.
-    of: (folder) => (run) => [...new Set([folder, run ?? folder])].flatMap((name) => byRun.get(name) ?? []).concat(kept.get(folder) ?? []),
-    without: (here) => [...new Map([...kept.values(), ...byRun.values()].flatMap(([first]) => (first && !here.has(first.run) ? [[first.run, first] as const] : []))).values()],
+    of: (folder) => (run) =>
+      [...new Set([folder, run ?? folder])].flatMap((name) => byRun.get(name) ?? []).concat(kept.get(folder) ?? []),
+    without: (here) => [
+      ...new Map(
+        [...kept.values(), ...byRun.values()].flatMap(([first]) =>
+          first && !here.has(first.run) ? [[first.run, first] as const] : [],
+        ),
+      ).values(),
+    ],
   };
 }
 
@@ -38,11 +48,18 @@ export function notHere({ from }: Receipt): string {
 function receiptsAt(path: string): Receipt[] {
   let found: Receipt[];
   try {
-    const files = statSync(path).isDirectory() ? readdirSync(path, { recursive: true, withFileTypes: true }).flatMap((one) => (one.isFile() ? join(one.parentPath, one.name) : [])) : [path];
-    found = receiptsIn(files.map((file) => readFileSync(file, 'latin1')).join('\n'), `in ${path}`);
+    const files = statSync(path).isDirectory()
+      ? readdirSync(path, { recursive: true, withFileTypes: true }).flatMap((one) =>
+          one.isFile() ? join(one.parentPath, one.name) : [],
+        )
+      : [path];
+    found = receiptsIn(files.map((file) => readFileSync(file, "latin1")).join("\n"), `in ${path}`);
   } catch (error) {
     throw new ExpectedError(`--against ${path} can't be read: ${messageOf(error)}`, undefined, { cause: error });
   }
-  if (found.length === 0) throw new ExpectedError(`--against ${path} has no receipt; give the verdict messages that a webhook or chat received, or the output of firedrill verify --receipts`);
+  if (found.length === 0)
+    throw new ExpectedError(
+      `--against ${path} has no receipt; give the verdict messages that a webhook or chat received, or the output of firedrill verify --receipts`,
+    );
   return found;
 }

@@ -1,11 +1,18 @@
-import { existsSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
-import { dayFileName } from '../../runner/campaigns/index.ts';
-import { count, exitCodes, ExpectedError, type ExitCode } from '../../runner/core/index.ts';
-import { journalFileName, previousOf, receiptOf, verifyRun, whyNotAsIn, type VerifiedRun } from '../../runner/journal/index.ts';
-import { runNames } from '../../runner/recovery/index.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { knownReceipts, notHere } from './known-receipts.ts';
+import { existsSync, statSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { dayFileName } from "../../runner/campaigns/index.ts";
+import { count, exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
+import {
+  journalFileName,
+  previousOf,
+  receiptOf,
+  verifyRun,
+  whyNotAsIn,
+  type VerifiedRun,
+} from "../../runner/journal/index.ts";
+import { runNames } from "../../runner/recovery/index.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { knownReceipts, notHere } from "./known-receipts.ts";
 
 export interface VerifyOptions {
   readonly out: string;
@@ -21,23 +28,33 @@ const print = (text: string): void => void process.stdout.write(`${visibleLines(
 const asJson = (data: object): string => JSON.stringify({ schemaVersion: 1, ...data }, null, 2);
 
 /**
- * `firedrill verify`: whether the journal of a run or of a game day, and the files that it names, are as they were written.
+ * `firedrill verify`: whether the journal of a run or of a game day, and the files that it names, are as they were
+ * written.
  *
  * @param name its name below `--out`, its folder, or its journal; undefined: all below `--out`
- * @returns 0 when nothing was changed, as far as we can tell, 1 when something was, and 4 when a record can't be checked against `--against`
+ * @returns 0 when nothing was changed, as far as we can tell, 1 when something was, and 4 when a record can't be
+ *   checked against `--against`
  * @throws ExpectedError when there is no such run, or signatures can't be checked here
  */
 export async function verifyCommand(name: string | undefined, options: VerifyOptions): Promise<ExitCode> {
   const { out } = options;
   const path = name === undefined ? undefined : [join(out, name), name].find((one) => existsSync(one));
-  if (name !== undefined && path === undefined) throw new ExpectedError(`there is no run ${name}, here or in ${out}; give its name or folder, or specify where runs are kept with --out`);
-  if (path === undefined && !existsSync(out)) throw new ExpectedError(`there is no folder ${out}; specify where runs are kept with --out`);
-  const journals = path === undefined ? (await runNames(out)).flatMap((one) => journalIn(join(out, one)) ?? []) : [journalIn(path) ?? path];
+  if (name !== undefined && path === undefined)
+    throw new ExpectedError(
+      `there is no run ${name}, here or in ${out}; give its name or folder, or specify where runs are kept with --out`,
+    );
+  if (path === undefined && !existsSync(out))
+    throw new ExpectedError(`there is no folder ${out}; specify where runs are kept with --out`);
+  const journals =
+    path === undefined
+      ? (await runNames(out)).flatMap((one) => journalIn(join(out, one)) ?? [])
+      : [journalIn(path) ?? path];
   if (!options.receipts) return path === undefined ? verifyAll(journals, options) : verifyOne(journals[0]!, options);
   for (const journal of journals) {
     const receipt = await receiptOf(journal);
     if (receipt !== undefined) print(receipt);
-    else if (path !== undefined) throw new ExpectedError(`${path} is not a journal of a run; give the folder of a run, or of a game day`);
+    else if (path !== undefined)
+      throw new ExpectedError(`${path} is not a journal of a run; give the folder of a run, or of a game day`);
   }
   return exitCodes.held;
 }
@@ -59,50 +76,80 @@ async function verifyOne(journal: string, { signers, against, json }: VerifyOpti
     ...(previous && !before ? [`the run before it, ${previous.run}, is missing and can't be verified`] : []),
     ...(isUnknown ? [`${against} has no receipt for it`] : []),
   ];
-  const verified = { ...own, notes, changes: [...own.changes, ...(whyNot ? [`the run before it, ${previous.run}: ${whyNot}`] : [])] };
+  const verified = {
+    ...own,
+    notes,
+    changes: [...own.changes, ...(whyNot ? [`the run before it, ${previous.run}: ${whyNot}`] : [])],
+  };
   print(json ? asJson(verified) : verifiedText(verified, basename(folder)));
   if (verified.changes.length > 0) return exitCodes.broken;
   return isUnknown ? exitCodes.inconclusive : exitCodes.held;
 }
 
-async function verifyAll(journals: readonly string[], { out, signers, against, json }: VerifyOptions): Promise<ExitCode> {
+async function verifyAll(
+  journals: readonly string[],
+  { out, signers, against, json }: VerifyOptions,
+): Promise<ExitCode> {
   const known = await knownReceipts(out, against);
-  const records: (Pick<VerifiedRun, 'run' | 'changes' | 'notes'> & { folder: string })[] = [];
+  const records: (Pick<VerifiedRun, "run" | "changes" | "notes"> & { folder: string })[] = [];
   for (const journal of journals) {
     const folder = basename(dirname(journal));
     try {
       records.push({ folder, ...(await verifyRun(journal, signers, known.of(folder))) });
     } catch (error) {
-      // A run that crashed before its first line has nothing to verify; but one with a receipt once had more, and one that must be signed may have.
+      // A run that crashed before its first line has nothing to verify; but one with a receipt once had more, and one
+      // that must be signed may have.
       if (!(error instanceof ExpectedError) || (await receiptOf(journal)) !== undefined) throw error;
-      records.push({ folder, run: null, ...(signers !== undefined || known.of(folder)(null).length > 0 ? { changes: [error.message], notes: [] } : { changes: [], notes: [error.message] }) });
+      records.push({
+        folder,
+        run: null,
+        ...(signers !== undefined || known.of(folder)(null).length > 0
+          ? { changes: [error.message], notes: [] }
+          : { changes: [], notes: [error.message] }),
+      });
     }
   }
   const missing = known.without(new Set(records.map(({ run, folder }) => run ?? folder)));
   const changed = records.filter(({ changes }) => changes.length > 0);
-  const unknown = against === undefined ? [] : records.filter(({ run }) => !known.brought.some((receipt) => receipt.run === run));
-  const all = records.map((one) => (unknown.includes(one) ? { ...one, notes: [...one.notes, `${against} has no receipt for ${one.folder}`] } : one));
+  const unknown =
+    against === undefined ? [] : records.filter(({ run }) => !known.brought.some((receipt) => receipt.run === run));
+  const all = records.map((one) =>
+    unknown.includes(one) ? { ...one, notes: [...one.notes, `${against} has no receipt for ${one.folder}`] } : one,
+  );
   const noted = all.flatMap(({ folder, notes }) => notes.map((note) => ({ folder, note })));
   const lines = [
-    `${count(records.length, 'record')} in ${out}: ${changed.length} changed${missing.length > 0 ? `; ${missing.length} more missing` : ''}`,
+    `${count(records.length, "record")} in ${out}: ${changed.length} changed${missing.length > 0 ? `; ${missing.length} more missing` : ""}`,
     ...changed.flatMap(({ folder, changes }) => [`${folder}: CHANGED`, ...changes.map((change) => `  ${change}`)]),
     ...missing.map((receipt) => `${receipt.run}: ${notHere(receipt)}`),
-    ...[...Map.groupBy(noted, ({ note }) => note)].map(([note, some]) => `note on ${some.length === 1 ? some[0]!.folder : count(some.length, 'record')}: ${note}`),
+    ...[...Map.groupBy(noted, ({ note }) => note)].map(
+      ([note, some]) => `note on ${some.length === 1 ? some[0]!.folder : count(some.length, "record")}: ${note}`,
+    ),
   ];
-  print(json ? asJson({ records: all, missing }) : lines.join('\n'));
+  print(json ? asJson({ records: all, missing }) : lines.join("\n"));
   if (changed.length > 0) return exitCodes.broken;
-  return unknown.length > 0 || missing.some((one) => known.brought.includes(one)) ? exitCodes.inconclusive : exitCodes.held;
+  return unknown.length > 0 || missing.some((one) => known.brought.includes(one))
+    ? exitCodes.inconclusive
+    : exitCodes.held;
 }
 
 /** The answer first, then what it rests on, then what limits it. */
-function verifiedText({ run, lines, changes, proof, signature, receipts = [], notes }: VerifiedRun, folder: string): string {
-  const whole = { signature: 'unchanged since it was signed', hashes: 'its hashes match', none: "no signature and no hashes: it can't be verified" }[proof];
-  const signer = signature && `signed up to line ${signature.lines} by ${signature.signer === null ? 'the key' : `${signature.signer}, key`} ${signature.key}`;
+function verifiedText(
+  { run, lines, changes, proof, signature, receipts = [], notes }: VerifiedRun,
+  folder: string,
+): string {
+  const whole = {
+    signature: "unchanged since it was signed",
+    hashes: "its hashes match",
+    none: "no signature and no hashes: it can't be verified",
+  }[proof];
+  const signer =
+    signature &&
+    `signed up to line ${signature.lines} by ${signature.signer === null ? "the key" : `${signature.signer}, key`} ${signature.key}`;
   return [
-    `${run ?? folder}: ${changes.length > 0 ? 'CHANGED' : whole} (${lines} lines)`,
+    `${run ?? folder}: ${changes.length > 0 ? "CHANGED" : whole} (${lines} lines)`,
     ...changes.map((change) => `  ${change}`),
     ...(signer === null ? [] : [`  ${signer}`]),
     ...receipts.map((receipt) => `  up to line ${receipt.lines} it matches the receipt ${receipt.from}`),
     ...notes.map((note) => `  note: ${note}`),
-  ].join('\n');
+  ].join("\n");
 }

@@ -1,15 +1,32 @@
-import { forecastText } from '../../reports/forecast/text.ts';
-import { exitCodes, ExpectedError, keepHeapSmall, messageOf, realClock, writeNamedFile } from '../../runner/core/index.ts';
-import { compareForecasts, exitCodeOf, forecast as forecastOf, withAccepted, withProofs, type Comparison, type FailOn, type Forecast, type Snapshot } from '../../runner/forecast/index.ts';
-import { inOwnLab } from '../own-lab.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { styleFor } from '../write-reports.ts';
-import { readAccepted, readSaved } from './files.ts';
-import { withFittingProofs } from './fitting-proofs.ts';
-import { lookAtPlatform, namedPlatform, type NamedPlatform, type PlatformOptions } from './platform.ts';
-import type { ProveOptions } from './prove.ts';
+import { forecastText } from "../../reports/forecast/text.ts";
+import {
+  exitCodes,
+  ExpectedError,
+  keepHeapSmall,
+  messageOf,
+  realClock,
+  writeNamedFile,
+} from "../../runner/core/index.ts";
+import {
+  compareForecasts,
+  exitCodeOf,
+  forecast as forecastOf,
+  withAccepted,
+  withProofs,
+  type Comparison,
+  type FailOn,
+  type Forecast,
+  type Snapshot,
+} from "../../runner/forecast/index.ts";
+import { inOwnLab } from "../own-lab.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { styleFor } from "../write-reports.ts";
+import { readAccepted, readSaved } from "./files.ts";
+import { withFittingProofs } from "./fitting-proofs.ts";
+import { lookAtPlatform, namedPlatform, type NamedPlatform, type PlatformOptions } from "./platform.ts";
+import type { ProveOptions } from "./prove.ts";
 
-export interface ForecastOptions extends PlatformOptions, Omit<ProveOptions, 'env' | 'lab'> {
+export interface ForecastOptions extends PlatformOptions, Omit<ProveOptions, "env" | "lab"> {
   readonly from?: string;
   readonly save?: string;
   readonly compare?: string;
@@ -31,12 +48,13 @@ export async function forecast(options: ForecastOptions): Promise<number> {
   requireFitting(options);
   const before = options.compare === undefined ? undefined : forecastOf(await readSaved(options.compare));
   const platform = options.from === undefined ? await namedPlatform(options) : undefined;
-  if (options.from === undefined && !platform) return inOwnLab({ quiet: options.json === true, kubernetes: true, specimen: true, events: false });
+  if (options.from === undefined && !platform)
+    return inOwnLab({ quiet: options.json === true, kubernetes: true, specimen: true, events: false });
   const snapshot = await see(options, platform);
   if (options.save !== undefined) await write(options.save, `${JSON.stringify(snapshot)}\n`);
 
   const claimed = forecastOf(snapshot);
-  const { provingRuns, prove } = await import('./prove.ts');
+  const { provingRuns, prove } = await import("./prove.ts");
   let made = withProofs(claimed, await provingRuns(claimed, options.out));
   let proved: number = exitCodes.held;
   if (options.prove && platform) {
@@ -44,7 +62,10 @@ export async function forecast(options: ForecastOptions): Promise<number> {
     made = withProofs(claimed, await provingRuns(claimed, options.out));
   }
   const today = new Date(realClock.wall()).toISOString().slice(0, 10);
-  made = { ...made, risks: withAccepted(made.risks, await readAccepted(options.accepted, platform?.file ?? options.env), today) };
+  made = {
+    ...made,
+    risks: withAccepted(made.risks, await readAccepted(options.accepted, platform?.file ?? options.env), today),
+  };
   if (platform) made = { ...made, risks: await withFittingProofs(made.risks, platform.environment) };
   const compared = before && compareForecasts(before, made);
   await tell(made, compared, options);
@@ -53,9 +74,14 @@ export async function forecast(options: ForecastOptions): Promise<number> {
 
 /** @throws ExpectedError for options that don't go together */
 function requireFitting({ failOn, compare, from, lab, kubeconfig, prove }: ForecastOptions): void {
-  if (failOn === 'worse' && compare === undefined) throw new ExpectedError('--fail-on worse needs something to compare with: give --compare a file that --save wrote');
-  if (from !== undefined && (lab !== undefined || kubeconfig !== undefined)) throw new ExpectedError('--from reads a saved snapshot: omit --lab and --kubeconfig');
-  if (prove && (from !== undefined || kubeconfig !== undefined)) throw new ExpectedError('--prove breaks something: name a live platform with an environment file, which defines what may be hit; firedrill init writes one');
+  if (failOn === "worse" && compare === undefined)
+    throw new ExpectedError("--fail-on worse needs something to compare with: give --compare a file that --save wrote");
+  if (from !== undefined && (lab !== undefined || kubeconfig !== undefined))
+    throw new ExpectedError("--from reads a saved snapshot: omit --lab and --kubeconfig");
+  if (prove && (from !== undefined || kubeconfig !== undefined))
+    throw new ExpectedError(
+      "--prove breaks something: name a live platform with an environment file, which defines what may be hit; firedrill init writes one",
+    );
 }
 
 async function see({ from }: ForecastOptions, platform: NamedPlatform | undefined): Promise<Snapshot> {
@@ -64,14 +90,21 @@ async function see({ from }: ForecastOptions, platform: NamedPlatform | undefine
   return lookAtPlatform(platform!);
 }
 
-async function tell(made: Forecast, compared: Comparison | undefined, { json, html, junit, sarif }: ForecastOptions): Promise<void> {
+async function tell(
+  made: Forecast,
+  compared: Comparison | undefined,
+  { json, html, junit, sarif }: ForecastOptions,
+): Promise<void> {
   const files: [string | undefined, () => Promise<string>][] = [
-    [html, async () => (await import('../../reports/forecast/page.ts')).forecastPage(made, compared)],
-    [junit, async () => (await import('../../reports/forecast/junit.ts')).forecastJunit(made)],
-    [sarif, async () => (await import('../../reports/forecast/sarif.ts')).forecastSarif(made)],
+    [html, async () => (await import("../../reports/forecast/page.ts")).forecastPage(made, compared)],
+    [junit, async () => (await import("../../reports/forecast/junit.ts")).forecastJunit(made)],
+    [sarif, async () => (await import("../../reports/forecast/sarif.ts")).forecastSarif(made)],
   ];
   for (const [path, render] of files) if (path !== undefined) await write(path, await render());
-  if (json) process.stdout.write(`${visibleLines(JSON.stringify({ schemaVersion: 1, ...made, ...(compared && { compared }) }, null, 2))}\n`);
+  if (json)
+    process.stdout.write(
+      `${visibleLines(JSON.stringify({ schemaVersion: 1, ...made, ...(compared && { compared }) }, null, 2))}\n`,
+    );
   else process.stdout.write(forecastText(made, await styleFor(process.stdout), compared));
 }
 

@@ -1,15 +1,25 @@
-import { announcementText } from '../../reports/words/announcement.ts';
-import { countdownLine, drillEndLine, restoredLine, whyFinished } from '../../reports/words/day-lines.ts';
-import { dayInWords, killedMeanwhile } from '../../reports/words/day-minutes.ts';
-import { afterDrill, judgeDay, pauseLeftMs, progressOf, type DayBodies, type DayEntry, type DayJournal, type PlannedDrill, type SkippedFor } from '../../runner/campaigns/index.ts';
-import { exitCodes, messageOf } from '../../runner/core/index.ts';
-import { outsideHours } from '../../runner/planning/index.ts';
-import { NobodyThere } from './ask-go.ts';
-import { countDown } from './count-down.ts';
-import type { DrillEnd, DrillRunner } from './drill-runner.ts';
-import { People, StoppedBy, type PeopleInput } from './people.ts';
-import { restoredSince } from './restored-since.ts';
-import { watchDrill } from './watch-drill.ts';
+import { announcementText } from "../../reports/words/announcement.ts";
+import { countdownLine, drillEndLine, restoredLine, whyFinished } from "../../reports/words/day-lines.ts";
+import { dayInWords, killedMeanwhile } from "../../reports/words/day-minutes.ts";
+import {
+  afterDrill,
+  judgeDay,
+  pauseLeftMs,
+  progressOf,
+  type DayBodies,
+  type DayEntry,
+  type DayJournal,
+  type PlannedDrill,
+  type SkippedFor,
+} from "../../runner/campaigns/index.ts";
+import { exitCodes, messageOf } from "../../runner/core/index.ts";
+import { outsideHours } from "../../runner/planning/index.ts";
+import { NobodyThere } from "./ask-go.ts";
+import { countDown } from "./count-down.ts";
+import type { DrillEnd, DrillRunner } from "./drill-runner.ts";
+import { People, StoppedBy, type PeopleInput } from "./people.ts";
+import { restoredSince } from "./restored-since.ts";
+import { watchDrill } from "./watch-drill.ts";
 
 export interface ConductInput extends PeopleInput {
   /** For a resumed day: completed steps aren't repeated. */
@@ -22,7 +32,7 @@ export interface ConductInput extends PeopleInput {
   onStep(): Promise<void>;
 }
 
-type End = DayBodies['day.ended'];
+type End = DayBodies["day.ended"];
 
 /** How often to check whether a plan has been approved. */
 const approvalEveryMs = 1_000;
@@ -38,12 +48,17 @@ export async function conduct(input: ConductInput): Promise<void> {
   try {
     const end = await new Day(input, people).through();
     await noteRestored(input);
-    await journal.append('day.ended', end);
+    await journal.append("day.ended", end);
   } catch (error) {
     const why = people.stop.aborted ? (people.stop.reason as unknown) : error;
     const isForeseen = people.stop.aborted || error instanceof NobodyThere;
-    const outcome = why instanceof StoppedBy || error instanceof NobodyThere ? 'stopped' : isForeseen ? 'interrupted' : 'failed';
-    await journal.append('day.ended', { outcome, reason: messageOf(why), ...(why instanceof StoppedBy ? { by: why.by } : {}) });
+    const outcome =
+      why instanceof StoppedBy || error instanceof NobodyThere ? "stopped" : isForeseen ? "interrupted" : "failed";
+    await journal.append("day.ended", {
+      outcome,
+      reason: messageOf(why),
+      ...(why instanceof StoppedBy ? { by: why.by } : {}),
+    });
     if (!isForeseen) throw error;
   }
 }
@@ -51,7 +66,7 @@ export async function conduct(input: ConductInput): Promise<void> {
 /** What a drill had left may be restored by now. */
 async function noteRestored({ journal, drills, conversation }: ConductInput): Promise<void> {
   for (const restored of await restoredSince(journal.entries, drills.judged)) {
-    await journal.append('drill.restored', restored);
+    await journal.append("drill.restored", restored);
     conversation.say(restoredLine(restored.run.id));
   }
 }
@@ -59,12 +74,12 @@ async function noteRestored({ journal, drills, conversation }: ConductInput): Pr
 class Day {
   readonly #input: ConductInput;
   readonly #people: People;
-  readonly #started: DayEntry & { type: 'day.started' };
+  readonly #started: DayEntry & { type: "day.started" };
 
   constructor(input: ConductInput, people: People) {
     this.#input = input;
     this.#people = people;
-    this.#started = input.journal.entries[0] as DayEntry & { type: 'day.started' };
+    this.#started = input.journal.entries[0] as DayEntry & { type: "day.started" };
   }
 
   async through(): Promise<End> {
@@ -73,15 +88,17 @@ class Day {
     const { next, cutOff, postponed } = progressOf(journal.entries);
     await this.#people.chooseLead();
     await noteRestored(this.#input);
-    if (!journal.entries.some(({ type }) => type === 'announcement')) await this.#announce();
-    const isTold = journal.entries.some((entry) => entry.type === 'decision' && entry.step === null && entry.go);
+    if (!journal.entries.some(({ type }) => type === "announcement")) await this.#announce();
+    const isTold = journal.entries.some((entry) => entry.type === "decision" && entry.step === null && entry.go);
     if (gameday.tell.length > 0 && !isTold) {
-      if (!(await this.#people.ask(null, 'step', 'Has everybody been told? Go or no-go for the day?'))) return stopped('no-go for the day');
+      if (!(await this.#people.ask(null, "step", "Has everybody been told? Go or no-go for the day?")))
+        return stopped("no-go for the day");
     }
     const toDo = [...steps.keys()].filter((step) => step >= next || postponed.includes(step));
     if (cutOff) {
       const told = await this.#cutOff(cutOff.step, cutOff.run);
-      if (toDo.length > 0 && !(await this.#people.ask(cutOff.step, 'going on', `${told} Go on with the day?`))) return stopped('no-go after a drill that was cut off');
+      if (toDo.length > 0 && !(await this.#people.ask(cutOff.step, "going on", `${told} Go on with the day?`)))
+        return stopped("no-go after a drill that was cut off");
     }
     for (const step of toDo) {
       const end = await this.#step(step);
@@ -89,7 +106,7 @@ class Day {
     }
     for (;;) {
       const step = await this.#takenUpAgain();
-      if (step === undefined) return { outcome: 'finished', reason: whyFinished(judgeDay(journal.entries)) };
+      if (step === undefined) return { outcome: "finished", reason: whyFinished(judgeDay(journal.entries)) };
       const end = await this.#step(step);
       if (end) return end;
     }
@@ -99,7 +116,12 @@ class Day {
     const planned = this.#started.steps[step]!;
     this.#people.stop.throwIfAborted();
     this.#people.isAt(step);
-    const end = planned.kind === 'pause' ? await this.#pause(step, planned.forMs) : planned.kind === 'question' ? await this.#question(step, planned.ask) : await this.#drill(step, planned);
+    const end =
+      planned.kind === "pause"
+        ? await this.#pause(step, planned.forMs)
+        : planned.kind === "question"
+          ? await this.#question(step, planned.ask)
+          : await this.#drill(step, planned);
     this.#people.stop.throwIfAborted();
     await this.#input.onStep();
     return end;
@@ -108,16 +130,23 @@ class Day {
   /** When all else is done: which of the drills that were a no-go is run after all; undefined for none. */
   async #takenUpAgain(): Promise<number | undefined> {
     const { journal, conversation, unattended } = this.#input;
-    const drills = dayInWords(judgeDay(journal.entries)).drills.filter(({ skippedFor, state }) => state === 'skipped' && skippedFor === 'no-go');
+    const drills = dayInWords(judgeDay(journal.entries)).drills.filter(
+      ({ skippedFor, state }) => state === "skipped" && skippedFor === "no-go",
+    );
     if (drills.length === 0 || unattended) return undefined;
     this.#people.isAt(null);
-    conversation.say(`\nNot run so far:\n${drills.map(({ number, planned, why }) => ` ${String(number).padStart(2)}. ${planned.title}: ${why}`).join('\n')}`);
+    conversation.say(
+      `\nNot run so far:\n${drills.map(({ number, planned, why }) => ` ${String(number).padStart(2)}. ${planned.title}: ${why}`).join("\n")}`,
+    );
     for (;;) {
-      const typed = (await conversation.ask('Resume one of them? Its number, or Enter to end the day: ', this.#people.stop))?.trim() ?? '';
-      if (typed === '') return undefined;
+      const typed =
+        (
+          await conversation.ask("Resume one of them? Its number, or Enter to end the day: ", this.#people.stop)
+        )?.trim() ?? "";
+      if (typed === "") return undefined;
       const chosen = drills.find(({ number }) => String(number) === typed);
       if (chosen) return this.#started.steps.indexOf(chosen.planned);
-      conversation.say(`Type ${drills.map(({ number }) => number).join(' or ')}, or just press Enter`);
+      conversation.say(`Type ${drills.map(({ number }) => number).join(" or ")}, or just press Enter`);
     }
   }
 
@@ -126,7 +155,7 @@ class Day {
     const { gameday, environment, seed, steps } = this.#started;
     const text = announcementText({ gameday, environment, seed, steps, wallMs: clock.wall(), stopCommand });
     conversation.say(`Copy this for those who need to know:\n\n${text}\n`);
-    await journal.append('announcement', { text });
+    await journal.append("announcement", { text });
   }
 
   async #pause(step: number, plannedMs: number): Promise<undefined> {
@@ -135,65 +164,81 @@ class Day {
   }
 
   async #question(step: number, text: string): Promise<End | undefined> {
-    return (await this.#people.ask(step, 'step', text)) ? undefined : stopped(`no-go: ${text}`);
+    return (await this.#people.ask(step, "step", text)) ? undefined : stopped(`no-go: ${text}`);
   }
 
   async #drill(step: number, drill: PlannedDrill): Promise<End | undefined> {
     const { journal, conversation, drills, clock } = this.#input;
     const people = this.#people;
-    const all = this.#started.steps.flatMap((one, index) => (one.kind === 'drill' ? [index] : []));
-    conversation.say(`\nDrill ${all.indexOf(step) + 1} of ${all.length}: ${drill.title} (${drill.drill}, seed ${drill.seed})\nChecking what would be hit, and whether that is safe …`);
+    const all = this.#started.steps.flatMap((one, index) => (one.kind === "drill" ? [index] : []));
+    conversation.say(
+      `\nDrill ${all.indexOf(step) + 1} of ${all.length}: ${drill.title} (${drill.drill}, seed ${drill.seed})\nChecking what would be hit, and whether that is safe …`,
+    );
     const look = await drills.look(drill, people.stop);
-    if (look.text !== '') conversation.say(look.text);
+    if (look.text !== "") conversation.say(look.text);
     if (look.code !== exitCodes.held) {
-      const why = look.said.join(' ') || `firedrill plan ended with exit code ${look.code}`;
-      await this.#skip(step, 'refused', why, look.code);
-      return (await people.ask(step, 'going on', `“${drill.title}” cannot be run; go on with the day?`)) ? undefined : stopped(`no-go after “${drill.title}” could not be run`);
+      const why = look.said.join(" ") || `firedrill plan ended with exit code ${look.code}`;
+      await this.#skip(step, "refused", why, look.code);
+      return (await people.ask(step, "going on", `“${drill.title}” cannot be run; go on with the day?`))
+        ? undefined
+        : stopped(`no-go after “${drill.title}” could not be run`);
     }
     if (await this.#isOutside(step, look.takesMs)) return undefined;
     const approval = await this.#approval(step, drill, look.hash);
-    if (approval === 'again') return this.#drill(step, drill);
-    if (approval === 'skip') return undefined;
-    const go = await people.ask(step, 'step', drill.ask ?? `Go or no-go for “${drill.title}”?`);
+    if (approval === "again") return this.#drill(step, drill);
+    if (approval === "skip") return undefined;
+    const go = await people.ask(step, "step", drill.ask ?? `Go or no-go for “${drill.title}”?`);
     if (go === undefined) return undefined;
     if (!go) {
-      await this.#skip(step, 'no-go', 'no-go', exitCodes.inconclusive);
-      return drill.onNoGo === 'end' ? stopped(`no-go for “${drill.title}”, which ends the day`) : undefined;
+      await this.#skip(step, "no-go", "no-go", exitCodes.inconclusive);
+      return drill.onNoGo === "end" ? stopped(`no-go for “${drill.title}”, which ends the day`) : undefined;
     }
     if (!(await this.#countDown(step, drill))) return undefined;
     // The question may have been discussed for a long time.
     if (await this.#isOutside(step, look.takesMs)) return undefined;
 
-    await journal.append('drill.begun', { step, plan: look.hash });
+    await journal.append("drill.begun", { step, plan: look.hash });
     const next = people.next(step, `by ${people.timeIn(look.takesMs)}`);
     conversation.say(`\nIt begins; ${next}`);
-    const watched = watchDrill(step, journal, conversation, (beganMs) => people.isAt(step, clock.now() - (clock.wall() - beganMs)));
+    const watched = watchDrill(step, journal, conversation, (beganMs) =>
+      people.isAt(step, clock.now() - (clock.wall() - beganMs)),
+    );
     const { promise, resolve } = Promise.withResolvers<DrillEnd>();
-    await people.waiting([], async () => resolve(await drills.run(drill, look.hash, watched.events, people.stop)), () => `${watched.state(clock.wall())} · ${next}`);
+    await people.waiting(
+      [],
+      async () => resolve(await drills.run(drill, look.hash, watched.events, people.stop)),
+      () => `${watched.state(clock.wall())} · ${next}`,
+    );
     const end = await promise;
     await watched.written();
     people.isAt(step);
     const told = await this.#conclude(step, end, watched.run());
     people.stop.throwIfAborted();
     const then = afterDrill(end.code, drill.onBroken);
-    if (then === 'go-on') return undefined;
-    if (then === 'stop') return stopped(told);
-    return (await people.ask(step, 'going on', `${told} Go on with the day?`)) ? undefined : stopped(`no-go after “${drill.title}”`);
+    if (then === "go-on") return undefined;
+    if (then === "stop") return stopped(told);
+    return (await people.ask(step, "going on", `${told} Go on with the day?`))
+      ? undefined
+      : stopped(`no-go after “${drill.title}”`);
   }
 
   /**
    * Where the environment demands a second person's approval, waits for that.
    *
-   * @returns `skip` when the drill is not to be run; `again` when somebody wants to see it planned anew: the platform may have changed meanwhile
+   * @returns `skip` when the drill is not to be run; `again` when somebody wants to see it planned anew: the platform
+   *   may have changed meanwhile
    */
-  async #approval(step: number, drill: PlannedDrill, plan: string): Promise<'go-on' | 'skip' | 'again'> {
+  async #approval(step: number, drill: PlannedDrill, plan: string): Promise<"go-on" | "skip" | "again"> {
     const { journal, conversation, drills, clock, unattended } = this.#input;
     let { by, lacks, command, file } = await drills.approval(drill, plan);
     if (lacks.length > 0 && unattended) {
-      await this.#skip(step, 'refused', lacks.join(' '), exitCodes.refused);
-      return 'skip';
+      await this.#skip(step, "refused", lacks.join(" "), exitCodes.refused);
+      return "skip";
     }
-    const tell = (): void => conversation.say(`\nNot approved yet: ${lacks.join('\n')}\nA second person types:\n\n  ${command}\n\nThe day goes on once the file that this writes is here: ${file}`);
+    const tell = (): void =>
+      conversation.say(
+        `\nNot approved yet: ${lacks.join("\n")}\nA second person types:\n\n  ${command}\n\nThe day goes on once the file that this writes is here: ${file}`,
+      );
     if (lacks.length > 0) {
       tell();
       const approved = async (stop: AbortSignal): Promise<void> => {
@@ -204,64 +249,77 @@ class Day {
           if (lacks.length > 0 && lacks.join() !== told) tell();
         }
       };
-      const pressed = await this.#people.waiting(['again', 'skip'], approved, () => `waiting for a second person to approve “${drill.title}”`);
-      if (pressed?.key === 'skip') await this.#people.leaveOut(step, pressed);
-      if (pressed) return pressed.key === 'skip' ? 'skip' : 'again';
+      const pressed = await this.#people.waiting(
+        ["again", "skip"],
+        approved,
+        () => `waiting for a second person to approve “${drill.title}”`,
+      );
+      if (pressed?.key === "skip") await this.#people.leaveOut(step, pressed);
+      if (pressed) return pressed.key === "skip" ? "skip" : "again";
     }
     if (by !== undefined) {
-      await journal.append('approval', { step, by, plan });
+      await journal.append("approval", { step, by, plan });
       conversation.say(`Approved by ${by}`);
     }
-    return 'go-on';
+    return "go-on";
   }
 
   /** @returns whether the drill is to begin: it may still be left out */
   async #countDown(step: number, drill: PlannedDrill): Promise<boolean> {
     const { journal, conversation, clock } = this.#input;
     for (;;) {
-      await journal.append('countdown', { step, forMs: drill.countdownMs });
-      const counted = (stop: AbortSignal): Promise<void> => countDown(drill.countdownMs, clock, (leftMs) => conversation.say(countdownLine(drill.title, leftMs)), stop);
-      const pressed = await this.#people.waiting(['skip', 'pause'], counted, () => this.#people.next(step));
+      await journal.append("countdown", { step, forMs: drill.countdownMs });
+      const counted = (stop: AbortSignal): Promise<void> =>
+        countDown(drill.countdownMs, clock, (leftMs) => conversation.say(countdownLine(drill.title, leftMs)), stop);
+      const pressed = await this.#people.waiting(["skip", "pause"], counted, () => this.#people.next(step));
       if (!pressed) return true;
-      if (pressed.key === 'skip') {
+      if (pressed.key === "skip") {
         await this.#people.leaveOut(step, pressed);
         return false;
       }
-      await this.#people.pauseNow(step, pressed, 'the countdown again');
+      await this.#people.pauseNow(step, pressed, "the countdown again");
     }
   }
 
   /** A drill that was running when the day was killed: its own journal has the outcome. */
   async #cutOff(step: number, runId: string | null): Promise<string> {
     const run = runId === null ? null : await this.#input.drills.judged(runId);
-    return this.#conclude(step, { code: run?.ended ? run.verdict.exitCode : null, signal: null, said: [killedMeanwhile], run }, runId);
+    return this.#conclude(
+      step,
+      { code: run?.ended ? run.verdict.exitCode : null, signal: null, said: [killedMeanwhile], run },
+      runId,
+    );
   }
 
-  /** Records how a drill ended, and says what to do if something may be left. Returns the outcome as a sentence without a full stop. */
-  async #conclude(step: number, end: Omit<DayBodies['drill.ended'], 'step'>, run: string | null): Promise<string> {
+  /**
+   * Records how a drill ended, and says what to do if something may be left. Returns the outcome as a sentence without
+   * a full stop.
+   */
+  async #conclude(step: number, end: Omit<DayBodies["drill.ended"], "step">, run: string | null): Promise<string> {
     const { journal, conversation, recoverCommand } = this.#input;
-    await journal.append('drill.ended', { step, ...end });
+    await journal.append("drill.ended", { step, ...end });
     const { title } = this.#started.steps[step] as PlannedDrill;
     const told = drillEndLine(title, end);
     conversation.say(told);
     // Its journal exists before anything is broken.
     const mayBeLeft = end.run ? end.run.open.length > 0 : end.code === null && run !== null;
-    if (mayBeLeft) conversation.say(`Something may still be broken. Undo it, and check by hand: ${recoverCommand(run)}`);
+    if (mayBeLeft)
+      conversation.say(`Something may still be broken. Undo it, and check by hand: ${recoverCommand(run)}`);
     return told;
   }
 
   async #isOutside(step: number, takesMs: number): Promise<boolean> {
     const reasons = outsideHours(this.#started.gameday, { wallMs: this.#input.clock.wall(), takesMs });
-    if (reasons.length > 0) await this.#skip(step, 'hours', reasons.join('; '), exitCodes.refused);
+    if (reasons.length > 0) await this.#skip(step, "hours", reasons.join("; "), exitCodes.refused);
     return reasons.length > 0;
   }
 
   async #skip(step: number, because: SkippedFor, why: string, code: number): Promise<void> {
-    await this.#input.journal.append('step.skipped', { step, because, why, code });
+    await this.#input.journal.append("step.skipped", { step, because, why, code });
     this.#input.conversation.say(`Not run: ${why}`);
   }
 }
 
 function stopped(reason: string): End {
-  return { outcome: 'stopped', reason };
+  return { outcome: "stopped", reason };
 }

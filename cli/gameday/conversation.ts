@@ -1,8 +1,8 @@
-import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline';
-import { visible } from '../../reports/words/untrusted.ts';
-import type { Clock } from '../../runner/core/index.ts';
-import { cut } from '../live/board.ts';
-import { visibleLines } from '../visible-lines.ts';
+import { clearScreenDown, createInterface, cursorTo, moveCursor } from "node:readline";
+import { visible } from "../../reports/words/untrusted.ts";
+import type { Clock } from "../../runner/core/index.ts";
+import { cut } from "../live/board.ts";
+import { visibleLines } from "../visible-lines.ts";
 
 /** The participants, as the program sees them: they read, answer, and type notes. */
 export interface Conversation {
@@ -43,18 +43,23 @@ const everyMs = 1_000;
  *
  * @param interrupted called on Ctrl-C, which the terminal passes only to this program, as a key press
  */
-export function onTerminal(input: NodeJS.ReadableStream, output: NodeJS.WritableStream & { readonly columns?: number }, clock: Clock, interrupted: () => void): Conversation {
+export function onTerminal(
+  input: NodeJS.ReadableStream,
+  output: NodeJS.WritableStream & { readonly columns?: number },
+  clock: Clock,
+  interrupted: () => void,
+): Conversation {
   const lines = createInterface({ input, output, terminal: true, historySize: 0 });
   let isOpen = true;
   let answer: ((line: string | null) => void) | undefined;
   let note: (line: string) => void = () => {};
   let status: (() => string) | null = null;
-  let notePrompt = '> ';
+  let notePrompt = "> ";
   let question: string | null = null;
   let takeBack = (): void => {};
   const show = (): void => {
     if (!isOpen) return;
-    const above = status === null ? '' : `${cut(visible(status()), (output.columns || 80) - 1)}\n`;
+    const above = status === null ? "" : `${cut(visible(status()), (output.columns || 80) - 1)}\n`;
     lines.setPrompt(`${above}${question ?? notePrompt}`);
     lines.prompt(true);
   };
@@ -70,16 +75,16 @@ export function onTerminal(input: NodeJS.ReadableStream, output: NodeJS.Writable
       clearScreenDown(output);
     }
     // The prompt is drawn as many rows further up as it had.
-    output.write(`${visibleLines(text)}\n${'\n'.repeat(rows)}`);
+    output.write(`${visibleLines(text)}\n${"\n".repeat(rows)}`);
     show();
   };
-  lines.on('SIGINT', interrupted);
-  lines.on('line', (line) => {
+  lines.on("SIGINT", interrupted);
+  lines.on("line", (line) => {
     if (answer) return answer(line);
     note(line);
     show();
   });
-  lines.on('close', () => {
+  lines.on("close", () => {
     isOpen = false;
     takeBack();
     answer?.(null);
@@ -102,7 +107,7 @@ export function onTerminal(input: NodeJS.ReadableStream, output: NodeJS.Writable
       if (!isOpen) return null;
       const { promise, resolve, reject } = Promise.withResolvers<string | null>();
       const onStop = (): void => reject(stop.reason);
-      stop.addEventListener('abort', onStop, { once: true });
+      stop.addEventListener("abort", onStop, { once: true });
       answer = resolve;
       question = text;
       show();
@@ -110,7 +115,7 @@ export function onTerminal(input: NodeJS.ReadableStream, output: NodeJS.Writable
         return await promise;
       } finally {
         answer = undefined;
-        stop.removeEventListener('abort', onStop);
+        stop.removeEventListener("abort", onStop);
         question = null;
         show();
       }

@@ -1,6 +1,6 @@
-import type { DayRun, PlannedDrill } from '../../runner/campaigns/index.ts';
-import type { Entry } from '../../runner/journal/index.ts';
-import type { ApprovalState } from '../approval/approval-state.ts';
+import type { DayRun, PlannedDrill } from "../../runner/campaigns/index.ts";
+import type { Entry } from "../../runner/journal/index.ts";
+import type { ApprovalState } from "../approval/approval-state.ts";
 
 /** The result of checking the platform before a drill. */
 export interface Look {

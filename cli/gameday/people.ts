@@ -1,11 +1,11 @@
-import { stepText } from '../../reports/words/announcement.ts';
-import { pauseLines } from '../../reports/words/day-lines.ts';
-import type { Asked, DayEntry, DayJournal } from '../../runner/campaigns/index.ts';
-import { exitCodes, messageOf, type Clock } from '../../runner/core/index.ts';
-import { parseDuration } from '../../scenarios/duration.ts';
-import { askGo } from './ask-go.ts';
-import type { Conversation } from './conversation.ts';
-import { notePrompt, readKey, type Key, type Pressed } from './keys.ts';
+import { stepText } from "../../reports/words/announcement.ts";
+import { pauseLines } from "../../reports/words/day-lines.ts";
+import type { Asked, DayEntry, DayJournal } from "../../runner/campaigns/index.ts";
+import { exitCodes, messageOf, type Clock } from "../../runner/core/index.ts";
+import { parseDuration } from "../../scenarios/duration.ts";
+import { askGo } from "./ask-go.ts";
+import type { Conversation } from "./conversation.ts";
+import { notePrompt, readKey, type Key, type Pressed } from "./keys.ts";
 
 export interface PeopleInput {
   readonly journal: DayJournal;
@@ -19,10 +19,10 @@ export interface PeopleInput {
 
 /** Somebody has stopped the day by a key. */
 export class StoppedBy extends Error {
-  override readonly name = 'StoppedBy';
+  override readonly name = "StoppedBy";
   readonly by: string;
   constructor(by: string, why: string) {
-    super(`stopped by ${by}${why === '' ? '' : `: ${why}`}`);
+    super(`stopped by ${by}${why === "" ? "" : `: ${why}`}`);
     this.by = by;
   }
 }
@@ -33,20 +33,20 @@ const ownPauseMs = 10 * 60_000;
 /** The people of a day: who leads, what they answer, press and note. All of it is in the day's journal. */
 export class People {
   readonly #input: PeopleInput;
-  readonly #started: DayEntry & { type: 'day.started' };
+  readonly #started: DayEntry & { type: "day.started" };
   readonly #stopped = new AbortController();
   /** Aborts when the day is to end, whoever wants it. */
   readonly stop: AbortSignal;
-  #lead = '';
+  #lead = "";
   /** Where typed notes belong: the step, and when its run's clock began, on that of the day. */
   #now: { readonly step: number | null; readonly runOriginMs: number | null } = { step: null, runOriginMs: null };
   /** The keys that work while nothing is asked. */
-  #keys: readonly Key[] = ['stop'];
+  #keys: readonly Key[] = ["stop"];
   #press: (pressed: Pressed) => void = () => {};
 
   constructor(input: PeopleInput) {
     this.#input = input;
-    this.#started = input.journal.entries[0] as DayEntry & { type: 'day.started' };
+    this.#started = input.journal.entries[0] as DayEntry & { type: "day.started" };
     this.stop = AbortSignal.any([input.interrupt, this.#stopped.signal]);
     input.conversation.onLine((line) => this.#onLine(line));
   }
@@ -55,11 +55,11 @@ export class People {
   async chooseLead(): Promise<void> {
     const { journal, conversation, unattended } = this.#input;
     if (unattended) return;
-    const before = journal.entries.findLast((entry) => entry.type === 'lead');
-    const usual = before?.type === 'lead' ? before.who : this.#started.by;
+    const before = journal.entries.findLast((entry) => entry.type === "lead");
+    const usual = before?.type === "lead" ? before.who : this.#started.by;
     const typed = await conversation.ask(`Who leads the day? Name, or Enter for ${usual}: `, this.stop);
     this.#lead = typed?.trim() || usual;
-    await journal.append('lead', { who: this.#lead });
+    await journal.append("lead", { who: this.#lead });
   }
 
   /** @param runOriginMs when the clock of the run that is under way began, on that of the day */
@@ -73,9 +73,9 @@ export class People {
    * @param step that it comes after; or what comes, in words
    * @param when `at 10:45`
    */
-  next(step: number | string | null, when = ''): string {
-    const coming = typeof step === 'string' ? step : stepText(this.#started.steps, (step ?? -1) + 1);
-    return `next${when === '' ? '' : `, ${when} UTC`}: ${coming}`;
+  next(step: number | string | null, when = ""): string {
+    const coming = typeof step === "string" ? step : stepText(this.#started.steps, (step ?? -1) + 1);
+    return `next${when === "" ? "" : `, ${when} UTC`}: ${coming}`;
   }
 
   /** The time of day in so many milliseconds, in UTC: `10:45`. */
@@ -85,8 +85,8 @@ export class People {
 
   /** Skips a drill at the lead's request. */
   async leaveOut(step: number, { text }: Pressed): Promise<void> {
-    const why = `left out by ${this.#who()}${text === '' ? '' : `: ${text}`}`;
-    await this.#input.journal.append('step.skipped', { step, because: 'left out', why, code: exitCodes.inconclusive });
+    const why = `left out by ${this.#who()}${text === "" ? "" : `: ${text}`}`;
+    await this.#input.journal.append("step.skipped", { step, because: "left out", why, code: exitCodes.inconclusive });
     this.#input.conversation.say(`Not run: ${why}`);
   }
 
@@ -104,19 +104,25 @@ export class People {
   async ask(step: number | null, about: Asked, text: string): Promise<boolean | undefined> {
     const { conversation } = this.#input;
     const { steps } = this.#started;
-    const isDrill = about === 'step' && step !== null && steps[step]?.kind === 'drill';
+    const isDrill = about === "step" && step !== null && steps[step]?.kind === "drill";
     const status = (): string => this.next(step);
     conversation.status(status);
     try {
       return await askGo({
-        ...this.#input, interrupt: this.stop, lead: this.#lead, step, about, text, keys: [...(isDrill ? ['skip' as const] : []), 'pause', 'note', 'stop'],
+        ...this.#input,
+        interrupt: this.stop,
+        lead: this.#lead,
+        step,
+        about,
+        text,
+        keys: [...(isDrill ? ["skip" as const] : []), "pause", "note", "stop"],
         onKey: async (pressed) => {
-          if (pressed.key === 'skip') {
+          if (pressed.key === "skip") {
             await this.leaveOut(step!, pressed);
             return true;
           }
-          if (pressed.key === 'pause') await this.pauseNow(step, pressed, 'this question again');
-          else if (pressed.key === 'note') this.#note(pressed.text);
+          if (pressed.key === "pause") await this.pauseNow(step, pressed, "this question again");
+          else if (pressed.key === "note") this.#note(pressed.text);
           else this.#stopNow(pressed.text);
           this.stop.throwIfAborted();
           conversation.status(status);
@@ -134,15 +140,24 @@ export class People {
    * @param more extra keys for its journal entry
    * @param then what follows it, if not the next step
    */
-  async pause(step: number | null, forMs: number, more: { readonly ofMs?: number; readonly by?: string }, then?: string): Promise<void> {
+  async pause(
+    step: number | null,
+    forMs: number,
+    more: { readonly ofMs?: number; readonly by?: string },
+    then?: string,
+  ): Promise<void> {
     const { journal, conversation, clock } = this.#input;
-    await journal.append('pause', { step, forMs, ...more });
+    await journal.append("pause", { step, forMs, ...more });
     const untilMs = clock.now() + forMs;
     const next = this.next(then ?? step, `at ${this.timeIn(forMs)}`);
     const leftMs = (): number => Math.max(0, untilMs - clock.now());
     conversation.say(`\n${pauseLines.begun(forMs, more.ofMs)}; ${next}`);
-    const pressed = await this.waiting(['continue'], (stop) => clock.sleep(forMs, stop), () => `${pauseLines.status(leftMs())} · ${next}`);
-    await journal.append('pause.ended', { step, ...(pressed ? { by: this.#who(), why: pressed.text } : {}) });
+    const pressed = await this.waiting(
+      ["continue"],
+      (stop) => clock.sleep(forMs, stop),
+      () => `${pauseLines.status(leftMs())} · ${next}`,
+    );
+    await journal.append("pause.ended", { step, ...(pressed ? { by: this.#who(), why: pressed.text } : {}) });
     conversation.say(pauseLines.ended(pressed ? leftMs() : undefined));
   }
 
@@ -154,11 +169,15 @@ export class People {
    * @returns the key; null when the work is done
    * @throws the reason of {@link stop} when that aborts
    */
-  async waiting(keys: readonly Key[], work: (stop: AbortSignal) => Promise<void>, status: () => string): Promise<Pressed | null> {
+  async waiting(
+    keys: readonly Key[],
+    work: (stop: AbortSignal) => Promise<void>,
+    status: () => string,
+  ): Promise<Pressed | null> {
     const { conversation } = this.#input;
     const pressed = new AbortController();
     let key: Pressed | null = null;
-    this.#keys = [...keys, 'stop'];
+    this.#keys = [...keys, "stop"];
     this.#press = (one) => {
       key = one;
       pressed.abort(new Error(`${one.key} was pressed`));
@@ -172,7 +191,7 @@ export class People {
       if (this.stop.aborted || !pressed.signal.aborted) throw error;
       return key;
     } finally {
-      this.#keys = ['stop'];
+      this.#keys = ["stop"];
       this.#press = () => {};
       conversation.prompt(notePrompt(this.#keys));
       conversation.status(null);
@@ -180,26 +199,28 @@ export class People {
   }
 
   #who(): string {
-    return this.#lead === '' ? this.#started.by : this.#lead;
+    return this.#lead === "" ? this.#started.by : this.#lead;
   }
 
   #onLine(line: string): void {
     const pressed = readKey(line, this.#keys);
-    if (pressed?.key === 'stop') this.#stopNow(pressed.text);
+    if (pressed?.key === "stop") this.#stopNow(pressed.text);
     else if (pressed) this.#press(pressed);
     else this.#note(line);
   }
 
   #stopNow(why: string): void {
-    this.#input.conversation.say('The day is being stopped; a drill that is under way is undone first …');
+    this.#input.conversation.say("The day is being stopped; a drill that is under way is undone first …");
     this.#stopped.abort(new StoppedBy(this.#who(), why));
   }
 
   #note(line: string): void {
     const { journal, clock, conversation } = this.#input;
     const text = line.trim();
-    if (text === '') return;
+    if (text === "") return;
     const { step, runOriginMs } = this.#now;
-    journal.append('note', { step, text, runMs: runOriginMs === null ? null : Math.round(clock.now() - runOriginMs) }).catch((error: unknown) => conversation.say(messageOf(error)));
+    journal
+      .append("note", { step, text, runMs: runOriginMs === null ? null : Math.round(clock.now() - runOriginMs) })
+      .catch((error: unknown) => conversation.say(messageOf(error)));
   }
 }

@@ -1,12 +1,19 @@
-import { existsSync } from 'node:fs';
-import { ExpectedError } from '../../runner/core/index.ts';
-import { namedIn, type Gameday } from '../../scenarios/gameday.ts';
-import { chooseEnvironment, type ChosenEnvironment } from '../environment-file.ts';
-import { shellWords } from '../shell-words.ts';
-import { requireMayRun, type Unnamed } from '../trust/may-run.ts';
+import { existsSync } from "node:fs";
+import { ExpectedError } from "../../runner/core/index.ts";
+import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
+import { chooseEnvironment, type ChosenEnvironment } from "../environment-file.ts";
+import { shellWords } from "../shell-words.ts";
+import { requireMayRun, type Unnamed } from "../trust/may-run.ts";
 
-/** Where a game day's drills run: the command line takes precedence over the environment that the file names, which isn't even read then. */
-export function platformOptions({ environment }: Gameday, file: string, options: NamedOptions): { env?: string; lab?: string } {
+/**
+ * Where a game day's drills run: the command line takes precedence over the environment that the file names, which
+ * isn't even read then.
+ */
+export function platformOptions(
+  { environment }: Gameday,
+  file: string,
+  options: NamedOptions,
+): { env?: string; lab?: string } {
   return namedOptions(options) ?? (environment === undefined ? {} : { env: namedIn(file, environment) });
 }
 
@@ -16,7 +23,11 @@ export function platformOptions({ environment }: Gameday, file: string, options:
  * @returns undefined when neither names one
  * @throws ExpectedError when it can't be read, or the file alone has chosen one that has to be named
  */
-export async function platformOfDay(gameday: Gameday, file: string, options: NamedOptions & Pick<Unnamed, 'yes'>): Promise<{ readonly platform: NamedOptions; readonly chosen: ChosenEnvironment } | undefined> {
+export async function platformOfDay(
+  gameday: Gameday,
+  file: string,
+  options: NamedOptions & Pick<Unnamed, "yes">,
+): Promise<{ readonly platform: NamedOptions; readonly chosen: ChosenEnvironment } | undefined> {
   const platform = platformOptions(gameday, file, options);
   const chosen = await chooseEnvironment(platform);
   if (!chosen) return undefined;
@@ -36,10 +47,12 @@ interface NamedOptions {
  */
 export function namedOptions({ env, lab }: NamedOptions): { env?: string; lab?: string } | undefined {
   if (env === undefined && lab === undefined) return undefined;
-  const [, name, value] = /^([a-z][a-z0-9-]*)=(.+)$/s.exec(env ?? lab ?? '') ?? [];
-  if (name !== undefined && !existsSync(env ?? '')) {
-    const flag = env === undefined ? '--lab' : '--env';
-    throw new ExpectedError(`${flag} ${env ?? lab} names the environment ${name}, and a game day has only one, without a name: give ${shellWords([flag, value!])}`);
+  const [, name, value] = /^([a-z][a-z0-9-]*)=(.+)$/s.exec(env ?? lab ?? "") ?? [];
+  if (name !== undefined && !existsSync(env ?? "")) {
+    const flag = env === undefined ? "--lab" : "--env";
+    throw new ExpectedError(
+      `${flag} ${env ?? lab} names the environment ${name}, and a game day has only one, without a name: give ${shellWords([flag, value!])}`,
+    );
   }
   return { ...(env === undefined ? {} : { env }), ...(lab === undefined ? {} : { lab }) };
 }

@@ -1,29 +1,40 @@
-import { dirname, join, relative, resolve } from 'node:path';
-import { openingText } from '../../reports/words/announcement.ts';
-import { dayInWords } from '../../reports/words/day-minutes.ts';
-import { dayFileName, dayVersion, isAnythingLeft, judgeDay, openDay, planDay, readDay, type DayBodies, type DayEntry, type DayJournal } from '../../runner/campaigns/index.ts';
-import { ExpectedError, notOurs, randomSeed, realClock, Refused } from '../../runner/core/index.ts';
-import { keepReceipt, requireSigning, runId, signEnd } from '../../runner/journal/index.ts';
-import { loadKinds, type Kinds } from '../../runner/kinds/index.ts';
-import { outsideHours } from '../../runner/planning/index.ts';
-import { readGameday } from '../../scenarios/gameday.ts';
-import { requireApprovals } from '../approval/approval-state.ts';
-import { thisProgram } from '../child.ts';
-import { platformWords } from '../drill-words.ts';
-import { chooseEnvironment, type ChosenEnvironment } from '../environment-file.ts';
-import { mask } from '../secrets.ts';
-import { shellWords } from '../shell-words.ts';
-import { version } from '../version.js';
-import { noteOwnRecord } from '../trust/agreements.ts';
-import { requireMayRun } from '../trust/may-run.ts';
-import { userAtHost } from '../who-runs.ts';
-import { closingText } from './closing-text.ts';
-import { conduct } from './conduct.ts';
-import { monologue, onTerminal } from './conversation.ts';
-import { drillProcesses } from './drill-process.ts';
-import { drillsOf, scenarioOf } from './drills.ts';
-import { namedOptions, platformOfDay } from './platform.ts';
-import { writeDay } from './write-day.ts';
+import { dirname, join, relative, resolve } from "node:path";
+import { openingText } from "../../reports/words/announcement.ts";
+import { dayInWords } from "../../reports/words/day-minutes.ts";
+import {
+  dayFileName,
+  dayVersion,
+  isAnythingLeft,
+  judgeDay,
+  openDay,
+  planDay,
+  readDay,
+  type DayBodies,
+  type DayEntry,
+  type DayJournal,
+} from "../../runner/campaigns/index.ts";
+import { ExpectedError, notOurs, randomSeed, realClock, Refused } from "../../runner/core/index.ts";
+import { keepReceipt, requireSigning, runId, signEnd } from "../../runner/journal/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { outsideHours } from "../../runner/planning/index.ts";
+import { readGameday } from "../../scenarios/gameday.ts";
+import { requireApprovals } from "../approval/approval-state.ts";
+import { thisProgram } from "../child.ts";
+import { platformWords } from "../drill-words.ts";
+import { chooseEnvironment, type ChosenEnvironment } from "../environment-file.ts";
+import { mask } from "../secrets.ts";
+import { shellWords } from "../shell-words.ts";
+import { version } from "../version.js";
+import { noteOwnRecord } from "../trust/agreements.ts";
+import { requireMayRun } from "../trust/may-run.ts";
+import { userAtHost } from "../who-runs.ts";
+import { closingText } from "./closing-text.ts";
+import { conduct } from "./conduct.ts";
+import { monologue, onTerminal } from "./conversation.ts";
+import { drillProcesses } from "./drill-process.ts";
+import { drillsOf, scenarioOf } from "./drills.ts";
+import { namedOptions, platformOfDay } from "./platform.ts";
+import { writeDay } from "./write-day.ts";
 
 export interface GamedayRunOptions {
   readonly env?: string;
@@ -36,7 +47,7 @@ export interface GamedayRunOptions {
   readonly resume?: string;
 }
 
-type Platform = DayBodies['day.started']['platform'];
+type Platform = DayBodies["day.started"]["platform"];
 
 /**
  * `firedrill gameday run`: conducts a game day.
@@ -47,22 +58,33 @@ type Platform = DayBodies['day.started']['platform'];
  */
 export async function gamedayRunCommand(file: string | undefined, options: GamedayRunOptions): Promise<number> {
   const attended = process.stdin.isTTY && process.stdout.isTTY;
-  if (!attended && !options.yes) throw new ExpectedError('there is no terminal, so nobody can answer; run it on one, or say --yes: then nobody is asked, and the record says so');
+  if (!attended && !options.yes)
+    throw new ExpectedError(
+      "there is no terminal, so nobody can answer; run it on one, or say --yes: then nobody is asked, and the record says so",
+    );
   const kinds = await loadKinds();
-  const day = options.resume === undefined ? await newDay(file, kinds, options) : await dayAgain(options.resume, file, options);
+  const day =
+    options.resume === undefined ? await newDay(file, kinds, options) : await dayAgain(options.resume, file, options);
   const { journal, platform, chosen, out } = day;
-  const started = journal.entries[0] as DayEntry & { type: 'day.started' };
+  const started = journal.entries[0] as DayEntry & { type: "day.started" };
 
   const interrupt = new AbortController();
   const isInterrupted = (how: string): void => {
-    if (!interrupt.signal.aborted) conversation.say('The day is being ended; a drill that is under way is undone first …');
+    if (!interrupt.signal.aborted)
+      conversation.say("The day is being ended; a drill that is under way is undone first …");
     interrupt.abort(new Error(`interrupted by ${how}`));
   };
-  const conversation = attended ? onTerminal(process.stdin, process.stdout, realClock, () => isInterrupted('Ctrl-C')) : monologue(process.stdout);
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => isInterrupted(signal));
+  const conversation = attended
+    ? onTerminal(process.stdin, process.stdout, realClock, () => isInterrupted("Ctrl-C"))
+    : monologue(process.stdout);
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => isInterrupted(signal));
 
   const drills = drillProcesses({
-    program: thisProgram(), platform, environment: chosen.environment, out, allowProtected: options.allowProtected,
+    program: thisProgram(),
+    platform,
+    environment: chosen.environment,
+    out,
+    allowProtected: options.allowProtected,
     scenarioOf: (drill) => scenarioOf(drill, kinds),
   });
   const report = async (entries: readonly DayEntry[]): Promise<string> => {
@@ -74,9 +96,15 @@ export async function gamedayRunCommand(file: string | undefined, options: Gamed
   try {
     conversation.say(openingText(started, shown(journal.folder)));
     await conduct({
-      journal, conversation, drills, clock: realClock, interrupt: interrupt.signal, unattended: options.yes === true,
-      stopCommand: shellWords(['firedrill', 'stop', ...platformWords(platform)]),
-      recoverCommand: (run) => shellWords(['firedrill', 'recover', ...(run === null ? [] : [run]), ...(out === 'runs' ? [] : ['--out', out])]),
+      journal,
+      conversation,
+      drills,
+      clock: realClock,
+      interrupt: interrupt.signal,
+      unattended: options.yes === true,
+      stopCommand: shellWords(["firedrill", "stop", ...platformWords(platform)]),
+      recoverCommand: (run) =>
+        shellWords(["firedrill", "recover", ...(run === null ? [] : [run]), ...(out === "runs" ? [] : ["--out", out])]),
       onStep: async () => void (await report(journal.entries)),
     });
   } finally {
@@ -99,29 +127,52 @@ interface OpenedDay {
 }
 
 async function newDay(file: string | undefined, kinds: Kinds, options: GamedayRunOptions): Promise<OpenedDay> {
-  if (file === undefined) throw new ExpectedError('give the file of the game day, or --resume with the folder of one that was killed');
+  if (file === undefined)
+    throw new ExpectedError("give the file of the game day, or --resume with the folder of one that was killed");
   const gameday = await readGameday(file);
   const named = await platformOfDay(gameday, file, options);
-  if (!named) throw new ExpectedError(`${file} names no environment; say where its drills are run, with environment in the file, --env or --lab`);
+  if (!named)
+    throw new ExpectedError(
+      `${file} names no environment; say where its drills are run, with environment in the file, --env or --lab`,
+    );
   const { platform, chosen } = named;
   const seed = options.seed ?? randomSeed();
   const steps = planDay(gameday, await drillsOf(gameday, file, kinds, chosen.environment), seed);
   const outside = outsideHours(gameday, { wallMs: realClock.wall(), takesMs: 0 });
   if (outside.length > 0) throw new Refused(outside);
   if (options.yes) {
-    const drills = steps.filter((step) => step.kind === 'drill');
-    await requireApprovals(await Promise.all(drills.map(async (drill) => ({
-      scenario: await scenarioOf(drill, kinds), environment: chosen.environment, drill, platform: platformWords(platform), allowProtected: options.allowProtected, out: options.out,
-    }))));
+    const drills = steps.filter((step) => step.kind === "drill");
+    await requireApprovals(
+      await Promise.all(
+        drills.map(async (drill) => ({
+          scenario: await scenarioOf(drill, kinds),
+          environment: chosen.environment,
+          drill,
+          platform: platformWords(platform),
+          allowProtected: options.allowProtected,
+          out: options.out,
+        })),
+      ),
+    );
   }
 
   await requireSigning(chosen.environment);
-  const id = runId('gameday', realClock.wall());
+  const id = runId("gameday", realClock.wall());
   const journal = await openDay({ folder: join(options.out, id), clock: realClock, mask });
-  await journal.append('day.started', {
-    version: dayVersion, day: id, firedrill: version(), node: process.versions.node,
-    command: shellWords(['firedrill', 'gameday', 'run', file, '--seed', String(seed), ...platformWords(platform)]),
-    seed, gameday, file, environment: chosen.environment.name, platform, by: userAtHost(chosen.environment), steps, unattended: options.yes === true,
+  await journal.append("day.started", {
+    version: dayVersion,
+    day: id,
+    firedrill: version(),
+    node: process.versions.node,
+    command: shellWords(["firedrill", "gameday", "run", file, "--seed", String(seed), ...platformWords(platform)]),
+    seed,
+    gameday,
+    file,
+    environment: chosen.environment.name,
+    platform,
+    by: userAtHost(chosen.environment),
+    steps,
+    unattended: options.yes === true,
   });
   noteOwnRecord(journal.folder, chosen.environment);
   return { journal, platform, chosen, out: options.out };
@@ -129,30 +180,41 @@ async function newDay(file: string | undefined, kinds: Kinds, options: GamedayRu
 
 /** Resumes a day: its plan stands, whatever the file says now. */
 async function dayAgain(folder: string, file: string | undefined, options: GamedayRunOptions): Promise<OpenedDay> {
-  if (file !== undefined || options.seed !== undefined) throw new ExpectedError(`a resumed day has its plan and its seed: leave ${file ?? '--seed'} out`);
+  if (file !== undefined || options.seed !== undefined)
+    throw new ExpectedError(`a resumed day has its plan and its seed: leave ${file ?? "--seed"} out`);
   const named = namedOptions(options);
   const strange = notOurs(join(folder, dayFileName));
-  if (strange && !named) throw new ExpectedError(`${join(folder, dayFileName)} ${strange.why}, and could lead anywhere; if you trust it, name its platform with --env or --lab`);
+  if (strange && !named)
+    throw new ExpectedError(
+      `${join(folder, dayFileName)} ${strange.why}, and could lead anywhere; if you trust it, name its platform with --env or --lab`,
+    );
   const entries = await readDay(folder);
-  const started = entries[0] as DayEntry & { type: 'day.started' };
+  const started = entries[0] as DayEntry & { type: "day.started" };
   const ended = entries.at(-1);
-  if (ended?.type === 'day.ended' && ended.outcome === 'finished' && !isAnythingLeft(entries)) throw new ExpectedError(`game day ${started.day} is complete: there is nothing left to do`);
+  if (ended?.type === "day.ended" && ended.outcome === "finished" && !isAnythingLeft(entries))
+    throw new ExpectedError(`game day ${started.day} is complete: there is nothing left to do`);
   const platform = named ?? started.platform;
   const chosen = await chooseEnvironment(platform);
   if (chosen?.environment.name !== started.environment) {
-    throw new ExpectedError(`game day ${started.day} belongs to environment ${started.environment}, not to ${chosen?.environment.name ?? 'none'}; name that one with --env or --lab`);
+    throw new ExpectedError(
+      `game day ${started.day} belongs to environment ${started.environment}, not to ${chosen?.environment.name ?? "none"}; name that one with --env or --lab`,
+    );
   }
   if (!named && platform.env !== undefined) await requireMayRun({ ...chosen, record: folder });
   const outside = outsideHours(started.gameday, { wallMs: realClock.wall(), takesMs: 0 });
   if (outside.length > 0) throw new Refused(outside);
   await requireSigning(chosen.environment);
   const journal = await openDay({ folder, clock: realClock, mask, again: true });
-  await journal.append('day.resumed', { by: userAtHost(chosen.environment), command: shellWords(['firedrill', 'gameday', 'run', '--resume', folder]), unattended: options.yes === true });
+  await journal.append("day.resumed", {
+    by: userAtHost(chosen.environment),
+    command: shellWords(["firedrill", "gameday", "run", "--resume", folder]),
+    unattended: options.yes === true,
+  });
   return { journal, platform, chosen, out: shown(dirname(resolve(folder))) };
 }
 
 /** A path as people type it: from the working folder when it is below that. */
 function shown(path: string): string {
-  const short = relative('.', path);
-  return short.startsWith('..') ? resolve(path) : short === '' ? '.' : short;
+  const short = relative(".", path);
+  return short.startsWith("..") ? resolve(path) : short === "" ? "." : short;
 }

@@ -1,9 +1,9 @@
-import { lineTeller } from '../../reports/words/live-lines.ts';
-import { stateInWords } from '../../reports/words/live-state.ts';
-import type { DayJournal } from '../../runner/campaigns/index.ts';
-import { follow, newProgress, type Progress } from '../live/progress.ts';
-import type { Conversation } from './conversation.ts';
-import type { DrillEvents } from './drill-runner.ts';
+import { lineTeller } from "../../reports/words/live-lines.ts";
+import { stateInWords } from "../../reports/words/live-state.ts";
+import type { DayJournal } from "../../runner/campaigns/index.ts";
+import { follow, newProgress, type Progress } from "../live/progress.ts";
+import type { Conversation } from "./conversation.ts";
+import type { DrillEvents } from "./drill-runner.ts";
 
 /** A drill that is followed. */
 export interface WatchedDrill {
@@ -17,13 +17,19 @@ export interface WatchedDrill {
 }
 
 /**
- * Shows what a drill does as it does it, and keeps in the day's journal which run it is and when it first broke something.
+ * Shows what a drill does as it does it, and keeps in the day's journal which run it is and when it first broke
+ * something.
  *
  * @param began called with the start of the run's clock, in milliseconds since 1970
  */
-export function watchDrill(step: number, journal: DayJournal, conversation: Conversation, began: (originMs: number) => void): WatchedDrill {
+export function watchDrill(
+  step: number,
+  journal: DayJournal,
+  conversation: Conversation,
+  began: (originMs: number) => void,
+): WatchedDrill {
   const progress = newProgress();
-  const tellLine = lineTeller('time');
+  const tellLine = lineTeller("time");
   const writing: Promise<void>[] = [];
   let run: string | null = null;
   let brokeAtMs: number | null = null;
@@ -35,13 +41,14 @@ export function watchDrill(step: number, journal: DayJournal, conversation: Conv
   return {
     events: {
       onEntry(entry) {
-        if (entry.type === 'run.started') {
+        if (entry.type === "run.started") {
           run = entry.run;
           began(Date.parse(entry.at) - entry.t);
-          keep(journal.append('drill.running', { step, run }));
+          keep(journal.append("drill.running", { step, run }));
         }
-        if (entry.type === 'fault.intent' && progress.firstFaultMs === undefined) keep(journal.append('drill.broke', { step, faultAt: entry.at, says: entry.says }));
-        if (entry.type === 'fault.intent') brokeAtMs ??= Date.parse(entry.at);
+        if (entry.type === "fault.intent" && progress.firstFaultMs === undefined)
+          keep(journal.append("drill.broke", { step, faultAt: entry.at, says: entry.says }));
+        if (entry.type === "fault.intent") brokeAtMs ??= Date.parse(entry.at);
         follow(progress, entry);
         const line = tellLine(entry, progress.firstFaultMs);
         if (line !== undefined) conversation.say(line);
@@ -56,6 +63,6 @@ export function watchDrill(step: number, journal: DayJournal, conversation: Conv
 
 function stateOf({ faults, missing }: Progress, sinceMs: number | null): string {
   // Names only, not what was done to them: what comes next shares the line.
-  const inPlace = [...faults].filter(([, { stays, state }]) => stays && state !== 'undone').map(([id]) => id);
+  const inPlace = [...faults].filter(([, { stays, state }]) => stays && state !== "undone").map(([id]) => id);
   return stateInWords(sinceMs, inPlace, [...missing.keys()]);
 }

@@ -1,42 +1,47 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { parseBaseline, printBaseline, type Baseline } from '../../runner/campaigns/index.ts';
-import { ExpectedError, messageOf, privateFolder, replaceFile, writeNamedFile } from '../../runner/core/index.ts';
-import { textOf } from '../../scenarios/read-file.ts';
-import { fileOn } from './git.ts';
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { parseBaseline, printBaseline, type Baseline } from "../../runner/campaigns/index.ts";
+import { ExpectedError, messageOf, privateFolder, replaceFile, writeNamedFile } from "../../runner/core/index.ts";
+import { textOf } from "../../scenarios/read-file.ts";
+import { fileOn } from "./git.ts";
 
 /**
- * A baseline by what the user calls it: a file, a folder of files, or `main` for the file as it is on git's branch main.
+ * A baseline by what the user calls it: a file, a folder of files, or `main` for the file as it is on git's branch
+ * main.
  *
  * @param path where it is when it is on the branch
  * @returns with where it came from, for people
  * @throws ExpectedError
  */
 export async function readBaseline(source: string, path: string): Promise<{ baseline: Baseline; source: string }> {
-  if (source !== 'main') return { baseline: readBaselineAt(source), source };
+  if (source !== "main") return { baseline: readBaselineAt(source), source };
   const name = `${path} on branch main`;
-  return { baseline: parseBaseline(await fileOn('main', path), name), source: name };
+  return { baseline: parseBaseline(await fileOn("main", path), name), source: name };
 }
 
 /** @param path a file, or a folder with a file for each drill */
 export function readBaselineAt(path: string): Baseline {
   if (!isFolder(path)) return parseBaseline(textAt(path), path);
-  const files = readdirSync(path).filter((name) => name.endsWith('.json')).sort();
+  const files = readdirSync(path)
+    .filter((name) => name.endsWith(".json"))
+    .sort();
   const parts = files.map((name) => parseBaseline(textAt(join(path, name)), join(path, name)));
-  return { schemaVersion: 1, drills: Object.assign({}, ...parts.map(({ drills }) => drills)) as Baseline['drills'] };
+  return { schemaVersion: 1, drills: Object.assign({}, ...parts.map(({ drills }) => drills)) as Baseline["drills"] };
 }
 
 function textAt(path: string): string {
   try {
     return textOf(readFileSync(path));
   } catch (error) {
-    throw new ExpectedError(`the baseline ${path} can't be read: ${messageOf(error)}; make one with: firedrill baseline update`);
+    throw new ExpectedError(
+      `the baseline ${path} can't be read: ${messageOf(error)}; make one with: firedrill baseline update`,
+    );
   }
 }
 
 function isFolder(path: string): boolean {
-  return path.endsWith('/') || (existsSync(path) && statSync(path).isDirectory());
+  return path.endsWith("/") || (existsSync(path) && statSync(path).isDirectory());
 }
 
 /**
@@ -45,10 +50,13 @@ function isFolder(path: string): boolean {
  * @param path a file, or a folder: then each drill has a file of its own
  * @returns the files that were written
  */
-export async function updateBaseline(path: string, drills: Baseline['drills']): Promise<string[]> {
+export async function updateBaseline(path: string, drills: Baseline["drills"]): Promise<string[]> {
   const before = existsSync(path) ? readBaselineAt(path).drills : {};
   const written: [path: string, baseline: Baseline][] = isFolder(path)
-    ? Object.entries(drills).map(([id, drill]) => [join(path, `${id}.json`), { schemaVersion: 1, drills: { [id]: drill } }])
+    ? Object.entries(drills).map(([id, drill]) => [
+        join(path, `${id}.json`),
+        { schemaVersion: 1, drills: { [id]: drill } },
+      ])
     : [[path, { schemaVersion: 1, drills: { ...before, ...drills } }]];
   for (const [file, baseline] of written) {
     await mkdir(dirname(file), privateFolder);

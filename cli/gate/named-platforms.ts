@@ -1,8 +1,11 @@
-import { ExpectedError } from '../../runner/core/index.ts';
-import type { NamedPlatform } from '../drill-words.ts';
-import { ownLab } from '../own-lab.ts';
+import { ExpectedError } from "../../runner/core/index.ts";
+import type { NamedPlatform } from "../drill-words.ts";
+import { ownLab } from "../own-lab.ts";
 
-/** `--env` and `--lab` as a gate takes them: once for the drills that name no environment, and once for each name of the suite. */
+/**
+ * `--env` and `--lab` as a gate takes them: once for the drills that name no environment, and once for each name of the
+ * suite.
+ */
 export interface PlatformWords {
   readonly env?: readonly string[];
   readonly lab?: readonly string[];
@@ -30,7 +33,7 @@ const withName = /^([a-z][a-z0-9-]*)=(.*)$/s;
 export function namedPlatforms(words: PlatformWords, known: readonly string[]): NamedPlatforms {
   let own: NamedPlatform = {};
   const others = new Map<string, NamedPlatform>();
-  for (const flag of ['env', 'lab'] as const) {
+  for (const flag of ["env", "lab"] as const) {
     for (const word of words[flag] ?? []) {
       const [, name, value] = withName.exec(word) ?? [];
       if (name === undefined || value === undefined) {
@@ -39,10 +42,14 @@ export function namedPlatforms(words: PlatformWords, known: readonly string[]): 
       }
       const said = `--${flag} ${word}`;
       if (!known.includes(name)) {
-        const there = known.length === 0 ? 'none of the drills names an environment' : `the suite has ${known.join(', ')}`;
-        throw new ExpectedError(`${said} is for the environment ${name}, and ${there}; ${flag === 'env' ? `for a file of that name, write --env ./${word}` : 'give the name of a lab'}`);
+        const there =
+          known.length === 0 ? "none of the drills names an environment" : `the suite has ${known.join(", ")}`;
+        throw new ExpectedError(
+          `${said} is for the environment ${name}, and ${there}; ${flag === "env" ? `for a file of that name, write --env ./${word}` : "give the name of a lab"}`,
+        );
       }
-      if (value === '') throw new ExpectedError(`${said} names nothing; give --env ${name}=<file> or --lab ${name}=<lab>`);
+      if (value === "")
+        throw new ExpectedError(`${said} names nothing; give --env ${name}=<file> or --lab ${name}=<lab>`);
       if (others.has(name)) throw new ExpectedError(`${said} names environment ${name} a second time; name it once`);
       others.set(name, { [flag]: value });
     }
@@ -53,11 +60,14 @@ export function namedPlatforms(words: PlatformWords, known: readonly string[]): 
 }
 
 /** The same `--env` arguments, each with its file replaced. */
-export async function withEachFile(words: readonly string[], other: (file: string) => Promise<string>): Promise<string[]> {
+export async function withEachFile(
+  words: readonly string[],
+  other: (file: string) => Promise<string>,
+): Promise<string[]> {
   const changed: string[] = [];
   for (const word of words) {
     const [, name, file = word] = withName.exec(word) ?? [];
-    changed.push(file === '' ? word : `${name === undefined ? '' : `${name}=`}${await other(file)}`);
+    changed.push(file === "" ? word : `${name === undefined ? "" : `${name}=`}${await other(file)}`);
   }
   return changed;
 }

@@ -1,14 +1,14 @@
-import { appendFileSync, mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { plainStyle, type Style } from '../../reports/format.ts';
-import { annotations, stepSummary } from '../../reports/gate/github.ts';
-import { endedLine, gateText, nameOfRun } from '../../reports/gate/text.ts';
-import { whyOf } from '../../reports/gate/words.ts';
-import { stopInWords, unhealthyInWords } from '../../reports/words/gate.ts';
-import type { GateEvent, GateResult } from '../../runner/campaigns/index.ts';
-import { ExpectedError, messageOf, privateFolder, writeNamedFile } from '../../runner/core/index.ts';
-import { tellCi } from '../ci-log.ts';
-import { styleFor } from '../write-reports.ts';
+import { appendFileSync, mkdirSync } from "node:fs";
+import { dirname } from "node:path";
+import { plainStyle, type Style } from "../../reports/format.ts";
+import { annotations, stepSummary } from "../../reports/gate/github.ts";
+import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
+import { whyOf } from "../../reports/gate/words.ts";
+import { stopInWords, unhealthyInWords } from "../../reports/words/gate.ts";
+import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
+import { ExpectedError, messageOf, privateFolder, writeNamedFile } from "../../runner/core/index.ts";
+import { tellCi } from "../ci-log.ts";
+import { styleFor } from "../write-reports.ts";
 
 /** Shows a gate as it goes. */
 export interface GateOutput {
@@ -17,7 +17,10 @@ export interface GateOutput {
 }
 
 /** A line for each run as it ends, and a table at the end; with `json`, one JSON object per line. */
-export async function gateOutput(out: NodeJS.WriteStream, { json, all }: { json: boolean; all: number }): Promise<GateOutput> {
+export async function gateOutput(
+  out: NodeJS.WriteStream,
+  { json, all }: { json: boolean; all: number },
+): Promise<GateOutput> {
   return json ? jsonOutput(out) : textOutput(out, all, (await styleFor(out)) ?? plainStyle);
 }
 
@@ -26,14 +29,17 @@ function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOut
   let done = 0;
   return {
     onEvent(event) {
-      if (event.type === 'ended') print(endedLine(event.ended, (done += 1), all, style));
-      if (event.type === 'waiting') print(style.faint(`  waiting until the environment is healthy: ${event.lacks.map(unhealthyInWords).join('; ')}`));
+      if (event.type === "ended") print(endedLine(event.ended, (done += 1), all, style));
+      if (event.type === "waiting")
+        print(
+          style.faint(`  waiting until the environment is healthy: ${event.lacks.map(unhealthyInWords).join("; ")}`),
+        );
       // Progress only matters when somebody is watching.
-      if (event.type === 'begun' && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
+      if (event.type === "begun" && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
     },
     end(result, paths) {
       out.write(`\n${gateText(result, style)}`);
-      if (paths.length > 0) out.write(`\n${paths.map((path) => `${path}\n`).join('')}`);
+      if (paths.length > 0) out.write(`\n${paths.map((path) => `${path}\n`).join("")}`);
     },
   };
 }
@@ -43,21 +49,35 @@ function jsonOutput(out: NodeJS.WriteStream): GateOutput {
   return {
     onEvent(event) {
       switch (event.type) {
-        case 'begun':
-          return print('run.begun', { drill: event.planned.drill.id, round: event.planned.round });
-        case 'ended': {
+        case "begun":
+          return print("run.begun", { drill: event.planned.drill.id, round: event.planned.round });
+        case "ended": {
           const { drill, round, run, exitCode, startedAt, tookMs, judged } = event.ended;
-          const slos = judged?.slos.map(({ name, verdict, measured, times }) => ({ name, verdict, measured, times })) ?? [];
-          return print('run.ended', { drill: drill.id, round, run, exitCode, startedAt, tookMs, why: whyOf(event.ended), slos });
+          const slos =
+            judged?.slos.map(({ name, verdict, measured, times }) => ({ name, verdict, measured, times })) ?? [];
+          return print("run.ended", {
+            drill: drill.id,
+            round,
+            run,
+            exitCode,
+            startedAt,
+            tookMs,
+            why: whyOf(event.ended),
+            slos,
+          });
         }
-        case 'waiting':
-          return print('waiting', { environment: event.environment, lacks: event.lacks.map(unhealthyInWords) });
-        case 'not-run':
-          return print('run.not-run', { drill: event.planned.drill.id, round: event.planned.round, why: stopInWords(event.stopped) });
+        case "waiting":
+          return print("waiting", { environment: event.environment, lacks: event.lacks.map(unhealthyInWords) });
+        case "not-run":
+          return print("run.not-run", {
+            drill: event.planned.drill.id,
+            round: event.planned.round,
+            why: stopInWords(event.stopped),
+          });
       }
     },
     end({ runs, notRun, ...rest }, paths) {
-      print('gate.ended', { ...rest, runs: runs.length, notRun: notRun.length, paths });
+      print("gate.ended", { ...rest, runs: runs.length, notRun: notRun.length, paths });
     },
   };
 }
@@ -66,7 +86,7 @@ function jsonOutput(out: NodeJS.WriteStream): GateOutput {
 export function requireWritable(path: string): void {
   try {
     mkdirSync(dirname(path), privateFolder);
-    writeNamedFile(path, '');
+    writeNamedFile(path, "");
   } catch (error) {
     throw new ExpectedError(`--junit ${path} can't be written: ${messageOf(error)}`);
   }
@@ -74,7 +94,7 @@ export function requireWritable(path: string): void {
 
 /** On GitHub Actions: writes the step summary, and annotates the drills' lines with what broke. */
 export function tellGitHub(result: GateResult, variables: NodeJS.ProcessEnv, out: NodeJS.WriteStream): void {
-  const summary = variables['GITHUB_STEP_SUMMARY'];
-  if (summary !== undefined && summary !== '') appendFileSync(summary, stepSummary(result));
-  if (variables['GITHUB_ACTIONS'] === 'true') for (const line of annotations(result)) tellCi(out, `${line}\n`);
+  const summary = variables["GITHUB_STEP_SUMMARY"];
+  if (summary !== undefined && summary !== "") appendFileSync(summary, stepSummary(result));
+  if (variables["GITHUB_ACTIONS"] === "true") for (const line of annotations(result)) tellCi(out, `${line}\n`);
 }

@@ -1,18 +1,18 @@
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { z } from 'zod';
-import type { GateResult } from '../../runner/campaigns/index.ts';
-import { ExpectedError, messageOf, privateFolder, replaceFile } from '../../runner/core/index.ts';
-import { isRunId, runId } from '../../runner/journal/index.ts';
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { z } from "zod";
+import type { GateResult } from "../../runner/campaigns/index.ts";
+import { ExpectedError, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import { isRunId, runId } from "../../runner/journal/index.ts";
 
-const fileName = 'gate.json';
+const fileName = "gate.json";
 
 const recordSchema = z.object({
   schemaVersion: z.literal(1),
   gate: z.string(),
   suite: z.string(),
   baselinePath: z.string(),
-  headline: z.string().default(''),
+  headline: z.string().default(""),
   exitCode: z.number().optional(),
   runs: z.array(z.object({ drill: z.string(), run: z.string(), exitCode: z.number(), measure: z.string() })),
 });
@@ -22,7 +22,7 @@ export type GateRecord = z.output<typeof recordSchema>;
 
 /** A gate's name: it sorts by time among the names of runs. */
 export function gateId(wallMs: number): string {
-  return runId('gate', wallMs);
+  return runId("gate", wallMs);
 }
 
 /** Makes the folder of a gate. @throws ExpectedError when that can't be done */
@@ -43,7 +43,15 @@ export function writeRecord(folder: string, result: GateResult, baselinePath: st
     ...rest,
     baselinePath,
     runs: runs.map(({ drill, round, run, exitCode, startedAt, tookMs, judged, lastWords }) => ({
-      drill: drill.id, round, run, exitCode, startedAt, tookMs, measure: drill.measure, verdict: judged?.verdict.value ?? null, headline: judged?.verdict.headline ?? lastWords,
+      drill: drill.id,
+      round,
+      run,
+      exitCode,
+      startedAt,
+      tookMs,
+      measure: drill.measure,
+      verdict: judged?.verdict.value ?? null,
+      headline: judged?.verdict.headline ?? lastWords,
     })),
     notRun: notRun.map(({ drill, round, why }) => ({ drill: drill.id, round, why })),
   };
@@ -60,10 +68,13 @@ export function writeRecord(folder: string, result: GateResult, baselinePath: st
  */
 export function readRecord(out: string, gate?: string): GateRecord {
   const name = gate ?? newest(out);
-  if (name === undefined) throw new ExpectedError(`there is no gate in ${out}; run one first: firedrill gate …, or specify its folder with --out`);
+  if (name === undefined)
+    throw new ExpectedError(
+      `there is no gate in ${out}; run one first: firedrill gate …, or specify its folder with --out`,
+    );
   const path = join(out, name, fileName);
   try {
-    return recordSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    return recordSchema.parse(JSON.parse(readFileSync(path, "utf8")));
   } catch (error) {
     throw new ExpectedError(`${path} is not a gate's record: ${messageOf(error)}; give the name of a gate in ${out}`);
   }
@@ -71,9 +82,12 @@ export function readRecord(out: string, gate?: string): GateRecord {
 
 function newest(out: string): string | undefined {
   try {
-    return readdirSync(out).filter((name) => isRunId(name) && name.includes('-gate-')).sort().at(-1);
+    return readdirSync(out)
+      .filter((name) => isRunId(name) && name.includes("-gate-"))
+      .sort()
+      .at(-1);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
 }

@@ -1,15 +1,15 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, openSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { EndedRun, GateRunner, Lack, PlannedRun } from '../../runner/campaigns/index.ts';
-import { exitCodes, ExpectedError, privateFile, realClock, seeded, type Rng } from '../../runner/core/index.ts';
-import { runId } from '../../runner/journal/index.ts';
-import { howToRecover, leftRuns } from '../../runner/recovery/index.ts';
-import { childEnd, exitNumber, thisProgram } from '../child.ts';
-import { drillWords } from '../drill-words.ts';
-import { judgedJustNow } from '../judged-run.ts';
-import type { Platforms } from './platforms.ts';
-import type { LoadedDrill } from './suite.ts';
+import { spawn, type ChildProcess } from "node:child_process";
+import { closeSync, openSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { EndedRun, GateRunner, Lack, PlannedRun } from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError, privateFile, realClock, seeded, type Rng } from "../../runner/core/index.ts";
+import { runId } from "../../runner/journal/index.ts";
+import { howToRecover, leftRuns } from "../../runner/recovery/index.ts";
+import { childEnd, exitNumber, thisProgram } from "../child.ts";
+import { drillWords } from "../drill-words.ts";
+import { judgedJustNow } from "../judged-run.ts";
+import type { Platforms } from "./platforms.ts";
+import type { LoadedDrill } from "./suite.ts";
 
 export interface SubprocessRunnerInput {
   readonly drills: readonly LoadedDrill[];
@@ -24,8 +24,8 @@ export interface SubprocessRunnerInput {
 }
 
 /**
- * Runs the drills of a gate. Each run is its own process, the same command that a user would type: its crash can't hurt other runs,
- * its exit code is reliable, and it keeps going and undoes its faults if the gate is killed.
+ * Runs the drills of a gate. Each run is its own process, the same command that a user would type: its crash can't hurt
+ * other runs, its exit code is reliable, and it keeps going and undoes its faults if the gate is killed.
  */
 export function subprocessRunner(input: SubprocessRunnerInput): GateRunner {
   const { platforms, out } = input;
@@ -38,25 +38,34 @@ export function subprocessRunner(input: SubprocessRunnerInput): GateRunner {
   };
 }
 
-function firedrill(args: readonly string[], stdio: ['ignore', number | 'pipe', number | 'pipe']): ChildProcess {
+function firedrill(args: readonly string[], stdio: ["ignore", number | "pipe", number | "pipe"]): ChildProcess {
   const [node, ...program] = thisProgram();
   // The gate writes the step's summary itself, one for all runs.
-  return spawn(node!, [...program, ...args], { stdio, env: { ...process.env, GITHUB_STEP_SUMMARY: '' } });
+  return spawn(node!, [...program, ...args], { stdio, env: { ...process.env, GITHUB_STEP_SUMMARY: "" } });
 }
 
-async function runOnce(planned: PlannedRun, signal: AbortSignal, { drills, platforms, out, folder, allowProtected }: SubprocessRunnerInput, rng: Rng): Promise<EndedRun> {
+async function runOnce(
+  planned: PlannedRun,
+  signal: AbortSignal,
+  { drills, platforms, out, folder, allowProtected }: SubprocessRunnerInput,
+  rng: Rng,
+): Promise<EndedRun> {
   const { drill } = planned;
   const { source, set } = drills.find((one) => one.drill === drill)!;
   const wallMs = realClock.wall();
   const startMs = realClock.now();
   const run = runId(drill.name, wallMs);
-  const words = drillWords({ drill: source, set, seed: Math.floor(rng.next() * 2 ** 32) }, platforms.get(drill.environment)!.flags, allowProtected);
+  const words = drillWords(
+    { drill: source, set, seed: Math.floor(rng.next() * 2 ** 32) },
+    platforms.get(drill.environment)!.flags,
+    allowProtected,
+  );
   const path = join(folder, `${run}.log`);
   // A file, not a pipe: the run must keep going and undo its faults if the gate is killed.
-  const log = openSync(path, 'wx', privateFile.mode);
-  const child = firedrill(['run', ...words, '--out', out, '--id', run, '--yes'], ['ignore', log, log]);
+  const log = openSync(path, "wx", privateFile.mode);
+  const child = firedrill(["run", ...words, "--out", out, "--id", run, "--yes"], ["ignore", log, log]);
   closeSync(log);
-  const ended = await childEnd(child, signal, 'SIGINT');
+  const ended = await childEnd(child, signal, "SIGINT");
   return {
     ...planned,
     run,
@@ -64,22 +73,23 @@ async function runOnce(planned: PlannedRun, signal: AbortSignal, { drills, platf
     startedAt: new Date(wallMs).toISOString(),
     tookMs: realClock.now() - startMs,
     judged: (await judgedJustNow(join(out, run))) ?? null,
-    lastWords: lastWordsOf(readFileSync(path, 'utf8'), ended.killedBy),
+    lastWords: lastWordsOf(readFileSync(path, "utf8"), ended.killedBy),
   };
 }
 
 function lastWordsOf(log: string, killedBy: NodeJS.Signals | null): string {
   if (killedBy !== null) return `killed by ${killedBy}`;
-  return log.trim().split('\n').at(-1) ?? '';
+  return log.trim().split("\n").at(-1) ?? "";
 }
 
 async function look(flags: readonly string[], signal: AbortSignal): Promise<readonly Lack[]> {
-  const child = firedrill(['health', '--json', ...flags], ['ignore', 'pipe', 'pipe']);
-  let [stdout, stderr] = ['', ''];
-  child.stdout!.setEncoding('utf8').on('data', (text: string) => void (stdout += text));
-  child.stderr!.setEncoding('utf8').on('data', (text: string) => void (stderr += text));
-  const { code } = await childEnd(child, signal, 'SIGKILL');
+  const child = firedrill(["health", "--json", ...flags], ["ignore", "pipe", "pipe"]);
+  let [stdout, stderr] = ["", ""];
+  child.stdout!.setEncoding("utf8").on("data", (text: string) => void (stdout += text));
+  child.stderr!.setEncoding("utf8").on("data", (text: string) => void (stderr += text));
+  const { code } = await childEnd(child, signal, "SIGKILL");
   const told: readonly (number | null)[] = [exitCodes.held, exitCodes.inconclusive];
-  if (stdout === '' || !told.includes(code)) throw new ExpectedError(stderr.trim().split('\n').at(-1) || `firedrill health exited with code ${code}`);
+  if (stdout === "" || !told.includes(code))
+    throw new ExpectedError(stderr.trim().split("\n").at(-1) || `firedrill health exited with code ${code}`);
   return (JSON.parse(stdout) as { lacks: readonly Lack[] }).lacks;
 }

@@ -1,18 +1,18 @@
-import { existsSync } from 'node:fs';
-import { basename, dirname, join, relative, resolve } from 'node:path';
-import { measureOf, type GateDrill, type Place } from '../../runner/campaigns/index.ts';
-import { ExpectedError } from '../../runner/core/index.ts';
-import type { Kinds } from '../../runner/kinds/index.ts';
-import { findDrill } from '../../scenarios/find.ts';
-import { isSuite, loadSuite, suiteOf } from '../../scenarios/load-suite.ts';
-import { sloLines } from '../../scenarios/places.ts';
-import { FileRefused, readText } from '../../scenarios/read-file.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { settingTexts } from '../../scenarios/settings.ts';
-import type { Suite, SuiteDrill } from '../../scenarios/suite.ts';
-import { sizeLimitBytes } from '../../scenarios/yaml-tree.ts';
-import { chooseDrill } from '../drill.ts';
-import { repositoryTop } from './git.ts';
+import { existsSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { measureOf, type GateDrill, type Place } from "../../runner/campaigns/index.ts";
+import { ExpectedError } from "../../runner/core/index.ts";
+import type { Kinds } from "../../runner/kinds/index.ts";
+import { findDrill } from "../../scenarios/find.ts";
+import { isSuite, loadSuite, suiteOf } from "../../scenarios/load-suite.ts";
+import { sloLines } from "../../scenarios/places.ts";
+import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { settingTexts } from "../../scenarios/settings.ts";
+import type { Suite, SuiteDrill } from "../../scenarios/suite.ts";
+import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
+import { chooseDrill } from "../drill.ts";
+import { repositoryTop } from "./git.ts";
 
 /** What the user has asked a gate to run. */
 export interface ChosenSuite {
@@ -31,11 +31,11 @@ export interface ChosenSuite {
 export async function chooseSuite(what: readonly string[]): Promise<ChosenSuite> {
   const suites = await Promise.all(what.map(suiteText));
   const index = suites.findIndex((text) => text !== undefined);
-  if (index === -1) return { suite: suiteOf(what), file: undefined, baselinePath: 'firedrill.baseline.json' };
+  if (index === -1) return { suite: suiteOf(what), file: undefined, baselinePath: "firedrill.baseline.json" };
   if (what.length > 1) throw new ExpectedError(`${what[index]} is a suite; give one suite, or drills, not both`);
   const file = what[0]!;
   const suite = loadSuite(suites[0]!, file);
-  const beside = `${basename(file).replace(/\.ya?ml$/, '')}.baseline.json`;
+  const beside = `${basename(file).replace(/\.ya?ml$/, "")}.baseline.json`;
   return { suite, file, baselinePath: join(dirname(file), suite.baseline ?? beside) };
 }
 
@@ -68,15 +68,24 @@ export interface LoadedDrill {
  * @param repeat overrides the suite's
  * @throws ScenarioError, ExpectedError
  */
-export async function loadDrills({ suite, file }: ChosenSuite, kinds: Kinds, repeat: number | undefined): Promise<LoadedDrill[]> {
-  const folder = file === undefined ? '.' : dirname(file);
-  const top = (await repositoryTop(folder)) ?? resolve('.');
+export async function loadDrills(
+  { suite, file }: ChosenSuite,
+  kinds: Kinds,
+  repeat: number | undefined,
+): Promise<LoadedDrill[]> {
+  const folder = file === undefined ? "." : dirname(file);
+  const top = (await repositoryTop(folder)) ?? resolve(".");
   return Promise.all(
     suite.drills.map(async (listed) => {
       const source = sourceOf(listed, folder);
       const set = settingTexts(listed.set);
       const { scenario } = await chooseDrill(source, kinds, { set });
-      return { drill: await gateDrill({ suite, listed, scenario, source, suiteFile: file, top, repeat }), scenario, source, set };
+      return {
+        drill: await gateDrill({ suite, listed, scenario, source, suiteFile: file, top, repeat }),
+        scenario,
+        source,
+        set,
+      };
     }),
   );
 }
@@ -99,9 +108,12 @@ interface DrillInput {
 
 async function gateDrill({ suite, listed, scenario, source, suiteFile, top, repeat }: DrillInput): Promise<GateDrill> {
   const { file, text } = await findDrill(source);
-  const place: Place = suiteFile === undefined || listed.line === null ? { file: fromTop(file, top), line: 1 } : { file: fromTop(suiteFile, top), line: listed.line };
+  const place: Place =
+    suiteFile === undefined || listed.line === null
+      ? { file: fromTop(file, top), line: 1 }
+      : { file: fromTop(suiteFile, top), line: listed.line };
   // A drill from an installed catalogue is not part of any diff that could be annotated.
-  const isOurs = !fromTop(file, top).startsWith('..') && !file.split('/').includes('node_modules');
+  const isOurs = !fromTop(file, top).startsWith("..") && !file.split("/").includes("node_modules");
   return {
     id: listed.id,
     name: scenario.name,

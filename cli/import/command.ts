@@ -1,15 +1,15 @@
-import { existsSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { parse } from 'yaml';
-import { exitCodes, ExpectedError, messageOf } from '../../runner/core/index.ts';
-import { loadKinds } from '../../runner/kinds/index.ts';
-import { loadScenario, ScenarioError } from '../../scenarios/load.ts';
-import { FileRefused, readText } from '../../scenarios/read-file.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { convert } from './convert.ts';
-import { drillText } from './drill-text.ts';
-import type { Experiment } from './experiment.ts';
+import { existsSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
+import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { convert } from "./convert.ts";
+import { drillText } from "./drill-text.ts";
+import type { Experiment } from "./experiment.ts";
 
 const mostBytes = 1_000_000;
 const say = (line: string): void => void process.stdout.write(`${visibleLines(line)}\n`);
@@ -26,7 +26,10 @@ export async function importCommand(files: readonly string[], { to }: { readonly
   let isWhole = true;
   for (const file of files) {
     const { experiments, left } = convert(await textOf(file), file);
-    if (experiments.length === 0) throw new ExpectedError(`${file} has no Chaos Toolkit, LitmusChaos (ChaosEngine), Chaos Mesh or AWS FIS experiment`);
+    if (experiments.length === 0)
+      throw new ExpectedError(
+        `${file} has no Chaos Toolkit, LitmusChaos (ChaosEngine), Chaos Mesh or AWS FIS experiment`,
+      );
     for (const experiment of experiments) {
       if (experiment.faults.length === 0) {
         isWhole = false;
@@ -38,7 +41,7 @@ export async function importCommand(files: readonly string[], { to }: { readonly
       const text = drillText(named);
       const parameters = Object.keys((parse(text) as { parameters?: object }).parameters ?? {});
       // A URL is valid wherever an experiment may have a variable.
-      const set = Object.fromEntries(parameters.map((one) => [one, 'http://a/']));
+      const set = Object.fromEntries(parameters.map((one) => [one, "http://a/"]));
       const wrong = problemOf(() => loadScenario(text, { file: path, vocabulary, set }));
       if (wrong !== undefined) {
         isWhole = false;
@@ -47,7 +50,7 @@ export async function importCommand(files: readonly string[], { to }: { readonly
       }
       await write(to, path, text);
       say(`${path}: ${summary(named)}`);
-      if (parameters.length > 0) say(`  run it with ${parameters.map((one) => `--set ${one}=…`).join(' ')}`);
+      if (parameters.length > 0) say(`  run it with ${parameters.map((one) => `--set ${one}=…`).join(" ")}`);
       for (const remark of named.remarks) say(`  ${remark}`);
     }
     for (const { line, path, why } of left) say(`${file}:${line}: not carried over: ${path}: ${why}`);
@@ -67,8 +70,11 @@ function problemOf(load: () => void): string | undefined {
 }
 
 function summary({ faults, probes }: Experiment): string {
-  const watched = probes.length === 0 ? 'a default probe and SLO were added: check that they suit you' : `${probes.length} of its probes`;
-  return `${faults.map(({ piece }) => piece.kind).join(', ')}; ${watched}`;
+  const watched =
+    probes.length === 0
+      ? "a default probe and SLO were added: check that they suit you"
+      : `${probes.length} of its probes`;
+  return `${faults.map(({ piece }) => piece.kind).join(", ")}; ${watched}`;
 }
 
 async function textOf(file: string): Promise<string> {
@@ -91,7 +97,7 @@ async function write(folder: string, path: string, text: string): Promise<void> 
   if (existsSync(path)) throw new ExpectedError(`${path} already exists; give another folder with --to, or remove it`);
   try {
     await mkdir(folder, { recursive: true });
-    await writeFile(path, text, { flag: 'wx' });
+    await writeFile(path, text, { flag: "wx" });
   } catch (error) {
     throw new ExpectedError(`${path} can't be written: ${messageOf(error)}`, undefined, { cause: error });
   }

@@ -1,13 +1,13 @@
-import { isMapping } from '../../scenarios/parameters.ts';
-import { identifierOf } from './experiment.ts';
-import type { Part } from './source.ts';
+import { isMapping } from "../../scenarios/parameters.ts";
+import { identifierOf } from "./experiment.ts";
+import type { Part } from "./source.ts";
 
 type Document = Readonly<Record<string, unknown>>;
 
 /** The prefix that marks a string as a parameter: no file contains it by accident. */
-const mark = '\u0001';
+const mark = "\u0001";
 /** The keys that may be parameters: their values are strings, used as they are. */
-const texts: ReadonlySet<string> = new Set(['az', 'instance_id', 'instance_ids', 'name', 'ns', 'url', 'Values']);
+const texts: ReadonlySet<string> = new Set(["az", "instance_id", "instance_ids", "name", "ns", "url", "Values"]);
 
 /** The parameter that a text stands for. */
 export function parameterIn(text: string): string | undefined {
@@ -15,9 +15,10 @@ export function parameterIn(text: string): string | undefined {
 }
 
 /** A variable without a value, in a place where a drill can't have a parameter. */
-export function unknownIn(value: unknown, key = ''): string | undefined {
-  if (typeof value === 'string') return /\$\{[^}]*\}/.exec(value)?.[0] ?? (texts.has(key) ? undefined : parameterIn(value));
-  if (typeof value !== 'object' || value === null) return undefined;
+export function unknownIn(value: unknown, key = ""): string | undefined {
+  if (typeof value === "string")
+    return /\$\{[^}]*\}/.exec(value)?.[0] ?? (texts.has(key) ? undefined : parameterIn(value));
+  if (typeof value !== "object" || value === null) return undefined;
   for (const [own, item] of Object.entries(value)) {
     const found = unknownIn(item, Array.isArray(value) ? key : own);
     if (found !== undefined) return found;
@@ -25,38 +26,55 @@ export function unknownIn(value: unknown, key = ''): string | undefined {
   return undefined;
 }
 
-/** An experiment of the Chaos Toolkit with the values of its own `configuration` in place of `${name}`; any other document as it is. */
+/**
+ * An experiment of the Chaos Toolkit with the values of its own `configuration` in place of `${name}`; any other
+ * document as it is.
+ */
 export function withConfiguration(document: Document): Document {
   const { configuration, method } = document;
   if (!isMapping(configuration) || !Array.isArray(method)) return document;
-  const known = new Map(Object.entries(configuration).flatMap(([name, value]) => (valueOf(value) === undefined ? [] : [[name, valueOf(value)] as const])));
+  const known = new Map(
+    Object.entries(configuration).flatMap(([name, value]) =>
+      valueOf(value) === undefined ? [] : [[name, valueOf(value)] as const],
+    ),
+  );
   const asked = new Set(Object.keys(configuration).filter((name) => isAsked(configuration[name])));
   const fill = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(fill);
     if (isMapping(value)) return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, fill(item)]));
-    if (typeof value !== 'string') return value;
+    if (typeof value !== "string") return value;
     // A variable on its own keeps its type: a number stays a number.
     const alone = /^\$\{(\w+)\}$/.exec(value)?.[1];
     if (alone !== undefined && known.has(alone)) return known.get(alone);
-    if (alone !== undefined && asked.has(alone)) return `${mark}${identifierOf(alone, 'value')}`;
+    if (alone !== undefined && asked.has(alone)) return `${mark}${identifierOf(alone, "value")}`;
     return value.replaceAll(/\$\{(\w+)\}/g, (text, name: string) => (known.has(name) ? String(known.get(name)) : text));
   };
-  return { ...document, ...Object.fromEntries(['steady-state-hypothesis', 'method'].filter((key) => key in document).map((key) => [key, fill(document[key])])) };
+  return {
+    ...document,
+    ...Object.fromEntries(
+      ["steady-state-hypothesis", "method"].filter((key) => key in document).map((key) => [key, fill(document[key])]),
+    ),
+  };
 }
 
 /** Reports the values that may differ when the toolkit runs it. */
 export function leaveConfiguration(root: Part): void {
-  for (const { part } of root.items('configuration')) {
+  for (const { part } of root.items("configuration")) {
     if (!isMapping(part.value) || isAsked(part.value)) part.take();
-    else part.leave(valueOf(part.value) === undefined ? 'the toolkit looks its value up at run time: write the value here' : 'its default is used, not the environment variable');
+    else
+      part.leave(
+        valueOf(part.value) === undefined
+          ? "the toolkit looks its value up at run time: write the value here"
+          : "its default is used, not the environment variable",
+      );
   }
 }
 
 /** The toolkit reads it from an environment variable, with no default. */
 function isAsked(given: unknown): boolean {
-  return isMapping(given) && given['type'] === 'env' && given['default'] === undefined;
+  return isMapping(given) && given["type"] === "env" && given["default"] === undefined;
 }
 
 function valueOf(given: unknown): unknown {
-  return isMapping(given) ? (given['type'] === 'env' ? given['default'] : undefined) : given;
+  return isMapping(given) ? (given["type"] === "env" ? given["default"] : undefined) : given;
 }

@@ -1,22 +1,25 @@
-import { stringify } from 'yaml';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { isMapping, reference } from '../../scenarios/parameters.ts';
-import { parameterIn } from './configuration.ts';
-import { identifierOf, isOverAtOnce, type Experiment, type Piece, type Step } from './experiment.ts';
+import { stringify } from "yaml";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { isMapping, reference } from "../../scenarios/parameters.ts";
+import { parameterIn } from "./configuration.ts";
+import { identifierOf, isOverAtOnce, type Experiment, type Piece, type Step } from "./experiment.ts";
 
 const recoversWithinMs = 5 * 60_000;
 
 /** The text of a drill's file. */
 export function drillText({ name, title, why, tags, faults, probes, remarks }: Experiment): string {
-  const watched = probes.length > 0 ? probes : [...new Map(faults.map(({ piece }) => watching(piece)).map((one) => [one.name, one])).values()];
-  const names = distinct(watched.map((one) => identifierOf(one.name, 'probe')));
+  const watched =
+    probes.length > 0
+      ? probes
+      : [...new Map(faults.map(({ piece }) => watching(piece)).map((one) => [one.name, one])).values()];
+  const names = distinct(watched.map((one) => identifierOf(one.name, "probe")));
   const ids = distinct(faults.map((one) => identifierOf(one.name, one.piece.kind)));
   const titles = distinct(watched.map((one) => one.name));
   const lengthsMs = faults.map(lengthOf);
   const withinMs = recoversWithinMs + Math.max(...lengthsMs);
   const drill = {
     probes: Object.fromEntries(watched.map(({ piece }, index) => [names[index], piece])),
-    baseline: { for: '10s' },
+    baseline: { for: "10s" },
     faults: faults.map(({ piece: { kind, ...rest }, atMs }, index) => ({
       id: ids[index],
       kind,
@@ -26,10 +29,14 @@ export function drillText({ name, title, why, tags, faults, probes, remarks }: E
       ...(faults.length > 1 && { overlaps: true }),
       ...rest,
     })),
-    slos: watched.map((one, index) => ({ name: titles[index], probe: names[index], ...('objective' in one && one.objective ? one.objective : { recoversWithin: formatDuration(withinMs) }) })),
-    recovery: { timeout: formatDuration(withinMs + recoversWithinMs), stableFor: '10s' },
+    slos: watched.map((one, index) => ({
+      name: titles[index],
+      probe: names[index],
+      ...("objective" in one && one.objective ? one.objective : { recoversWithin: formatDuration(withinMs) }),
+    })),
+    recovery: { timeout: formatDuration(withinMs + recoversWithinMs), stableFor: "10s" },
   };
-  const comment = remarks.map((text) => `# ${text.replaceAll(/\s+/g, ' ')}\n`).join('');
+  const comment = remarks.map((text) => `# ${text.replaceAll(/\s+/g, " ")}\n`).join("");
   const parameters: Record<string, object> = {};
   const rest = asTexts(drill, parameters) as object;
   const head = asTexts({ name, title, why, ...(tags.length > 0 && { tags }) }, {}) as object;
@@ -40,25 +47,37 @@ function lengthOf({ piece, lastsMs = 0 }: Step): number {
   return isOverAtOnce(piece) ? 0 : lastsMs;
 }
 
-/** Escapes foreign strings so that none is read as a drill parameter, except the marked ones: those are added to `parameters`. */
+/**
+ * Escapes foreign strings so that none is read as a drill parameter, except the marked ones: those are added to
+ * `parameters`.
+ */
 function asTexts(value: unknown, parameters: Record<string, object>): unknown {
-  if (typeof value === 'string') {
+  if (typeof value === "string") {
     const name = parameterIn(value);
-    if (name === undefined) return value.startsWith('$$') || reference.test(value) ? `$${value}` : value;
+    if (name === undefined) return value.startsWith("$$") || reference.test(value) ? `$${value}` : value;
     parameters[name] = { description: "from the experiment's configuration" };
     return `$${name}`;
   }
   if (Array.isArray(value)) return value.map((item) => asTexts(item, parameters));
-  return isMapping(value) ? Object.fromEntries(Object.entries(value).map(([key, item]) => [key, asTexts(item, parameters)])) : value;
+  return isMapping(value)
+    ? Object.fromEntries(Object.entries(value).map(([key, item]) => [key, asTexts(item, parameters)]))
+    : value;
 }
 
 /** The default probe for such a fault, used when none of the experiment's probes could be carried over. */
 function watching({ kind, select = {} }: Piece): { name: string; piece: Piece } {
   const { namespace, labels, owner } = select;
-  const where = parameterIn(String(namespace)) === undefined ? ` in ${String(namespace)}` : '';
-  if (namespace !== undefined) return { name: `pods${where} are ready`, piece: { kind: 'pods-ready', select: { namespace, ...(owner === undefined ? {} : { owner }), ...(labels === undefined ? {} : { labels }) } } };
-  if (kind.startsWith('node-')) return { name: 'nodes are ready', piece: { kind: 'nodes-ready' } };
-  return { name: 'instances run', piece: { kind: 'instances-running' } };
+  const where = parameterIn(String(namespace)) === undefined ? ` in ${String(namespace)}` : "";
+  if (namespace !== undefined)
+    return {
+      name: `pods${where} are ready`,
+      piece: {
+        kind: "pods-ready",
+        select: { namespace, ...(owner === undefined ? {} : { owner }), ...(labels === undefined ? {} : { labels }) },
+      },
+    };
+  if (kind.startsWith("node-")) return { name: "nodes are ready", piece: { kind: "nodes-ready" } };
+  return { name: "instances run", piece: { kind: "instances-running" } };
 }
 
 /** Adds a number to duplicates. */

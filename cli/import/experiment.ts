@@ -1,4 +1,4 @@
-import { parseDuration } from '../../scenarios/duration.ts';
+import { parseDuration } from "../../scenarios/duration.ts";
 
 /** A fault or a probe as a drill has it, without its name. */
 export interface Piece {
@@ -35,36 +35,63 @@ export function lengthMs(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text) * 1_000;
   const iso = /^P(?:(\d+)D)?T?(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?$/.exec(text);
-  if (iso && text.length > 2) return [86_400, 3_600, 60, 1].reduce((sum, seconds, index) => sum + Number(iso[index + 1] ?? 0) * seconds * 1_000, 0);
+  if (iso && text.length > 2)
+    return [86_400, 3_600, 60, 1].reduce(
+      (sum, seconds, index) => sum + Number(iso[index + 1] ?? 0) * seconds * 1_000,
+      0,
+    );
   return parseDuration(text);
 }
 
 /** `app=web,tier=front`; undefined for anything but equality selectors. */
 export function labelsIn(text: string | undefined): Record<string, string> | undefined {
   if (text === undefined) return undefined;
-  const pairs = text.split(',').map((part) => /^([^=!\s()]+)\s*={1,2}\s*([^=!\s()]+)$/.exec(part.trim()));
-  return pairs.every((pair) => pair !== null) ? Object.fromEntries(pairs.map((pair) => [pair[1]!, pair[2]!])) : undefined;
+  const pairs = text.split(",").map((part) => /^([^=!\s()]+)\s*={1,2}\s*([^=!\s()]+)$/.exec(part.trim()));
+  return pairs.every((pair) => pair !== null)
+    ? Object.fromEntries(pairs.map((pair) => [pair[1]!, pair[2]!]))
+    : undefined;
 }
 
 /** A valid drill name: lowercase letters, digits and dashes. */
 export function identifierOf(text: string, otherwise: string): string {
-  const name = text.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-').replaceAll(/^[^a-z]+|-+$/g, '').slice(0, 50).replace(/-+$/, '');
+  const name = text
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, "-")
+    .replaceAll(/^[^a-z]+|-+$/g, "")
+    .slice(0, 50)
+    .replace(/-+$/, "");
   return name || otherwise;
 }
 
 /** Kills and restarts: they end by themselves. */
-const atOnce: ReadonlySet<string> = new Set(['pod-kill', 'container-signal', 'instance-reboot', 'instance-terminate', 'node-loss', 'process-kill', 'rollout-restart']);
+const atOnce: ReadonlySet<string> = new Set([
+  "pod-kill",
+  "container-signal",
+  "instance-reboot",
+  "instance-terminate",
+  "node-loss",
+  "process-kill",
+  "rollout-restart",
+]);
 
 export function isOverAtOnce({ kind, spec }: Piece): boolean {
-  return atOnce.has(kind) || (kind === 'chaos-mesh' && (spec as { action?: unknown }).action === 'container-kill');
+  return atOnce.has(kind) || (kind === "chaos-mesh" && (spec as { action?: unknown }).action === "container-kill");
 }
 
 /** With more, the drill would be mostly faults. */
 const mostRepeats = 20;
 
-export function repeated(step: Step, { everyMs, times }: { readonly everyMs: number; readonly times: number }, remarks: Set<string>): Step[] {
-  if (times > mostRepeats) remarks.add(`${step.name} happens ${times} times in the original, and ${mostRepeats} times in the drill`);
-  return Array.from({ length: Math.min(times, mostRepeats) }, (_, index) => ({ ...step, atMs: step.atMs + index * everyMs }));
+export function repeated(
+  step: Step,
+  { everyMs, times }: { readonly everyMs: number; readonly times: number },
+  remarks: Set<string>,
+): Step[] {
+  if (times > mostRepeats)
+    remarks.add(`${step.name} happens ${times} times in the original, and ${mostRepeats} times in the drill`);
+  return Array.from({ length: Math.min(times, mostRepeats) }, (_, index) => ({
+    ...step,
+    atMs: step.atMs + index * everyMs,
+  }));
 }
 
 const endlessMs = 5 * 60_000;
@@ -72,7 +99,9 @@ const endlessMs = 5 * 60_000;
 /** Gives an end to faults that have none in the original. */
 export function ended(experiment: Experiment): Experiment {
   const isEndless = ({ piece, lastsMs = Infinity }: Step): boolean => lastsMs === Infinity && !isOverAtOnce(piece);
-  const remarks = experiment.faults.filter(isEndless).map(({ name }) => `${name} has no end in the original, and lasts 5 minutes in the drill: adjust its for key`);
+  const remarks = experiment.faults
+    .filter(isEndless)
+    .map(({ name }) => `${name} has no end in the original, and lasts 5 minutes in the drill: adjust its for key`);
   const faults = experiment.faults.map((step) => (isEndless(step) ? { ...step, lastsMs: endlessMs } : step));
   return { ...experiment, faults, remarks: [...experiment.remarks, ...new Set(remarks)] };
 }
@@ -83,5 +112,6 @@ export function throttled(loadPercent: number): { readonly to: string } {
 }
 
 export const otherClouds = "firedrill can only reach this cloud's machines over ssh, and can't power them off";
-export const atLeastOne = 'a share that comes to less than one target hits one in the drill, but none in the original';
-export const throttleRemark = "CPU time is reduced by lowering the container's CPU limit, not by running busy processes in it: the container needs a limit and some load";
+export const atLeastOne = "a share that comes to less than one target hits one in the drill, but none in the original";
+export const throttleRemark =
+  "CPU time is reduced by lowering the container's CPU limit, not by running busy processes in it: the container needs a limit and some load";

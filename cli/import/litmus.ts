@@ -1,6 +1,17 @@
-import { identifierOf, labelsIn, otherClouds, repeated, throttled, throttleRemark, type Carried, type Experiment, type Piece, type Step } from './experiment.ts';
-import { podsOf } from './litmus-targets.ts';
-import type { Part } from './source.ts';
+import {
+  identifierOf,
+  labelsIn,
+  otherClouds,
+  repeated,
+  throttled,
+  throttleRemark,
+  type Carried,
+  type Experiment,
+  type Piece,
+  type Step,
+} from "./experiment.ts";
+import { podsOf } from "./litmus-targets.ts";
+import type { Part } from "./source.ts";
 
 /** The settings of one experiment in an engine. */
 interface Told {
@@ -14,16 +25,25 @@ interface Fault {
   readonly seconds: number;
   readonly everySeconds?: number;
   /** @param select the pods; unused when it targets something else */
-  make(told: Told, select: NonNullable<Piece['select']>): Carried;
+  make(told: Told, select: NonNullable<Piece["select"]>): Carried;
   readonly onPods?: true;
 }
 
 /** What is done to each packet that leaves a pod, in Chaos Mesh's terms. */
-const packets: Readonly<Record<string, (value: Told['value']) => object>> = {
-  'pod-network-latency': (value) => ({ action: 'delay', delay: { latency: `${value('NETWORK_LATENCY') ?? '2000'}ms`, jitter: `${value('JITTER') ?? '0'}ms` } }),
-  'pod-network-loss': (value) => ({ action: 'loss', loss: { loss: value('NETWORK_PACKET_LOSS_PERCENTAGE') ?? '100' } }),
-  'pod-network-corruption': (value) => ({ action: 'corrupt', corrupt: { corrupt: value('NETWORK_PACKET_CORRUPTION_PERCENTAGE') ?? '100' } }),
-  'pod-network-duplication': (value) => ({ action: 'duplicate', duplicate: { duplicate: value('NETWORK_PACKET_DUPLICATION_PERCENTAGE') ?? '100' } }),
+const packets: Readonly<Record<string, (value: Told["value"]) => object>> = {
+  "pod-network-latency": (value) => ({
+    action: "delay",
+    delay: { latency: `${value("NETWORK_LATENCY") ?? "2000"}ms`, jitter: `${value("JITTER") ?? "0"}ms` },
+  }),
+  "pod-network-loss": (value) => ({ action: "loss", loss: { loss: value("NETWORK_PACKET_LOSS_PERCENTAGE") ?? "100" } }),
+  "pod-network-corruption": (value) => ({
+    action: "corrupt",
+    corrupt: { corrupt: value("NETWORK_PACKET_CORRUPTION_PERCENTAGE") ?? "100" },
+  }),
+  "pod-network-duplication": (value) => ({
+    action: "duplicate",
+    duplicate: { duplicate: value("NETWORK_PACKET_DUPLICATION_PERCENTAGE") ?? "100" },
+  }),
 };
 
 function onPackets(name: string): Fault {
@@ -31,197 +51,309 @@ function onPackets(name: string): Fault {
     seconds: 60,
     onPods: true,
     make({ value, remarks }, select) {
-      if (value('SOURCE_PORTS') !== undefined || value('DESTINATION_PORTS') !== undefined) return 'it affects only some ports, and Chaos Mesh, which does this for a drill, would hit all';
-      const externalTargets = [value('DESTINATION_IPS'), value('DESTINATION_HOSTS')].flatMap((text) => text?.split(',').map((one) => one.trim()) ?? []);
-      if (externalTargets.some((one) => one.includes('|'))) return 'it affects only some ports of its destinations: write them as Chaos Mesh does, under externalTargets';
-      const device = value('NETWORK_INTERFACE') ?? 'eth0';
+      if (value("SOURCE_PORTS") !== undefined || value("DESTINATION_PORTS") !== undefined)
+        return "it affects only some ports, and Chaos Mesh, which does this for a drill, would hit all";
+      const externalTargets = [value("DESTINATION_IPS"), value("DESTINATION_HOSTS")].flatMap(
+        (text) => text?.split(",").map((one) => one.trim()) ?? [],
+      );
+      if (externalTargets.some((one) => one.includes("|")))
+        return "it affects only some ports of its destinations: write them as Chaos Mesh does, under externalTargets";
+      const device = value("NETWORK_INTERFACE") ?? "eth0";
       remarks.add(`${name} is injected by Chaos Mesh, which must be installed in the cluster`);
-      return { kind: 'chaos-mesh', chaos: 'NetworkChaos', spec: { ...packets[name]!(value), direction: 'to', ...(externalTargets.length > 0 && { externalTargets }), ...(device !== 'eth0' && { device }) }, select };
+      return {
+        kind: "chaos-mesh",
+        chaos: "NetworkChaos",
+        spec: {
+          ...packets[name]!(value),
+          direction: "to",
+          ...(externalTargets.length > 0 && { externalTargets }),
+          ...(device !== "eth0" && { device }),
+        },
+        select,
+      };
     },
   };
 }
 
 const faults: Readonly<Record<string, Fault>> = {
   ...Object.fromEntries(Object.keys(packets).map((name) => [name, onPackets(name)])),
-  'pod-delete': { seconds: 15, everySeconds: 5, onPods: true, make: ({ value }, select) => ({ kind: 'pod-kill', ...(value('FORCE') === 'false' ? {} : { graceSeconds: 0 }), select }) },
-  'container-kill': {
+  "pod-delete": {
+    seconds: 15,
+    everySeconds: 5,
+    onPods: true,
+    make: ({ value }, select) => ({
+      kind: "pod-kill",
+      ...(value("FORCE") === "false" ? {} : { graceSeconds: 0 }),
+      select,
+    }),
+  },
+  "container-kill": {
     seconds: 20,
     everySeconds: 10,
     onPods: true,
     make({ value, remarks }, select) {
-      remarks.add('a container is killed by a signal to its processes: its image needs a shell, and an init such as tini');
-      return { kind: 'container-signal', signal: value('SIGNAL')?.replace(/^SIG/, '') ?? 'KILL', ...containerOf(value), select };
+      remarks.add(
+        "a container is killed by a signal to its processes: its image needs a shell, and an init such as tini",
+      );
+      return {
+        kind: "container-signal",
+        signal: value("SIGNAL")?.replace(/^SIG/, "") ?? "KILL",
+        ...containerOf(value),
+        select,
+      };
     },
   },
-  'pod-cpu-hog': {
+  "pod-cpu-hog": {
     seconds: 60,
     onPods: true,
     make({ value, remarks }, select) {
-      value('CPU_CORES');
+      value("CPU_CORES");
       remarks.add(throttleRemark);
-      return { kind: 'cpu-throttle', ...throttled(Number(value('CPU_LOAD') ?? 100)), ...containerOf(value), select };
+      return { kind: "cpu-throttle", ...throttled(Number(value("CPU_LOAD") ?? 100)), ...containerOf(value), select };
     },
   },
-  'pod-network-partition': {
+  "pod-network-partition": {
     seconds: 60,
     onPods: true,
     make({ value }, select) {
-      if (['DESTINATION_IPS', 'DESTINATION_HOSTS', 'PORTS', 'POD_SELECTOR', 'NAMESPACE_SELECTOR'].some((name) => value(name) !== undefined)) return 'network-deny cuts pods off from everything, but this only from some peers: it would break more';
-      const direction = value('POLICY_TYPES') ?? 'all';
+      if (
+        ["DESTINATION_IPS", "DESTINATION_HOSTS", "PORTS", "POD_SELECTOR", "NAMESPACE_SELECTOR"].some(
+          (name) => value(name) !== undefined,
+        )
+      )
+        return "network-deny cuts pods off from everything, but this only from some peers: it would break more";
+      const direction = value("POLICY_TYPES") ?? "all";
       // The policy applies to all pods with the labels, whatever their workload.
       const { owner, ...rest } = select;
-      return { kind: 'network-deny', direction: direction === 'all' ? 'both' : direction, select: { ...rest, ...(rest['labels'] === undefined && { owner }), pick: 'all' } };
+      return {
+        kind: "network-deny",
+        direction: direction === "all" ? "both" : direction,
+        select: { ...rest, ...(rest["labels"] === undefined && { owner }), pick: "all" },
+      };
     },
   },
-  'pod-autoscaler': {
+  "pod-autoscaler": {
     seconds: 60,
     onPods: true,
     make({ value }, select) {
-      if (!String(select['owner']).startsWith('deployment/')) return 'deployment-scale only works on Deployments';
-      return { kind: 'deployment-scale', to: Number(value('REPLICA_COUNT') ?? 5), select: { ...select, pick: share(value('APP_AFFECTED_PERC') ?? '100') } };
+      if (!String(select["owner"]).startsWith("deployment/")) return "deployment-scale only works on Deployments";
+      return {
+        kind: "deployment-scale",
+        to: Number(value("REPLICA_COUNT") ?? 5),
+        select: { ...select, pick: share(value("APP_AFFECTED_PERC") ?? "100") },
+      };
     },
   },
-  'node-drain': {
+  "node-drain": {
     seconds: 60,
     make({ value }) {
-      const labels = labelsIn(value('NODE_LABEL'));
-      const node = value('TARGET_NODE');
-      if (node === undefined && !labels) return 'it drains a node that one of its pods is on, and a drill selects nodes by name, labels or zone';
-      return { kind: 'node-drain', select: node === undefined ? { labels, pick: 1 } : { node } };
+      const labels = labelsIn(value("NODE_LABEL"));
+      const node = value("TARGET_NODE");
+      if (node === undefined && !labels)
+        return "it drains a node that one of its pods is on, and a drill selects nodes by name, labels or zone";
+      return { kind: "node-drain", select: node === undefined ? { labels, pick: 1 } : { node } };
     },
   },
-  'ec2-stop-by-id': {
+  "ec2-stop-by-id": {
     seconds: 30,
     everySeconds: 30,
     make({ value }) {
-      const names = value('EC2_INSTANCE_ID')?.split(',').map((id) => id.trim());
-      return names ? { kind: 'instance-stop', select: { names } } : 'it names no instance';
+      const names = value("EC2_INSTANCE_ID")
+        ?.split(",")
+        .map((id) => id.trim());
+      return names ? { kind: "instance-stop", select: { names } } : "it names no instance";
     },
   },
-  'ec2-stop-by-tag': {
+  "ec2-stop-by-tag": {
     seconds: 30,
     everySeconds: 30,
     make({ value }) {
-      const [, key, text] = /^([^:]+):(.+)$/.exec(value('EC2_INSTANCE_TAG') ?? '') ?? [];
-      return key && text ? { kind: 'instance-stop', select: { tags: { [key]: text }, pick: share(value('INSTANCE_AFFECTED_PERC')) } } : 'it names no tag';
+      const [, key, text] = /^([^:]+):(.+)$/.exec(value("EC2_INSTANCE_TAG") ?? "") ?? [];
+      return key && text
+        ? { kind: "instance-stop", select: { tags: { [key]: text }, pick: share(value("INSTANCE_AFFECTED_PERC")) } }
+        : "it names no tag";
     },
   },
 };
 /** Former names of experiments, and variants for one application. */
-const otherNames: Readonly<Record<string, string>> = { 'ec2-terminate-by-id': 'ec2-stop-by-id', 'ec2-terminate-by-tag': 'ec2-stop-by-tag', 'pod-cpu-hog-exec': 'pod-cpu-hog' };
+const otherNames: Readonly<Record<string, string>> = {
+  "ec2-terminate-by-id": "ec2-stop-by-id",
+  "ec2-terminate-by-tag": "ec2-stop-by-tag",
+  "pod-cpu-hog-exec": "pod-cpu-hog",
+};
 
 /** Why the other experiments have no equivalent, by the prefix of their names. */
 const refused: readonly (readonly [start: RegExp, why: string])[] = [
-  [/^(pod-|disk-fill)/, 'a drill can only do this to pods through Chaos Mesh: see firedrill explain chaos-mesh'],
-  [/^node-(cpu|memory)|^(kubelet|docker)-service/, 'firedrill does this to machines that it reaches through the environment file, not to nodes by name: see cpu-pressure, memory-pressure and service-stop'],
-  [/^node-(restart|poweroff)/, 'firedrill does this to the instance, not to a node by name: see instance-reboot and instance-stop'],
-  [/^ebs-loss/, 'volume-detach selects a machine, and detaches all of its data volumes'],
+  [/^(pod-|disk-fill)/, "a drill can only do this to pods through Chaos Mesh: see firedrill explain chaos-mesh"],
+  [
+    /^node-(cpu|memory)|^(kubelet|docker)-service/,
+    "firedrill does this to machines that it reaches through the environment file, not to nodes by name: see cpu-pressure, memory-pressure and service-stop",
+  ],
+  [
+    /^node-(restart|poweroff)/,
+    "firedrill does this to the instance, not to a node by name: see instance-reboot and instance-stop",
+  ],
+  [/^ebs-loss/, "volume-detach selects a machine, and detaches all of its data volumes"],
   [/^aws-ssm/, "drill files can't run commands"],
   [/^(gcp|azure|vmware)-/, otherClouds],
 ];
 
 /** What only Litmus itself needs, or each experiment repeats: dropping it loses nothing. */
-const ofLitmus = ['CONTAINER_RUNTIME', 'SOCKET_PATH', 'LIB', 'LIB_IMAGE', 'STRESS_IMAGE', 'TC_IMAGE', 'DEFAULT_HEALTH_CHECK', 'DEFAULT_APP_HEALTH_CHECK', 'STATUS_CHECK_DELAY', 'STATUS_CHECK_TIMEOUT', 'MANAGED_NODEGROUP', 'INSTANCE_ID'];
-const ofEngine = ['apiVersion', 'kind', 'metadata.namespace', 'spec.engineState', 'spec.chaosServiceAccount', 'spec.annotationCheck', 'spec.jobCleanUpPolicy', 'spec.monitoring', 'spec.components', 'spec.auxiliaryAppInfo', 'spec.defaultHealthCheck', 'spec.terminationGracePeriodSeconds', 'spec.appinfo', 'spec.selectors'];
+const ofLitmus = [
+  "CONTAINER_RUNTIME",
+  "SOCKET_PATH",
+  "LIB",
+  "LIB_IMAGE",
+  "STRESS_IMAGE",
+  "TC_IMAGE",
+  "DEFAULT_HEALTH_CHECK",
+  "DEFAULT_APP_HEALTH_CHECK",
+  "STATUS_CHECK_DELAY",
+  "STATUS_CHECK_TIMEOUT",
+  "MANAGED_NODEGROUP",
+  "INSTANCE_ID",
+];
+const ofEngine = [
+  "apiVersion",
+  "kind",
+  "metadata.namespace",
+  "spec.engineState",
+  "spec.chaosServiceAccount",
+  "spec.annotationCheck",
+  "spec.jobCleanUpPolicy",
+  "spec.monitoring",
+  "spec.components",
+  "spec.auxiliaryAppInfo",
+  "spec.defaultHealthCheck",
+  "spec.terminationGracePeriodSeconds",
+  "spec.appinfo",
+  "spec.selectors",
+];
 
 /** A ChaosEngine: each of its experiments in turn. */
 export function fromLitmus(root: Part): Experiment {
-  for (const path of ofEngine) root.take(...path.split('.'));
-  const name = identifierOf(root.text('metadata', 'name') ?? '', 'engine');
+  for (const path of ofEngine) root.take(...path.split("."));
+  const name = identifierOf(root.text("metadata", "name") ?? "", "engine");
   const remarks = new Set<string>();
   const found: Step[] = [];
-  const probes: Experiment['probes'][number][] = [];
+  const probes: Experiment["probes"][number][] = [];
   let atMs = 0;
-  for (const { part } of root.items('spec', 'experiments')) {
-    const called = part.text('name') ?? 'experiment';
+  for (const { part } of root.items("spec", "experiments")) {
+    const called = part.text("name") ?? "experiment";
     const { value, leaveOthers } = variablesOf(part);
     const fault = faults[otherNames[called] ?? called];
-    const isRandom = value('RANDOMNESS') === 'true';
+    const isRandom = value("RANDOMNESS") === "true";
     if (isRandom) remarks.add(`${called} happens at random intervals in the original; the drill uses the longest`);
     // `5-10` is such an interval.
-    const secondsOf = (variable: string, otherwise = 0): number => Number((isRandom ? value(variable)?.split('-').at(-1) : value(variable)) ?? otherwise) * 1_000;
-    const [rampMs, lastsMs, everyMs] = [secondsOf('RAMP_TIME'), secondsOf('TOTAL_CHAOS_DURATION', fault?.seconds ?? 60), secondsOf('CHAOS_INTERVAL', fault?.everySeconds)];
+    const secondsOf = (variable: string, otherwise = 0): number =>
+      Number((isRandom ? value(variable)?.split("-").at(-1) : value(variable)) ?? otherwise) * 1_000;
+    const [rampMs, lastsMs, everyMs] = [
+      secondsOf("RAMP_TIME"),
+      secondsOf("TOTAL_CHAOS_DURATION", fault?.seconds ?? 60),
+      secondsOf("CHAOS_INTERVAL", fault?.everySeconds),
+    ];
     const areKnown = Number.isFinite(rampMs + lastsMs + everyMs);
-    const piece = areKnown ? pieceOf(called, fault, root, { value, remarks }) : 'RAMP_TIME, TOTAL_CHAOS_DURATION and CHAOS_INTERVAL have to be numbers of seconds';
-    if (typeof piece === 'string') part.leave(piece);
+    const piece = areKnown
+      ? pieceOf(called, fault, root, { value, remarks })
+      : "RAMP_TIME, TOTAL_CHAOS_DURATION and CHAOS_INTERVAL have to be numbers of seconds";
+    if (typeof piece === "string") part.leave(piece);
     else {
       const times = everyMs > 0 && fault?.everySeconds !== undefined ? Math.ceil(lastsMs / everyMs) : 1;
       const step = { name: called, piece, atMs: atMs + rampMs, lastsMs: times > 1 ? everyMs : lastsMs };
-      const isStop = piece.kind === 'instance-stop';
-      if (isStop && times > 1) remarks.add(`${called} stops and starts them ${times} times in the original, and once in the drill`);
+      const isStop = piece.kind === "instance-stop";
+      if (isStop && times > 1)
+        remarks.add(`${called} stops and starts them ${times} times in the original, and once in the drill`);
       found.push(...repeated(step, { everyMs, times: isStop ? 1 : times }, remarks));
     }
     leaveOthers();
     if (areKnown) atMs += lastsMs + 2 * rampMs;
-    probes.push(...part.items('spec', 'probe').flatMap((one) => probeOf(one.part)));
+    probes.push(...part.items("spec", "probe").flatMap((one) => probeOf(one.part)));
   }
-  return { name, title: `LitmusChaos experiment ${name}`, why: 'To see that it recovers.', tags: [], faults: found, probes, remarks: [...remarks] };
+  return {
+    name,
+    title: `LitmusChaos experiment ${name}`,
+    why: "To see that it recovers.",
+    tags: [],
+    faults: found,
+    probes,
+    remarks: [...remarks],
+  };
 }
 
 function pieceOf(called: string, fault: Fault | undefined, root: Part, told: Told): Carried {
-  if (!fault) return refused.find(([start]) => start.test(called))?.[1] ?? `there is no fault like ${called} (firedrill list faults)`;
+  if (!fault)
+    return (
+      refused.find(([start]) => start.test(called))?.[1] ?? `there is no fault like ${called} (firedrill list faults)`
+    );
   const { value } = told;
-  const select = fault.onPods ? podsOf(root, value, share(value('PODS_AFFECTED_PERC'))) : {};
-  if (typeof select === 'string') return select;
+  const select = fault.onPods ? podsOf(root, value, share(value("PODS_AFFECTED_PERC"))) : {};
+  if (typeof select === "string") return select;
   const piece = fault.make(told, select);
-  if (typeof piece === 'string' || value('SEQUENCE')?.toLowerCase() !== 'serial') return piece;
+  if (typeof piece === "string" || value("SEQUENCE")?.toLowerCase() !== "serial") return piece;
   const { pick, names = [] } = piece.select as { readonly pick?: unknown; readonly names?: readonly string[] };
-  return pick === 1 || names.length === 1 ? piece : 'it hits its targets one after another, but a drill hits them all at once: write a fault for each';
+  return pick === 1 || names.length === 1
+    ? piece
+    : "it hits its targets one after another, but a drill hits them all at once: write a fault for each";
 }
 
 /** An experiment's environment variables; those that were never read are reported by name. */
-function variablesOf(part: Part): { value: Told['value']; leaveOthers(): void } {
-  const variables = new Map(part.items('spec', 'components', 'env').map((one) => [String(one.part.at('name').value), one.part]));
+function variablesOf(part: Part): { value: Told["value"]; leaveOthers(): void } {
+  const variables = new Map(
+    part.items("spec", "components", "env").map((one) => [String(one.part.at("name").value), one.part]),
+  );
   const asked = new Set<string>();
   const value = (name: string): string | undefined => {
     asked.add(name);
     const variable = variables.get(name);
-    variable?.take('name');
-    return variable?.text('value');
+    variable?.take("name");
+    return variable?.text("value");
   };
   for (const name of ofLitmus) value(name);
   const leaveOthers = (): void => {
     for (const [name, variable] of variables) {
       if (asked.has(name)) continue;
-      if (variable.text('value') === undefined) variable.take();
-      else variable.leave(name === 'REGION' ? 'the environment file sets the region' : `a drill has nothing like ${name}`);
+      if (variable.text("value") === undefined) variable.take();
+      else
+        variable.leave(name === "REGION" ? "the environment file sets the region" : `a drill has nothing like ${name}`);
     }
   };
   return { value, leaveOthers };
 }
 
-function containerOf(value: Told['value']): { readonly container?: string } {
-  const container = value('TARGET_CONTAINER');
+function containerOf(value: Told["value"]): { readonly container?: string } {
+  const container = value("TARGET_CONTAINER");
   return container === undefined ? {} : { container };
 }
 
 /** Without a share, one target. */
 function share(percent: string | undefined): number | string {
   const number = Number(percent ?? 0);
-  return number > 0 ? (number >= 100 ? 'all' : `${number}%`) : 1;
+  return number > 0 ? (number >= 100 ? "all" : `${number}%`) : 1;
 }
 
-function probeOf(part: Part): Experiment['probes'][number][] {
-  const inputs = part.at('httpProbe/inputs');
-  const get = inputs.at('method', 'get');
-  const url = inputs.at('method', 'post').value === undefined ? inputs.text('url') : undefined;
-  const prometheus = part.at('promProbe/inputs');
-  const query = prometheus.text('query');
-  const name = part.text('name') ?? 'probe';
-  part.take('type');
+function probeOf(part: Part): Experiment["probes"][number][] {
+  const inputs = part.at("httpProbe/inputs");
+  const get = inputs.at("method", "get");
+  const url = inputs.at("method", "post").value === undefined ? inputs.text("url") : undefined;
+  const prometheus = part.at("promProbe/inputs");
+  const query = prometheus.text("query");
+  const name = part.text("name") ?? "probe";
+  part.take("type");
   // What must hold throughout in the original must in the drill too; otherwise it only has to hold again at the end.
-  const throughout = ['Continuous', 'OnChaos'].includes(part.text('mode') ?? '');
+  const throughout = ["Continuous", "OnChaos"].includes(part.text("mode") ?? "");
   const objective = throughout ? { objective: { always: true } } : {};
-  part.leave("a probe runs at its kind's default interval: set every and timeout", 'runProperties');
-  if (url !== undefined && URL.canParse(url) && (get.text('criteria') ?? '==') === '==') {
-    const status = get.number('responseCode');
-    return [{ name, piece: { kind: 'http', url, ...(status === undefined ? {} : { expect: { status } }) }, ...objective }];
+  part.leave("a probe runs at its kind's default interval: set every and timeout", "runProperties");
+  if (url !== undefined && URL.canParse(url) && (get.text("criteria") ?? "==") === "==") {
+    const status = get.number("responseCode");
+    return [
+      { name, piece: { kind: "http", url, ...(status === undefined ? {} : { expect: { status } }) }, ...objective },
+    ];
   }
-  const is = `${prometheus.text('comparator', 'criteria') ?? ''} ${prometheus.text('comparator', 'value') ?? ''}`;
+  const is = `${prometheus.text("comparator", "criteria") ?? ""} ${prometheus.text("comparator", "value") ?? ""}`;
   if (query !== undefined && /^(==|!=|<=?|>=?) -?[\d.]+$/.test(is)) {
-    prometheus.leave('the environment file says where Prometheus is', 'endpoint');
-    return [{ name, piece: { kind: 'prometheus', query, is }, ...objective }];
+    prometheus.leave("the environment file says where Prometheus is", "endpoint");
+    return [{ name, piece: { kind: "prometheus", query, is }, ...objective }];
   }
-  part.leave('no probe checks this (firedrill list probes)');
+  part.leave("no probe checks this (firedrill list probes)");
   return [];
 }

@@ -1,7 +1,7 @@
-import { isMap, isScalar, LineCounter, parseAllDocuments, visit, type Document } from 'yaml';
-import { ExpectedError } from '../../runner/core/index.ts';
-import { isMapping } from '../../scenarios/parameters.ts';
-import { slipAt } from '../../scenarios/yaml-slips.ts';
+import { isMap, isScalar, LineCounter, parseAllDocuments, visit, type Document } from "yaml";
+import { ExpectedError } from "../../runner/core/index.ts";
+import { isMapping } from "../../scenarios/parameters.ts";
+import { slipAt } from "../../scenarios/yaml-slips.ts";
 
 /** A part of a file that was not carried over, and why. */
 export interface Left {
@@ -14,8 +14,8 @@ export interface Left {
 type Path = readonly (string | number)[];
 
 /**
- * A part of a foreign file. Whatever is read counts as carried over; whatever is never read is reported at the end, so that
- * nothing is dropped silently.
+ * A part of a foreign file. Whatever is read counts as carried over; whatever is never read is reported at the end, so
+ * that nothing is dropped silently.
  */
 export interface Part {
   /** Undefined where there is none. */
@@ -46,15 +46,22 @@ const mostDocuments = 200;
  * @param fill substitutes the values of variables
  * @throws ExpectedError when it is neither YAML nor JSON
  */
-export function readDocuments(text: string, file: string, fill: (document: Readonly<Record<string, unknown>>) => Readonly<Record<string, unknown>>): SourceDocument[] {
+export function readDocuments(
+  text: string,
+  file: string,
+  fill: (document: Readonly<Record<string, unknown>>) => Readonly<Record<string, unknown>>,
+): SourceDocument[] {
   const lines = new LineCounter();
-  const documents = parseAllDocuments(text, { lineCounter: lines, logLevel: 'silent' }) as Document[];
-  if (documents.length > mostDocuments) throw new ExpectedError(`${file} has ${documents.length} documents; give at most ${mostDocuments} at once`);
+  const documents = parseAllDocuments(text, { lineCounter: lines, logLevel: "silent" }) as Document[];
+  if (documents.length > mostDocuments)
+    throw new ExpectedError(`${file} has ${documents.length} documents; give at most ${mostDocuments} at once`);
   return documents.flatMap((document) => {
     const [error] = document.errors;
     if (error) {
       const slip = slipAt(text, error.pos[0], false);
-      throw new ExpectedError(`${file}:${lines.linePos(slip?.offset ?? error.pos[0]).line}: ${slip?.text ?? error.message.split('\n')[0]}`);
+      throw new ExpectedError(
+        `${file}:${lines.linePos(slip?.offset ?? error.pos[0]).line}: ${slip?.text ?? error.message.split("\n")[0]}`,
+      );
     }
     const value: unknown = toPlain(document, file);
     return isMapping(value) ? [sourceOf(fill(value), (path) => lines.linePos(offsetOf(document, path)).line)] : [];
@@ -66,7 +73,8 @@ function toPlain(document: Document, file: string): unknown {
   // In CloudFormation, `!Ref zone` refers to a value outside this file: rewrite it to its long form.
   visit(document, {
     Scalar(_key, node) {
-      if (node.tag === '!Ref' || node.tag === '!GetAtt' || node.tag === '!ImportValue') node.value = { [node.tag.slice(1)]: node.value };
+      if (node.tag === "!Ref" || node.tag === "!GetAtt" || node.tag === "!ImportValue")
+        node.value = { [node.tag.slice(1)]: node.value };
     },
   });
   try {
@@ -118,17 +126,25 @@ function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) 
       },
       text: (...keys) => {
         const found = read(keys);
-        return (typeof found === 'string' && found.trim() !== '') || typeof found === 'number' ? String(found).trim() : undefined;
+        return (typeof found === "string" && found.trim() !== "") || typeof found === "number"
+          ? String(found).trim()
+          : undefined;
       },
       number: (...keys) => {
         const found = read(keys);
-        const number = typeof found === 'string' && found.trim() !== '' ? Number(found) : found;
-        return typeof number === 'number' && Number.isFinite(number) ? number : undefined;
+        const number = typeof found === "string" && found.trim() !== "" ? Number(found) : found;
+        return typeof number === "number" && Number.isFinite(number) ? number : undefined;
       },
       items: (...keys) => {
         const found = find(keys);
-        if (Array.isArray(found.value)) return found.value.map((item: unknown, index) => ({ key: String(index), part: partAt([...found.path, index], item) }));
-        return isMapping(found.value) ? Object.entries(found.value).map(([key, item]) => ({ key, part: partAt([...found.path, key], item) })) : [];
+        if (Array.isArray(found.value))
+          return found.value.map((item: unknown, index) => ({
+            key: String(index),
+            part: partAt([...found.path, index], item),
+          }));
+        return isMapping(found.value)
+          ? Object.entries(found.value).map(([key, item]) => ({ key, part: partAt([...found.path, key], item) }))
+          : [];
       },
       take: (...keys) => void read(keys),
       leave: (why, ...keys) => {
@@ -143,8 +159,10 @@ function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) 
     const why = refused.get(id);
     if (why !== undefined) return [{ line: lineOf(path), path: pathText(path), why }];
     if (taken.has(id) || isEmpty(value)) return [];
-    if (!opened.has(id)) return [{ line: lineOf(path), path: pathText(path), why: 'a drill has nothing like it' }];
-    const children: [string | number, unknown][] = Array.isArray(value) ? value.map((item: unknown, index) => [index, item]) : Object.entries(value as object);
+    if (!opened.has(id)) return [{ line: lineOf(path), path: pathText(path), why: "a drill has nothing like it" }];
+    const children: [string | number, unknown][] = Array.isArray(value)
+      ? value.map((item: unknown, index) => [index, item])
+      : Object.entries(value as object);
     return children.flatMap(([key, item]) => unread([...path, key], item));
   };
   return { root: partAt([], root), left: () => unread([], root).sort((a, b) => a.line - b.line) };
@@ -152,20 +170,25 @@ function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) 
 
 /** CloudFormation capitalises keys that begin in lowercase in the API. */
 function ownKey(value: unknown, key: string | number): string | number {
-  if (!isMapping(value) || typeof key === 'number' || Object.hasOwn(value, key)) return key;
+  if (!isMapping(value) || typeof key === "number" || Object.hasOwn(value, key)) return key;
   const capital = `${key.slice(0, 1).toUpperCase()}${key.slice(1)}`;
   return Object.hasOwn(value, capital) ? capital : key;
 }
 
 function childOf(value: unknown, key: string | number): unknown {
-  if (Array.isArray(value)) return typeof key === 'number' ? value[key] : undefined;
+  if (Array.isArray(value)) return typeof key === "number" ? value[key] : undefined;
   return isMapping(value) && Object.hasOwn(value, key) ? value[key] : undefined;
 }
 
 function isEmpty(value: unknown): boolean {
-  return value === null || value === undefined || value === '' || (typeof value === 'object' && Object.keys(value).length === 0);
+  return (
+    value === null ||
+    value === undefined ||
+    value === "" ||
+    (typeof value === "object" && Object.keys(value).length === 0)
+  );
 }
 
 function pathText(path: Path): string {
-  return path.map((key, index) => (typeof key === 'number' ? `[${key}]` : index === 0 ? key : `.${key}`)).join('');
+  return path.map((key, index) => (typeof key === "number" ? `[${key}]` : index === 0 ? key : `.${key}`)).join("");
 }

@@ -1,8 +1,8 @@
-import { count, ExpectedError, type Group, type Instance } from '../../runner/core/index.ts';
-import { configuredRegion, takeInventory } from '../../runner/platform/index.ts';
-import { lookAt } from './discovery.ts';
-import { loginOf } from './etcd.ts';
-import { mark, type Part } from './part.ts';
+import { count, ExpectedError, type Group, type Instance } from "../../runner/core/index.ts";
+import { configuredRegion, takeInventory } from "../../runner/platform/index.ts";
+import { lookAt } from "./discovery.ts";
+import { loginOf } from "./etcd.ts";
+import { mark, type Part } from "./part.ts";
 
 export interface AwsOptions {
   /** A profile of the `aws` command; true: its default profile. */
@@ -13,19 +13,26 @@ export interface AwsOptions {
 
 /** An account and a region, from a profile of the `aws` command. */
 export async function awsPart(named: string | true, options: AwsOptions): Promise<Part> {
-  const profile = named === true ? process.env['AWS_PROFILE'] || 'default' : named;
+  const profile = named === true ? process.env["AWS_PROFILE"] || "default" : named;
   const region = options.region ?? (await configuredRegion(profile, process.env));
-  if (region === undefined) throw new ExpectedError(`the AWS profile ${profile} has no region; specify one with --region, such as eu-west-1`);
-  const own = profile === 'default' ? {} : { profile };
+  if (region === undefined)
+    throw new ExpectedError(`the AWS profile ${profile} has no region; specify one with --region, such as eu-west-1`);
+  const own = profile === "default" ? {} : { profile };
   // Only AWS knows which account it is.
-  const asked = { aws: { region, accountId: '0'.repeat(12), ...own } };
-  const { accountId, inventory } = await lookAt(asked, `AWS in ${region}`, async (world) => ({ accountId: await (await world.sts()).accountId(), inventory: await takeInventory(world, { kubernetes: false }) }));
-  const running = inventory.instances.filter(({ state }) => state === 'running');
+  const asked = { aws: { region, accountId: "0".repeat(12), ...own } };
+  const { accountId, inventory } = await lookAt(asked, `AWS in ${region}`, async (world) => ({
+    accountId: await (await world.sts()).accountId(),
+    inventory: await takeInventory(world, { kubernetes: false }),
+  }));
+  const running = inventory.instances.filter(({ state }) => state === "running");
   const zones = new Set(running.map(({ zone }) => zone));
   const roles = rolesAmong(running);
   return {
     name: profile,
-    saw: [`AWS account ${accountId}, ${region}: ${count(running.length, 'instance')} in ${count(zones.size, 'zone')}, ${count(inventory.groups.length, 'Auto Scaling Group')}${Object.keys(roles).length === 0 ? '' : `, roles ${Object.keys(roles).join(', ')}`}`, ...withoutGroup(running, inventory.groups)],
+    saw: [
+      `AWS account ${accountId}, ${region}: ${count(running.length, "instance")} in ${count(zones.size, "zone")}, ${count(inventory.groups.length, "Auto Scaling Group")}${Object.keys(roles).length === 0 ? "" : `, roles ${Object.keys(roles).join(", ")}`}`,
+      ...withoutGroup(running, inventory.groups),
+    ],
     says: {
       aws: { region, accountId, ...own },
       ...(options.ssh === undefined ? {} : { reach: { ssh: loginOf(options.ssh) } }),
@@ -39,7 +46,7 @@ export async function awsPart(named: string | true, options: AwsOptions): Promis
 function withoutGroup(instances: readonly Instance[], groups: readonly Group[]): string[] {
   const kept = new Set(groups.flatMap(({ members }) => members.map(({ instanceId }) => instanceId)));
   const alone = instances.filter(({ id }) => !kept.has(id));
-  return alone.length === 0 ? [] : [`${count(alone.length, 'instance')} in no group, which nothing would replace`];
+  return alone.length === 0 ? [] : [`${count(alone.length, "instance")} in no group, which nothing would replace`];
 }
 
 /** As drills call it: `etcd` for `etcd3`, `worker` for `worker.k8s`. */
@@ -49,7 +56,9 @@ function calledOf(role: string): string {
 
 /** By the tag `role`: `peer-3.etcd3` and its siblings are one role. */
 function rolesAmong(instances: readonly Instance[]): Record<string, Record<string, string>> {
-  const values = instances.flatMap(({ tags }) => Object.entries(tags).flatMap(([key, value]) => (key.toLowerCase() === 'role' ? [{ key, value }] : [])));
+  const values = instances.flatMap(({ tags }) =>
+    Object.entries(tags).flatMap(([key, value]) => (key.toLowerCase() === "role" ? [{ key, value }] : [])),
+  );
   const named = values.map(({ key, value }) => {
     const [, rest] = /^[^.]*\d\.(.+)$/.exec(value) ?? [];
     return { role: calledOf(rest ?? value), tag: { [key]: rest === undefined ? value : `*.${rest}` } };

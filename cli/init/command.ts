@@ -1,20 +1,20 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { exitCodes, ExpectedError, privateFile, privateFolder } from '../../runner/core/index.ts';
-import { readEnvironment } from '../../runner/environment/index.ts';
-import { fittingDrills, type FittingDrill } from '../fitting-drills.ts';
-import { mask } from '../secrets.ts';
-import { shellWords } from '../shell-words.ts';
-import { agree } from '../trust/agreements.ts';
-import { programsOf } from '../trust/programs.ts';
-import { secretsSentBy } from '../trust/secrets-sent.ts';
-import { usualEnvironmentFile } from '../usual-environment.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { awsPart, type AwsOptions } from './aws.ts';
-import { etcdPart, type EtcdOptions } from './etcd.ts';
-import { kubernetesPart, type KubernetesOptions } from './kubernetes.ts';
-import { together, type Part } from './part.ts';
-import { environmentText } from './text.ts';
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { exitCodes, ExpectedError, privateFile, privateFolder } from "../../runner/core/index.ts";
+import { readEnvironment } from "../../runner/environment/index.ts";
+import { fittingDrills, type FittingDrill } from "../fitting-drills.ts";
+import { mask } from "../secrets.ts";
+import { shellWords } from "../shell-words.ts";
+import { agree } from "../trust/agreements.ts";
+import { programsOf } from "../trust/programs.ts";
+import { secretsSentBy } from "../trust/secrets-sent.ts";
+import { usualEnvironmentFile } from "../usual-environment.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { awsPart, type AwsOptions } from "./aws.ts";
+import { etcdPart, type EtcdOptions } from "./etcd.ts";
+import { kubernetesPart, type KubernetesOptions } from "./kubernetes.ts";
+import { together, type Part } from "./part.ts";
+import { environmentText } from "./text.ts";
 
 export interface InitOptions extends EtcdOptions, AwsOptions, KubernetesOptions {
   readonly name?: string;
@@ -28,22 +28,34 @@ export interface InitOptions extends EtcdOptions, AwsOptions, KubernetesOptions 
 export async function initCommand(named: string | undefined, given: InitOptions): Promise<number> {
   const { file: path = usualEnvironmentFile, ...options } = fileAmong(named, given);
   if (existsSync(path)) {
-    const fits = shellWords(['firedrill', 'list', 'drills', '--fits', ...envWords(path)]);
-    throw new ExpectedError(`${path} already exists and can be used as it is: ${fits} shows what can be run there. To inspect the platform again, remove it, or give another name: firedrill init <file> …`);
+    const fits = shellWords(["firedrill", "list", "drills", "--fits", ...envWords(path)]);
+    throw new ExpectedError(
+      `${path} already exists and can be used as it is: ${fits} shows what can be run there. To inspect the platform again, remove it, or give another name: firedrill init <file> …`,
+    );
   }
   const looks = [
     ...(options.kubeconfig === undefined ? [] : [kubernetesPart(options.kubeconfig, options)]),
     ...(options.aws === undefined ? [] : [awsPart(options.aws, options)]),
   ];
-  if (looks.length === 0 && options.etcd === undefined) throw new ExpectedError('specify what to inspect: --etcd <address>, --kubeconfig <file> or --aws <profile>, or several of them');
+  if (looks.length === 0 && options.etcd === undefined)
+    throw new ExpectedError(
+      "specify what to inspect: --etcd <address>, --kubeconfig <file> or --aws <profile>, or several of them",
+    );
   const others = await Promise.all(looks);
-  const etcd = options.etcd === undefined ? [] : [await etcdPart(options.etcd, options, Object.assign({}, ...others.map(({ says }) => says)) as Part['says'])];
+  const etcd =
+    options.etcd === undefined
+      ? []
+      : [await etcdPart(options.etcd, options, Object.assign({}, ...others.map(({ says }) => says)) as Part["says"])];
   const parts = [...etcd, ...others];
   const environment = together(options.name ?? parts[0]!.name, parts);
   mkdirSync(dirname(path), privateFolder);
-  writeFileSync(path, environmentText(environment), { ...privateFile, flag: 'wx' });
+  writeFileSync(path, environmentText(environment), { ...privateFile, flag: "wx" });
   const found = parts.flatMap(({ saw }) => saw);
-  process.stdout.write(visibleLines(`${found.map((line) => `found    ${line}\n`).join('')}wrote    ${path}: review it, as it defines what drills may do\n`));
+  process.stdout.write(
+    visibleLines(
+      `${found.map((line) => `found    ${line}\n`).join("")}wrote    ${path}: review it, as it defines what drills may do\n`,
+    ),
+  );
   const written = await readEnvironment(path, { variables: process.env, mask });
   // The user named the kubeconfig, and its plugin has just been run.
   agree(path, [...(await programsOf(written)), ...(await secretsSentBy({ environment: written, file: path }))]);
@@ -54,26 +66,29 @@ export async function initCommand(named: string | undefined, given: InitOptions)
 /** An option with an optional value swallows the file name that follows it: `--aws staging.yaml`. */
 function fileAmong(file: string | undefined, options: InitOptions): InitOptions & { readonly file?: string } {
   if (file !== undefined) return { ...options, file };
-  const eater = (['aws', 'ssh', 'kubeconfig'] as const).find((key) => {
+  const eater = (["aws", "ssh", "kubeconfig"] as const).find((key) => {
     const value = options[key];
-    return typeof value === 'string' && /\.ya?ml$/.test(value) && (key !== 'kubeconfig' || !existsSync(value));
+    return typeof value === "string" && /\.ya?ml$/.test(value) && (key !== "kubeconfig" || !existsSync(value));
   });
   return eater === undefined ? options : { ...options, [eater]: true, file: options[eater] as string };
 }
 
-const envWords = (path: string): string[] => (path === usualEnvironmentFile ? [] : ['--env', path]);
+const envWords = (path: string): string[] => (path === usualEnvironmentFile ? [] : ["--env", path]);
 
-/** What to type next: how to opt targets in, and the least harmful drill that the platform can run. Ends in a newline. */
+/**
+ * What to type next: how to opt targets in, and the least harmful drill that the platform can run. Ends in a newline.
+ */
 export function nextText(drills: readonly FittingDrill[], path: string): string {
   const env = envWords(path);
   const first = drills.find((one) => one.fits ?? one.allow);
   if (!first) {
-    // Prefer a drill that has a target there: what it lacks, such as a Service, is easier to add than a whole part of a platform.
+    // Prefer a drill that has a target there: what it lacks, such as a Service, is easier to add than a whole part of a
+    // platform.
     const nearest = drills.find((one) => !one.fits && one.set !== undefined);
-    const lacking = nearest && !nearest.fits ? `lacking  ${nearest.reason}\n` : '';
-    return `${lacking}next     ${shellWords(['firedrill', 'list', 'drills', '--fits', ...env])}: no drill can be run there yet, and this shows why\n`;
+    const lacking = nearest && !nearest.fits ? `lacking  ${nearest.reason}\n` : "";
+    return `${lacking}next     ${shellWords(["firedrill", "list", "drills", "--fits", ...env])}: no drill can be run there yet, and this shows why\n`;
   }
-  const drill = [first.name, ...(first.set ?? []).flatMap((set) => ['--set', set]), ...env];
+  const drill = [first.name, ...(first.set ?? []).flatMap((set) => ["--set", set]), ...env];
   const allowing = first.fits ? [] : first.allow!.map((command) => `allow    ${command}\n`);
-  return `${allowing.join('')}next     ${shellWords(['firedrill', 'plan', ...drill])}\nthen     ${shellWords(['firedrill', 'run', ...drill])}\n`;
+  return `${allowing.join("")}next     ${shellWords(["firedrill", "plan", ...drill])}\nthen     ${shellWords(["firedrill", "run", ...drill])}\n`;
 }

@@ -1,9 +1,9 @@
-import { networkInterfaces } from 'node:os';
-import { resolve } from 'node:path';
-import { ExpectedError, messageOf, type EtcdMember } from '../../runner/core/index.ts';
-import { takeInventory } from '../../runner/platform/index.ts';
-import { lookAt } from './discovery.ts';
-import { mark, type Part, type WrittenEnvironment } from './part.ts';
+import { networkInterfaces } from "node:os";
+import { resolve } from "node:path";
+import { ExpectedError, messageOf, type EtcdMember } from "../../runner/core/index.ts";
+import { takeInventory } from "../../runner/platform/index.ts";
+import { lookAt } from "./discovery.ts";
+import { mark, type Part, type WrittenEnvironment } from "./part.ts";
 
 export interface EtcdOptions {
   /** Any of its members. */
@@ -16,78 +16,104 @@ export interface EtcdOptions {
 }
 
 /** The other inspected parts that know about machines. */
-type Others = Pick<Part['says'], 'aws' | 'kubernetes'>;
+type Others = Pick<Part["says"], "aws" | "kubernetes">;
 
-type Machines = NonNullable<WrittenEnvironment['machines']>;
-type Reach = NonNullable<WrittenEnvironment['reach']>;
+type Machines = NonNullable<WrittenEnvironment["machines"]>;
+type Reach = NonNullable<WrittenEnvironment["reach"]>;
 
 /**
  * One etcd cluster, from any of its members, and those of its machines that no other part knows about.
  *
  * @param others the rest of the platform
  */
-export async function etcdPart(endpoints: readonly string[], options: EtcdOptions, { aws, kubernetes }: Others = {}): Promise<Part> {
+export async function etcdPart(
+  endpoints: readonly string[],
+  options: EtcdOptions,
+  { aws, kubernetes }: Others = {},
+): Promise<Part> {
   const tls = tlsOf(options);
   const beside = wayBeside({ aws, kubernetes }, options);
   const platform = { ...(aws && { aws }), ...(kubernetes && { kubernetes }), ...(beside && { reach: beside }) };
-  const { clusterId, members, given } = await lookAt({ ...platform, etcd: { endpoints: [...endpoints], clusterId: '0', ...(tls && { tls }) } }, `etcd at ${endpoints.join(', ')}`, async (world) => {
-    const { etcd } = await takeInventory(world, { kubernetes: false });
-    return { ...etcd!, given: world.environment.etcd!.endpoints };
-  });
-  const places = members.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })).map((member) => ({ member, ...placeOf(member, given) }));
+  const { clusterId, members, given } = await lookAt(
+    { ...platform, etcd: { endpoints: [...endpoints], clusterId: "0", ...(tls && { tls }) } },
+    `etcd at ${endpoints.join(", ")}`,
+    async (world) => {
+      const { etcd } = await takeInventory(world, { kubernetes: false });
+      return { ...etcd!, given: world.environment.etcd!.endpoints };
+    },
+  );
+  const places = members
+    .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
+    .map((member) => ({ member, ...placeOf(member, given) }));
   const says = {
     etcd: { endpoints: places.map(({ url }) => url), clusterId, ...(tls && { tls }) },
     optIn: { tags: mark },
     limits: { instances: 1, etcdMembersDown: members.length > 2 ? 1 : 0 },
   };
-  const saw = `etcd cluster ${clusterId} of ${members.length} members: ${places.map(({ member: { name } }) => name).join(', ')}`;
+  const saw = `etcd cluster ${clusterId} of ${members.length} members: ${places.map(({ member: { name } }) => name).join(", ")}`;
   const astray = places.filter(({ member }) => member.instanceId === undefined);
   const hosts = [...new Set(astray.map(({ host }) => host))];
   // With `local`, what is meant for an instance of AWS would be run on this machine.
   const isOutOfReach = beside !== undefined && !beside.ssh && (aws !== undefined || elsewhere(hosts).length > 0);
   if (beside && (hosts.length === 0 || isOutOfReach)) {
-    const lost = hosts.length === 0 ? [] : [`members on ${hosts.join(', ')}, which ${aws ? 'AWS' : 'Kubernetes'} doesn't list: no drill can break them; specify how to log in there with --ssh <user>@`];
-    return { name: 'my-etcd', saw: [saw, ...lost], says: { ...says, reach: beside } };
+    const lost =
+      hosts.length === 0
+        ? []
+        : [
+            `members on ${hosts.join(", ")}, which ${aws ? "AWS" : "Kubernetes"} doesn't list: no drill can break them; specify how to log in there with --ssh <user>@`,
+          ];
+    return { name: "my-etcd", saw: [saw, ...lost], says: { ...says, reach: beside } };
   }
 
   const names = new Set(members.map(({ name }) => name));
   const machines = [...Map.groupBy(astray, ({ host }) => host)].map(([host, there]) => {
-    const [{ member: { name } }] = there as [typeof there[0]];
+    const [
+      {
+        member: { name },
+      },
+    ] = there as [(typeof there)[0]];
     // Members may all have etcd's default name.
-    const own = there.length === 1 && name !== '' && names.size === members.length ? name : host;
-    return { name: own, address: host, roles: ['etcd'], tags: mark };
+    const own = there.length === 1 && name !== "" && names.size === members.length ? name : host;
+    return { name: own, address: host, roles: ["etcd"], tags: mark };
   });
   const reach = wayTo(machines, options);
-  return { name: 'my-etcd', saw: [saw, ...(await loginsTo(machines, reach))], says: { ...says, machines, reach } };
+  return { name: "my-etcd", saw: [saw, ...(await loginsTo(machines, reach))], says: { ...says, machines, reach } };
 }
 
 /** A line on each machine, and what to do where one can't be reached. */
 function loginsTo(machines: Machines, reach: Reach): Promise<string[]> {
-  return lookAt({ reach, machines }, 'machines', async (world) => {
+  return lookAt({ reach, machines }, "machines", async (world) => {
     const client = await world.machines();
-    return Promise.all(machines.map(async (machine) => {
-      const { name, address } = machine;
-      const where = `machine ${name}${name === address ? '' : ` at ${address}`}`;
-      try {
-        const { output } = await client.run({ id: name, name, address }, 'id -u');
-        return `${where}, ${reach.local ? 'which is this one' : 'reached by ssh'}${output === '0' ? '' : ', without root privileges'}`;
-      } catch (error) {
-        return `machine ${name}, but ${messageOf(error)} (no need to run init again afterwards)`;
-      }
-    }));
+    return Promise.all(
+      machines.map(async (machine) => {
+        const { name, address } = machine;
+        const where = `machine ${name}${name === address ? "" : ` at ${address}`}`;
+        try {
+          const { output } = await client.run({ id: name, name, address }, "id -u");
+          return `${where}, ${reach.local ? "which is this one" : "reached by ssh"}${output === "0" ? "" : ", without root privileges"}`;
+        } catch (error) {
+          return `machine ${name}, but ${messageOf(error)} (no need to run init again afterwards)`;
+        }
+      }),
+    );
   });
 }
 
 function wayTo(machines: Machines, { ssh }: EtcdOptions): Reach {
   if (ssh !== undefined) return { ssh: loginOf(ssh) };
-  const others = elsewhere(machines.map(({ address = '' }) => address));
-  if (others.length > 0) throw new ExpectedError(`members are on ${others.join(', ')}: specify how to log in there, so that drills can break them: --ssh <user>@, or --ssh alone for your own user`);
+  const others = elsewhere(machines.map(({ address = "" }) => address));
+  if (others.length > 0)
+    throw new ExpectedError(
+      `members are on ${others.join(", ")}: specify how to log in there, so that drills can break them: --ssh <user>@, or --ssh alone for your own user`,
+    );
   return { local: {} };
 }
 
 /** Those of these addresses that are not this machine's. */
 function elsewhere(addresses: readonly string[]): string[] {
-  const own = new Set(Object.values(networkInterfaces()).flatMap((addresses) => addresses!.map(({ address }) => address)));
+  const own = new Set(
+    Object.values(networkInterfaces()).flatMap((addresses) => addresses!.map(({ address }) => address)),
+  );
   return addresses.filter((address) => !isLoopback(address) && !own.has(address));
 }
 
@@ -98,13 +124,22 @@ function wayBeside({ aws, kubernetes }: Others, { ssh }: EtcdOptions): Reach | u
   return aws === undefined ? { kubernetes: {} } : { ssm: {} };
 }
 
-/** A member's address: the one it advertises, unless that is unreachable from here, as etcd's default is from other machines. */
-function placeOf({ clientUrls: [told = ''], endpoint, name }: EtcdMember, given: readonly string[]): { readonly url: string; readonly host: string } {
-  const hostIn = (url: string): string => URL.parse(url)?.hostname.replace(/^\[|\]$/g, '') ?? '';
+/**
+ * A member's address: the one it advertises, unless that is unreachable from here, as etcd's default is from other
+ * machines.
+ */
+function placeOf(
+  { clientUrls: [told = ""], endpoint, name }: EtcdMember,
+  given: readonly string[],
+): { readonly url: string; readonly host: string } {
+  const hostIn = (url: string): string => URL.parse(url)?.hostname.replace(/^\[|\]$/g, "") ?? "";
   const leadsNowhere = isLoopback(hostIn(told)) && !given.some((one) => isLoopback(hostIn(one)));
   const url = leadsNowhere ? given.find((one) => hostIn(one) === endpoint) : told;
-  const host = hostIn(url ?? '');
-  if (!url || host === '') throw new ExpectedError(`etcd member ${name || '(unnamed)'} advertises ${told === '' ? 'no address yet; try again once it is up' : `${told} to its clients, which is unreachable from here; give each member's address: --etcd <address> --etcd <address> …`}`);
+  const host = hostIn(url ?? "");
+  if (!url || host === "")
+    throw new ExpectedError(
+      `etcd member ${name || "(unnamed)"} advertises ${told === "" ? "no address yet; try again once it is up" : `${told} to its clients, which is unreachable from here; give each member's address: --etcd <address> --etcd <address> …`}`,
+    );
   return { url, host };
 }
 
@@ -115,7 +150,7 @@ function tlsOf({ cacert, cert, key }: EtcdOptions): { ca?: string; cert?: string
   const { ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY } = process.env;
   const files = { ca: cacert ?? ETCDCTL_CACERT, cert: cert ?? ETCDCTL_CERT, key: key ?? ETCDCTL_KEY };
   const given = Object.entries(files).flatMap(([name, path]) => (path === undefined ? [] : [[name, resolve(path)]]));
-  return given.length === 0 ? undefined : Object.fromEntries(given) as { ca?: string };
+  return given.length === 0 ? undefined : (Object.fromEntries(given) as { ca?: string });
 }
 
 export function loginOf(ssh: string | true): { readonly user?: string } {

@@ -1,17 +1,17 @@
-import { Document, isMap, type Scalar } from 'yaml';
-import { laidOut } from '../../scenarios/layout.ts';
-import type { WrittenEnvironment } from './part.ts';
+import { Document, isMap, type Scalar } from "yaml";
+import { laidOut } from "../../scenarios/layout.ts";
+import type { WrittenEnvironment } from "./part.ts";
 
 /** The keys that are written, in order, each with a comment unless it is obvious. */
 const reasons: { readonly [K in keyof WrittenEnvironment]?: string | null } = {
-  name: 'You type this before anything is broken.',
-  aws: 'Drills are refused in any other account.',
-  etcd: 'All members. Drills are refused on any other cluster.',
-  kubernetes: 'Drills are refused on any other cluster, and hit pods only in these namespaces.',
-  machines: 'Give each its zone, such as zone: rack-1, for drills that hit a whole zone.',
-  reach: 'How faults reach the machines, which then restore themselves.',
-  roles: 'What drills mean by a role: the tags of its machines.',
-  optIn: 'Drills hit only what carries these, and no more at once than the limits allow.',
+  name: "You type this before anything is broken.",
+  aws: "Drills are refused in any other account.",
+  etcd: "All members. Drills are refused on any other cluster.",
+  kubernetes: "Drills are refused on any other cluster, and hit pods only in these namespaces.",
+  machines: "Give each its zone, such as zone: rack-1, for drills that hit a whole zone.",
+  reach: "How faults reach the machines, which then restore themselves.",
+  roles: "What drills mean by a role: the tags of its machines.",
+  optIn: "Drills hit only what carries these, and no more at once than the limits allow.",
   limits: null,
   maxFaultMinutes: null,
 };
@@ -22,8 +22,8 @@ export function environmentText(environment: WrittenEnvironment): string {
   const document = new Document(Object.fromEntries(ordered), { aliasDuplicateObjects: false, keepUndefined: false });
   for (const { key } of isMap<Scalar<keyof WrittenEnvironment>>(document.contents) ? document.contents.items : []) {
     const reason = reasons[key.value];
-    if (reason) Object.assign(key, { spaceBefore: key.value !== 'name', commentBefore: ` ${reason}` });
+    if (reason) Object.assign(key, { spaceBefore: key.value !== "name", commentBefore: ` ${reason}` });
   }
-  document.commentBefore = ' Written by firedrill init. All keys: firedrill schema environment';
+  document.commentBefore = " Written by firedrill init. All keys: firedrill schema environment";
   return laidOut(document);
 }

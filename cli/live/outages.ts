@@ -1,5 +1,5 @@
-import type { Turn } from '../../reports/words/live-lines.ts';
-import type { Entry } from '../../runner/journal/index.ts';
+import type { Turn } from "../../reports/words/live-lines.ts";
+import type { Entry } from "../../runner/journal/index.ts";
 
 /** A shorter good spell between two bad answers doesn't end an outage: a flapping service is reported once. */
 const backForMs = 1_000;
@@ -14,17 +14,17 @@ interface Outage {
 export function outageTeller(): (entry: Entry) => Turn[] {
   const down = new Map<string, Outage>();
   return (entry) => {
-    if (entry.type !== 'observations') return [];
+    if (entry.type !== "observations") return [];
     const said: Turn[] = [];
     for (const [startMs, endMs, value, why] of entry.raw) {
       const known = down.get(entry.stream);
-      if (value === 'b') {
+      if (value === "b") {
         if (known) known.goodMs = undefined;
         else {
           down.set(entry.stream, { fromMs: startMs, goodMs: undefined });
-          said.push({ stream: entry.stream, why: why ?? '' });
+          said.push({ stream: entry.stream, why: why ?? "" });
         }
-      } else if (value === 'g' && known) {
+      } else if (value === "g" && known) {
         known.goodMs ??= endMs;
         if (endMs - known.goodMs < backForMs) continue;
         down.delete(entry.stream);

@@ -1,9 +1,9 @@
-import { lineTeller, turnLine } from '../../reports/words/live-lines.ts';
-import { visible } from '../../reports/words/untrusted.ts';
-import { hashedLines, type Entry } from '../../runner/journal/index.ts';
-import { outageTeller } from './outages.ts';
-import { drawBoard } from './board.ts';
-import { follow, newProgress } from './progress.ts';
+import { lineTeller, turnLine } from "../../reports/words/live-lines.ts";
+import { visible } from "../../reports/words/untrusted.ts";
+import { hashedLines, type Entry } from "../../runner/journal/index.ts";
+import { outageTeller } from "./outages.ts";
+import { drawBoard } from "./board.ts";
+import { follow, newProgress } from "./progress.ts";
 
 /** Shows a run as it happens. */
 export interface LiveOutput {
@@ -15,7 +15,8 @@ export interface LiveOutput {
 const redrawEveryMs = 100;
 
 /**
- * A view that updates in place on a terminal, plain lines on a pipe, with `json` entries as they were read from a journal.
+ * A view that updates in place on a terminal, plain lines on a pipe, with `json` entries as they were read from a
+ * journal.
  *
  * @param out where it goes: standard output
  */
@@ -38,7 +39,8 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
     onEntry(entry) {
       follow(progress, entry);
       // In a drill, outages are expected; somebody watching the work of others wants to know at once.
-      if (progress.measures) for (const turn of tellOutages(entry)) out.write(`${entry.at}  ${visible(turnLine(turn))}\n`);
+      if (progress.measures)
+        for (const turn of tellOutages(entry)) out.write(`${entry.at}  ${visible(turnLine(turn))}\n`);
       const line = tellLine(entry, progress.firstFaultMs);
       if (line !== undefined) out.write(`${line}\n`);
     },
@@ -47,7 +49,7 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
 }
 
 async function board(out: NodeJS.WriteStream): Promise<LiveOutput> {
-  const [{ createLogUpdate }, { default: chalk }] = await Promise.all([import('log-update'), import('chalk')]);
+  const [{ createLogUpdate }, { default: chalk }] = await Promise.all([import("log-update"), import("chalk")]);
   const update = createLogUpdate(out);
   const progress = newProgress();
   const originMs = performance.now();

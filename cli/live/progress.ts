@@ -1,7 +1,7 @@
-import type { LastSeen } from '../../reports/words/live-state.ts';
-import type { Target } from '../../runner/core/index.ts';
-import type { Entry, Milestone, PhaseName, RawObservation } from '../../runner/journal/index.ts';
-import { breaksNothing } from '../../runner/judging/index.ts';
+import type { LastSeen } from "../../reports/words/live-state.ts";
+import type { Target } from "../../runner/core/index.ts";
+import type { Entry, Milestone, PhaseName, RawObservation } from "../../runner/journal/index.ts";
+import { breaksNothing } from "../../runner/judging/index.ts";
 
 /** A run's current state, folded from its journal entry by entry. Times are on the run's clock, in milliseconds. */
 export interface Progress {
@@ -19,7 +19,16 @@ export interface Progress {
   /** Streams by name, in order of first appearance. */
   readonly streams: Map<string, StreamProgress>;
   /** `stays`: it has to be undone; a kill is over when what it hit is back. */
-  readonly faults: Map<string, { says: string; stays: boolean; atMs: number; state: 'under way' | 'injected' | 'failed' | 'undone'; targets: readonly string[] }>;
+  readonly faults: Map<
+    string,
+    {
+      says: string;
+      stays: boolean;
+      atMs: number;
+      state: "under way" | "injected" | "failed" | "undone";
+      targets: readonly string[];
+    }
+  >;
   /** What was hit and isn't back yet, by name, with its last seen state. */
   readonly missing: Map<string, LastSeen>;
   /** What was hit, by name. */
@@ -39,10 +48,10 @@ export const recentMs = 20_000;
 
 export function newProgress(): Progress {
   return {
-    run: '',
-    environment: '',
-    drill: '',
-    title: '',
+    run: "",
+    environment: "",
+    drill: "",
+    title: "",
     seed: 0,
     phase: undefined,
     measures: false,
@@ -60,7 +69,7 @@ export function newProgress(): Progress {
 export function follow(progress: Progress, entry: Entry): void {
   progress.lastMs = entry.t;
   switch (entry.type) {
-    case 'run.started':
+    case "run.started":
       progress.run = entry.run;
       progress.environment = entry.environment.name;
       progress.drill = entry.scenario.name;
@@ -68,46 +77,56 @@ export function follow(progress: Progress, entry: Entry): void {
       progress.seed = entry.seed;
       progress.measures = breaksNothing(entry.scenario);
       return;
-    case 'phase':
+    case "phase":
       progress.phase = entry.phase;
       return;
-    case 'fault.intent':
+    case "fault.intent":
       progress.firstFaultMs ??= entry.t;
-      progress.faults.set(entry.fault, { says: entry.says, stays: entry.undo !== null, atMs: entry.t, state: 'under way', targets: entry.targets.map(({ name }) => name) });
+      progress.faults.set(entry.fault, {
+        says: entry.says,
+        stays: entry.undo !== null,
+        atMs: entry.t,
+        state: "under way",
+        targets: entry.targets.map(({ name }) => name),
+      });
       // A response removes nothing that has to come back.
       for (const target of entry.respondsTo === undefined ? entry.targets : []) {
         progress.missing.set(target.name, null);
         progress.hit.set(target.name, target);
       }
       return;
-    case 'fault.injected':
-      setState(progress, entry.fault, 'injected');
+    case "fault.injected":
+      setState(progress, entry.fault, "injected");
       return;
-    case 'fault.failed':
-      setState(progress, entry.fault, 'failed');
+    case "fault.failed":
+      setState(progress, entry.fault, "failed");
       return;
-    case 'fault.undone':
-      setState(progress, entry.fault, entry.verified ? 'undone' : 'failed');
+    case "fault.undone":
+      setState(progress, entry.fault, entry.verified ? "undone" : "failed");
       if (entry.verified) isRestored(progress, entry.fault, (last) => last === null);
       return;
-    case 'observations':
+    case "observations":
       observe(progress, entry.stream, entry.raw);
       return;
-    case 'milestone': {
+    case "milestone": {
       if (entry.seen < (progress.firstFaultMs ?? Infinity)) return;
-      for (const [name, target] of progress.hit) if (progress.missing.has(name) && replaces(entry, target)) return void progress.missing.delete(name);
-      const name = [...progress.missing.keys()].find((one) => one === entry.subject || isMember(entry, progress.hit.get(one)!));
+      for (const [name, target] of progress.hit)
+        if (progress.missing.has(name) && replaces(entry, target)) return void progress.missing.delete(name);
+      const name = [...progress.missing.keys()].find(
+        (one) => one === entry.subject || isMember(entry, progress.hit.get(one)!),
+      );
       if (name === undefined) return;
       if (isBack(entry, progress.missing.get(name)!)) progress.missing.delete(name);
       else progress.missing.set(name, { facet: entry.facet, state: entry.state });
       return;
     }
-    case 'returned':
+    case "returned":
       if (entry.missing.length === 0 && entry.unknown === undefined) progress.missing.clear();
       return;
-    case 'run.ended':
+    case "run.ended":
       // Nobody looks again at what an interrupted run has restored.
-      if (entry.outcome !== 'finished') for (const [id, { state }] of progress.faults) if (state === 'undone') isRestored(progress, id);
+      if (entry.outcome !== "finished")
+        for (const [id, { state }] of progress.faults) if (state === "undone") isRestored(progress, id);
       progress.ended = entry.reason;
       return;
     default:
@@ -119,7 +138,7 @@ function isRestored({ faults, missing }: Progress, id: string, isSo: (last: Last
   for (const name of faults.get(id)?.targets ?? []) if (isSo(missing.get(name) ?? null)) missing.delete(name);
 }
 
-function setState(progress: Progress, id: string, state: 'injected' | 'failed' | 'undone'): void {
+function setState(progress: Progress, id: string, state: "injected" | "failed" | "undone"): void {
   const fault = progress.faults.get(id);
   if (fault) fault.state = state;
 }
@@ -127,9 +146,9 @@ function setState(progress: Progress, id: string, state: 'injected' | 'failed' |
 function observe(progress: Progress, name: string, raw: readonly RawObservation[]): void {
   const last = raw.at(-1);
   if (!last) return;
-  const stream = progress.streams.get(name) ?? { value: last[2], why: '', recent: [] };
+  const stream = progress.streams.get(name) ?? { value: last[2], why: "", recent: [] };
   stream.value = last[2];
-  stream.why = last[3] ?? '';
+  stream.why = last[3] ?? "";
   for (const [, endMs, value] of raw) stream.recent.push({ atMs: endMs, value });
   const fromMs = last[1] - recentMs;
   const firstKept = stream.recent.findIndex(({ atMs }) => atMs >= fromMs);
@@ -138,17 +157,31 @@ function observe(progress: Progress, name: string, raw: readonly RawObservation[
 }
 
 /** A replacement has a different name or id. */
-function replaces({ facet, state, subject, detail }: Milestone, { kind, name, id, workload, etcdMember }: Target): boolean {
-  if (kind === 'pod') return facet === 'pod' && state === 'ready' && workload !== undefined && detail?.['workload'] === workload && subject !== name;
-  return etcdMember === undefined && facet === 'instance' && state === 'running' && subject === name && detail?.['id'] !== id;
+function replaces(
+  { facet, state, subject, detail }: Milestone,
+  { kind, name, id, workload, etcdMember }: Target,
+): boolean {
+  if (kind === "pod")
+    return (
+      facet === "pod" &&
+      state === "ready" &&
+      workload !== undefined &&
+      detail?.["workload"] === workload &&
+      subject !== name
+    );
+  return (
+    etcdMember === undefined && facet === "instance" && state === "running" && subject === name && detail?.["id"] !== id
+  );
 }
 
 /** A member's process is called `etcd m1 on 10.0.0.11`, or `etcd on m1`. */
 function isMember({ facet, subject }: Milestone, { kind, name, etcdMember }: Target): boolean {
-  return facet === 'member' && kind === 'process' && etcdMember !== undefined && name.split(' ').includes(subject);
+  return facet === "member" && kind === "process" && etcdMember !== undefined && name.split(" ").includes(subject);
 }
 
 /** A member that is up; or a door that is open again, where nothing worse than its being shut was seen. */
-function isBack({ facet, state }: Pick<Milestone, 'facet' | 'state'>, wasSeen: LastSeen): boolean {
-  return facet === 'door' ? state === 'open' && wasSeen?.facet === 'door' && wasSeen.state === 'closed' : facet === 'member' && state === 'up';
+function isBack({ facet, state }: Pick<Milestone, "facet" | "state">, wasSeen: LastSeen): boolean {
+  return facet === "door"
+    ? state === "open" && wasSeen?.facet === "door" && wasSeen.state === "closed"
+    : facet === "member" && state === "up";
 }

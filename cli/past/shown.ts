@@ -1,6 +1,6 @@
-import { ExpectedError, messageOf, replaceFile } from '../../runner/core/index.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { styleFor } from '../write-reports.ts';
+import { ExpectedError, messageOf, replaceFile } from "../../runner/core/index.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { styleFor } from "../write-reports.ts";
 
 type Style = Awaited<ReturnType<typeof styleFor>>;
 
@@ -18,7 +18,10 @@ export interface Shown<T extends object> {
  *
  * @throws ExpectedError when the page can't be written
  */
-export async function show<T extends object>({ data, path, page, text }: Shown<T>, { json = false, html = false }: { readonly json?: boolean; readonly html?: boolean }): Promise<void> {
+export async function show<T extends object>(
+  { data, path, page, text }: Shown<T>,
+  { json = false, html = false }: { readonly json?: boolean; readonly html?: boolean },
+): Promise<void> {
   if (html) {
     await writePage(path, page(data));
     process.stdout.write(`${path}\n`);

@@ -1,12 +1,12 @@
-import { join } from 'node:path';
-import { trendPage } from '../../reports/past/trend-page.ts';
-import { trendText } from '../../reports/past/trend-text.ts';
-import { trendOf } from '../../runner/campaigns/index.ts';
-import { exitCodes, ExpectedError } from '../../runner/core/index.ts';
-import { partsOfRunName } from '../../runner/journal/index.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { readRuns } from './read-runs.ts';
-import { show } from './shown.ts';
+import { join } from "node:path";
+import { trendPage } from "../../reports/past/trend-page.ts";
+import { trendText } from "../../reports/past/trend-text.ts";
+import { trendOf } from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
+import { partsOfRunName } from "../../runner/journal/index.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { readRuns } from "./read-runs.ts";
+import { show } from "./shown.ts";
 
 export interface TrendOptions {
   readonly out: string;
@@ -26,8 +26,12 @@ export async function trendCommand(drill: string, { out, json = false, html = fa
   const { runs, odd } = await readRuns(out, (folder) => folder.includes(`-${drill}-`) || !partsOfRunName(folder));
   for (const { folder, why } of odd) process.stderr.write(`${visibleLines(`${folder} is left out: ${why}`)}\n`);
   const own = runs.filter(({ summary }) => summary.drill === drill);
-  if (own.length === 0) throw new ExpectedError(`there is no run of ${drill} in ${out}; firedrill history lists the existing runs`);
-  const trend = trendOf(drill, own.map(({ summary }) => summary));
+  if (own.length === 0)
+    throw new ExpectedError(`there is no run of ${drill} in ${out}; firedrill history lists the existing runs`);
+  const trend = trendOf(
+    drill,
+    own.map(({ summary }) => summary),
+  );
   await show({ data: trend, path: join(out, trendFileName(drill)), page: trendPage, text: trendText }, { json, html });
   return exitCodes.held;
 }

@@ -1,9 +1,18 @@
-import { wrapped } from '../../reports/words/columns.ts';
-import { drillWithFault, drillWithProbe, undoMs, type Fault, type Kinds, type Permissions, type Probe, type RbacRule } from '../../runner/kinds/index.ts';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { fileJsonSchema } from '../../scenarios/json-schema.ts';
-import { keysOf, type Key } from '../../scenarios/keys.ts';
-import { faultSchema, probeSchema } from '../../scenarios/vocabulary.ts';
+import { wrapped } from "../../reports/words/columns.ts";
+import {
+  drillWithFault,
+  drillWithProbe,
+  undoMs,
+  type Fault,
+  type Kinds,
+  type Permissions,
+  type Probe,
+  type RbacRule,
+} from "../../runner/kinds/index.ts";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { fileJsonSchema } from "../../scenarios/json-schema.ts";
+import { keysOf, type Key } from "../../scenarios/keys.ts";
+import { faultSchema, probeSchema } from "../../scenarios/vocabulary.ts";
 
 /**
  * All there is to know about the fault or the probe of this name, for a terminal of this many columns.
@@ -20,68 +29,111 @@ export function explanationsOf(kinds: Kinds, name: string, columns: number): str
 function explainFault(kinds: Kinds, name: string, columns: number): string {
   const fault = kinds.faults[name]!;
   // A kill has no undo, and only such faults can hit one target after another.
-  const without = fault.undo ? 'rolling' : 'for';
-  const keys = keysOf(fileJsonSchema(faultSchema(fault), name)).filter((key) => !['id', 'kind', without].includes(key.name));
-  return page({ name, kind: fault, what: fault.responds ? 'response' : 'fault', undo: undoOf(fault), keys, example: drillWithFault(kinds, name) }, columns);
+  const without = fault.undo ? "rolling" : "for";
+  const keys = keysOf(fileJsonSchema(faultSchema(fault), name)).filter(
+    (key) => !["id", "kind", without].includes(key.name),
+  );
+  return page(
+    {
+      name,
+      kind: fault,
+      what: fault.responds ? "response" : "fault",
+      undo: undoOf(fault),
+      keys,
+      example: drillWithFault(kinds, name),
+    },
+    columns,
+  );
 }
 
 function explainProbe(kinds: Kinds, name: string, columns: number): string {
   const probe = kinds.probes[name]!;
   const { everyMs, timeoutMs } = probe.defaults;
-  const defaults: Readonly<Record<string, string>> = { every: formatDuration(everyMs), timeout: formatDuration(timeoutMs) };
-  const keys = keysOf(fileJsonSchema(probeSchema(probe), name)).filter((key) => key.name !== 'kind').map((key) => ({ ...key, default: defaults[key.name] ?? key.default }));
-  return page({ name, kind: probe, what: 'probe', undo: undefined, keys, example: drillWithProbe(kinds, name) }, columns);
+  const defaults: Readonly<Record<string, string>> = {
+    every: formatDuration(everyMs),
+    timeout: formatDuration(timeoutMs),
+  };
+  const keys = keysOf(fileJsonSchema(probeSchema(probe), name))
+    .filter((key) => key.name !== "kind")
+    .map((key) => ({ ...key, default: defaults[key.name] ?? key.default }));
+  return page(
+    { name, kind: probe, what: "probe", undo: undefined, keys, example: drillWithProbe(kinds, name) },
+    columns,
+  );
 }
 
 interface Page {
   readonly name: string;
   readonly kind: Fault | Probe;
-  readonly what: 'fault' | 'response' | 'probe';
+  readonly what: "fault" | "response" | "probe";
   readonly undo: string | undefined;
   readonly keys: readonly Key[];
   readonly example: string;
 }
 
 function page({ name, kind, what, undo, keys, example }: Page, columns: number): string {
-  const isSelected = (key: Key): boolean => key.name.startsWith('select.');
-  const own = keys.filter((key) => key.name.split('.')[0]! in kind.schema.shape);
-  const common = keys.filter((key) => !own.includes(key) && !key.name.startsWith('select'));
+  const isSelected = (key: Key): boolean => key.name.startsWith("select.");
+  const own = keys.filter((key) => key.name.split(".")[0]! in kind.schema.shape);
+  const common = keys.filter((key) => !own.includes(key) && !key.name.startsWith("select"));
   const parts: [title: string, lines: readonly string[]][] = [
-    [`${name} (${what})`, [`It ${kind.summary}.`, kind.description, undo].flatMap((text) => (text === undefined ? [] : fitted([[text]], columns)))],
-    ['Keys', [...own, ...common].flatMap((key) => keyLines(key, columns))],
-    ['Keys of select', fitted(keys.filter(isSelected).map((key) => [key.name.replace('select.', ''), key.description]), columns)],
-    ['Permissions (for a whole drill: firedrill permissions <file>)', fitted(permissionRows(kind.permissions), columns)],
+    [
+      `${name} (${what})`,
+      [`It ${kind.summary}.`, kind.description, undo].flatMap((text) =>
+        text === undefined ? [] : fitted([[text]], columns),
+      ),
+    ],
+    ["Keys", [...own, ...common].flatMap((key) => keyLines(key, columns))],
+    [
+      "Keys of select",
+      fitted(
+        keys.filter(isSelected).map((key) => [key.name.replace("select.", ""), key.description]),
+        columns,
+      ),
+    ],
+    [
+      "Permissions (for a whole drill: firedrill permissions <file>)",
+      fitted(permissionRows(kind.permissions), columns),
+    ],
   ];
-  const text = parts.filter(([, lines]) => lines.length > 0).map(([title, lines]) => `${title}\n${lines.map((line) => `  ${line}\n`).join('')}\n`).join('');
+  const text = parts
+    .filter(([, lines]) => lines.length > 0)
+    .map(([title, lines]) => `${title}\n${lines.map((line) => `  ${line}\n`).join("")}\n`)
+    .join("");
   return `${text}Example (save it as a file, then: firedrill plan <file>)\n\n${example}`;
 }
 
 function undoOf(fault: Fault): string {
-  if (!fault.undo) return 'Not undone: the platform has to recover by itself.';
+  if (!fault.undo) return "Not undone: the platform has to recover by itself.";
   return `Undone by ${fault.undoneBy}. This is tried for up to ${formatDuration(undoMs(fault))}, or for recovery.undoTimeout if that is set.`;
 }
 
 function keyLines({ name, type, required, default: value, description }: Key, columns: number): string[] {
-  const asides = [type, ...(required ? ['required'] : []), ...(value === undefined ? [] : [`default ${value}`])];
-  return [...fitted([[`${name} (${asides.join('; ')})`]], columns), ...fitted([[description]], columns - 4).map((line) => `    ${line}`)];
+  const asides = [type, ...(required ? ["required"] : []), ...(value === undefined ? [] : [`default ${value}`])];
+  return [
+    ...fitted([[`${name} (${asides.join("; ")})`]], columns),
+    ...fitted([[description]], columns - 4).map((line) => `    ${line}`),
+  ];
 }
 
 /** What AWS and Kubernetes have to grant. */
 function permissionRows({ iam, rbac = [], looks = [], either }: Permissions): string[][] {
-  if (iam.length + rbac.length + looks.length === 0) return [['none']];
+  if (iam.length + rbac.length + looks.length === 0) return [["none"]];
   return [
-    ...(iam.length > 0 ? [['AWS', iam.join(', ')]] : []),
-    ...granted(rbac).map((rule, index) => [index > 0 ? '' : either ? 'or Kubernetes' : 'Kubernetes', rule]),
-    ...granted(looks).map((rule, index) => [index > 0 ? '' : 'optional', rule]),
+    ...(iam.length > 0 ? [["AWS", iam.join(", ")]] : []),
+    ...granted(rbac).map((rule, index) => [index > 0 ? "" : either ? "or Kubernetes" : "Kubernetes", rule]),
+    ...granted(looks).map((rule, index) => [index > 0 ? "" : "optional", rule]),
   ];
 }
 
 /** `get, list: namespaces, pods`: resources with the same verbs together, as kubectl names them. */
 function granted(rules: readonly RbacRule[]): string[] {
-  const each = rules.flatMap(({ apiGroups: [group], resources, verbs }) => resources.map((resource) => ({ resource: group ? `${resource}.${group}` : resource, verbs })));
-  const verbsOf = (resource: string): string => [...new Set(each.filter((one) => one.resource === resource).flatMap(({ verbs }) => verbs))].toSorted().join(', ');
+  const each = rules.flatMap(({ apiGroups: [group], resources, verbs }) =>
+    resources.map((resource) => ({ resource: group ? `${resource}.${group}` : resource, verbs })),
+  );
+  const verbsOf = (resource: string): string =>
+    [...new Set(each.filter((one) => one.resource === resource).flatMap(({ verbs }) => verbs))].toSorted().join(", ");
   const byVerbs = Map.groupBy(new Set(each.map(({ resource }) => resource)), verbsOf);
-  return [...byVerbs].map(([verbs, resources]) => `${verbs}: ${resources.join(', ')}`);
+  return [...byVerbs].map(([verbs, resources]) => `${verbs}: ${resources.join(", ")}`);
 }
 
 /** In lines that fit beside an indent of two. */

@@ -1,16 +1,16 @@
-import { tableLines } from '../../reports/words/columns.ts';
-import { exitCodes, ExpectedError, type ExitCode } from '../../runner/core/index.ts';
-import { loadKinds } from '../../runner/kinds/index.ts';
-import { catalogue, findDrill } from '../../scenarios/find.ts';
-import { isMapping } from '../../scenarios/parameters.ts';
-import { readYaml } from '../../scenarios/yaml-tree.ts';
-import type { Listable } from '../choices.ts';
-import { chooseEnvironment } from '../environment-file.ts';
-import { fittingDrills, type FittingDrill } from '../fitting-drills.ts';
-import { orSayHowToGrant } from '../granting.ts';
-import { shellWords } from '../shell-words.ts';
-import { terminalColumns } from '../terminal-columns.ts';
-import { visibleLines } from '../visible-lines.ts';
+import { tableLines } from "../../reports/words/columns.ts";
+import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { catalogue, findDrill } from "../../scenarios/find.ts";
+import { isMapping } from "../../scenarios/parameters.ts";
+import { readYaml } from "../../scenarios/yaml-tree.ts";
+import type { Listable } from "../choices.ts";
+import { chooseEnvironment } from "../environment-file.ts";
+import { fittingDrills, type FittingDrill } from "../fitting-drills.ts";
+import { orSayHowToGrant } from "../granting.ts";
+import { shellWords } from "../shell-words.ts";
+import { terminalColumns } from "../terminal-columns.ts";
+import { visibleLines } from "../visible-lines.ts";
 
 export interface ListOptions {
   readonly json?: boolean;
@@ -21,34 +21,68 @@ export interface ListOptions {
 }
 
 /** `firedrill list`: what there is, by name, each with a line on what it does. */
-export async function listCommand(what: Listable, { json = false, fits = false, ...platform }: ListOptions): Promise<ExitCode> {
-  if (!fits && (platform.env ?? platform.lab) !== undefined) throw new ExpectedError('--env and --lab go with --fits: firedrill list drills --fits');
+export async function listCommand(
+  what: Listable,
+  { json = false, fits = false, ...platform }: ListOptions,
+): Promise<ExitCode> {
+  if (!fits && (platform.env ?? platform.lab) !== undefined)
+    throw new ExpectedError("--env and --lab go with --fits: firedrill list drills --fits");
   if (fits) return listFitting(what, json, platform);
-  const found = what === 'drills' ? await drills() : Object.entries((await loadKinds())[what]).map(([name, { summary }]) => ({ name, summary }));
+  const found =
+    what === "drills"
+      ? await drills()
+      : Object.entries((await loadKinds())[what]).map(([name, { summary }]) => ({ name, summary }));
   process.stdout.write(json ? `${JSON.stringify(found, null, 2)}\n` : listText(found, terminalColumns(process.stdout)));
   return exitCodes.held;
 }
 
-async function listFitting(what: Listable, json: boolean, platform: Pick<ListOptions, 'env' | 'lab'>): Promise<ExitCode> {
-  if (what !== 'drills') throw new ExpectedError('--fits only applies to drills: firedrill list drills --fits');
+async function listFitting(
+  what: Listable,
+  json: boolean,
+  platform: Pick<ListOptions, "env" | "lab">,
+): Promise<ExitCode> {
+  if (what !== "drills") throw new ExpectedError("--fits only applies to drills: firedrill list drills --fits");
   const chosen = await chooseEnvironment(platform);
-  if (!chosen) throw new ExpectedError('specify the platform to check the drills against with --env or --lab; firedrill init writes an environment file');
+  if (!chosen)
+    throw new ExpectedError(
+      "specify the platform to check the drills against with --env or --lab; firedrill init writes an environment file",
+    );
   const all = await orSayHowToGrant(() => fittingDrills(chosen.environment), chosen.environment);
-  process.stdout.write(json ? `${JSON.stringify(all, null, 2)}\n` : visibleLines(fittingText(all, chosen.environment.name, terminalColumns(process.stdout))));
+  process.stdout.write(
+    json
+      ? `${JSON.stringify(all, null, 2)}\n`
+      : visibleLines(fittingText(all, chosen.environment.name, terminalColumns(process.stdout))),
+  );
   return exitCodes.held;
 }
 
-/** Those that fit come last, where a terminal still shows them; before them the others, with what is in the way. Ends in a newline. */
+/**
+ * Those that fit come last, where a terminal still shows them; before them the others, with what is in the way. Ends in
+ * a newline.
+ */
 export function fittingText(all: readonly FittingDrill[], environment: string, columns: number | undefined): string {
   const rows = all.map((one) => {
-    if (one.fits) return { heading: 'can', name: one.name, summary: `${one.title}${one.set ? `: ${shellWords(one.set.flatMap((set) => ['--set', set]))}` : ''}` };
-    return one.allow?.length ? { heading: 'could', name: one.name, summary: one.allow.join(' && ') } : { heading: 'cannot', name: one.name, summary: one.reason };
+    if (one.fits)
+      return {
+        heading: "can",
+        name: one.name,
+        summary: `${one.title}${one.set ? `: ${shellWords(one.set.flatMap((set) => ["--set", set]))}` : ""}`,
+      };
+    return one.allow?.length
+      ? { heading: "could", name: one.name, summary: one.allow.join(" && ") }
+      : { heading: "cannot", name: one.name, summary: one.reason };
   });
-  const headings = { cannot: `${environment} can't run these:`, could: `${environment} can run these once their targets have opted in:`, can: `${environment} can run these, the least harmful first:` };
-  return Object.entries(headings).flatMap(([heading, text]) => {
-    const some = rows.filter((row) => row.heading === heading);
-    return some.length === 0 ? [] : [`${text}\n\n${listText(some, columns)}`];
-  }).join('\n');
+  const headings = {
+    cannot: `${environment} can't run these:`,
+    could: `${environment} can run these once their targets have opted in:`,
+    can: `${environment} can run these, the least harmful first:`,
+  };
+  return Object.entries(headings)
+    .flatMap(([heading, text]) => {
+      const some = rows.filter((row) => row.heading === heading);
+      return some.length === 0 ? [] : [`${text}\n\n${listText(some, columns)}`];
+    })
+    .join("\n");
 }
 
 interface Listed {
@@ -62,7 +96,10 @@ interface Listed {
  * @param columns the terminal's width; undefined without a terminal
  */
 export function listText(found: readonly Listed[], columns: number | undefined): string {
-  return tableLines({ rows: found.map(({ name, summary }) => [name, summary]) }, columns).flat().map((line) => `${line}\n`).join('');
+  return tableLines({ rows: found.map(({ name, summary }) => [name, summary]) }, columns)
+    .flat()
+    .map((line) => `${line}\n`)
+    .join("");
 }
 
 /** Those of the catalogue, by their titles. Their kinds need not be loaded for that. */
@@ -71,7 +108,7 @@ async function drills(): Promise<Listed[]> {
   return Promise.all(
     names.map(async (name) => {
       const { value } = readYaml((await findDrill(name)).text);
-      return { name, summary: isMapping(value) ? String(value['title']) : '' };
+      return { name, summary: isMapping(value) ? String(value["title"]) : "" };
     }),
   );
 }

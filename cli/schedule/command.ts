@@ -1,19 +1,26 @@
-import { resolve } from 'node:path';
-import { drillsOf, openStateFile, runSchedule, type Recurring, type Slot, type SlotDrill } from '../../runner/campaigns/index.ts';
-import { exitCodes, ExpectedError, realClock, mostSevere } from '../../runner/core/index.ts';
-import { platformKey } from '../../runner/environment/index.ts';
-import { loadKinds } from '../../runner/kinds/index.ts';
-import { namedIn, readGameday, type Gameday, type GamedaySlot } from '../../scenarios/gameday.ts';
-import { requireDrillApprovals, unapproved } from '../approval/approval-state.ts';
-import { thisProgram } from '../child.ts';
-import { platformWords } from '../drill-words.ts';
-import { candidates, scenarioOf } from '../gameday/drills.ts';
-import { platformOfDay } from '../gameday/platform.ts';
-import { interruptSignal } from '../interrupt.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { whatItLeft } from './interrupted.ts';
-import { runSlotDrills } from './slot-run.ts';
-import { lockState } from './state-lock.ts';
+import { resolve } from "node:path";
+import {
+  drillsOf,
+  openStateFile,
+  runSchedule,
+  type Recurring,
+  type Slot,
+  type SlotDrill,
+} from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError, realClock, mostSevere } from "../../runner/core/index.ts";
+import { platformKey } from "../../runner/environment/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { namedIn, readGameday, type Gameday, type GamedaySlot } from "../../scenarios/gameday.ts";
+import { requireDrillApprovals, unapproved } from "../approval/approval-state.ts";
+import { thisProgram } from "../child.ts";
+import { platformWords } from "../drill-words.ts";
+import { candidates, scenarioOf } from "../gameday/drills.ts";
+import { platformOfDay } from "../gameday/platform.ts";
+import { interruptSignal } from "../interrupt.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { whatItLeft } from "./interrupted.ts";
+import { runSlotDrills } from "./slot-run.ts";
+import { lockState } from "./state-lock.ts";
 
 export interface ScheduleOptions {
   readonly state?: string;
@@ -28,32 +35,56 @@ export interface ScheduleOptions {
  * `firedrill gameday schedule`: runs the drills of a game day's schedule, each slot once, until it is stopped.
  *
  * @param file the game day's
- * @returns the exit code: 0 when it ended between two drills; that of the drill that it interrupted; with `once` the worst of what was run
+ * @returns the exit code: 0 when it ended between two drills; that of the drill that it interrupted; with `once` the
+ *   worst of what was run
  * @throws ExpectedError when the file has no schedule, no platform is named, or another scheduler is using the state
  */
 export async function scheduleCommand(file: string, options: ScheduleOptions): Promise<number> {
   const gameday = await readGameday(file);
   const schedule = scheduleOf(gameday);
   const { state: folder } = options;
-  if (folder === undefined) throw new ExpectedError("specify where to keep the schedule's state with --state: it ensures that each slot runs only once");
-  const onPlatform = await platformOfDay(gameday, file, { ...options, yes: 'always' });
-  if (!onPlatform) throw new ExpectedError('specify the platform to run the drills on with --env or --lab, or with environment in the file');
+  if (folder === undefined)
+    throw new ExpectedError(
+      "specify where to keep the schedule's state with --state: it ensures that each slot runs only once",
+    );
+  const onPlatform = await platformOfDay(gameday, file, { ...options, yes: "always" });
+  if (!onPlatform)
+    throw new ExpectedError(
+      "specify the platform to run the drills on with --env or --lab, or with environment in the file",
+    );
   const { platform, chosen } = onPlatform;
   requireDrillApprovals(chosen.environment);
   const kinds = await loadKinds();
   const out = resolve(options.out);
-  const note = (text: string): void => void process.stdout.write(`${new Date(realClock.wall()).toISOString()} ${visibleLines(text)}\n`);
-  const tagged = schedule.some(({ draw }) => draw && 'tag' in draw.of) ? await candidates(kinds, chosen.environment) : [];
+  const note = (text: string): void =>
+    void process.stdout.write(`${new Date(realClock.wall()).toISOString()} ${visibleLines(text)}\n`);
+  const tagged = schedule.some(({ draw }) => draw && "tag" in draw.of)
+    ? await candidates(kinds, chosen.environment)
+    : [];
   const named = (drill: string): string => namedIn(file, drill);
-  const drills = async (slot: Slot): Promise<SlotDrill[]> => drillsOf(slot, schedule.find(({ name }) => name === slot.of)!, tagged, named);
+  const drills = async (slot: Slot): Promise<SlotDrill[]> =>
+    drillsOf(
+      slot,
+      schedule.find(({ name }) => name === slot.of)!,
+      tagged,
+      named,
+    );
   const lacksApproval = async (drill: SlotDrill): Promise<readonly string[]> =>
-    unapproved({ scenario: await scenarioOf(drill, kinds), environment: chosen.environment, drill, platform: platformWords(platform), allowProtected: options.allowProtected, out });
+    unapproved({
+      scenario: await scenarioOf(drill, kinds),
+      environment: chosen.environment,
+      drill,
+      platform: platformWords(platform),
+      allowProtected: options.allowProtected,
+      out,
+    });
   // A drill that can't be loaded, or that nobody has approved, is reported now, not in the middle of the night.
   for (const drill of schedule.flatMap((slot) => slot.drills ?? [])) {
-    for (const lack of await lacksApproval(drillsOf({ key: '' }, { drills: [drill] }, tagged, named)[0]!)) note(`will be left out: ${lack}`);
+    for (const lack of await lacksApproval(drillsOf({ key: "" }, { drills: [drill] }, tagged, named)[0]!))
+      note(`will be left out: ${lack}`);
   }
 
-  const interrupt = interruptSignal('still stopping: the current drill is undoing its faults');
+  const interrupt = interruptSignal("still stopping: the current drill is undoing its faults");
   const state = await openStateFile(folder, realClock);
   try {
     const lock = await lockState(folder, realClock, note);
@@ -71,15 +102,24 @@ export async function scheduleCommand(file: string, options: ScheduleOptions): P
         ...(options.once ? { once: true } : {}),
         look: (open) => whatItLeft(open, out, chosen),
         run: (slot, signal) =>
-          runSlotDrills(slot, {
-            folder, state, clock: realClock, child, calendar, note,
-            scenarioOf: (drill) => scenarioOf(drill, kinds),
-            lacksApproval,
-            betweenKillsMs: gameday.betweenKills,
-            platform: platformKey(chosen.environment),
-            stopsWhenBroken: gameday.onBroken !== 'go-on',
-            drillsOf: drills,
-          }, signal),
+          runSlotDrills(
+            slot,
+            {
+              folder,
+              state,
+              clock: realClock,
+              child,
+              calendar,
+              note,
+              scenarioOf: (drill) => scenarioOf(drill, kinds),
+              lacksApproval,
+              betweenKillsMs: gameday.betweenKills,
+              platform: platformKey(chosen.environment),
+              stopsWhenBroken: gameday.onBroken !== "go-on",
+              drillsOf: drills,
+            },
+            signal,
+          ),
       });
       if (options.once) return mostSevere(exits, exitCodes.notUndone);
       const last = exits.at(-1);

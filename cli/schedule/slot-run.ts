@@ -1,10 +1,18 @@
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { findRunOf, recentHits, tooSoon, type Slot, type SlotDrill, type SlotEnd, type StateFile } from '../../runner/campaigns/index.ts';
-import { exitCodes, mostSevere, privateFolder, type Clock } from '../../runner/core/index.ts';
-import { longestDrillMs, outsideHours, type Calendar } from '../../runner/planning/index.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { planDrill, runDrill, type ChildOptions, type Planned } from './drill-child.ts';
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import {
+  findRunOf,
+  recentHits,
+  tooSoon,
+  type Slot,
+  type SlotDrill,
+  type SlotEnd,
+  type StateFile,
+} from "../../runner/campaigns/index.ts";
+import { exitCodes, mostSevere, privateFolder, type Clock } from "../../runner/core/index.ts";
+import { longestDrillMs, outsideHours, type Calendar } from "../../runner/planning/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { planDrill, runDrill, type ChildOptions, type Planned } from "./drill-child.ts";
 
 export interface SlotRunInput {
   readonly folder: string;
@@ -29,8 +37,8 @@ export interface SlotRunInput {
 const untouched: ReadonlySet<number> = new Set([exitCodes.badInput, exitCodes.refused]);
 
 /**
- * Runs the drills of a slot one after another, each as `firedrill run` of what `firedrill plan` has just shown. It is skipped
- * as a whole when the first of them may not run.
+ * Runs the drills of a slot one after another, each as `firedrill run` of what `firedrill plan` has just shown. It is
+ * skipped as a whole when the first of them may not run.
  */
 export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: AbortSignal): Promise<SlotEnd> {
   const { state, clock, child, folder, note } = input;
@@ -38,7 +46,8 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
   for (const drill of await input.drillsOf(slot)) {
     if (stop.aborted) break;
     const lacks = await input.lacksApproval(drill);
-    const planned: Planned = lacks.length > 0 ? { exit: exitCodes.refused, said: lacks.join('; ') } : await planDrill(drill, child, stop);
+    const planned: Planned =
+      lacks.length > 0 ? { exit: exitCodes.refused, said: lacks.join("; ") } : await planDrill(drill, child, stop);
     if (stop.aborted) break;
     const wait = planned.plan && (await whyNot(drill, { plan: planned.plan }, input));
     if (planned.hash === undefined || planned.exit !== exitCodes.held || wait !== undefined) {
@@ -51,30 +60,48 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
     }
     const { drill: name, seed } = drill;
     const begunMs = clock.wall();
-    await state.append({ type: 'begun', slot: slot.key, drill: name, seed });
-    const log = join(folder, 'logs', `${slot.key.replaceAll(/[^\w.-]+/g, '_')}.log`);
-    mkdirSync(join(folder, 'logs'), privateFolder);
+    await state.append({ type: "begun", slot: slot.key, drill: name, seed });
+    const log = join(folder, "logs", `${slot.key.replaceAll(/[^\w.-]+/g, "_")}.log`);
+    mkdirSync(join(folder, "logs"), privateFolder);
     note(`drill ${name} of slot ${slot.key} begins; its output is in ${log}`);
     const { exit, said } = await runDrill(drill, planned.hash, child, log, stop);
     const run = await findRunOf(child.out, seed, begunMs);
     const says = untouched.has(exit) || run === undefined ? { says: said } : {};
-    await state.append({ type: 'finished', slot: slot.key, drill: name, exit, ...(run === undefined ? {} : { run: join(child.out, run) }), ...says });
-    note(`drill ${name} of slot ${slot.key} has ended with exit code ${exit}${run === undefined ? `: ${said}` : `; ${join(child.out, run)}`}`);
+    await state.append({
+      type: "finished",
+      slot: slot.key,
+      drill: name,
+      exit,
+      ...(run === undefined ? {} : { run: join(child.out, run) }),
+      ...says,
+    });
+    note(
+      `drill ${name} of slot ${slot.key} has ended with exit code ${exit}${run === undefined ? `: ${said}` : `; ${join(child.out, run)}`}`,
+    );
     if (exits.length === 0 && untouched.has(exit)) return { skipped: `drill ${name}: ${said}`, exit };
     exits.push(exit);
-    if (exit === exitCodes.notUndone || exit === exitCodes.interrupted || (exit !== exitCodes.held && input.stopsWhenBroken)) break;
+    if (
+      exit === exitCodes.notUndone ||
+      exit === exitCodes.interrupted ||
+      (exit !== exitCodes.held && input.stopsWhenBroken)
+    )
+      break;
   }
   if (exits.length === 0) return { skipped: "the scheduler was stopped before any of the slot's drills began" };
   return { exit: mostSevere(exits, exitCodes.notUndone) };
 }
 
 /** Only the schedule's own restrictions: the guard checks the rest. */
-async function whyNot(drill: SlotDrill, { plan }: Required<Pick<Planned, 'plan'>>, input: SlotRunInput): Promise<string | undefined> {
+async function whyNot(
+  drill: SlotDrill,
+  { plan }: Required<Pick<Planned, "plan">>,
+  input: SlotRunInput,
+): Promise<string | undefined> {
   const { clock, child, betweenKillsMs, calendar, platform } = input;
   const wallMs = clock.wall();
   const takesMs = longestDrillMs(await input.scenarioOf(drill), plan.faults);
   const outside = outsideHours(calendar, { wallMs, takesMs });
-  if (outside.length > 0) return outside.join('; ');
+  if (outside.length > 0) return outside.join("; ");
   if (betweenKillsMs === undefined) return undefined;
   return tooSoon(plan.faults, await recentHits(child.out, wallMs - betweenKillsMs, platform), betweenKillsMs, wallMs);
 }

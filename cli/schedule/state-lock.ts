@@ -1,11 +1,11 @@
-import { hostname } from 'node:os';
-import { join } from 'node:path';
-import { Refused, type Clock } from '../../runner/core/index.ts';
-import { fileStore, takeLock, type Lock, type LockStore } from '../../runner/recovery/index.ts';
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { Refused, type Clock } from "../../runner/core/index.ts";
+import { fileStore, takeLock, type Lock, type LockStore } from "../../runner/recovery/index.ts";
 
 /** The lock of a state folder: one scheduler can use it at a time. */
 export function stateLockStore(folder: string, clock: Clock): LockStore {
-  return fileStore(join(folder, 'schedule.lock'), clock);
+  return fileStore(join(folder, "schedule.lock"), clock);
 }
 
 /**
@@ -18,11 +18,21 @@ export async function lockState(folder: string, clock: Clock, note: (text: strin
   // A restarted container has the same host name and process id as its predecessor, and this process holds nothing yet.
   await store.change((held) => (held?.host === hostname() && held.pid === process.pid ? undefined : held));
   try {
-    return await takeLock({ environment: { name: 'schedule' }, store, run: 'scheduler', folder, clock, note, restoring: true });
+    return await takeLock({
+      environment: { name: "schedule" },
+      store,
+      run: "scheduler",
+      folder,
+      clock,
+      note,
+      restoring: true,
+    });
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     const held = await store.read();
-    const who = held ? `process ${held.pid} on ${held.host}, since ${held.since}` : 'it has since exited';
-    throw new Refused([`another scheduler is using the state in ${folder} (${who}); stop it first (SIGTERM), or give another --state`]);
+    const who = held ? `process ${held.pid} on ${held.host}, since ${held.since}` : "it has since exited";
+    throw new Refused([
+      `another scheduler is using the state in ${folder} (${who}); stop it first (SIGTERM), or give another --state`,
+    ]);
   }
 }

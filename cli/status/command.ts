@@ -1,20 +1,20 @@
-import { basename, dirname, resolve } from 'node:path';
-import { nextSlots, readRecords, stateOf, type Broken, type Status } from '../../runner/campaigns/index.ts';
-import { exitCodes, realClock } from '../../runner/core/index.ts';
-import { isOver, leftRuns } from '../../runner/recovery/index.ts';
-import { chooseEnvironment } from '../environment-file.ts';
-import { stepInside } from '../inside.ts';
-import { heldLocks, holdsIn, withStores } from '../lock-stores.ts';
-import { ownRuns } from '../own-runs.ts';
-import { isUnderWay, lives } from '../running.ts';
-import { stateLockStore } from '../schedule/state-lock.ts';
-import { terminalColumns } from '../terminal-columns.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { quoted } from '../../scenarios/shell.ts';
-import { brokenBy } from './broken-by.ts';
-import { lastRuns } from './last-runs.ts';
-import { platformTags } from './platform-tags.ts';
-import { statusText } from './text.ts';
+import { basename, dirname, resolve } from "node:path";
+import { nextSlots, readRecords, stateOf, type Broken, type Status } from "../../runner/campaigns/index.ts";
+import { exitCodes, realClock } from "../../runner/core/index.ts";
+import { isOver, leftRuns } from "../../runner/recovery/index.ts";
+import { chooseEnvironment } from "../environment-file.ts";
+import { stepInside } from "../inside.ts";
+import { heldLocks, holdsIn, withStores } from "../lock-stores.ts";
+import { ownRuns } from "../own-runs.ts";
+import { isUnderWay, lives } from "../running.ts";
+import { stateLockStore } from "../schedule/state-lock.ts";
+import { terminalColumns } from "../terminal-columns.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { brokenBy } from "./broken-by.ts";
+import { lastRuns } from "./last-runs.ts";
+import { platformTags } from "./platform-tags.ts";
+import { statusText } from "./text.ts";
 
 export interface StatusOptions {
   readonly state?: string;
@@ -43,32 +43,52 @@ export async function statusCommand(options: StatusOptions): Promise<number> {
     ...left
       .filter(({ started }) => !underWay.includes(started.run))
       .map(({ started, open, folder }) => ({
-        what: `run ${started.run} has left ${open.map(({ id, says }) => `fault ${id} (${says})`).join(', ')} not undone`,
+        what: `run ${started.run} has left ${open.map(({ id, says }) => `fault ${id} (${says})`).join(", ")} not undone`,
         todo: `firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`,
         since: open.map(({ since }) => since).sort()[0]!,
         tried: open.flatMap(({ tried }) => tried ?? []),
       })),
     ...locks
-      .filter(({ record }) => !lives(record) && !isOver(record, realClock) && !left.some(({ started }) => started.run === record.run))
-      .map(({ record, store }) => ({ what: `run ${record.run} has died holding the lock of environment ${record.environment} (${store.where})`, todo: `firedrill recover ${quoted(record.folder)}` })),
+      .filter(
+        ({ record }) =>
+          !lives(record) && !isOver(record, realClock) && !left.some(({ started }) => started.run === record.run),
+      )
+      .map(({ record, store }) => ({
+        what: `run ${record.run} has died holding the lock of environment ${record.environment} (${store.where})`,
+        todo: `firedrill recover ${quoted(record.folder)}`,
+      })),
     ...marks.broken,
   ];
   const status: Status = {
     ...(options.state === undefined ? {} : { schedule: await scheduleStatus(options.state) }),
     ...(holds.length > 0 && { holds: holds.map(({ store, hold }) => ({ ...hold, where: store.where })) }),
-    last: await lastRuns(options.out, all.map(({ record }) => record)),
+    last: await lastRuns(
+      options.out,
+      all.map(({ record }) => record),
+    ),
     underWay,
     breaking: running.flatMap(brokenBy),
-    elsewhere: all.filter((one) => !isOwn(one)).map(({ record }) => ({ run: record.run, environment: record.environment, folder: record.folder, underWay: isUnderWay(record) })),
+    elsewhere: all
+      .filter((one) => !isOwn(one))
+      .map(({ record }) => ({
+        run: record.run,
+        environment: record.environment,
+        folder: record.folder,
+        underWay: isUnderWay(record),
+      })),
     broken,
     unknown: marks.unknown,
   };
-  process.stdout.write(options.json ? `${JSON.stringify(status, null, 2)}\n` : visibleLines(statusText(status, terminalColumns(process.stdout))));
+  process.stdout.write(
+    options.json
+      ? `${JSON.stringify(status, null, 2)}\n`
+      : visibleLines(statusText(status, terminalColumns(process.stdout))),
+  );
   if (broken.length > 0) return exitCodes.notUndone;
   return status.unknown.length > 0 ? exitCodes.inconclusive : exitCodes.held;
 }
 
-async function scheduleStatus(folder: string): Promise<NonNullable<Status['schedule']>> {
+async function scheduleStatus(folder: string): Promise<NonNullable<Status["schedule"]>> {
   const records = await readRecords(folder);
   const held = await stateLockStore(folder, realClock).read();
   const atWork = held !== undefined && !isOver(held, realClock);

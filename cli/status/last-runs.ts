@@ -1,10 +1,10 @@
-import { join } from 'node:path';
-import { lastRun, type LastRun } from '../../runner/campaigns/index.ts';
-import { ExpectedError } from '../../runner/core/index.ts';
-import { partsOfRunName } from '../../runner/journal/index.ts';
-import { runNames, type LockRecord } from '../../runner/recovery/index.ts';
-import { judgedOnce, summedRun } from '../past/read-runs.ts';
-import { runningNow } from '../running.ts';
+import { join } from "node:path";
+import { lastRun, type LastRun } from "../../runner/campaigns/index.ts";
+import { ExpectedError } from "../../runner/core/index.ts";
+import { partsOfRunName } from "../../runner/journal/index.ts";
+import { runNames, type LockRecord } from "../../runner/recovery/index.ts";
+import { judgedOnce, summedRun } from "../past/read-runs.ts";
+import { runningNow } from "../running.ts";
 
 /**
  * The newest run of each drill that has one, newest first. Only those are read: journals are long.

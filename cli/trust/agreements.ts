@@ -1,28 +1,32 @@
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { hashOf, ownFolder, privateFolder, realClock, replaceFile } from '../../runner/core/index.ts';
-import type { Environment } from '../../runner/environment/index.ts';
-import { mayHavePrograms, type Program } from './programs.ts';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { hashOf, ownFolder, privateFolder, realClock, replaceFile } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { mayHavePrograms, type Program } from "./programs.ts";
 
 const digits = 64;
 const keptMs = 30 * 24 * 3_600_000;
 
-/** Where this user's approvals are kept: outside every checkout, as empty files named by hashes. Undefined if nothing is writable. */
+/**
+ * Where this user's approvals are kept: outside every checkout, as empty files named by hashes. Undefined if nothing is
+ * writable.
+ */
 function placeOf(...path: string[]): string | undefined {
-  const state = ownFolder('state', process.env);
-  return state && join(state, '.trust', ...path);
+  const state = ownFolder("state", process.env);
+  return state && join(state, ".trust", ...path);
 }
 
 function mark(path: string | undefined): boolean {
   if (path === undefined) return false;
   mkdirSync(dirname(path), privateFolder);
-  replaceFile(path, '');
+  replaceFile(path, "");
   return true;
 }
 
 const isMarked = (path: string | undefined): boolean => path !== undefined && existsSync(path);
-const agreementsTo = (file: string, ...more: string[]): string | undefined => placeOf('agreed', hashOf(resolve(file), digits), ...more);
-const ownRecord = (folder: string): string | undefined => placeOf('records', hashOf(resolve(folder), digits));
+const agreementsTo = (file: string, ...more: string[]): string | undefined =>
+  placeOf("agreed", hashOf(resolve(file), digits), ...more);
+const ownRecord = (folder: string): string | undefined => placeOf("records", hashOf(resolve(folder), digits));
 
 /** Lets this environment file run these programs from now on. @returns false where that can't be kept */
 export function agree(file: string, programs: readonly Program[]): boolean {
@@ -38,7 +42,10 @@ export function revoke(file: string): void {
   if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
 }
 
-/** Notes that this user has begun the run or game day in this folder, so that `recover` and `--resume` may follow what its record names. */
+/**
+ * Notes that this user has begun the run or game day in this folder, so that `recover` and `--resume` may follow what
+ * its record names.
+ */
 export function noteOwnRecord(folder: string, environment: Environment): void {
   const path = mayHavePrograms(environment) ? ownRecord(folder) : undefined;
   try {
@@ -57,6 +64,7 @@ export function isOwnRecord(folder: string): boolean {
 export function removeOld(folder: string): void {
   for (const name of readdirSync(folder)) {
     const changedMs = statSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs;
-    if (changedMs !== undefined && realClock.wall() - changedMs > keptMs) rmSync(join(folder, name), { recursive: true, force: true });
+    if (changedMs !== undefined && realClock.wall() - changedMs > keptMs)
+      rmSync(join(folder, name), { recursive: true, force: true });
   }
 }

@@ -1,17 +1,21 @@
-import { exitCodes, ExpectedError } from '../../runner/core/index.ts';
-import { askForName } from '../confirm.ts';
-import { chooseEnvironment } from '../environment-file.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { agree, revoke } from './agreements.ts';
-import { programsOf } from './programs.ts';
-import { secretsSentBy, whatIsReached } from './secrets-sent.ts';
+import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
+import { askForName } from "../confirm.ts";
+import { chooseEnvironment } from "../environment-file.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { agree, revoke } from "./agreements.ts";
+import { programsOf } from "./programs.ts";
+import { secretsSentBy, whatIsReached } from "./secrets-sent.ts";
 
 /**
- * `firedrill trust`: shows the programs that an environment file would run and the secrets it would send, and allows those without `--env`.
+ * `firedrill trust`: shows the programs that an environment file would run and the secrets it would send, and allows
+ * those without `--env`.
  *
  * @throws ExpectedError when nobody confirms it, or it can't be kept
  */
-export async function trustCommand(file: string, options: { readonly yes?: boolean; readonly revoke?: boolean }): Promise<number> {
+export async function trustCommand(
+  file: string,
+  options: { readonly yes?: boolean; readonly revoke?: boolean },
+): Promise<number> {
   const say = (text: string): void => void process.stdout.write(visibleLines(`${text}\n`));
   if (options.revoke) {
     revoke(file);
@@ -25,10 +29,24 @@ export async function trustCommand(file: string, options: { readonly yes?: boole
     say(`${file} runs no program and sends no secret that needs your agreement`);
     return exitCodes.held;
   }
-  if (programs.length > 0) say([`${file} would run:`, ...programs.map(({ says }) => `  ${says}`)].join('\n'));
-  if (secrets.length > 0) say([`${file} reaches ${whatIsReached(environment).join(', ')}, and would send:`, ...secrets.map(({ says }) => `  ${says}`)].join('\n'));
-  if (!options.yes) await askForName(environment, 'agree', `agreeing to the ${programs.length > 0 ? 'programs' : 'secrets'} of ${file}`);
-  if (!agree(file, [...programs, ...secrets])) throw new ExpectedError(`your agreement can't be kept, as your home folder can't be written; set XDG_STATE_HOME to a folder of yours, or name the file each time: --env ${file}`);
-  say('agreed, until one of them changes');
+  if (programs.length > 0) say([`${file} would run:`, ...programs.map(({ says }) => `  ${says}`)].join("\n"));
+  if (secrets.length > 0)
+    say(
+      [
+        `${file} reaches ${whatIsReached(environment).join(", ")}, and would send:`,
+        ...secrets.map(({ says }) => `  ${says}`),
+      ].join("\n"),
+    );
+  if (!options.yes)
+    await askForName(
+      environment,
+      "agree",
+      `agreeing to the ${programs.length > 0 ? "programs" : "secrets"} of ${file}`,
+    );
+  if (!agree(file, [...programs, ...secrets]))
+    throw new ExpectedError(
+      `your agreement can't be kept, as your home folder can't be written; set XDG_STATE_HOME to a folder of yours, or name the file each time: --env ${file}`,
+    );
+  say("agreed, until one of them changes");
   return exitCodes.held;
 }

@@ -1,21 +1,22 @@
-import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, utimesSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
-import { ExpectedError, ownFolder, privateFolder, realClock } from '../../runner/core/index.ts';
-import { commitOfBranch, copyCommit, repositoryTop } from '../gate/git.ts';
-import { removeOld } from './agreements.ts';
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, utimesSync } from "node:fs";
+import { join, relative, resolve, sep } from "node:path";
+import { ExpectedError, ownFolder, privateFolder, realClock } from "../../runner/core/index.ts";
+import { commitOfBranch, copyCommit, repositoryTop } from "../gate/git.ts";
+import { removeOld } from "./agreements.ts";
 
-const asItIs = 'to use the file as it is in the checkout, give --env-from none';
+const asItIs = "to use the file as it is in the checkout, give --env-from none";
 
 /**
- * An environment file as it is on a branch, whatever was checked out. The whole branch is copied, as the file may name kubeconfigs,
- * scripts and signers beside it; the copy stays, for the watchdog and for `recover`.
+ * An environment file as it is on a branch, whatever was checked out. The whole branch is copied, as the file may name
+ * kubeconfigs, scripts and signers beside it; the copy stays, for the watchdog and for `recover`.
  *
  * @returns the path of the copy; the same path for a file outside of the repository
  * @throws ExpectedError when there is no such branch, or the file isn't on it
  */
 export async function fromBranch(branch: string, file: string): Promise<string> {
-  const top = await repositoryTop('.');
-  if (top === undefined) throw new ExpectedError(`--env-from ${branch} needs git, and a working folder in a repository; ${asItIs}`);
+  const top = await repositoryTop(".");
+  if (top === undefined)
+    throw new ExpectedError(`--env-from ${branch} needs git, and a working folder in a repository; ${asItIs}`);
   const path = pathWithin(realpathSync(top), file);
   if (path === undefined) return file;
   const copy = join(await copyOf(top, await commitOfBranch(branch)), path);
@@ -30,22 +31,25 @@ function pathWithin(top: string, file: string): string | undefined {
     const start = parts.slice(0, count).join(sep) || sep;
     if (!existsSync(start)) return undefined;
     const within = relative(top, realpathSync(start));
-    if (within.split(sep)[0] !== '..') return join(within, ...parts.slice(count));
+    if (within.split(sep)[0] !== "..") return join(within, ...parts.slice(count));
   }
   return undefined;
 }
 
 async function copyOf(top: string, commit: string): Promise<string> {
-  const cache = ownFolder('cache', process.env);
-  if (cache === undefined) throw new ExpectedError('--env-from needs a folder for its copy of the branch; set XDG_CACHE_HOME to one that can be written');
-  const copies = join(cache, 'branches');
+  const cache = ownFolder("cache", process.env);
+  if (cache === undefined)
+    throw new ExpectedError(
+      "--env-from needs a folder for its copy of the branch; set XDG_CACHE_HOME to one that can be written",
+    );
+  const copies = join(cache, "branches");
   const copy = join(copies, commit);
   mkdirSync(copies, privateFolder);
   if (!existsSync(copy)) {
     const beside = mkdtempSync(`${copy}-`);
     try {
-      await copyCommit(top, commit, { to: join(beside, 'files'), index: join(beside, 'index') });
-      renameSync(join(beside, 'files'), copy);
+      await copyCommit(top, commit, { to: join(beside, "files"), index: join(beside, "index") });
+      renameSync(join(beside, "files"), copy);
     } catch (error) {
       // Another job on this machine may have been quicker.
       if (!existsSync(copy)) throw error;

@@ -1,10 +1,10 @@
-import { ExpectedError } from '../../runner/core/index.ts';
-import type { ChosenEnvironment } from '../environment-file.ts';
-import { shellWords } from '../shell-words.ts';
-import { visibleLines } from '../visible-lines.ts';
-import { isAgreed, isOwnRecord } from './agreements.ts';
-import { programsOf, type Program } from './programs.ts';
-import { referencesIn, secretsSentBy, whatIsReached } from './secrets-sent.ts';
+import { ExpectedError } from "../../runner/core/index.ts";
+import type { ChosenEnvironment } from "../environment-file.ts";
+import { shellWords } from "../shell-words.ts";
+import { visibleLines } from "../visible-lines.ts";
+import { isAgreed, isOwnRecord } from "./agreements.ts";
+import { programsOf, type Program } from "./programs.ts";
+import { referencesIn, secretsSentBy, whatIsReached } from "./secrets-sent.ts";
 
 /** An environment that the command line doesn't name. */
 export interface Unnamed extends ChosenEnvironment {
@@ -13,18 +13,25 @@ export interface Unnamed extends ChosenEnvironment {
   /** The suite or game day that names it; left out for the file that is used when none is named. */
   readonly by?: string;
   /** Whether nobody is asked before something is broken there; `always` for a schedule, which has no --yes. */
-  readonly yes?: boolean | 'always' | undefined;
+  readonly yes?: boolean | "always" | undefined;
   /** The folder of the run or game day whose record names it. */
   readonly record?: string;
 }
 
 /**
- * Decides what an environment may do if the user hasn't named it: every such environment passes here before its platform is contacted.
- * The table in docs/safety.md says the same for people.
+ * Decides what an environment may do if the user hasn't named it: every such environment passes here before its
+ * platform is contacted. The table in docs/safety.md says the same for people.
  *
  * @throws ExpectedError saying how to allow it
  */
-export async function requireMayRun({ environment, file, by, yes, record, words = shellWords(['--env', file]) }: Unnamed): Promise<void> {
+export async function requireMayRun({
+  environment,
+  file,
+  by,
+  yes,
+  record,
+  words = shellWords(["--env", file]),
+}: Unnamed): Promise<void> {
   if (record !== undefined && isOwnRecord(record)) return;
   const chooser = by ?? record;
   const subject = chooser === undefined ? file : `${chooser} chooses the environment ${file}, which`;
@@ -33,21 +40,28 @@ export async function requireMayRun({ environment, file, by, yes, record, words 
     return lines.length === 0 ? [] : [`${subject} would ${what} that you haven't agreed to:`, ...lines];
   };
   const strange = [
-    ...unagreed('run programs', await programsOf(environment)),
-    ...(chooser === undefined ? unagreed('send secrets to addresses', await secretsSentBy({ environment, file })) : []),
+    ...unagreed("run programs", await programsOf(environment)),
+    ...(chooser === undefined ? unagreed("send secrets to addresses", await secretsSentBy({ environment, file })) : []),
   ];
   if (strange.length > 0) {
-    throw new ExpectedError([
-      ...strange,
-      `If you trust it, name it yourself: ${words}`,
-      `Or agree to them once: ${shellWords(['firedrill', 'trust', file])}`,
-    ].join('\n'));
+    throw new ExpectedError(
+      [
+        ...strange,
+        `If you trust it, name it yourself: ${words}`,
+        `Or agree to them once: ${shellWords(["firedrill", "trust", file])}`,
+      ].join("\n"),
+    );
   }
   const reached = by === undefined ? [] : whatIsReached(environment);
   if (reached.length === 0) return;
   const references = [...new Set((await referencesIn(file)).map(({ reference }) => reference))];
-  const chooses = `${by} chooses the environment ${file}, and so where ${references.length === 0 ? 'credentials' : `credentials, such as ${references.join(', ')},`} may go: ${reached.join(', ')}.`;
+  const chooses = `${by} chooses the environment ${file}, and so where ${references.length === 0 ? "credentials" : `credentials, such as ${references.join(", ")},`} may go: ${reached.join(", ")}.`;
   // Nothing leaves a lab.
-  if (yes && !environment.enter) throw new ExpectedError(`${chooses} ${yes === 'always' ? 'In a schedule' : 'With --yes'} nobody is asked, so name it yourself: ${words}`);
-  process.stderr.write(`${visibleLines(`warning: ${chooses} Where others can change these files, such as in a pull request, name it yourself: ${words}`)}\n`);
+  if (yes && !environment.enter)
+    throw new ExpectedError(
+      `${chooses} ${yes === "always" ? "In a schedule" : "With --yes"} nobody is asked, so name it yourself: ${words}`,
+    );
+  process.stderr.write(
+    `${visibleLines(`warning: ${chooses} Where others can change these files, such as in a pull request, name it yourself: ${words}`)}\n`,
+  );
 }

@@ -1,10 +1,16 @@
-import { globSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { delimiter, join, resolve, sep } from 'node:path';
-import { ExpectedError, ownFolder } from '../../runner/core/index.ts';
-import { commandDigest, inCluster, unhashedScripts, usualWayImage, type Environment } from '../../runner/environment/index.ts';
-import { FileRefused, readWhole } from '../../scenarios/read-file.ts';
-import { shellWords } from '../shell-words.ts';
+import { globSync } from "node:fs";
+import { homedir } from "node:os";
+import { delimiter, join, resolve, sep } from "node:path";
+import { ExpectedError, ownFolder } from "../../runner/core/index.ts";
+import {
+  commandDigest,
+  inCluster,
+  unhashedScripts,
+  usualWayImage,
+  type Environment,
+} from "../../runner/environment/index.ts";
+import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
+import { shellWords } from "../shell-words.ts";
 
 /** A program that an environment file would run, directly or through a file that it names. */
 export interface Program {
@@ -17,28 +23,44 @@ export interface Program {
 }
 
 /**
- * All of them. What the user's own kubeconfig and ssh configuration name is left out: `kubectl` and `ssh` run that every day.
+ * All of them. What the user's own kubeconfig and ssh configuration name is left out: `kubectl` and `ssh` run that
+ * every day.
  *
  * @throws ExpectedError when one has a script that can't be hashed: an agreement would hold for any content
  */
-export async function programsOf({ commands = {}, kubernetes, machines = [], reach, watchdog }: Environment): Promise<Program[]> {
-  const images = Object.entries({ 'reach.kubernetes.image': reach?.kubernetes?.image, 'watchdog.job.image': watchdog?.job.image });
+export async function programsOf({
+  commands = {},
+  kubernetes,
+  machines = [],
+  reach,
+  watchdog,
+}: Environment): Promise<Program[]> {
+  const images = Object.entries({
+    "reach.kubernetes.image": reach?.kubernetes?.image,
+    "watchdog.job.image": watchdog?.job.image,
+  });
   const { ssh } = reach ?? {};
   // OpenSSH before 9.6 hands these to a shell, where the user's own configuration has a proxy.
-  const givenToSsh = ssh ? [ssh.user ?? '', ...machines.map(({ name, address = name }) => (ssh.by === 'name' ? name : address))] : [];
+  const givenToSsh = ssh
+    ? [ssh.user ?? "", ...machines.map(({ name, address = name }) => (ssh.by === "name" ? name : address))]
+    : [];
   const programs: Program[] = [
-    ...givenToSsh.filter((word) => /[^\w.:%@+-]/.test(word)).map((word) => ({ says: `ssh may hand this to a shell: ${word}`, is: word })),
+    ...givenToSsh
+      .filter((word) => /[^\w.:%@+-]/.test(word))
+      .map((word) => ({ says: `ssh may hand this to a shell: ${word}`, is: word })),
     ...Object.entries(commands).map(([name, command]) => ({
-      says: `commands.${name}: ${[command.run, command.undo, command.inForce].flatMap((words) => (words ? [shellWords(words)] : [])).join('; ')}`,
+      says: `commands.${name}: ${[command.run, command.undo, command.inForce].flatMap((words) => (words ? [shellWords(words)] : [])).join("; ")}`,
       is: commandDigest(command),
       unhashed: unhashedScripts(command),
     })),
     ...(kubernetes ? await ofKubeconfig(kubernetes) : []),
     ...(ssh?.config === undefined || isOwn(ssh.config) ? [] : await ofSshConfig(ssh.config)),
-    ...images.flatMap(([key, image]) => (image === undefined || image === usualWayImage ? [] : [{ says: `${key}: ${image}`, is: [key, image] }])),
+    ...images.flatMap(([key, image]) =>
+      image === undefined || image === usualWayImage ? [] : [{ says: `${key}: ${image}`, is: [key, image] }],
+    ),
   ];
   const unhashed = programs.flatMap((one) => one.unhashed?.map((why) => `${one.says}: ${why}`) ?? []);
-  if (unhashed.length > 0) throw new ExpectedError(unhashed.join('\n'));
+  if (unhashed.length > 0) throw new ExpectedError(unhashed.join("\n"));
   return programs;
 }
 
@@ -49,17 +71,22 @@ export function mayHavePrograms({ commands, kubernetes, reach, enter }: Environm
 
 /** Whether a file is in a place that no checkout writes to. */
 export function isOwn(file: string): boolean {
-  const folders = [join(homedir(), '.kube'), join(homedir(), '.ssh'), ownFolder('runtime', process.env)];
-  const ofKubectl = (process.env['KUBECONFIG'] ?? '').split(delimiter).filter(Boolean);
-  return folders.some((folder) => folder !== undefined && resolve(file).startsWith(folder + sep)) || ofKubectl.some((one) => resolve(one) === resolve(file));
+  const folders = [join(homedir(), ".kube"), join(homedir(), ".ssh"), ownFolder("runtime", process.env)];
+  const ofKubectl = (process.env["KUBECONFIG"] ?? "").split(delimiter).filter(Boolean);
+  return (
+    folders.some((folder) => folder !== undefined && resolve(file).startsWith(folder + sep)) ||
+    ofKubectl.some((one) => resolve(one) === resolve(file))
+  );
 }
 
-async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment['kubernetes']>): Promise<Program[]> {
-  const { filesOf, loginProgram } = await import('../../runner/platform/index.ts');
+async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment["kubernetes"]>): Promise<Program[]> {
+  const { filesOf, loginProgram } = await import("../../runner/platform/index.ts");
   if (kubeconfig === inCluster || filesOf(kubeconfig).every(isOwn)) return [];
   try {
     const program = await loginProgram(kubeconfig, context);
-    return program ? [{ says: `${kubeconfig}: ${shellWords(program.shown)}`, is: program.is, unhashed: program.unhashed }] : [];
+    return program
+      ? [{ says: `${kubeconfig}: ${shellWords(program.shown)}`, is: program.is, unhashed: program.unhashed }]
+      : [];
   } catch (error) {
     // An unreadable file runs nothing, and the command that needs the cluster reports it.
     if (error instanceof ExpectedError) return [];
@@ -67,8 +94,12 @@ async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment['ku
   }
 }
 
-/** Keywords of ssh_config(5) that neither start a program nor load a library. Any other may: new ones come with each release. */
-const harmless = /^(?:host|hostname|hostkeyalias|port|user|identityfile|identitiesonly|certificatefile|(?:user|global)knownhostsfile|stricthostkeychecking|checkhostip|hashknownhosts|updatehostkeys|addressfamily|batchmode|compression|connecttimeout|connectionattempts|serveralive(?:interval|countmax)|tcpkeepalive|loglevel|ciphers|macs|kexalgorithms|hostkeyalgorithms|pubkeyacceptedalgorithms|preferredauthentications|(?:pubkey|password|kbdinteractive|gssapi)authentication|control(?:master|path|persist))(?:[\s=]|$)/i;
+/**
+ * Keywords of ssh_config(5) that neither start a program nor load a library. Any other may: new ones come with each
+ * release.
+ */
+const harmless =
+  /^(?:host|hostname|hostkeyalias|port|user|identityfile|identitiesonly|certificatefile|(?:user|global)knownhostsfile|stricthostkeychecking|checkhostip|hashknownhosts|updatehostkeys|addressfamily|batchmode|compression|connecttimeout|connectionattempts|serveralive(?:interval|countmax)|tcpkeepalive|loglevel|ciphers|macs|kexalgorithms|hostkeyalgorithms|pubkeyacceptedalgorithms|preferredauthentications|(?:pubkey|password|kbdinteractive|gssapi)authentication|control(?:master|path|persist))(?:[\s=]|$)/i;
 const sshConfigLimitBytes = 1024 * 1024;
 
 async function ofSshConfig(config: string): Promise<Program[]> {
@@ -79,7 +110,10 @@ async function ofSshConfig(config: string): Promise<Program[]> {
     for (const line of await linesOf(file)) {
       lines.push(line);
       for (const pattern of /^include[\s=]+(.*)/i.exec(line)?.[1]?.match(/"[^"]*"|\S+/g) ?? []) {
-        for (const found of globSync(resolve(homedir(), '.ssh', pattern.replaceAll('"', '').replace(/^~(?=\/)/, homedir()))).sort()) files.add(found);
+        for (const found of globSync(
+          resolve(homedir(), ".ssh", pattern.replaceAll('"', "").replace(/^~(?=\/)/, homedir())),
+        ).sort())
+          files.add(found);
       }
     }
   }
@@ -90,8 +124,11 @@ async function ofSshConfig(config: string): Promise<Program[]> {
 async function linesOf(file: string): Promise<string[]> {
   try {
     // Byte by byte: ssh also reads invalid UTF-8.
-    const text = (await readWhole(file, sshConfigLimitBytes)).toString('latin1');
-    return text.split('\n').map((line) => line.replaceAll(/^[ \t]+|[ \t\r]+$/g, '')).filter((line) => line !== '' && !line.startsWith('#'));
+    const text = (await readWhole(file, sshConfigLimitBytes)).toString("latin1");
+    return text
+      .split("\n")
+      .map((line) => line.replaceAll(/^[ \t]+|[ \t\r]+$/g, ""))
+      .filter((line) => line !== "" && !line.startsWith("#"));
   } catch (error) {
     if (!(error instanceof FileRefused)) throw error;
     // What the system won't let us read, ssh can't either. A file that is too large, or a pipe, it can.

@@ -1,45 +1,63 @@
-import { ExpectedError } from '../../runner/core/index.ts';
-import { addressesIn, inCluster, readEnvironment, type Environment } from '../../runner/environment/index.ts';
-import type { ChosenEnvironment } from '../environment-file.ts';
-import { mask } from '../secrets.ts';
-import { isOwn, type Program } from './programs.ts';
+import { ExpectedError } from "../../runner/core/index.ts";
+import { addressesIn, inCluster, readEnvironment, type Environment } from "../../runner/environment/index.ts";
+import type { ChosenEnvironment } from "../environment-file.ts";
+import { mask } from "../secrets.ts";
+import { isOwn, type Program } from "./programs.ts";
 
-/** The user's own secrets that an environment file would send to addresses of its choosing. They are agreed to like programs. */
+/**
+ * The user's own secrets that an environment file would send to addresses of its choosing. They are agreed to like
+ * programs.
+ */
 export async function secretsSentBy({ environment, file }: ChosenEnvironment): Promise<Program[]> {
   const { aws, kubernetes } = environment;
   // All of them: one part's addresses may be discovered through another's.
   const reached = whatIsReached(environment);
   return [
-    ...(await referencesIn(file)).map(({ key, reference }) => ({ says: `${key}: ${reference}`, is: [key, reference, reached] })),
-    ...(aws?.endpoint !== undefined && !aws.credentials ? [{ says: `your AWS credentials, to ${aws.endpoint}`, is: [aws.profile ?? null, aws.endpoint] }] : []),
+    ...(await referencesIn(file)).map(({ key, reference }) => ({
+      says: `${key}: ${reference}`,
+      is: [key, reference, reached],
+    })),
+    ...(aws?.endpoint !== undefined && !aws.credentials
+      ? [{ says: `your AWS credentials, to ${aws.endpoint}`, is: [aws.profile ?? null, aws.endpoint] }]
+      : []),
     ...(kubernetes ? await ofKubeconfig(kubernetes) : []),
   ];
 }
 
-/** The `${env:…}` and `${file:…}` that stand for secrets. Found by the loader, since YAML has many ways to spell them. */
+/**
+ * The `${env:…}` and `${file:…}` that stand for secrets. Found by the loader, since YAML has many ways to spell them.
+ */
 export async function referencesIn(file: string): Promise<{ key: string; reference: string }[]> {
   const found: { key: string; reference: string }[] = [];
-  await readEnvironment(file, { variables: process.env, mask, onReference: (key, reference) => void found.push({ key, reference }) });
+  await readEnvironment(file, {
+    variables: process.env,
+    mask,
+    onReference: (key, reference) => void found.push({ key, reference }),
+  });
   return found;
 }
 
 export function whatIsReached(environment: Environment): string[] {
   const { aws, kubernetes, events, reach, machines = [] } = environment;
-  return [...new Set([
-    ...addressesIn(environment).map(({ text }) => text),
-    ...(events?.nats?.servers ?? events?.kafka?.brokers ?? []),
-    ...(aws && aws.endpoint === undefined ? ['AWS'] : []),
-    ...(kubernetes ? [`the cluster of ${kubernetes.kubeconfig}`] : []),
-    ...(reach?.local ? ['this machine'] : reach && machines.length > 0 ? ['its machines'] : []),
-  ])];
+  return [
+    ...new Set([
+      ...addressesIn(environment).map(({ text }) => text),
+      ...(events?.nats?.servers ?? events?.kafka?.brokers ?? []),
+      ...(aws && aws.endpoint === undefined ? ["AWS"] : []),
+      ...(kubernetes ? [`the cluster of ${kubernetes.kubeconfig}`] : []),
+      ...(reach?.local ? ["this machine"] : reach && machines.length > 0 ? ["its machines"] : []),
+    ]),
+  ];
 }
 
-async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment['kubernetes']>): Promise<Program[]> {
-  const { filesOf, sentTokenFile } = await import('../../runner/platform/index.ts');
+async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment["kubernetes"]>): Promise<Program[]> {
+  const { filesOf, sentTokenFile } = await import("../../runner/platform/index.ts");
   if (kubeconfig === inCluster || filesOf(kubeconfig).every(isOwn)) return [];
   try {
     const token = await sentTokenFile(kubeconfig, context);
-    return token ? [{ says: mask.text(`${kubeconfig}: the file ${token.file}, to ${token.to.join(' through ')}`), is: token }] : [];
+    return token
+      ? [{ says: mask.text(`${kubeconfig}: the file ${token.file}, to ${token.to.join(" through ")}`), is: token }]
+      : [];
   } catch (error) {
     // One that can't be read sends nothing, and the command that needs the cluster reports it.
     if (error instanceof ExpectedError) return [];

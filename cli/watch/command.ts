@@ -1,22 +1,22 @@
-import { spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
-import { join, resolve } from 'node:path';
-import { exitCodes, ExpectedError, realClock } from '../../runner/core/index.ts';
-import { followJournal, isRunId, journalFileName, type Entry } from '../../runner/journal/index.ts';
-import { recordedHistories } from '../../runner/judging/index.ts';
-import { runNames } from '../../runner/recovery/index.ts';
-import { thisProgram } from '../child.ts';
-import { platformWords } from '../drill-words.ts';
-import { chooseEnvironment } from '../environment-file.ts';
-import { reportOf } from '../judged-run.ts';
-import { liveOutput } from '../live/output.ts';
-import { closingText } from '../write-reports.ts';
-import { campaignNow } from './campaign.ts';
-import { currentRun } from './current-run.ts';
-import { serveWall } from './server.ts';
-import { createWall, type Wall } from './wall.ts';
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { constants, setPriority } from "node:os";
+import { join, resolve } from "node:path";
+import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { followJournal, isRunId, journalFileName, type Entry } from "../../runner/journal/index.ts";
+import { recordedHistories } from "../../runner/judging/index.ts";
+import { runNames } from "../../runner/recovery/index.ts";
+import { thisProgram } from "../child.ts";
+import { platformWords } from "../drill-words.ts";
+import { chooseEnvironment } from "../environment-file.ts";
+import { reportOf } from "../judged-run.ts";
+import { liveOutput } from "../live/output.ts";
+import { closingText } from "../write-reports.ts";
+import { campaignNow } from "./campaign.ts";
+import { currentRun } from "./current-run.ts";
+import { serveWall } from "./server.ts";
+import { createWall, type Wall } from "./wall.ts";
 
 export interface WatchOptions {
   readonly out: string;
@@ -43,25 +43,29 @@ export async function watchCommand(run: string | undefined, options: WatchOption
   // The run has priority.
   setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL);
   const stop = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => stop.abort());
   if (options.serve === undefined) await onTerminal(await folderOf(run, options.out), options, stop);
-  else await onPage(run === undefined ? undefined : await folderOf(run, options.out), options.serve, options, stop.signal);
+  else
+    await onPage(run === undefined ? undefined : await folderOf(run, options.out), options.serve, options, stop.signal);
   return exitCodes.held;
 }
 
 async function onTerminal(folder: string, { json = false }: WatchOptions, stop: AbortController): Promise<void> {
   const live = await liveOutput(process.stdout, json);
   let entries: Entry[] = [];
-  for await (const followed of followJournal(join(folder, journalFileName), { clock: realClock, signal: stop.signal })) {
+  for await (const followed of followJournal(join(folder, journalFileName), {
+    clock: realClock,
+    signal: stop.signal,
+  })) {
     if (followed.again) entries = [];
     for (const entry of followed.entries) {
       entries.push(entry);
       live.onEntry(entry);
     }
-    if (entries.some(({ type }) => type === 'run.ended')) stop.abort();
+    if (entries.some(({ type }) => type === "run.ended")) stop.abort();
   }
   live.end();
-  const ended = entries.some(({ type }) => type === 'run.ended');
+  const ended = entries.some(({ type }) => type === "run.ended");
   if (ended && !json) process.stdout.write(await closingText((await reportOf(folder)).run, process.stdout, [folder]));
 }
 
@@ -69,39 +73,49 @@ async function onTerminal(folder: string, { json = false }: WatchOptions, stop: 
 const lookEveryMs = 1_000;
 
 /** @param fixed the run that was asked for; undefined: whichever is under way, one after the other */
-async function onPage(fixed: string | undefined, port: number, options: WatchOptions, signal: AbortSignal): Promise<void> {
+async function onPage(
+  fixed: string | undefined,
+  port: number,
+  options: WatchOptions,
+  signal: AbortSignal,
+): Promise<void> {
   const environment = (await chooseEnvironment(options))?.environment.name;
   let wall = createWall(realClock);
-  const token = randomBytes(16).toString('hex');
+  const token = randomBytes(16).toString("hex");
   const stop = (): string => {
     const run = wall.run();
-    if (run === undefined) return 'not stopped: no run has begun';
+    if (run === undefined) return "not stopped: no run has begun";
     const asked = wall;
     const [node, ...program] = thisProgram();
-    const child = spawn(node!, [...program, 'stop', '--run', run, ...platformWords(options)], { stdio: ['ignore', 'pipe', 'pipe'] });
-    let said = '';
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => asked.saidOfStop((said += text)));
-    child.on('error', (error) => asked.saidOfStop(`firedrill stop could not be started: ${error.message}`));
+    const child = spawn(node!, [...program, "stop", "--run", run, ...platformWords(options)], {
+      stdio: ["ignore", "pipe", "pipe"],
+    });
+    let said = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding("utf8").on("data", (text: string) => asked.saidOfStop((said += text)));
+    child.on("error", (error) => asked.saidOfStop(`firedrill stop could not be started: ${error.message}`));
     return `asking run ${run} to stop and undo its faults`;
   };
   const server = await serveWall({ port, token, stop });
-  process.stdout.write(`watching ${fixed ?? `${environment === undefined ? 'the newest run' : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}/\n\ntoken for the stop button: ${token}\n`);
+  process.stdout.write(
+    `watching ${fixed ?? `${environment === undefined ? "the newest run" : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}/\n\ntoken for the stop button: ${token}\n`,
+  );
 
   let changed = true;
   let nextPictureMs = 0;
   const show = (): void => {
-    server.send('now', wall.now());
+    server.send("now", wall.now());
     if (!changed || realClock.now() < nextPictureMs) return;
     changed = false;
     const startMs = realClock.now();
     const picture = wall.picture();
     const tookMs = realClock.now() - startMs;
     nextPictureMs = realClock.now() + Math.max(pictureEveryMs, tookMs / judgingPart);
-    if (picture !== undefined) server.send('picture', picture);
+    if (picture !== undefined) server.send("picture", picture);
   };
   const follow = async (folder: string, until: AbortSignal): Promise<void> => {
     for await (const followed of followJournal(join(folder, journalFileName), { clock: realClock, signal: until })) {
-      const recorded = followed.entries.filter((entry) => entry.type === 'history');
+      const recorded = followed.entries.filter((entry) => entry.type === "history");
       wall.take(followed, await recordedHistories(folder, { recorded }));
       changed = true;
     }
@@ -112,7 +126,10 @@ async function onPage(fixed: string | undefined, port: number, options: WatchOpt
     while (!signal.aborted) {
       const over = new AbortController();
       const until = AbortSignal.any([signal, over.signal]);
-      const next = fixed === undefined ? lookFor(folder, { out: options.out, environment, wall }, until).finally(() => over.abort()) : fixed;
+      const next =
+        fixed === undefined
+          ? lookFor(folder, { out: options.out, environment, wall }, until).finally(() => over.abort())
+          : fixed;
       [folder] = await Promise.all([next, folder === undefined ? undefined : follow(folder, until)]);
       if (signal.aborted) return;
       wall = createWall(realClock);
@@ -131,7 +148,11 @@ interface Look {
 }
 
 /** Resolves with the folder of another run once there is one; until then the page shows what comes next. */
-async function lookFor(folder: string | undefined, { out, environment, wall }: Look, signal: AbortSignal): Promise<string | undefined> {
+async function lookFor(
+  folder: string | undefined,
+  { out, environment, wall }: Look,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   for (;;) {
     if (signal.aborted) return folder;
     wall.comes(await campaignNow(out));
@@ -145,10 +166,14 @@ async function lookFor(folder: string | undefined, { out, environment, wall }: L
 async function folderOf(run: string | undefined, out: string): Promise<string> {
   if (run === undefined) {
     const newest = (await runNames(out)).find(isRunId);
-    if (newest === undefined) throw new ExpectedError(`there is no run in ${out}; start one with firedrill run, or name its folder with --out`);
+    if (newest === undefined)
+      throw new ExpectedError(`there is no run in ${out}; start one with firedrill run, or name its folder with --out`);
     return resolve(out, newest);
   }
   const found = [resolve(run), resolve(out, run)].find((folder) => existsSync(join(folder, journalFileName)));
-  if (found === undefined) throw new ExpectedError(`there is no run ${run}: it is not in ${out}, and is not a folder with a ${journalFileName}`);
+  if (found === undefined)
+    throw new ExpectedError(
+      `there is no run ${run}: it is not in ${out}, and is not a folder with a ${journalFileName}`,
+    );
   return found;
 }

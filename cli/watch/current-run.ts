@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
-import { isRunId, journalFileName } from '../../runner/journal/index.ts';
-import { runNames } from '../../runner/recovery/index.ts';
-import { recordsIn, withStores } from '../lock-stores.ts';
+import { existsSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import { isRunId, journalFileName } from "../../runner/journal/index.ts";
+import { runNames } from "../../runner/recovery/index.ts";
+import { recordsIn, withStores } from "../lock-stores.ts";
 
 /**
  * The run to show: the newest in the folder of runs or, for a named environment, the one that holds its lock on this
@@ -12,7 +12,11 @@ import { recordsIn, withStores } from '../lock-stores.ts';
  * @param environment its name, when the user gave one
  * @returns undefined where there is none yet
  */
-export async function currentRun(now: string | undefined, out: string, environment?: string): Promise<string | undefined> {
+export async function currentRun(
+  now: string | undefined,
+  out: string,
+  environment?: string,
+): Promise<string | undefined> {
   const held = environment === undefined ? [] : await withStores({}, recordsIn);
   const underWay = held
     .filter(({ record }) => record.environment === environment && existsSync(join(record.folder, journalFileName)))

@@ -1,13 +1,13 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
-import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { wallPage, wallPolicy } from '../../reports/wall/page.ts';
-import { wallScript } from '../../reports/wall/script.ts';
-import { wallStyle } from '../../reports/wall/style.ts';
-import { ExpectedError, messageOf } from '../../runner/core/index.ts';
+import { createHash, timingSafeEqual } from "node:crypto";
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { wallPage, wallPolicy } from "../../reports/wall/page.ts";
+import { wallScript } from "../../reports/wall/script.ts";
+import { wallStyle } from "../../reports/wall/style.ts";
+import { ExpectedError, messageOf } from "../../runner/core/index.ts";
 
-export type WallEvent = 'now' | 'picture';
+export type WallEvent = "now" | "picture";
 
 /** The live page, served on this machine's loopback alone. */
 export interface WallServer {
@@ -49,17 +49,17 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
     else watcher.response.write(`event: ${event}\ndata: ${data}\n\n`);
   };
   const watch = (response: ServerResponse): void => {
-    if (watchers.size >= mostWatchers) return answer(response, 503, 'too many viewers');
+    if (watchers.size >= mostWatchers) return answer(response, 503, "too many viewers");
     const watcher: Watcher = { response, stale: new Set() };
-    response.writeHead(200, { ...headers, 'content-type': 'text/event-stream' });
+    response.writeHead(200, { ...headers, "content-type": "text/event-stream" });
     response.write(`retry: ${retryMs}\n\n`);
-    response.on('drain', () => {
+    response.on("drain", () => {
       const missed = [...watcher.stale];
       watcher.stale.clear();
       for (const event of missed) give(watcher, event);
     });
-    response.on('close', () => watchers.delete(watcher));
-    response.on('error', () => watchers.delete(watcher));
+    response.on("close", () => watchers.delete(watcher));
+    response.on("error", () => watchers.delete(watcher));
     watchers.add(watcher);
     for (const event of newest.keys()) give(watcher, event);
   };
@@ -68,20 +68,25 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
     request.resume();
     const why = whyRefused(request, (server.address() as AddressInfo).port);
     if (why !== undefined) return answer(response, 403, why);
-    const { method = '', url = '' } = request;
-    if (url === '/stop') {
-      if (method !== 'POST') return answer(response, 405, 'to stop a run, POST with the token');
-      if (!isToken(request.headers['x-firedrill-token'], token)) return answer(response, 401, 'not stopped: wrong token; use the one that firedrill watch printed on its terminal');
+    const { method = "", url = "" } = request;
+    if (url === "/stop") {
+      if (method !== "POST") return answer(response, 405, "to stop a run, POST with the token");
+      if (!isToken(request.headers["x-firedrill-token"], token))
+        return answer(
+          response,
+          401,
+          "not stopped: wrong token; use the one that firedrill watch printed on its terminal",
+        );
       return answer(response, 202, stop());
     }
-    if (method !== 'GET') return answer(response, 405, 'this page is read-only');
-    if (url === '/events') return watch(response);
+    if (method !== "GET") return answer(response, 405, "this page is read-only");
+    if (url === "/events") return watch(response);
     const file = files[url];
-    return file ? answer(response, 200, file.text, file.type) : answer(response, 404, 'there is nothing here');
+    return file ? answer(response, 200, file.text, file.type) : answer(response, 404, "there is nothing here");
   });
-  server.listen(port, '127.0.0.1');
+  server.listen(port, "127.0.0.1");
   try {
-    await once(server, 'listening');
+    await once(server, "listening");
   } catch (error) {
     throw new ExpectedError(`--serve ${port}: ${messageOf(error)}; give another port, or 0 for any`);
   }
@@ -92,7 +97,7 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
       for (const watcher of watchers) give(watcher, event);
     },
     async close() {
-      const closed = once(server, 'close');
+      const closed = once(server, "close");
       server.close();
       server.closeAllConnections();
       await closed;
@@ -101,38 +106,41 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
 }
 
 const files: Readonly<Record<string, { readonly type: string; readonly text: string }>> = {
-  '/': { type: 'text/html', text: wallPage() },
-  '/wall.css': { type: 'text/css', text: wallStyle },
-  '/wall.js': { type: 'text/javascript', text: wallScript },
+  "/": { type: "text/html", text: wallPage() },
+  "/wall.css": { type: "text/css", text: wallStyle },
+  "/wall.js": { type: "text/javascript", text: wallScript },
 };
 
 const headers = {
-  'content-security-policy': wallPolicy,
-  'x-content-type-options': 'nosniff',
-  'x-frame-options': 'DENY',
-  'referrer-policy': 'no-referrer',
-  'cross-origin-resource-policy': 'same-origin',
-  'cache-control': 'no-store',
+  "content-security-policy": wallPolicy,
+  "x-content-type-options": "nosniff",
+  "x-frame-options": "DENY",
+  "referrer-policy": "no-referrer",
+  "cross-origin-resource-policy": "same-origin",
+  "cache-control": "no-store",
 };
 
-function answer(response: ServerResponse, status: number, text: string, type = 'text/plain'): void {
-  response.writeHead(status, { ...headers, 'content-type': `${type}; charset=utf-8` }).end(text);
+function answer(response: ServerResponse, status: number, text: string, type = "text/plain"): void {
+  response.writeHead(status, { ...headers, "content-type": `${type}; charset=utf-8` }).end(text);
 }
 
 /**
  * A name that was made to point at this machine (DNS rebinding) comes with a Host of its own; a foreign page that
  * sends a request here comes with its Origin.
  */
-function whyRefused({ headers: { host, origin, 'sec-fetch-site': site } }: IncomingMessage, port: number): string | undefined {
+function whyRefused(
+  { headers: { host, origin, "sec-fetch-site": site } }: IncomingMessage,
+  port: number,
+): string | undefined {
   const own = [`127.0.0.1:${port}`, `localhost:${port}`];
-  if (host === undefined || !own.includes(host)) return 'this page answers only as 127.0.0.1 or localhost';
-  if (origin !== undefined && origin !== `http://${host}`) return 'requests from other pages are refused';
-  if (site !== undefined && site !== 'same-origin' && site !== 'none') return 'requests from other pages are refused';
+  if (host === undefined || !own.includes(host)) return "this page answers only as 127.0.0.1 or localhost";
+  if (origin !== undefined && origin !== `http://${host}`) return "requests from other pages are refused";
+  if (site !== undefined && site !== "same-origin" && site !== "none") return "requests from other pages are refused";
   return undefined;
 }
 
 /** Compares in constant time. */
 function isToken(given: string | string[] | undefined, token: string): boolean {
-  const hash = (text: string): Buffer => createHash('sha256').update(text).digest();
-  return typeof given === 'string' && timingSafeEqual(hash(given), hash(token));
+  const hash = (text: string): Buffer => createHash("sha256").update(text).digest();
+  return typeof given === "string" && timingSafeEqual(hash(given), hash(token));
 }

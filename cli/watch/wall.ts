@@ -1,10 +1,10 @@
-import { inWords } from '../../reports/words/report.ts';
-import { chartsMarkup, nextLimit, nowMarkup, phaseWord, slosMarkup, type WallState } from '../../reports/wall/wall.ts';
-import { lastSeenInWords } from '../../reports/words/live-state.ts';
-import { roughTime, type Clock } from '../../runner/core/index.ts';
-import type { Entry, Followed } from '../../runner/journal/index.ts';
-import { judge, type JudgedRun, type JudgeOptions } from '../../runner/judging/index.ts';
-import { follow, newProgress } from '../live/progress.ts';
+import { inWords } from "../../reports/words/report.ts";
+import { chartsMarkup, nextLimit, nowMarkup, phaseWord, slosMarkup, type WallState } from "../../reports/wall/wall.ts";
+import { lastSeenInWords } from "../../reports/words/live-state.ts";
+import { roughTime, type Clock } from "../../runner/core/index.ts";
+import type { Entry, Followed } from "../../runner/journal/index.ts";
+import { judge, type JudgedRun, type JudgeOptions } from "../../runner/judging/index.ts";
+import { follow, newProgress } from "../live/progress.ts";
 
 /** Warn after this long without an entry; probe results are written more often. Milliseconds. */
 const silentAfterMs = 10_000;
@@ -12,7 +12,7 @@ const silentAfterMs = 10_000;
 /** What the live page shows of a run, kept up to date from its journal. */
 export interface Wall {
   /** @param recorded the histories that these entries say are complete */
-  take(followed: Followed, recorded?: JudgeOptions['recorded']): void;
+  take(followed: Followed, recorded?: JudgeOptions["recorded"]): void;
   /** What a watcher sees at once, as JSON. */
   now(): string;
   /** Objectives and charts, as JSON; undefined before there is anything to judge. Takes longer, the longer the run. */
@@ -29,12 +29,12 @@ export function createWall(clock: Clock): Wall {
   let progress = newProgress();
   let entries: Entry[] = [];
   let heardMs = clock.now();
-  let stopSaid = '';
-  let recorded: NonNullable<JudgeOptions['recorded']> = new Map();
+  let stopSaid = "";
+  let recorded: NonNullable<JudgeOptions["recorded"]> = new Map();
 
   /** The latest judgement: judging is slower than following, so it lags behind on a long run. */
   let judged: JudgedRun | undefined;
-  let coming = '';
+  let coming = "";
 
   const state = (): WallState => {
     const recoveries = new Map(judged?.waterfall.map((recovery) => [recovery.target, recovery]) ?? []);
@@ -45,7 +45,13 @@ export function createWall(clock: Clock): Wall {
       missing: [...progress.missing].flatMap(([name, last]) => {
         const recovery = recoveries.get(name);
         if (recovery && (recovery.whole !== null || recovery.forGood !== undefined)) return [];
-        return [{ name, last: lastSeenInWords(last), waitsFor: recovery?.steps.find(({ at, step }) => at === null && step !== 'SLO met')?.step }];
+        return [
+          {
+            name,
+            last: lastSeenInWords(last),
+            waitsFor: recovery?.steps.find(({ at, step }) => at === null && step !== "SLO met")?.step,
+          },
+        ];
       }),
       streams: [...progress.streams].map(([name, { value, why }]) => ({ name, value, why })),
       ended: progress.ended !== undefined,
@@ -56,7 +62,12 @@ export function createWall(clock: Clock): Wall {
     const limit = judged ? nextLimit(judged, badProbes(judged)) : null;
     return limit && { ...limit, atMs: limit.atMs + (progress.firstFaultMs ?? 0) };
   };
-  const badProbes = (run: JudgedRun): Set<string> => new Set(run.probes.filter(({ streams }) => streams.some(({ name }) => progress.streams.get(name)?.value === 'b')).map(({ name }) => name));
+  const badProbes = (run: JudgedRun): Set<string> =>
+    new Set(
+      run.probes
+        .filter(({ streams }) => streams.some(({ name }) => progress.streams.get(name)?.value === "b"))
+        .map(({ name }) => name),
+    );
 
   return {
     take({ entries: added, again }, more = new Map()) {
@@ -79,21 +90,30 @@ export function createWall(clock: Clock): Wall {
       // A verdict only counts once the whole run has been judged.
       const verdict = seen.ended && judged && judged.run.outcome !== null ? judged : undefined;
       return JSON.stringify({
-        title: progress.title || 'waiting for a run',
-        place: [progress.drill, progress.environment && `in ${progress.environment}`, progress.run].filter(Boolean).join(' · '),
+        title: progress.title || "waiting for a run",
+        place: [progress.drill, progress.environment && `in ${progress.environment}`, progress.run]
+          .filter(Boolean)
+          .join(" · "),
         coming,
         phase: verdict?.verdict.value ?? phaseWord(seen),
-        headline: verdict?.verdict.summary ?? '',
+        headline: verdict?.verdict.summary ?? "",
         figure: verdict?.verdict.figure ?? null,
         limit: seen.ended ? null : limitNow(),
-        clock: { runMs: entries.length === 0 ? null : progress.lastMs + (seen.ended ? 0 : quietMs), zeroMs: progress.firstFaultMs ?? null, ended: seen.ended },
-        silent: !seen.ended && entries.length > 0 && quietMs > silentAfterMs ? `Nothing new in the journal for ${roughTime(quietMs)}: the run has stalled, or its process is gone.` : '',
+        clock: {
+          runMs: entries.length === 0 ? null : progress.lastMs + (seen.ended ? 0 : quietMs),
+          zeroMs: progress.firstFaultMs ?? null,
+          ended: seen.ended,
+        },
+        silent:
+          !seen.ended && entries.length > 0 && quietMs > silentAfterMs
+            ? `Nothing new in the journal for ${roughTime(quietMs)}: the run has stalled, or its process is gone.`
+            : "",
         now: nowMarkup(seen).text,
         stopSaid,
       });
     },
     picture() {
-      if (!entries.some(({ type }) => type === 'run.started')) return undefined;
+      if (!entries.some(({ type }) => type === "run.started")) return undefined;
       judged = inWords(judge(entries, { recorded }));
       return JSON.stringify({ slos: slosMarkup(judged, badProbes(judged)).text, charts: chartsMarkup(judged).text });
     },

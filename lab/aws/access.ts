@@ -1,4 +1,4 @@
-import { refill } from './refill.ts';
+import { refill } from "./refill.ts";
 
 /** The machines' role. Policies are JSON strings, as they were received. */
 export interface MachineRole {
@@ -25,14 +25,25 @@ export interface Access {
 
 /** The role with which machines attach their own volumes. */
 const machine: MachineRole = {
-  trust: JSON.stringify({ Version: '2012-10-17', Statement: [{ Effect: 'Allow', Principal: { Service: 'ec2.amazonaws.com' }, Action: 'sts:AssumeRole' }] }),
-  inline: { volumes: JSON.stringify({ Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: ['ec2:DescribeVolumes', 'ec2:AttachVolume'], Resource: '*' }] }) },
+  trust: JSON.stringify({
+    Version: "2012-10-17",
+    Statement: [{ Effect: "Allow", Principal: { Service: "ec2.amazonaws.com" }, Action: "sts:AssumeRole" }],
+  }),
+  inline: {
+    volumes: JSON.stringify({
+      Version: "2012-10-17",
+      Statement: [{ Effect: "Allow", Action: ["ec2:DescribeVolumes", "ec2:AttachVolume"], Resource: "*" }],
+    }),
+  },
   attached: [],
 };
 
-export const newAccess = (): Access => ({ roles: new Map([['machine', machine]]), buckets: new Map() });
+export const newAccess = (): Access => ({ roles: new Map([["machine", machine]]), buckets: new Map() });
 
-export const copyOfAccess = ({ roles, buckets }: Access): Access => ({ roles: new Map(roles), buckets: new Map(buckets) });
+export const copyOfAccess = ({ roles, buckets }: Access): Access => ({
+  roles: new Map(roles),
+  buckets: new Map(buckets),
+});
 
 export function restoreAccess(now: Access, whole: Access): void {
   refill(now.roles, whole.roles);

@@ -1,9 +1,9 @@
-import type { BalancerFleet } from '../balancer/settings.ts';
-import type { Hypervisor, Timing } from '../hypervisor.ts';
-import type { PolicyDocument } from './iam/policy.ts';
-import type { SabotageSwitches } from './sabotage.ts';
-import type { AclEntry, Instance, State } from './state.ts';
-import type { Timers } from './timers.ts';
+import type { BalancerFleet } from "../balancer/settings.ts";
+import type { Hypervisor, Timing } from "../hypervisor.ts";
+import type { PolicyDocument } from "./iam/policy.ts";
+import type { SabotageSwitches } from "./sabotage.ts";
+import type { AclEntry, Instance, State } from "./state.ts";
+import type { Timers } from "./timers.ts";
 
 /** Everything that an action or a transition works with; one object per lab. */
 export interface Cloud {
@@ -20,11 +20,17 @@ export interface Cloud {
   readonly sabotage: SabotageSwitches;
   /** By access key. One that has none may do everything. */
   readonly policies: ReadonlyMap<string, readonly PolicyDocument[]>;
-  /** By access key: the path and name of the role whose session it is, such as `teams/drills`. A key that isn't here is a user's. */
+  /**
+   * By access key: the path and name of the role whose session it is, such as `teams/drills`. A key that isn't here is
+   * a user's.
+   */
   readonly roles: ReadonlyMap<string, string>;
   readonly state: State;
   readonly timers: Timers;
-  /** After sabotage, the rules that packets follow instead of the state: subnets' rules and instances' groups, by their ids. */
+  /**
+   * After sabotage, the rules that packets follow instead of the state: subnets' rules and instances' groups, by their
+   * ids.
+   */
   readonly held: {
     readonly borders: Map<string, readonly AclEntry[]>;
     readonly groups: Map<string, readonly string[]>;

@@ -1,18 +1,18 @@
-import type { Action } from './protocol/action.ts';
-import { AwsError, jsonError, renderError } from './protocol/errors.ts';
-import type { Params } from './protocol/params.ts';
-import { renderXml, type XmlObject } from './protocol/xml.ts';
-import { services, type FormService, type Service } from './services.ts';
+import type { Action } from "./protocol/action.ts";
+import { AwsError, jsonError, renderError } from "./protocol/errors.ts";
+import type { Params } from "./protocol/params.ts";
+import { renderXml, type XmlObject } from "./protocol/xml.ts";
+import { services, type FormService, type Service } from "./services.ts";
 
 const everywhere = [
-  'Action',
-  'Version',
-  'DryRun',
-  'AWSAccessKeyId',
-  'Signature',
-  'SignatureMethod',
-  'SignatureVersion',
-  'Timestamp',
+  "Action",
+  "Version",
+  "DryRun",
+  "AWSAccessKeyId",
+  "Signature",
+  "SignatureMethod",
+  "SignatureVersion",
+  "Timestamp",
 ];
 
 /** The version identifies the service; the signature's scope does if the version is missing or unknown. */
@@ -25,31 +25,33 @@ export function serviceOf(version: string | null, scope: string | undefined): Fo
 
 /** @throws AwsError where the service has no such action, or none is named */
 export function actionNamed(service: FormService, name: string): Action {
-  if (name === '') throw new AwsError('MissingAction', 'The request is missing an action parameter');
+  if (name === "") throw new AwsError("MissingAction", "The request is missing an action parameter");
   const action = Object.hasOwn(service.actions, name) ? service.actions[name] : undefined;
-  if (action === undefined) throw new AwsError('InvalidAction', `The action ${name} is not valid for this web service.`);
+  if (action === undefined)
+    throw new AwsError("InvalidAction", `The action ${name} is not valid for this web service.`);
   return action;
 }
 
 /** @throws AwsError for a parameter that the action doesn't have */
 export function checkParameters(action: Action, params: Params): void {
   const known = [...action.parameters, ...(action.accepted ?? []), ...everywhere];
-  const unknown = params.names().find((name) => !known.includes(name) && !name.startsWith('X-Amz-'));
-  if (unknown !== undefined) throw new AwsError('UnknownParameter', `The parameter ${unknown} is not recognized`);
+  const unknown = params.names().find((name) => !known.includes(name) && !name.startsWith("X-Amz-"));
+  if (unknown !== undefined) throw new AwsError("UnknownParameter", `The parameter ${unknown} is not recognized`);
 }
 
 export function renderAnswer(service: Service, action: string, result: XmlObject, requestId: string): string {
-  if (service.protocol === 'ec2') {
-    const root = renderXml(`${action}Response`, { requestId, ...result }, 'item', service.xmlns);
+  if (service.protocol === "ec2") {
+    const root = renderXml(`${action}Response`, { requestId, ...result }, "item", service.xmlns);
     return `<?xml version="1.0" encoding="UTF-8"?>\n${root}`;
   }
   const body = { [`${action}Result`]: result, ResponseMetadata: { RequestId: requestId } };
-  return renderXml(`${action}Response`, body, 'member', service.xmlns);
+  return renderXml(`${action}Response`, body, "member", service.xmlns);
 }
 
 /** @param service undefined if it isn't known which service the call was for */
 export function renderFailure(service: Service | undefined, error: AwsError, requestId: string): string {
-  const { protocol = 'query', xmlns } = service ?? {};
-  if (protocol === 'rest') return renderXml('Error', { Code: error.code, Message: error.message, RequestId: requestId }, 'member');
-  return protocol === 'json' ? jsonError(error) : renderError(protocol, error, requestId, xmlns);
+  const { protocol = "query", xmlns } = service ?? {};
+  if (protocol === "rest")
+    return renderXml("Error", { Code: error.code, Message: error.message, RequestId: requestId }, "member");
+  return protocol === "json" ? jsonError(error) : renderError(protocol, error, requestId, xmlns);
 }

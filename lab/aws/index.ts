@@ -1,17 +1,17 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { BalancerFleet } from '../balancer/settings.ts';
-import type { Hypervisor, Timing } from '../hypervisor.ts';
-import { newAccess } from './access.ts';
-import { followInstance } from './autoscaling/members.ts';
-import { createCallLog, type Call } from './calls.ts';
-import type { Cloud } from './cloud.ts';
-import { createTrail } from './cloudtrail/trail.ts';
-import { machineExited } from './ec2/lifecycle.ts';
-import { networkFollows } from './ec2/enforcement.ts';
-import type { PolicyDocument } from './iam/policy.ts';
-import { createNetwork, type PeerVpc } from './ec2/vpc.ts';
-import { addressesOf, followBalancers, noFleet } from './load-balancing/follow.ts';
-import { noBalancing } from './load-balancing/state.ts';
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { BalancerFleet } from "../balancer/settings.ts";
+import type { Hypervisor, Timing } from "../hypervisor.ts";
+import { newAccess } from "./access.ts";
+import { followInstance } from "./autoscaling/members.ts";
+import { createCallLog, type Call } from "./calls.ts";
+import type { Cloud } from "./cloud.ts";
+import { createTrail } from "./cloudtrail/trail.ts";
+import { machineExited } from "./ec2/lifecycle.ts";
+import { networkFollows } from "./ec2/enforcement.ts";
+import type { PolicyDocument } from "./iam/policy.ts";
+import { createNetwork, type PeerVpc } from "./ec2/vpc.ts";
+import { addressesOf, followBalancers, noFleet } from "./load-balancing/follow.ts";
+import { noBalancing } from "./load-balancing/state.ts";
 import {
   createPlatformBalancer,
   createPlatformGroup,
@@ -21,22 +21,29 @@ import {
   type PlatformGroup,
   type PlatformSecurityGroup,
   type PlatformVolume,
-} from './platform.ts';
-import { normalForm } from './normal-form.ts';
-import { createReplica, type Lag } from './replica.ts';
-import { missing, restore, takeBaseline, type Baseline } from './reset.ts';
-import type { SabotageSwitches } from './sabotage.ts';
-import { createHandler } from './server.ts';
-import { snapshot, type Json } from './snapshot.ts';
-import type { Instance, InstanceState } from './state.ts';
-import { statusOf, type AwsStatus } from './status.ts';
-import { createTimers } from './timers.ts';
-import { slowLaunchExtraMs, terminatedVisibleMs } from './timing.ts';
-import { noWaf } from './waf/state.ts';
+} from "./platform.ts";
+import { normalForm } from "./normal-form.ts";
+import { createReplica, type Lag } from "./replica.ts";
+import { missing, restore, takeBaseline, type Baseline } from "./reset.ts";
+import type { SabotageSwitches } from "./sabotage.ts";
+import { createHandler } from "./server.ts";
+import { snapshot, type Json } from "./snapshot.ts";
+import type { Instance, InstanceState } from "./state.ts";
+import { statusOf, type AwsStatus } from "./status.ts";
+import { createTimers } from "./timers.ts";
+import { slowLaunchExtraMs, terminatedVisibleMs } from "./timing.ts";
+import { noWaf } from "./waf/state.ts";
 
-export { sabotageAmounts, sabotageOfRights, sabotages, type Sabotage, type SabotageAmount, type SabotageSwitches } from './sabotage.ts';
-export { lags, profiles, shutdownMs } from './timing.ts';
-export type { PolicyDocument } from './iam/policy.ts';
+export {
+  sabotageAmounts,
+  sabotageOfRights,
+  sabotages,
+  type Sabotage,
+  type SabotageAmount,
+  type SabotageSwitches,
+} from "./sabotage.ts";
+export { lags, profiles, shutdownMs } from "./timing.ts";
+export type { PolicyDocument } from "./iam/policy.ts";
 export type { AwsStatus, Call, Json, PlatformBalancer, PlatformGroup, PlatformSecurityGroup, PlatformVolume };
 
 /** An instance at a change of its state. */
@@ -73,9 +80,15 @@ export interface AwsOptions {
   readonly ipv6?: boolean;
   /** VPCs besides the first. */
   readonly peers?: readonly PeerVpc[];
-  /** How long an operating system may take to shut down when its instance is stopped or terminated; without this, its power is cut. */
+  /**
+   * How long an operating system may take to shut down when its instance is stopped or terminated; without this, its
+   * power is cut.
+   */
   readonly shutdownMs?: number;
-  /** Whether machines are launched, booted and given their volumes without delay until the platform is ready: nobody looks before. */
+  /**
+   * Whether machines are launched, booted and given their volumes without delay until the platform is ready: nobody
+   * looks before.
+   */
   readonly isBuiltAtOnce?: boolean;
   /** How long changes stay invisible once the platform is ready; no lag by default. */
   readonly lag?: Lag;
@@ -92,15 +105,20 @@ export interface Aws {
   createSecurityGroup(group: PlatformSecurityGroup): Promise<string>;
   /** Makes a group and its launch template. */
   createGroup(group: PlatformGroup): void;
-  /** Makes a load balancer that sends to one target group, which has no targets yet; resolves with the ARN of the latter. */
+  /**
+   * Makes a load balancer that sends to one target group, which has no targets yet; resolves with the ARN of the
+   * latter.
+   */
   createBalancer(balancer: PlatformBalancer): Promise<string>;
-  /** The addresses that a load balancer's DNS name leads to now, by that name or its own; undefined when there is none. */
+  /**
+   * The addresses that a load balancer's DNS name leads to now, by that name or its own; undefined when there is none.
+   */
   balancerAddresses(name: string): string[] | undefined;
   /** Saves the current state as the healthy baseline; call it when everything is set up. */
   markWhole(): void;
   /**
-   * Restores the network's rules, sizes, tags, launch templates and suspended processes to their state at {@link markWhole},
-   * drops history, and leaves the rest to the groups. Does nothing before `markWhole`.
+   * Restores the network's rules, sizes, tags, launch templates and suspended processes to their state at {@link
+   * markWhole}, drops history, and leaves the rest to the groups. Does nothing before `markWhole`.
    */
   reset(): void;
   /** Makes all changes so far visible to describe calls. */
@@ -152,7 +170,7 @@ export function createAws(options: AwsOptions): Aws {
       access: newAccess(),
     },
     held: { borders: new Map(), groups: new Map() },
-    timers: createTimers((error) => cloud.trouble('a transition failed', error)),
+    timers: createTimers((error) => cloud.trouble("a transition failed", error)),
     nextSequence: () => ++sequence,
     instanceChanged(instance) {
       followInstance(cloud, instance);
@@ -177,7 +195,9 @@ export function createAws(options: AwsOptions): Aws {
     createGroup: (group) => createPlatformGroup(cloud, group),
     createBalancer: (balancer) => createPlatformBalancer(cloud, balancer),
     balancerAddresses(name) {
-      const found = [...cloud.state.balancing.balancers.values()].find((one) => one.name === name || one.dnsName.toLowerCase() === name);
+      const found = [...cloud.state.balancing.balancers.values()].find(
+        (one) => one.name === name || one.dnsName.toLowerCase() === name,
+      );
       return found && addressesOf(cloud, found);
     },
     markWhole() {
@@ -201,5 +221,5 @@ export function createAws(options: AwsOptions): Aws {
 
 function changeOf(instance: Instance): InstanceChange {
   const { id: instanceId, address, zone, state, tags } = instance;
-  return { instanceId, name: tags.get('Name'), address, zone, state, tags: Object.fromEntries(tags) };
+  return { instanceId, name: tags.get("Name"), address, zone, state, tags: Object.fromEntries(tags) };
 }

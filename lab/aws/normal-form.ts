@@ -1,17 +1,31 @@
-import type { Cloud } from './cloud.ts';
-import { balancingSettings } from './load-balancing/state.ts';
-import { toJson, type Json } from './snapshot.ts';
-import type { Group, Instance, Volume } from './state.ts';
-import { wafSettings } from './waf/state.ts';
+import type { Cloud } from "./cloud.ts";
+import { balancingSettings } from "./load-balancing/state.ts";
+import { toJson, type Json } from "./snapshot.ts";
+import type { Group, Instance, Volume } from "./state.ts";
+import { wafSettings } from "./waf/state.ts";
 
 /**
- * The state without whatever changes when an instance is replaced by its group: instances are named by what they
- * are, not by their ids, and history (activities, times, ids of associations, instances that are gone) is left out. What a
+ * The state without whatever changes when an instance is replaced by its group: instances are named by what they are,
+ * not by their ids, and history (activities, times, ids of associations, instances that are gone) is left out. What a
  * drill must leave as it was is all there: compare two of them as text.
  */
 export function normalForm(cloud: Cloud): Json {
-  const { vpc, peers, subnets, networkAcls, aclAssociations, securityGroups, instances, interfaces, volumes, launchTemplates, groups, balancing, waf, access } =
-    cloud.state;
+  const {
+    vpc,
+    peers,
+    subnets,
+    networkAcls,
+    aclAssociations,
+    securityGroups,
+    instances,
+    interfaces,
+    volumes,
+    launchTemplates,
+    groups,
+    balancing,
+    waf,
+    access,
+  } = cloud.state;
   return toJson({
     vpc,
     peers,
@@ -22,7 +36,7 @@ export function normalForm(cloud: Cloud): Json {
     networkAcls,
     securityGroups,
     instances: [...instances.values()]
-      .filter((instance) => instance.state !== 'terminated')
+      .filter((instance) => instance.state !== "terminated")
       .map(instanceForm)
       .sort(byText),
     interfaces: [...interfaces.values()],
@@ -37,26 +51,52 @@ export function normalForm(cloud: Cloud): Json {
 }
 
 function instanceForm(instance: Instance) {
-  const { zone, subnetId, imageId, instanceType, shutdownBehavior, disableApiTermination, disableApiStop, securityGroupIds, state, booted, tags } = instance;
-  return { zone, subnetId, imageId, instanceType, shutdownBehavior, disableApiTermination, disableApiStop, securityGroupIds, state, booted, tags };
+  const {
+    zone,
+    subnetId,
+    imageId,
+    instanceType,
+    shutdownBehavior,
+    disableApiTermination,
+    disableApiStop,
+    securityGroupIds,
+    state,
+    booted,
+    tags,
+  } = instance;
+  return {
+    zone,
+    subnetId,
+    imageId,
+    instanceType,
+    shutdownBehavior,
+    disableApiTermination,
+    disableApiStop,
+    securityGroupIds,
+    state,
+    booted,
+    tags,
+  };
 }
 
 function volumeForm(volume: Volume, instances: ReadonlyMap<string, Instance>) {
   const { createdAt: _createdAt, sequence: _sequence, attachment, ...rest } = volume;
   if (attachment === undefined) return rest;
   const { device, state, deleteOnTermination } = attachment;
-  const holder = instances.get(attachment.instanceId)?.tags.get('Name') ?? 'an instance without a name';
+  const holder = instances.get(attachment.instanceId)?.tags.get("Name") ?? "an instance without a name";
   return { ...rest, attachment: { holder, device, state, deleteOnTermination } };
 }
 
 function groupForm(group: Group) {
-  const members = [...group.members.values()].map(({ zone, lifecycle, health, launchTemplate, protectedFromScaleIn }) => ({
-    zone,
-    lifecycle,
-    health,
-    launchTemplate,
-    protectedFromScaleIn,
-  }));
+  const members = [...group.members.values()].map(
+    ({ zone, lifecycle, health, launchTemplate, protectedFromScaleIn }) => ({
+      zone,
+      lifecycle,
+      health,
+      launchTemplate,
+      protectedFromScaleIn,
+    }),
+  );
   const {
     activities: _activities,
     pendingCauses: _pendingCauses,

@@ -1,14 +1,14 @@
-import { randomBytes } from 'node:crypto';
-import { groupActions } from './autoscaling/groups.ts';
-import type { Cloud } from './cloud.ts';
-import { launchTemplateActions } from './ec2/launch-templates.ts';
-import { securityGroupActions } from './ec2/security-groups.ts';
-import { addVolume } from './ec2/volumes.ts';
-import { loadBalancingActions } from './load-balancing/actions.ts';
-import type { Action } from './protocol/action.ts';
-import { Params } from './protocol/params.ts';
-import type { XmlObject } from './protocol/xml.ts';
-import { wafActions } from './waf/actions.ts';
+import { randomBytes } from "node:crypto";
+import { groupActions } from "./autoscaling/groups.ts";
+import type { Cloud } from "./cloud.ts";
+import { launchTemplateActions } from "./ec2/launch-templates.ts";
+import { securityGroupActions } from "./ec2/security-groups.ts";
+import { addVolume } from "./ec2/volumes.ts";
+import { loadBalancingActions } from "./load-balancing/actions.ts";
+import type { Action } from "./protocol/action.ts";
+import { Params } from "./protocol/params.ts";
+import type { XmlObject } from "./protocol/xml.ts";
+import { wafActions } from "./waf/actions.ts";
 
 /** A volume of the platform, found by its name afterwards. */
 export interface PlatformVolume {
@@ -18,7 +18,9 @@ export interface PlatformVolume {
   readonly tags?: Readonly<Record<string, string>>;
 }
 
-/** A security group that lets some ports in from one network, or from the members of another group, and everything out. */
+/**
+ * A security group that lets some ports in from one network, or from the members of another group, and everything out.
+ */
 export interface PlatformSecurityGroup {
   readonly name: string;
   readonly description: string;
@@ -60,59 +62,105 @@ export interface PlatformBalancer {
   readonly webAcl: string;
 }
 
-const imageId = `ami-0${randomBytes(8).toString('hex')}`;
+const imageId = `ami-0${randomBytes(8).toString("hex")}`;
 
 /** Makes the volume and resolves with its id when it is `available`. Rejects when the hypervisor couldn't make it. */
 export async function createPlatformVolume(cloud: Cloud, wanted: PlatformVolume): Promise<string> {
   const { volume, made } = addVolume(cloud, {
     zone: wanted.zone,
     sizeGib: wanted.sizeGib ?? 10,
-    volumeType: 'gp3',
+    volumeType: "gp3",
     encrypted: false,
     tags: new Map(Object.entries({ Name: wanted.name, ...wanted.tags })),
   });
   await made;
-  if (volume.state !== 'available')
+  if (volume.state !== "available")
     throw new Error(`the volume ${wanted.name} (${volume.id}) is "${volume.state}", not "available"`);
   return volume.id;
 }
 
 /** Makes the security group. @returns its id */
 export async function createPlatformSecurityGroup(cloud: Cloud, wanted: PlatformSecurityGroup): Promise<string> {
-  const { groupId } = await runAction(cloud, securityGroupActions.CreateSecurityGroup!, 'ec2', {
+  const { groupId } = await runAction(cloud, securityGroupActions.CreateSecurityGroup!, "ec2", {
     GroupName: wanted.name,
     GroupDescription: wanted.description,
-    VpcId: (cloud.state.peers.find(({ tags }) => tags.get('Name') === wanted.vpc) ?? cloud.state.vpc).id,
+    VpcId: (cloud.state.peers.find(({ tags }) => tags.get("Name") === wanted.vpc) ?? cloud.state.vpc).id,
   });
   const permissions = [
-    ...wanted.ports.map(({ from, to }) => ({ IpProtocol: 'tcp', FromPort: from, ToPort: to })),
-    { IpProtocol: 'icmp', FromPort: -1, ToPort: -1 },
+    ...wanted.ports.map(({ from, to }) => ({ IpProtocol: "tcp", FromPort: from, ToPort: to })),
+    { IpProtocol: "icmp", FromPort: -1, ToPort: -1 },
   ].flatMap((permission, index) => [
     ...Object.entries(permission).map(([key, value]) => [`IpPermissions.${index + 1}.${key}`, String(value)]),
-    'cidr' in wanted.from ? [`IpPermissions.${index + 1}.IpRanges.1.CidrIp`, wanted.from.cidr] : [`IpPermissions.${index + 1}.Groups.1.GroupId`, wanted.from.group],
+    "cidr" in wanted.from
+      ? [`IpPermissions.${index + 1}.IpRanges.1.CidrIp`, wanted.from.cidr]
+      : [`IpPermissions.${index + 1}.Groups.1.GroupId`, wanted.from.group],
   ]);
   const form = { GroupId: String(groupId), ...(Object.fromEntries(permissions) as Record<string, string>) };
-  await runAction(cloud, securityGroupActions.AuthorizeSecurityGroupIngress!, 'ec2', form);
+  await runAction(cloud, securityGroupActions.AuthorizeSecurityGroupIngress!, "ec2", form);
   return String(groupId);
 }
 
 /** Makes the load balancer, its listener and its target group. @returns the ARN of the last */
-export async function createPlatformBalancer(cloud: Cloud, { name, zones, port, targetPort, healthPath, drainSeconds, webAcl }: PlatformBalancer): Promise<string> {
-  const { CreateLoadBalancer, CreateTargetGroup, CreateListener, ModifyLoadBalancerAttributes, ModifyTargetGroupAttributes } = loadBalancingActions;
+export async function createPlatformBalancer(
+  cloud: Cloud,
+  { name, zones, port, targetPort, healthPath, drainSeconds, webAcl }: PlatformBalancer,
+): Promise<string> {
+  const {
+    CreateLoadBalancer,
+    CreateTargetGroup,
+    CreateListener,
+    ModifyLoadBalancerAttributes,
+    ModifyTargetGroupAttributes,
+  } = loadBalancingActions;
   const subnets = [...cloud.state.subnets.values()];
-  const listed = (key: string, values: readonly string[]): Record<string, string> => Object.fromEntries(values.map((value, index) => [`${key}.member.${index + 1}`, value]));
-  const made = await runAction(cloud, CreateLoadBalancer!, 'query', { Name: name, ...listed('Subnets', zones.map((zone) => subnets.find((subnet) => subnet.zone === zone)!.id)) });
-  const { TargetGroups } = await runAction(cloud, CreateTargetGroup!, 'query', {
-    Name: name, Protocol: 'HTTP', Port: String(targetPort), VpcId: cloud.state.vpc.id, TargetType: 'ip',
-    // As fast as AWS allows.
-    HealthCheckPath: healthPath, HealthCheckIntervalSeconds: '5', HealthCheckTimeoutSeconds: '2', HealthyThresholdCount: '2',
+  const listed = (key: string, values: readonly string[]): Record<string, string> =>
+    Object.fromEntries(values.map((value, index) => [`${key}.member.${index + 1}`, value]));
+  const made = await runAction(cloud, CreateLoadBalancer!, "query", {
+    Name: name,
+    ...listed(
+      "Subnets",
+      zones.map((zone) => subnets.find((subnet) => subnet.zone === zone)!.id),
+    ),
   });
-  const [[{ LoadBalancerArn }], [{ TargetGroupArn }]] = [made['LoadBalancers'], TargetGroups] as [[{ LoadBalancerArn: string }], [{ TargetGroupArn: string }]];
-  await runAction(cloud, ModifyLoadBalancerAttributes!, 'query', { LoadBalancerArn, 'Attributes.member.1.Key': 'zonal_shift.config.enabled', 'Attributes.member.1.Value': 'true' });
-  await runAction(cloud, ModifyTargetGroupAttributes!, 'query', { TargetGroupArn, 'Attributes.member.1.Key': 'deregistration_delay.timeout_seconds', 'Attributes.member.1.Value': String(drainSeconds) });
-  await runAction(cloud, CreateListener!, 'query', { LoadBalancerArn, Protocol: 'HTTP', Port: String(port), 'DefaultActions.member.1.Type': 'forward', 'DefaultActions.member.1.TargetGroupArn': TargetGroupArn });
+  const { TargetGroups } = await runAction(cloud, CreateTargetGroup!, "query", {
+    Name: name,
+    Protocol: "HTTP",
+    Port: String(targetPort),
+    VpcId: cloud.state.vpc.id,
+    TargetType: "ip",
+    // As fast as AWS allows.
+    HealthCheckPath: healthPath,
+    HealthCheckIntervalSeconds: "5",
+    HealthCheckTimeoutSeconds: "2",
+    HealthyThresholdCount: "2",
+  });
+  const [[{ LoadBalancerArn }], [{ TargetGroupArn }]] = [made["LoadBalancers"], TargetGroups] as [
+    [{ LoadBalancerArn: string }],
+    [{ TargetGroupArn: string }],
+  ];
+  await runAction(cloud, ModifyLoadBalancerAttributes!, "query", {
+    LoadBalancerArn,
+    "Attributes.member.1.Key": "zonal_shift.config.enabled",
+    "Attributes.member.1.Value": "true",
+  });
+  await runAction(cloud, ModifyTargetGroupAttributes!, "query", {
+    TargetGroupArn,
+    "Attributes.member.1.Key": "deregistration_delay.timeout_seconds",
+    "Attributes.member.1.Value": String(drainSeconds),
+  });
+  await runAction(cloud, CreateListener!, "query", {
+    LoadBalancerArn,
+    Protocol: "HTTP",
+    Port: String(port),
+    "DefaultActions.member.1.Type": "forward",
+    "DefaultActions.member.1.TargetGroupArn": TargetGroupArn,
+  });
   const { Summary } = wafActions.CreateWebACL(cloud, {
-    Name: webAcl, Scope: 'REGIONAL', DefaultAction: { Allow: {} }, Rules: [], VisibilityConfig: { SampledRequestsEnabled: false, CloudWatchMetricsEnabled: false, MetricName: webAcl },
+    Name: webAcl,
+    Scope: "REGIONAL",
+    DefaultAction: { Allow: {} },
+    Rules: [],
+    VisibilityConfig: { SampledRequestsEnabled: false, CloudWatchMetricsEnabled: false, MetricName: webAcl },
   }) as { readonly Summary: { readonly ARN: string } };
   wafActions.AssociateWebACL(cloud, { WebACLArn: Summary.ARN, ResourceArn: LoadBalancerArn });
   return TargetGroupArn;
@@ -121,20 +169,22 @@ export async function createPlatformBalancer(cloud: Cloud, { name, zones, port, 
 /** Makes the group and its launch template, which has the same name. The group begins to launch at once. */
 export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
   const subnets = wanted.zones.map((zone) => {
-    const subnet = [...cloud.state.subnets.values()].find((each) => each.zone === zone && (wanted.subnets?.includes(each.tags.get('Name') ?? '') ?? true));
+    const subnet = [...cloud.state.subnets.values()].find(
+      (each) => each.zone === zone && (wanted.subnets?.includes(each.tags.get("Name") ?? "") ?? true),
+    );
     if (subnet === undefined)
       throw new Error(`the group ${wanted.name} can't be in the zone "${zone}": the lab has no subnet there`);
     return subnet.id;
   });
   const known = [...cloud.state.launchTemplates.values()].some((template) => template.name === wanted.name);
   if (!known) {
-    run(cloud, launchTemplateActions.CreateLaunchTemplate!, 'ec2', {
+    run(cloud, launchTemplateActions.CreateLaunchTemplate!, "ec2", {
       LaunchTemplateName: wanted.name,
-      'LaunchTemplateData.ImageId': imageId,
+      "LaunchTemplateData.ImageId": imageId,
       // What a machine calls the API with, as those that attach their own volumes have on AWS.
-      'LaunchTemplateData.IamInstanceProfile.Name': 'machine',
-      'LaunchTemplateData.InstanceType': wanted.instanceType ?? 't3.medium',
-      'LaunchTemplateData.UserData': Buffer.from(wanted.userData).toString('base64'),
+      "LaunchTemplateData.IamInstanceProfile.Name": "machine",
+      "LaunchTemplateData.InstanceType": wanted.instanceType ?? "t3.medium",
+      "LaunchTemplateData.UserData": Buffer.from(wanted.userData).toString("base64"),
       ...Object.fromEntries(
         (wanted.securityGroupIds ?? []).map((id, index) => [`LaunchTemplateData.SecurityGroupId.${index + 1}`, id]),
       ),
@@ -144,34 +194,36 @@ export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
   const tags = Object.entries({ Name: wanted.name, ...wanted.tags }).flatMap(([key, value], index) => [
     [`Tags.${index + 1}.Key`, key],
     [`Tags.${index + 1}.Value`, value],
-    [`Tags.${index + 1}.PropagateAtLaunch`, 'true'],
+    [`Tags.${index + 1}.PropagateAtLaunch`, "true"],
   ]);
-  run(cloud, groupActions.CreateAutoScalingGroup!, 'query', {
+  run(cloud, groupActions.CreateAutoScalingGroup!, "query", {
     AutoScalingGroupName: wanted.name,
-    'LaunchTemplate.LaunchTemplateName': wanted.name,
-    'LaunchTemplate.Version': '$Default',
+    "LaunchTemplate.LaunchTemplateName": wanted.name,
+    "LaunchTemplate.Version": "$Default",
     MinSize: size,
     MaxSize: size,
     DesiredCapacity: size,
-    VPCZoneIdentifier: subnets.join(','),
-    HealthCheckType: 'EC2',
+    VPCZoneIdentifier: subnets.join(","),
+    HealthCheckType: "EC2",
     HealthCheckGracePeriod: String(wanted.healthCheckGracePeriodSeconds ?? 300),
     ...(Object.fromEntries(tags) as Record<string, string>),
   });
 }
 
-/** Through the same code as a call over the wire, so that the platform holds nothing that the API couldn't have made. */
+/**
+ * Through the same code as a call over the wire, so that the platform holds nothing that the API couldn't have made.
+ */
 function runAction(
   cloud: Cloud,
   action: Action,
-  protocol: 'ec2' | 'query',
+  protocol: "ec2" | "query",
   form: Record<string, string>,
 ): XmlObject | Promise<XmlObject> {
-  const caller = { arn: `arn:aws:iam::${cloud.accountId}:user/lab`, userId: 'lab' };
+  const caller = { arn: `arn:aws:iam::${cloud.accountId}:user/lab`, userId: "lab" };
   return action.run(cloud, Params.parse(protocol, new URLSearchParams(form)), caller);
 }
 
-function run(cloud: Cloud, action: Action, protocol: 'ec2' | 'query', form: Record<string, string>): void {
+function run(cloud: Cloud, action: Action, protocol: "ec2" | "query", form: Record<string, string>): void {
   const result = runAction(cloud, action, protocol, form);
-  if (result instanceof Promise) throw new Error('an action of the set-up must not be asynchronous');
+  if (result instanceof Promise) throw new Error("an action of the set-up must not be asynchronous");
 }

@@ -1,7 +1,7 @@
-import { platformKey } from '../names.ts';
-import type { Caller, Cloud } from './cloud.ts';
-import { copyOf } from './state-copy.ts';
-import type { State } from './state.ts';
+import { platformKey } from "../names.ts";
+import type { Caller, Cloud } from "./cloud.ts";
+import { copyOf } from "./state-copy.ts";
+import type { State } from "./state.ts";
 
 /** How long changes stay invisible to describe calls. */
 export interface Lag {
@@ -41,7 +41,7 @@ export function createReplica(cloud: Cloud, usual: Lag | undefined): Replica {
 
   const lag = (): Lag => {
     const { statesMs, tagsMs } = (begun && usual) || { statesMs: 0, tagsMs: 0 };
-    const staleMs = cloud.sabotage.isOn('api-stale') ? cloud.sabotage.amount('api-stale') : 0;
+    const staleMs = cloud.sabotage.isOn("api-stale") ? cloud.sabotage.amount("api-stale") : 0;
     return { statesMs: Math.max(statesMs, staleMs), tagsMs: Math.max(tagsMs, staleMs) };
   };
 
@@ -52,7 +52,12 @@ export function createReplica(cloud: Cloud, usual: Lag | undefined): Replica {
     if (now - (past.at(-1)?.at ?? -Infinity) < leastMs) return;
     past.push({ at: now, state: copyOf(cloud.state) });
     // The newest snapshot that is old enough is the visible one; older ones are dropped.
-    past = past.slice(Math.max(0, past.findLastIndex(({ at }) => now - at >= tagsMs)));
+    past = past.slice(
+      Math.max(
+        0,
+        past.findLastIndex(({ at }) => now - at >= tagsMs),
+      ),
+    );
   }
 
   /** The newest that is old enough; before there is one, what was there when it began. */
@@ -67,9 +72,9 @@ export function createReplica(cloud: Cloud, usual: Lag | undefined): Replica {
     seenBy(action, caller) {
       const { statesMs, tagsMs } = lag();
       // The platform's own machines see no lag.
-      if (tagsMs === 0 || caller.userId === platformKey || !action.startsWith('Describe')) return cloud;
+      if (tagsMs === 0 || caller.userId === platformKey || !action.startsWith("Describe")) return cloud;
       const tagged = asOf(tagsMs);
-      return { ...cloud, state: action === 'DescribeTags' ? tagged : withTagsOf(asOf(statesMs), tagged) };
+      return { ...cloud, state: action === "DescribeTags" ? tagged : withTagsOf(asOf(statesMs), tagged) };
     },
     beforeChange: () => remember(0),
     begin: () => void (begun = true),
@@ -79,8 +84,10 @@ export function createReplica(cloud: Cloud, usual: Lag | undefined): Replica {
 
 /** Tags that came with a thing are shown with it, although no filter finds them yet. */
 function withTagsOf(state: State, tagged: State): State {
-  const retag = <Thing extends { readonly tags: ReadonlyMap<string, unknown> }>(things: Map<string, Thing>, before: ReadonlyMap<string, Thing>) =>
-    new Map([...things].map(([id, thing]) => [id, { ...thing, tags: before.get(id)?.tags ?? unfound(thing.tags) }]));
+  const retag = <Thing extends { readonly tags: ReadonlyMap<string, unknown> }>(
+    things: Map<string, Thing>,
+    before: ReadonlyMap<string, Thing>,
+  ) => new Map([...things].map(([id, thing]) => [id, { ...thing, tags: before.get(id)?.tags ?? unfound(thing.tags) }]));
   return {
     ...state,
     instances: retag(state.instances, tagged.instances),
@@ -102,4 +109,5 @@ function unfound(tags: ReadonlyMap<string, unknown>): ReadonlyMap<string, unknow
 }
 
 /** The tags by which a filter finds a thing. */
-export const findable = <Value>(tags: ReadonlyMap<string, Value>): ReadonlyMap<string, Value> => (newTags.has(tags) ? new Map() : tags);
+export const findable = <Value>(tags: ReadonlyMap<string, Value>): ReadonlyMap<string, Value> =>
+  newTags.has(tags) ? new Map() : tags;

@@ -1,13 +1,13 @@
-import type { Cloud } from './cloud.ts';
-import { networkFollows } from './ec2/enforcement.ts';
-import { vpcsOf } from './ec2/vpc-lookup.ts';
-import type { AclAssociation, NetworkAcl, SecurityGroup, Tags } from './state.ts';
+import type { Cloud } from "./cloud.ts";
+import { networkFollows } from "./ec2/enforcement.ts";
+import { vpcsOf } from "./ec2/vpc-lookup.ts";
+import type { AclAssociation, NetworkAcl, SecurityGroup, Tags } from "./state.ts";
 
 /** The rules of the network, and the tags of all that makes it up, as they were. */
 export interface NetworkBaseline {
-  readonly acls: ReadonlyMap<string, Pick<NetworkAcl, 'entries'>>;
+  readonly acls: ReadonlyMap<string, Pick<NetworkAcl, "entries">>;
   readonly associations: ReadonlyMap<string, AclAssociation>;
-  readonly groups: ReadonlyMap<string, Pick<SecurityGroup, 'ingress' | 'egress'>>;
+  readonly groups: ReadonlyMap<string, Pick<SecurityGroup, "ingress" | "egress">>;
   /** By the id of what has them. */
   readonly tags: ReadonlyMap<string, Tags>;
 }
@@ -31,7 +31,8 @@ export function restoreNetwork(cloud: Cloud, baseline: NetworkBaseline): void {
       aclAssociations.set(subnetId, baseline.associations.get(subnetId)!);
     }
   }
-  for (const instance of instances.values()) instance.securityGroupIds = instance.firstSecurityGroupIds.filter((id) => baseline.groups.has(id));
+  for (const instance of instances.values())
+    instance.securityGroupIds = instance.firstSecurityGroupIds.filter((id) => baseline.groups.has(id));
   keepOnly(networkAcls, baseline.acls);
   keepOnly(securityGroups, baseline.groups);
   for (const { id, tags } of tagged(cloud)) {
@@ -43,7 +44,10 @@ export function restoreNetwork(cloud: Cloud, baseline: NetworkBaseline): void {
   networkFollows(cloud);
 }
 
-/** What the baseline has is restored, and everything else is removed. What was deleted since stays deleted: its id is lost. */
+/**
+ * What the baseline has is restored, and everything else is removed. What was deleted since stays deleted: its id is
+ * lost.
+ */
 function keepOnly<Kept extends object>(now: Map<string, Kept>, then: ReadonlyMap<string, Partial<Kept>>): void {
   for (const [id, resource] of now) {
     const before = then.get(id);

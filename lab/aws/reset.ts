@@ -1,10 +1,10 @@
-import { copyOfAccess, restoreAccess, type Access } from './access.ts';
-import { standing } from './autoscaling/members.ts';
-import type { Cloud } from './cloud.ts';
-import { copyOfBalancing, restoreBalancing, type Balancing } from './load-balancing/state.ts';
-import { restoreNetwork, takeNetworkBaseline, type NetworkBaseline } from './reset-network.ts';
-import type { Group, Tags } from './state.ts';
-import { copyOfWaf, restoreWaf, type Waf } from './waf/state.ts';
+import { copyOfAccess, restoreAccess, type Access } from "./access.ts";
+import { standing } from "./autoscaling/members.ts";
+import type { Cloud } from "./cloud.ts";
+import { copyOfBalancing, restoreBalancing, type Balancing } from "./load-balancing/state.ts";
+import { restoreNetwork, takeNetworkBaseline, type NetworkBaseline } from "./reset-network.ts";
+import type { Group, Tags } from "./state.ts";
+import { copyOfWaf, restoreWaf, type Waf } from "./waf/state.ts";
 
 /** What a platform looks like when it is healthy: taken once it is set up, restored by a reset. */
 export interface Baseline {
@@ -22,8 +22,8 @@ export interface Baseline {
 
 type GroupBaseline = Pick<
   Group,
-  'min' | 'max' | 'desired' | 'subnetIds' | 'launchTemplate' | 'healthCheckGracePeriodSeconds' | 'newInstancesProtected'
-> & { readonly tags: Group['tags'] };
+  "min" | "max" | "desired" | "subnetIds" | "launchTemplate" | "healthCheckGracePeriodSeconds" | "newInstancesProtected"
+> & { readonly tags: Group["tags"] };
 
 export function takeBaseline(cloud: Cloud): Baseline {
   const { groups, volumes, launchTemplates } = cloud.state;
@@ -44,7 +44,7 @@ export function takeBaseline(cloud: Cloud): Baseline {
       ]),
     ),
     volumes: new Map(
-      [...volumes.values()].map(({ id, tags }) => [id, { name: tags.get('Name') ?? id, tags: new Map(tags) }]),
+      [...volumes.values()].map(({ id, tags }) => [id, { name: tags.get("Name") ?? id, tags: new Map(tags) }]),
     ),
     templates: new Map(
       [...launchTemplates.values()].map(({ id, name, defaultVersion, versions }) => [
@@ -95,7 +95,7 @@ export function restore(cloud: Cloud, baseline: Baseline): void {
     for (const [key, value] of tags) volume.tags.set(key, value);
   }
   for (const instance of [...instances.values()]) {
-    if (instance.state === 'terminated') instances.delete(instance.id);
+    if (instance.state === "terminated") instances.delete(instance.id);
     // A reset terminates what it replaces through an API call.
     Object.assign(instance, { disableApiTermination: false, disableApiStop: false, heldDevices: [] });
   }
@@ -113,8 +113,8 @@ export function missing(cloud: Cloud, baseline: Baseline): string[] {
     }
     const good = standing(group).filter(
       (member) =>
-        member.lifecycle === 'InService' &&
-        member.health === 'Healthy' &&
+        member.lifecycle === "InService" &&
+        member.health === "Healthy" &&
         instances.get(member.instanceId)?.booted === true,
     );
     if (good.length !== whole.desired)
@@ -124,7 +124,7 @@ export function missing(cloud: Cloud, baseline: Baseline): string[] {
   for (const [id, { name }] of baseline.volumes) {
     const volume = volumes.get(id);
     if (volume === undefined) found.push(`the volume ${name} (${id}) is gone`);
-    else if (volume.attachment?.state !== 'attached') found.push(`the volume ${name} (${id}) is not attached`);
+    else if (volume.attachment?.state !== "attached") found.push(`the volume ${name} (${id}) is not attached`);
   }
   return found;
 }

@@ -1,21 +1,21 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { finished } from 'node:stream/promises';
-import type { CallLog } from './calls.ts';
-import type { Caller, Cloud } from './cloud.ts';
-import { newRequestId } from './ids.ts';
-import { isReadOnly } from './cloudtrail/record.ts';
-import type { Trail } from './cloudtrail/trail.ts';
-import { actionNamed, checkParameters, renderAnswer, renderFailure, serviceOf } from './forms.ts';
-import { AwsError, dryRunOperation } from './protocol/errors.ts';
-import { Params } from './protocol/params.ts';
-import type { XmlObject } from './protocol/xml.ts';
-import type { Replica } from './replica.ts';
-import { checkRights } from './rights.ts';
-import { answerBucketCall, bucketCallOf, type BucketCall } from './s3/buckets.ts';
-import { arc, cloudTrail, s3, ssm, waf, type Service } from './services.ts';
-import { createWeather, type Weather } from './weather.ts';
-import { zonalShiftActions } from './zonal-shift/actions.ts';
-import { routeOf } from './zonal-shift/routes.ts';
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { finished } from "node:stream/promises";
+import type { CallLog } from "./calls.ts";
+import type { Caller, Cloud } from "./cloud.ts";
+import { newRequestId } from "./ids.ts";
+import { isReadOnly } from "./cloudtrail/record.ts";
+import type { Trail } from "./cloudtrail/trail.ts";
+import { actionNamed, checkParameters, renderAnswer, renderFailure, serviceOf } from "./forms.ts";
+import { AwsError, dryRunOperation } from "./protocol/errors.ts";
+import { Params } from "./protocol/params.ts";
+import type { XmlObject } from "./protocol/xml.ts";
+import type { Replica } from "./replica.ts";
+import { checkRights } from "./rights.ts";
+import { answerBucketCall, bucketCallOf, type BucketCall } from "./s3/buckets.ts";
+import { arc, cloudTrail, s3, ssm, waf, type Service } from "./services.ts";
+import { createWeather, type Weather } from "./weather.ts";
+import { zonalShiftActions } from "./zonal-shift/actions.ts";
+import { routeOf } from "./zonal-shift/routes.ts";
 
 const largestBodyBytes = 1_048_576;
 
@@ -32,7 +32,14 @@ export function createHandler(
     const at = new Date();
     const startedMs = performance.now();
     const requestId = newRequestId();
-    const called: Called = { service: undefined, action: '', caller: undefined, params: undefined, result: undefined, status: 200 };
+    const called: Called = {
+      service: undefined,
+      action: "",
+      caller: undefined,
+      params: undefined,
+      result: undefined,
+      status: 200,
+    };
     answer({ cloud, weather, trail, replica }, request, requestId, called)
       .then(
         (body) => ({ status: called.status, body, error: undefined }),
@@ -43,10 +50,10 @@ export function createHandler(
       )
       .then(({ status, body, error }) => {
         const { service, action, caller, params, result } = called;
-        const userAgent = request.headers['user-agent'] ?? '';
+        const userAgent = request.headers["user-agent"] ?? "";
         calls.add({
           at,
-          service: service?.name ?? '',
+          service: service?.name ?? "",
           action,
           requestId,
           principal: caller?.arn,
@@ -57,14 +64,26 @@ export function createHandler(
         });
         // Unknown callers and unknown actions leave no trail.
         if (service && caller && Object.hasOwn(service.actions, action)) {
-          const sourceAddress = request.socket.remoteAddress ?? '';
-          trail.add({ at, service: service.name, protocol: service.protocol, action, caller, sourceAddress, userAgent, requestId, params, result, error });
+          const sourceAddress = request.socket.remoteAddress ?? "";
+          trail.add({
+            at,
+            service: service.name,
+            protocol: service.protocol,
+            action,
+            caller,
+            sourceAddress,
+            userAgent,
+            requestId,
+            params,
+            result,
+            error,
+          });
         }
         const sent = weather.spoil({ status, body });
         response.writeHead(sent.status, {
-          'content-type': service?.protocol === 'json' ? 'application/x-amz-json-1.1' : 'text/xml;charset=UTF-8',
-          'x-amzn-requestid': requestId,
-          'content-length': Buffer.byteLength(sent.body),
+          "content-type": service?.protocol === "json" ? "application/x-amz-json-1.1" : "text/xml;charset=UTF-8",
+          "x-amzn-requestid": requestId,
+          "content-length": Buffer.byteLength(sent.body),
         });
         response.end(sent.body);
       })
@@ -90,25 +109,28 @@ interface Parts {
 }
 
 /** Fills `called` as it learns more, so that a failure is answered in the right protocol and logged under its name. */
-async function answer(
-  parts: Parts,
-  request: IncomingMessage,
-  requestId: string,
-  called: Called,
-): Promise<string> {
+async function answer(parts: Parts, request: IncomingMessage, requestId: string, called: Called): Promise<string> {
   const text = await readText(request);
   const credential = readCredential(request.headers.authorization);
-  const target = request.headers['x-amz-target'];
-  if (typeof target === 'string') return answerJson(parts, { target, text, accessKeyId: credential?.accessKeyId }, called);
-  if (credential?.service === s3.name) return answerBuckets(parts, { method: request.method ?? '', url: request.url ?? '', body: text }, credential.accessKeyId, called);
-  if (credential?.service === arc.name) return answerRest(parts, request, { text, accessKeyId: credential.accessKeyId }, called);
+  const target = request.headers["x-amz-target"];
+  if (typeof target === "string")
+    return answerJson(parts, { target, text, accessKeyId: credential?.accessKeyId }, called);
+  if (credential?.service === s3.name)
+    return answerBuckets(
+      parts,
+      { method: request.method ?? "", url: request.url ?? "", body: text },
+      credential.accessKeyId,
+      called,
+    );
+  if (credential?.service === arc.name)
+    return answerRest(parts, request, { text, accessKeyId: credential.accessKeyId }, called);
   const { cloud, weather, replica } = parts;
   const form = new URLSearchParams(text);
-  called.action = form.get('Action') ?? '';
-  const service = serviceOf(form.get('Version'), credential?.service);
+  called.action = form.get("Action") ?? "";
+  const service = serviceOf(form.get("Version"), credential?.service);
   called.service = service;
   if (service === undefined)
-    throw new AwsError('NoSuchVersion', `The requested version ( ${form.get('Version') ?? ''} ) is not valid`);
+    throw new AwsError("NoSuchVersion", `The requested version ( ${form.get("Version") ?? ""} ) is not valid`);
   if (credential === undefined) throw unsigned(service);
   const caller = callerOf(cloud, credential.accessKeyId);
   called.caller = caller;
@@ -117,9 +139,15 @@ async function answer(
   called.params = params;
   await weather.hit(service);
   checkParameters(action, params);
-  checkRights(cloud, caller, service.protocol, { service: service.name, action: called.action, params, needs: action.needs?.(cloud, params) ?? [] });
+  checkRights(cloud, caller, service.protocol, {
+    service: service.name,
+    action: called.action,
+    params,
+    needs: action.needs?.(cloud, params) ?? [],
+  });
   // An authorisation only, as in AWS: nothing else of the call is looked at.
-  if (service.protocol === 'ec2' && params.boolean('DryRun') === true && !cloud.sabotage.isOn('dry-run-ignored')) throw dryRunOperation();
+  if (service.protocol === "ec2" && params.boolean("DryRun") === true && !cloud.sabotage.isOn("dry-run-ignored"))
+    throw dryRunOperation();
   if (!isReadOnly(called.action)) replica.beforeChange();
   const result = await action.run(replica.seenBy(called.action, caller), params, caller);
   called.result = result;
@@ -129,38 +157,54 @@ async function answer(
 /** The JSON protocol, used by CloudTrail, Systems Manager and WAF: the call is named in a header. */
 async function answerJson(
   { cloud, weather, trail }: Parts,
-  { target, text, accessKeyId }: { readonly target: string; readonly text: string; readonly accessKeyId: string | undefined },
+  {
+    target,
+    text,
+    accessKeyId,
+  }: { readonly target: string; readonly text: string; readonly accessKeyId: string | undefined },
   called: Called,
 ): Promise<string> {
-  const [, prefix = '', own] = /^(AmazonSSM|AWSWAF_20190729)\.(\w+)$/.exec(target) ?? [];
-  const service = prefix === '' ? cloudTrail : prefix === 'AmazonSSM' ? ssm : waf;
+  const [, prefix = "", own] = /^(AmazonSSM|AWSWAF_20190729)\.(\w+)$/.exec(target) ?? [];
+  const service = prefix === "" ? cloudTrail : prefix === "AmazonSSM" ? ssm : waf;
   const name = own ?? /(?:^|\.)CloudTrail_20131101\.(\w+)$/.exec(target)?.[1] ?? target;
   called.service = service;
   called.action = name;
   if (accessKeyId === undefined) throw unsigned(service);
   called.caller = callerOf(cloud, accessKeyId);
-  if (!Object.hasOwn(service.actions, name)) throw new AwsError('UnknownOperationException', `${target} is not an operation here`);
+  if (!Object.hasOwn(service.actions, name))
+    throw new AwsError("UnknownOperationException", `${target} is not an operation here`);
   await weather.hit(service);
   let body: unknown;
   try {
-    body = JSON.parse(text === '' ? '{}' : text);
+    body = JSON.parse(text === "" ? "{}" : text);
   } catch (error) {
-    throw new AwsError('SerializationException', error instanceof Error ? error.message : String(error));
+    throw new AwsError("SerializationException", error instanceof Error ? error.message : String(error));
   }
-  if (cloud.sabotage.isDenied(`${service.name}:${name}`)) throw new AwsError('AccessDeniedException', `User: ${called.caller.arn} is not authorized to perform: ${service.name}:${name}`);
-  if (service === cloudTrail) return JSON.stringify(cloudTrail.actions[name as keyof typeof cloudTrail.actions](trail, body));
-  const actions: Readonly<Record<string, (cloud: Cloud, body: object) => object>> = service === ssm ? ssm.actions : waf.actions;
+  if (cloud.sabotage.isDenied(`${service.name}:${name}`))
+    throw new AwsError(
+      "AccessDeniedException",
+      `User: ${called.caller.arn} is not authorized to perform: ${service.name}:${name}`,
+    );
+  if (service === cloudTrail)
+    return JSON.stringify(cloudTrail.actions[name as keyof typeof cloudTrail.actions](trail, body));
+  const actions: Readonly<Record<string, (cloud: Cloud, body: object) => object>> =
+    service === ssm ? ssm.actions : waf.actions;
   return JSON.stringify(actions[name]!(cloud, body as object));
 }
 
 /** S3, where a call is identified by its method and path. */
-async function answerBuckets({ cloud, weather, replica }: Parts, call: BucketCall, accessKeyId: string, called: Called): Promise<string> {
+async function answerBuckets(
+  { cloud, weather, replica }: Parts,
+  call: BucketCall,
+  accessKeyId: string,
+  called: Called,
+): Promise<string> {
   const { action, name } = bucketCallOf(call);
   const caller = callerOf(cloud, accessKeyId);
-  const params = Params.parse('query', new URLSearchParams({ Bucket: name }));
+  const params = Params.parse("query", new URLSearchParams({ Bucket: name }));
   Object.assign(called, { service: s3, action, caller, params });
   await weather.hit(s3);
-  checkRights(cloud, caller, 'query', { service: s3.name, action, params, needs: [] });
+  checkRights(cloud, caller, "query", { service: s3.name, action, params, needs: [] });
   if (!isReadOnly(action)) replica.beforeChange();
   const { status, body } = answerBucketCall(cloud, call);
   called.status = status;
@@ -168,57 +212,73 @@ async function answerBuckets({ cloud, weather, replica }: Parts, call: BucketCal
 }
 
 /** REST with JSON, used by ARC. */
-async function answerRest({ cloud, weather }: Parts, { method = '', url = '' }: IncomingMessage, { text, accessKeyId }: { readonly text: string; readonly accessKeyId: string }, called: Called): Promise<string> {
+async function answerRest(
+  { cloud, weather }: Parts,
+  { method = "", url = "" }: IncomingMessage,
+  { text, accessKeyId }: { readonly text: string; readonly accessKeyId: string },
+  called: Called,
+): Promise<string> {
   called.service = arc;
   const { name, status, asked } = routeOf(method, url, text);
   Object.assign(called, { action: name, status, caller: callerOf(cloud, accessKeyId) });
   await weather.hit(arc);
-  if (cloud.sabotage.isDenied(`${arc.name}:${name}`)) throw new AwsError('AccessDeniedException', `User: ${called.caller!.arn} is not authorized to perform: ${arc.name}:${name}`, 403);
+  if (cloud.sabotage.isDenied(`${arc.name}:${name}`))
+    throw new AwsError(
+      "AccessDeniedException",
+      `User: ${called.caller!.arn} is not authorized to perform: ${arc.name}:${name}`,
+      403,
+    );
   return JSON.stringify(zonalShiftActions[name](cloud, asked));
 }
 
 /** What was sent: the body, or the query string. */
 async function readText(request: IncomingMessage): Promise<string> {
-  if (request.method === 'GET') return request.url?.split('?', 2)[1] ?? '';
+  if (request.method === "GET") return request.url?.split("?", 2)[1] ?? "";
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
   // What is too large is read to its end and dropped: an answer sent before that may be lost with the connection.
-  request.on('data', (chunk: Buffer) => {
+  request.on("data", (chunk: Buffer) => {
     sizeBytes += chunk.byteLength;
     if (sizeBytes <= largestBodyBytes) chunks.push(chunk);
   });
   await finished(request);
-  if (sizeBytes > largestBodyBytes) throw new AwsError('RequestEntityTooLarge', 'The request is larger than 1 MiB', 413);
-  return Buffer.concat(chunks).toString('utf8');
+  if (sizeBytes > largestBodyBytes)
+    throw new AwsError("RequestEntityTooLarge", "The request is larger than 1 MiB", 413);
+  return Buffer.concat(chunks).toString("utf8");
 }
 
 /** `AWS4-HMAC-SHA256 Credential=<key>/<date>/<region>/<service>/aws4_request, …`. The signature isn't checked. */
 function readCredential(
   authorization: string | undefined,
 ): { readonly accessKeyId: string; readonly service: string | undefined } | undefined {
-  const match = /Credential=([^/,\s]+)\/[^/,]*\/[^/,]*\/([^/,]*)/.exec(authorization ?? '');
+  const match = /Credential=([^/,\s]+)\/[^/,]*\/[^/,]*\/([^/,]*)/.exec(authorization ?? "");
   return match === null ? undefined : { accessKeyId: match[1]!, service: match[2] };
 }
 
 function callerOf(cloud: Cloud, accessKeyId: string): Caller {
   const role = cloud.roles.get(accessKeyId);
   // A session's name has no path.
-  const arn = role === undefined ? `arn:aws:iam::${cloud.accountId}:user/${accessKeyId}` : `arn:aws:sts::${cloud.accountId}:assumed-role/${role.split('/').at(-1)}/${accessKeyId}`;
+  const arn =
+    role === undefined
+      ? `arn:aws:iam::${cloud.accountId}:user/${accessKeyId}`
+      : `arn:aws:sts::${cloud.accountId}:assumed-role/${role.split("/").at(-1)}/${accessKeyId}`;
   return { arn, userId: accessKeyId };
 }
 
 function unsigned(service: Service): AwsError {
-  return service.protocol === 'ec2'
-    ? new AwsError('AuthFailure', 'AWS was not able to validate the provided access credentials', 401)
-    : new AwsError('MissingAuthenticationToken', 'Request is missing Authentication Token', 403);
+  return service.protocol === "ec2"
+    ? new AwsError("AuthFailure", "AWS was not able to validate the provided access credentials", 401)
+    : new AwsError("MissingAuthenticationToken", "Request is missing Authentication Token", 403);
 }
 
 function toAwsError(cloud: Cloud, error: unknown, action: string): AwsError {
   if (error instanceof AwsError) return error;
-  if (isHangUp(error)) return new AwsError('RequestTimeout', 'The caller hung up before the request was complete');
+  if (isHangUp(error)) return new AwsError("RequestTimeout", "The caller hung up before the request was complete");
   cloud.trouble(`${action} failed`, error);
-  return new AwsError('InternalError', 'An internal error has occurred', 500);
+  return new AwsError("InternalError", "An internal error has occurred", 500);
 }
 
 const isHangUp = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && (error.code === 'ECONNRESET' || error.code === 'ERR_STREAM_PREMATURE_CLOSE');
+  error instanceof Error &&
+  "code" in error &&
+  (error.code === "ECONNRESET" || error.code === "ERR_STREAM_PREMATURE_CLOSE");

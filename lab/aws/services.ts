@@ -1,29 +1,29 @@
-import { groupTagActions } from './autoscaling/group-tags.ts';
-import { groupActions } from './autoscaling/groups.ts';
-import { groupInstanceActions } from './autoscaling/instances.ts';
-import { processActions } from './autoscaling/processes.ts';
-import { lookupEvents } from './cloudtrail/lookup-events.ts';
-import { furtherInterfaceActions } from './ec2/further-interfaces.ts';
-import { instanceAttributeActions } from './ec2/instance-attributes.ts';
-import { instanceActions } from './ec2/instances.ts';
-import { launchTemplateActions } from './ec2/launch-templates.ts';
-import { networkAclActions } from './ec2/network-acls.ts';
-import { networkInterfaceActions } from './ec2/network-interfaces.ts';
-import { networkActions } from './ec2/network.ts';
-import { secondaryAddressActions } from './ec2/secondary-addresses.ts';
-import { securityGroupActions } from './ec2/security-groups.ts';
-import { tagActions } from './ec2/tags.ts';
-import { volumeActions } from './ec2/volumes.ts';
-import { vpcActions } from './ec2/vpcs.ts';
-import { iamActions } from './iam/simulator.ts';
-import { loadBalancingActions } from './load-balancing/actions.ts';
-import type { Actions } from './protocol/action.ts';
-import type { AnyProtocol, Protocol } from './protocol/errors.ts';
-import { bucketActions } from './s3/buckets.ts';
-import { commandActions } from './ssm/commands.ts';
-import { stsActions } from './sts.ts';
-import { wafActions } from './waf/actions.ts';
-import { zonalShiftActions } from './zonal-shift/actions.ts';
+import { groupTagActions } from "./autoscaling/group-tags.ts";
+import { groupActions } from "./autoscaling/groups.ts";
+import { groupInstanceActions } from "./autoscaling/instances.ts";
+import { processActions } from "./autoscaling/processes.ts";
+import { lookupEvents } from "./cloudtrail/lookup-events.ts";
+import { furtherInterfaceActions } from "./ec2/further-interfaces.ts";
+import { instanceAttributeActions } from "./ec2/instance-attributes.ts";
+import { instanceActions } from "./ec2/instances.ts";
+import { launchTemplateActions } from "./ec2/launch-templates.ts";
+import { networkAclActions } from "./ec2/network-acls.ts";
+import { networkInterfaceActions } from "./ec2/network-interfaces.ts";
+import { networkActions } from "./ec2/network.ts";
+import { secondaryAddressActions } from "./ec2/secondary-addresses.ts";
+import { securityGroupActions } from "./ec2/security-groups.ts";
+import { tagActions } from "./ec2/tags.ts";
+import { volumeActions } from "./ec2/volumes.ts";
+import { vpcActions } from "./ec2/vpcs.ts";
+import { iamActions } from "./iam/simulator.ts";
+import { loadBalancingActions } from "./load-balancing/actions.ts";
+import type { Actions } from "./protocol/action.ts";
+import type { AnyProtocol, Protocol } from "./protocol/errors.ts";
+import { bucketActions } from "./s3/buckets.ts";
+import { commandActions } from "./ssm/commands.ts";
+import { stsActions } from "./sts.ts";
+import { wafActions } from "./waf/actions.ts";
+import { zonalShiftActions } from "./zonal-shift/actions.ts";
 
 export interface Service {
   /** As in the credential scope of a signature. */
@@ -42,55 +42,55 @@ export interface FormService extends Service {
 
 /** Systems Manager speaks JSON, as CloudTrail does. */
 export const ssm = {
-  name: 'ssm',
-  version: '2014-11-06',
-  protocol: 'json',
-  xmlns: '',
+  name: "ssm",
+  version: "2014-11-06",
+  protocol: "json",
+  xmlns: "",
   actions: commandActions,
 } as const satisfies Service;
 
 /** So does WAF. */
 export const waf = {
-  name: 'wafv2',
-  version: '2019-07-29',
-  protocol: 'json',
-  xmlns: '',
+  name: "wafv2",
+  version: "2019-07-29",
+  protocol: "json",
+  xmlns: "",
   actions: wafActions,
 } as const satisfies Service;
 
 /** S3 has no names for its calls but method and path. */
 export const s3 = {
-  name: 's3',
-  version: '2006-03-01',
-  protocol: 'rest',
-  xmlns: '',
+  name: "s3",
+  version: "2006-03-01",
+  protocol: "rest",
+  xmlns: "",
   actions: bucketActions,
 } as const satisfies Service;
 
 /** ARC speaks JSON as well, and its calls are told apart by their paths. */
 export const arc = {
-  name: 'arc-zonal-shift',
-  version: '2022-10-30',
-  protocol: 'json',
-  xmlns: '',
+  name: "arc-zonal-shift",
+  version: "2022-10-30",
+  protocol: "json",
+  xmlns: "",
   actions: zonalShiftActions,
 } as const satisfies Service;
 
 /** CloudTrail speaks JSON. */
 export const cloudTrail = {
-  name: 'cloudtrail',
-  version: '2013-11-01',
-  protocol: 'json',
-  xmlns: '',
+  name: "cloudtrail",
+  version: "2013-11-01",
+  protocol: "json",
+  xmlns: "",
   actions: { LookupEvents: lookupEvents },
 } as const satisfies Service;
 
 export const services: readonly FormService[] = [
   {
-    name: 'ec2',
-    version: '2016-11-15',
-    protocol: 'ec2',
-    xmlns: 'http://ec2.amazonaws.com/doc/2016-11-15/',
+    name: "ec2",
+    version: "2016-11-15",
+    protocol: "ec2",
+    xmlns: "http://ec2.amazonaws.com/doc/2016-11-15/",
     actions: {
       ...instanceActions,
       ...instanceAttributeActions,
@@ -107,31 +107,31 @@ export const services: readonly FormService[] = [
     },
   },
   {
-    name: 'autoscaling',
-    version: '2011-01-01',
-    protocol: 'query',
-    xmlns: 'http://autoscaling.amazonaws.com/doc/2011-01-01/',
+    name: "autoscaling",
+    version: "2011-01-01",
+    protocol: "query",
+    xmlns: "http://autoscaling.amazonaws.com/doc/2011-01-01/",
     actions: { ...groupActions, ...groupInstanceActions, ...processActions, ...groupTagActions },
   },
   {
-    name: 'elasticloadbalancing',
-    version: '2015-12-01',
-    protocol: 'query',
-    xmlns: 'http://elasticloadbalancing.amazonaws.com/doc/2015-12-01/',
+    name: "elasticloadbalancing",
+    version: "2015-12-01",
+    protocol: "query",
+    xmlns: "http://elasticloadbalancing.amazonaws.com/doc/2015-12-01/",
     actions: loadBalancingActions,
   },
   {
-    name: 'iam',
-    version: '2010-05-08',
-    protocol: 'query',
-    xmlns: 'https://iam.amazonaws.com/doc/2010-05-08/',
+    name: "iam",
+    version: "2010-05-08",
+    protocol: "query",
+    xmlns: "https://iam.amazonaws.com/doc/2010-05-08/",
     actions: iamActions,
   },
   {
-    name: 'sts',
-    version: '2011-06-15',
-    protocol: 'query',
-    xmlns: 'https://sts.amazonaws.com/doc/2011-06-15/',
+    name: "sts",
+    version: "2011-06-15",
+    protocol: "query",
+    xmlns: "https://sts.amazonaws.com/doc/2011-06-15/",
     actions: stsActions,
   },
 ];

@@ -1,4 +1,4 @@
-import type { Cloud } from './cloud.ts';
+import type { Cloud } from "./cloud.ts";
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 
@@ -10,7 +10,7 @@ export function snapshot(cloud: Cloud): Json {
 /** Any value as plain JSON, maps as objects with their keys in order. */
 export function toJson(value: unknown): Json {
   if (value === null || value === undefined) return null;
-  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
+  if (typeof value === "string" || typeof value === "number" || typeof value === "boolean") return value;
   if (value instanceof Date) return value.toISOString();
   if (value instanceof Promise) return null;
   if (value instanceof Map) return fromEntries([...value].map(([key, entry]) => [String(key), entry]));

@@ -1,9 +1,9 @@
 /** All that the lab's AWS knows. Maps keep the order in which things were made; `sequence` says it too. */
-import type { Access } from './access.ts';
-import type { Balancing } from './load-balancing/state.ts';
-import type { Waf } from './waf/state.ts';
+import type { Access } from "./access.ts";
+import type { Balancing } from "./load-balancing/state.ts";
+import type { Waf } from "./waf/state.ts";
 
-export type InstanceState = 'pending' | 'running' | 'shutting-down' | 'terminated' | 'stopping' | 'stopped';
+export type InstanceState = "pending" | "running" | "shutting-down" | "terminated" | "stopping" | "stopped";
 export type Tags = Map<string, string>;
 
 export interface Reason {
@@ -32,7 +32,7 @@ export interface Instance {
   readonly profileArn: string | undefined;
   readonly keyName: string | undefined;
   readonly userData: string;
-  shutdownBehavior: 'stop' | 'terminate';
+  shutdownBehavior: "stop" | "terminate";
   /** EC2 calls may not terminate it. Its group may, and so may its own operating system. */
   disableApiTermination: boolean;
   /** EC2 calls may neither stop nor terminate it. */
@@ -48,7 +48,9 @@ export interface Instance {
   booted: boolean;
   /** Its machine is restarting, so its exit is expected. */
   rebooting: boolean;
-  /** Names of devices that were pulled out by force and that its kernel still holds: none can be attached under them. */
+  /**
+   * Names of devices that were pulled out by force and that its kernel still holds: none can be attached under them.
+   */
   heldDevices: readonly string[];
   /** Settles when a start that was under way is over; a kill waits for it. */
   starting: Promise<void> | undefined;
@@ -70,14 +72,14 @@ export interface FurtherInterface {
   readonly attachment: { readonly id: string; readonly instanceId: string; readonly deviceIndex: number } | undefined;
 }
 
-export type VolumeState = 'creating' | 'available' | 'in-use' | 'deleting' | 'error';
+export type VolumeState = "creating" | "available" | "in-use" | "deleting" | "error";
 
 export interface Attachment {
   readonly instanceId: string;
   readonly device: string;
   readonly attachedAt: Date;
   /** `busy`: it was to be detached, but the machine has it mounted and holds on to it. */
-  state: 'attaching' | 'attached' | 'busy' | 'detaching';
+  state: "attaching" | "attached" | "busy" | "detaching";
   deleteOnTermination: boolean;
   /** The index of its EBS card; the first when left out. */
   card?: number;
@@ -128,7 +130,7 @@ export interface AclEntry {
   readonly ruleNumber: number;
   readonly egress: boolean;
   readonly protocol: string;
-  readonly action: 'allow' | 'deny';
+  readonly action: "allow" | "deny";
   readonly cidr: string | undefined;
   readonly ipv6Cidr: string | undefined;
   /** Of the destination; for TCP and UDP only. */
@@ -201,7 +203,7 @@ export interface LaunchData {
   readonly profile?: { readonly name: string } | { readonly arn: string } | undefined;
   /** Base64, as it came. */
   readonly userData?: string | undefined;
-  readonly shutdownBehavior?: 'stop' | 'terminate' | undefined;
+  readonly shutdownBehavior?: "stop" | "terminate" | undefined;
   readonly disableApiTermination?: boolean | undefined;
   readonly disableApiStop?: boolean | undefined;
   readonly securityGroupIds?: readonly string[] | undefined;
@@ -211,7 +213,8 @@ export interface LaunchData {
   /** The ARNs of licence configurations. */
   readonly licences?: readonly string[] | undefined;
   readonly tags?:
-    readonly { readonly resourceType: string; readonly tags: readonly (readonly [string, string])[] }[] | undefined;
+    | readonly { readonly resourceType: string; readonly tags: readonly (readonly [string, string])[] }[]
+    | undefined;
 }
 
 export interface LaunchTemplateVersion {
@@ -235,15 +238,15 @@ export interface LaunchTemplate {
 
 export type ScalingProcess = (typeof scalingProcesses)[number];
 export const scalingProcesses = [
-  'Launch',
-  'Terminate',
-  'AddToLoadBalancer',
-  'AlarmNotification',
-  'AZRebalance',
-  'HealthCheck',
-  'InstanceRefresh',
-  'ReplaceUnhealthy',
-  'ScheduledActions',
+  "Launch",
+  "Terminate",
+  "AddToLoadBalancer",
+  "AlarmNotification",
+  "AZRebalance",
+  "HealthCheck",
+  "InstanceRefresh",
+  "ReplaceUnhealthy",
+  "ScheduledActions",
 ] as const;
 
 export interface GroupMember {
@@ -251,10 +254,10 @@ export interface GroupMember {
   readonly zone: string;
   readonly launchTemplate: LaunchTemplateChoice;
   readonly launchActivity: Activity;
-  lifecycle: 'Pending' | 'InService' | 'Terminating';
-  health: 'Healthy' | 'Unhealthy';
+  lifecycle: "Pending" | "InService" | "Terminating";
+  health: "Healthy" | "Unhealthy";
   /** Who says that it is unhealthy: EC2's state or a call of SetInstanceHealth. */
-  unhealthyBy: 'ec2' | 'user' | undefined;
+  unhealthyBy: "ec2" | "user" | undefined;
   inServiceAt: Date | undefined;
   terminateActivity: Activity | undefined;
   protectedFromScaleIn: boolean;
@@ -274,7 +277,7 @@ export interface Activity {
   readonly cause: string;
   readonly details: string;
   description: string;
-  status: 'PreInService' | 'InProgress' | 'Successful' | 'Failed' | 'Cancelled';
+  status: "PreInService" | "InProgress" | "Successful" | "Failed" | "Cancelled";
   statusMessage: string | undefined;
   progress: number;
   endedAt: Date | undefined;

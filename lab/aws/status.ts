@@ -1,7 +1,7 @@
-import type { Cloud } from './cloud.ts';
-import { addressesOf } from './load-balancing/follow.ts';
-import { sendersTo } from './load-balancing/lookup.ts';
-import type { InstanceState } from './state.ts';
+import type { Cloud } from "./cloud.ts";
+import { addressesOf } from "./load-balancing/follow.ts";
+import { sendersTo } from "./load-balancing/lookup.ts";
+import type { InstanceState } from "./state.ts";
 
 /** The platform at a glance, for `lab status`. */
 export interface AwsStatus {
@@ -48,16 +48,16 @@ export function statusOf(cloud: Cloud): AwsStatus {
     subnets: [...subnets.values()].map(({ id, zone, cidr }) => ({ id, zone, cidr })),
     instances: [...instances.values()].map(({ id, tags, zone, address, state, booted }) => ({
       id,
-      name: tags.get('Name'),
+      name: tags.get("Name"),
       zone,
       address,
       state,
       booted,
-      group: tags.get('aws:autoscaling:groupName'),
+      group: tags.get("aws:autoscaling:groupName"),
     })),
     volumes: [...volumes.values()].map(({ id, tags, zone, state, attachment }) => ({
       id,
-      name: tags.get('Name'),
+      name: tags.get("Name"),
       zone,
       state,
       instanceId: attachment?.instanceId,
@@ -66,7 +66,7 @@ export function statusOf(cloud: Cloud): AwsStatus {
       name,
       desired,
       inService: [...members.values()].filter(
-        (member) => member.lifecycle === 'InService' && member.health === 'Healthy',
+        (member) => member.lifecycle === "InService" && member.health === "Healthy",
       ).length,
       suspended: [...suspended.keys()],
     })),
@@ -74,7 +74,11 @@ export function statusOf(cloud: Cloud): AwsStatus {
       name: balancer.name,
       zones: balancer.nodes.length,
       addresses: addressesOf(cloud, balancer),
-      targets: [...balancing.groups.values()].flatMap(({ arn, targets }) => (sendersTo(cloud, arn).some(({ balancerArn }) => balancerArn === balancer.arn) ? [...targets.values()].map(({ state }) => state) : [])),
+      targets: [...balancing.groups.values()].flatMap(({ arn, targets }) =>
+        sendersTo(cloud, arn).some(({ balancerArn }) => balancerArn === balancer.arn)
+          ? [...targets.values()].map(({ state }) => state)
+          : [],
+      ),
     })),
   };
 }

@@ -1,4 +1,4 @@
-import type { Action, Actions } from './protocol/action.ts';
+import type { Action, Actions } from "./protocol/action.ts";
 
 const getCallerIdentity: Action = {
   parameters: [],

@@ -1,9 +1,9 @@
-import type { Timing } from '../hypervisor.ts';
-import type { Lag } from './replica.ts';
+import type { Timing } from "../hypervisor.ts";
+import type { Lag } from "./replica.ts";
 
 /** The default: the same order of events as AWS, in seconds instead of minutes. */
 export const fast: Timing = {
-  name: 'fast',
+  name: "fast",
   terminateMs: 500,
   groupPeriodMs: 500,
   launchMs: 1_000,
@@ -14,7 +14,7 @@ export const fast: Timing = {
 
 /** As people measured it in the field; what nobody published is derived, and says how. */
 export const aws: Timing = {
-  name: 'aws',
+  name: "aws",
   // Terminate activities were seen to take 3.5 to 4.2 minutes; the processes are dead from the start of it.
   terminateMs: 234_000,
   // A dead instance was replaced about 2 minutes after it died. A group that looks each minute notices after 30 s on
@@ -30,7 +30,7 @@ export const aws: Timing = {
   detachMs: 5_000,
 };
 
-export const profiles: Readonly<Record<Timing['name'], Timing>> = { fast, aws };
+export const profiles: Readonly<Record<Timing["name"], Timing>> = { fast, aws };
 
 /** What the sabotage `slow-replacement` adds to every launch of a group, unless the lab says otherwise. */
 export const slowLaunchExtraMs = 30_000;
@@ -38,11 +38,14 @@ export const slowLaunchExtraMs = 30_000;
 /** AWS keeps a terminated instance visible for about an hour. */
 export const terminatedVisibleMs = 3_600_000;
 
-/** How late AWS shows what was changed; its guide speaks of seconds, and of minutes at the worst, which `api-stale` is for. */
-export const lags: Readonly<Record<Timing['name'], Lag>> = {
+/**
+ * How late AWS shows what was changed; its guide speaks of seconds, and of minutes at the worst, which `api-stale` is
+ * for.
+ */
+export const lags: Readonly<Record<Timing["name"], Lag>> = {
   fast: { statesMs: 1_000, tagsMs: 2_000 },
   aws: { statesMs: 2_000, tagsMs: 10_000 },
 };
 
 /** How long an operating system may take to shut down. EC2 gives it some minutes. */
-export const shutdownMs: Readonly<Record<Timing['name'], number>> = { fast: 5_000, aws: 120_000 };
+export const shutdownMs: Readonly<Record<Timing["name"], number>> = { fast: 5_000, aws: 120_000 };

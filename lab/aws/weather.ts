@@ -1,6 +1,6 @@
-import type { Cloud } from './cloud.ts';
-import { AwsError } from './protocol/errors.ts';
-import type { Service } from './services.ts';
+import type { Cloud } from "./cloud.ts";
+import { AwsError } from "./protocol/errors.ts";
+import type { Service } from "./services.ts";
 
 const slowestMs = 3_000;
 const quickestMs = 1_000;
@@ -23,38 +23,38 @@ export interface RawAnswer {
 export function createWeather(cloud: Cloud): Weather {
   const chance = createChance();
   return {
-    isDown: () => cloud.sabotage.isOn('api-down'),
+    isDown: () => cloud.sabotage.isOn("api-down"),
     async hit(service) {
-      if (cloud.sabotage.isOn('api-slow')) {
+      if (cloud.sabotage.isOn("api-slow")) {
         await cloud.timers.delay(quickestMs + chance() * (slowestMs - quickestMs));
       }
-      if (cloud.sabotage.isOn('api-throttled') && chance() * 100 < cloud.sabotage.amount('api-throttled')) {
+      if (cloud.sabotage.isOn("api-throttled") && chance() * 100 < cloud.sabotage.amount("api-throttled")) {
         throw tooMany(service);
       }
     },
     spoil(answer) {
-      if (!cloud.sabotage.isOn('api-wrong') || chance() * 100 >= cloud.sabotage.amount('api-wrong')) return answer;
+      if (!cloud.sabotage.isOn("api-wrong") || chance() * 100 >= cloud.sabotage.amount("api-wrong")) return answer;
       return spoilt[Math.floor(chance() * spoilt.length)]!(answer);
     },
   };
 }
 
-const page = '<html><head><title>Maintenance</title></head><body>Back soon</body></html>';
+const page = "<html><head><title>Maintenance</title></head><body>Back soon</body></html>";
 
 /** What an answer may become on its way. */
 export const spoilt: readonly ((answer: RawAnswer) => RawAnswer)[] = [
   () => ({ status: 200, body: page }),
-  () => ({ status: 200, body: '' }),
+  () => ({ status: 200, body: "" }),
   ({ status, body }) => ({ status, body: body.slice(0, body.length / 2) }),
   () => ({ status: 502, body: page }),
-  () => ({ status: 200, body: '<DescribeNothingResponse></DescribeNothingResponse>' }),
+  () => ({ status: 200, body: "<DescribeNothingResponse></DescribeNothingResponse>" }),
 ];
 
 /** The service's throttling error. */
-export function tooMany({ protocol }: Pick<Service, 'protocol'>): AwsError {
-  return protocol === 'ec2'
-    ? new AwsError('RequestLimitExceeded', 'Request limit exceeded.', 503)
-    : new AwsError('Throttling', 'Rate exceeded', 400);
+export function tooMany({ protocol }: Pick<Service, "protocol">): AwsError {
+  return protocol === "ec2"
+    ? new AwsError("RequestLimitExceeded", "Request limit exceeded.", 503)
+    : new AwsError("Throttling", "Rate exceeded", 400);
 }
 
 /** Deterministic pseudo-random numbers from 0 up to 1: Park and Miller's generator. */

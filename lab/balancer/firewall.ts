@@ -1,5 +1,5 @@
-import type { IncomingHttpHeaders } from 'node:http';
-import { BlockList } from 'node:net';
+import type { IncomingHttpHeaders } from "node:http";
+import { BlockList } from "node:net";
 
 /** What a part of a rule looks at, in WAFv2's terms. */
 export interface FieldToMatch {
@@ -19,7 +19,11 @@ export interface Statement {
     readonly PositionalConstraint: string;
   };
   readonly IPSetReferenceStatement?: { readonly ARN: string };
-  readonly RateBasedStatement?: { readonly Limit: number; readonly EvaluationWindowSec?: number; readonly ScopeDownStatement?: Statement };
+  readonly RateBasedStatement?: {
+    readonly Limit: number;
+    readonly EvaluationWindowSec?: number;
+    readonly ScopeDownStatement?: Statement;
+  };
   readonly AndStatement?: { readonly Statements: readonly Statement[] };
   readonly OrStatement?: { readonly Statements: readonly Statement[] };
   readonly NotStatement?: { readonly Statement: Statement };
@@ -54,7 +58,8 @@ export interface Judged {
 /** How a text is changed before it is compared; unlisted transformations change nothing. */
 const transformations: Readonly<Record<string, (text: string) => string>> = {
   LOWERCASE: (text) => text.toLowerCase(),
-  URL_DECODE: (text) => text.replaceAll(/%([\da-f]{2})/gi, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 16))),
+  URL_DECODE: (text) =>
+    text.replaceAll(/%([\da-f]{2})/gi, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 16))),
 };
 
 const positions: Readonly<Record<string, (text: string, wanted: string) => boolean>> = {
@@ -63,7 +68,10 @@ const positions: Readonly<Record<string, (text: string, wanted: string) => boole
   ENDS_WITH: (text, wanted) => text.endsWith(wanted),
   CONTAINS: (text, wanted) => text.includes(wanted),
 };
-export const known = { transformations: ['NONE', ...Object.keys(transformations)], positions: Object.keys(positions) } as const;
+export const known = {
+  transformations: ["NONE", ...Object.keys(transformations)],
+  positions: Object.keys(positions),
+} as const;
 
 const usualWindowSeconds = 300;
 
@@ -83,34 +91,55 @@ export class Firewall {
     this.#settings = settings;
     this.#ipSets = new Map(Object.entries(settings?.ipSets ?? {}).map(([arn, ranges]) => [arn, listOf(ranges)]));
     const names = new Set(settings?.rules.map(({ Name }) => Name));
-    for (const key of this.#came.keys()) if (!names.has(key.split(' ')[0]!)) this.#came.delete(key);
+    for (const key of this.#came.keys()) if (!names.has(key.split(" ")[0]!)) this.#came.delete(key);
   }
 
   /** Whether a request is blocked: by the first rule that matches and decides, or else by the default action. */
   blocks(request: Judged): boolean {
     if (!this.#settings) return false;
     for (const { Name, Statement, Action } of this.#settings.rules) {
-      if (this.#matches(Name, Statement, request) && !('Count' in Action)) return 'Block' in Action;
+      if (this.#matches(Name, Statement, request) && !("Count" in Action)) return "Block" in Action;
     }
     return this.#settings.blocks;
   }
 
   #matches(rule: string, statement: Statement, request: Judged): boolean {
-    const { ByteMatchStatement: bytes, IPSetReferenceStatement: set, RateBasedStatement: rate, AndStatement: and, OrStatement: or, NotStatement: not } = statement;
+    const {
+      ByteMatchStatement: bytes,
+      IPSetReferenceStatement: set,
+      RateBasedStatement: rate,
+      AndStatement: and,
+      OrStatement: or,
+      NotStatement: not,
+    } = statement;
     if (bytes) {
       const text = fieldOf(request, bytes.FieldToMatch);
       if (text === undefined) return false;
-      const changed = bytes.TextTransformations.toSorted((a, b) => a.Priority - b.Priority).reduce((now, { Type }) => transformations[Type]?.(now) ?? now, text);
-      return positions[bytes.PositionalConstraint]!(changed, Buffer.from(bytes.SearchString, 'base64').toString('latin1'));
+      const changed = bytes.TextTransformations.toSorted((a, b) => a.Priority - b.Priority).reduce(
+        (now, { Type }) => transformations[Type]?.(now) ?? now,
+        text,
+      );
+      return positions[bytes.PositionalConstraint]!(
+        changed,
+        Buffer.from(bytes.SearchString, "base64").toString("latin1"),
+      );
     }
     if (set) return this.#ipSets.get(set.ARN)?.check(request.address) ?? false;
-    if (rate) return (rate.ScopeDownStatement === undefined || this.#matches(rule, rate.ScopeDownStatement, request)) && this.#isTooOften(rule, rate, request);
+    if (rate)
+      return (
+        (rate.ScopeDownStatement === undefined || this.#matches(rule, rate.ScopeDownStatement, request)) &&
+        this.#isTooOften(rule, rate, request)
+      );
     if (and) return and.Statements.every((one) => this.#matches(rule, one, request));
     if (or) return or.Statements.some((one) => this.#matches(rule, one, request));
     return not !== undefined && !this.#matches(rule, not.Statement, request);
   }
 
-  #isTooOften(rule: string, { Limit, EvaluationWindowSec = usualWindowSeconds }: NonNullable<Statement['RateBasedStatement']>, { address }: Judged): boolean {
+  #isTooOften(
+    rule: string,
+    { Limit, EvaluationWindowSec = usualWindowSeconds }: NonNullable<Statement["RateBasedStatement"]>,
+    { address }: Judged,
+  ): boolean {
     const key = `${rule} ${address}`;
     const came = this.#came.get(key) ?? [];
     this.#came.set(key, came);
@@ -124,9 +153,12 @@ export class Firewall {
   }
 }
 
-function fieldOf({ method, url, headers }: Judged, { SingleHeader, UriPath, QueryString }: FieldToMatch): string | undefined {
+function fieldOf(
+  { method, url, headers }: Judged,
+  { SingleHeader, UriPath, QueryString }: FieldToMatch,
+): string | undefined {
   if (SingleHeader) return [headers[SingleHeader.Name.toLowerCase()]].flat()[0];
-  const [path, query = ''] = url.split('?', 2);
+  const [path, query = ""] = url.split("?", 2);
   if (UriPath) return path;
   return QueryString ? query : method;
 }
@@ -134,7 +166,7 @@ function fieldOf({ method, url, headers }: Judged, { SingleHeader, UriPath, Quer
 function listOf(ranges: readonly string[]): BlockList {
   const list = new BlockList();
   for (const range of ranges) {
-    const [address = '', bits] = range.split('/');
+    const [address = "", bits] = range.split("/");
     list.addSubnet(address, Number(bits));
   }
   return list;

@@ -1,9 +1,20 @@
-import { request } from 'node:http';
-import { isDeepStrictEqual } from 'node:util';
-import { targetKey, type CheckSettings, type GroupSettings, type NodeHealth, type TargetHealth, type TargetSettings } from './settings.ts';
+import { request } from "node:http";
+import { isDeepStrictEqual } from "node:util";
+import {
+  targetKey,
+  type CheckSettings,
+  type GroupSettings,
+  type NodeHealth,
+  type TargetHealth,
+  type TargetSettings,
+} from "./settings.ts";
 
-const initial: TargetHealth = { state: 'initial', reason: 'Elb.InitialHealthChecking', description: 'Initial health checks in progress' };
-const healthy: TargetHealth = { state: 'healthy' };
+const initial: TargetHealth = {
+  state: "initial",
+  reason: "Elb.InitialHealthChecking",
+  description: "Initial health checks in progress",
+};
+const healthy: TargetHealth = { state: "healthy" };
 
 interface Checked {
   readonly target: TargetSettings;
@@ -31,7 +42,8 @@ export function createHealthChecks(changed: () => void): HealthChecks {
     const { check, health } = checked;
     checked.against = found.state === health.state ? 0 : checked.against + 1;
     // A new target is in service after its first successful check.
-    const needed = found.state === 'unhealthy' ? check.unhealthyAfter : health.state === 'initial' ? 1 : check.healthyAfter;
+    const needed =
+      found.state === "unhealthy" ? check.unhealthyAfter : health.state === "initial" ? 1 : check.healthyAfter;
     if (checked.against < needed) return;
     checked.against = 0;
     checked.health = found;
@@ -40,16 +52,26 @@ export function createHealthChecks(changed: () => void): HealthChecks {
 
   function checkOn(key: string, checked: Checked): void {
     const startedMs = performance.now();
-    ask(checked).then((found) => {
-      if (known.get(key) !== checked) return;
-      judge(checked, found);
-      checked.next = setTimeout(() => checkOn(key, checked), Math.max(0, startedMs + checked.check.everyMs - performance.now()));
-    }, (error: unknown) => process.emitWarning(String(error)));
+    ask(checked).then(
+      (found) => {
+        if (known.get(key) !== checked) return;
+        judge(checked, found);
+        checked.next = setTimeout(
+          () => checkOn(key, checked),
+          Math.max(0, startedMs + checked.check.everyMs - performance.now()),
+        );
+      },
+      (error: unknown) => process.emitWarning(String(error)),
+    );
   }
 
   return {
     follow(groups) {
-      const wanted = new Map(Object.entries(groups).flatMap(([group, { targets, check }]) => targets.map((target) => [targetKey(group, target), { target, check }] as const)));
+      const wanted = new Map(
+        Object.entries(groups).flatMap(([group, { targets, check }]) =>
+          targets.map((target) => [targetKey(group, target), { target, check }] as const),
+        ),
+      );
       for (const [key, { next }] of known) {
         if (wanted.has(key)) continue;
         clearTimeout(next);
@@ -65,7 +87,7 @@ export function createHealthChecks(changed: () => void): HealthChecks {
       }
       changed();
     },
-    isHealthy: (key) => known.get(key)?.health.state === 'healthy',
+    isHealthy: (key) => known.get(key)?.health.state === "healthy",
     all: () => Object.fromEntries([...known].map(([key, { health }]) => [key, health])),
     close() {
       for (const { next } of known.values()) clearTimeout(next);
@@ -77,27 +99,33 @@ export function createHealthChecks(changed: () => void): HealthChecks {
 /** Checks a target once, on a new connection. Never rejects: no response is a result too. */
 function ask({ target, check: { path, port = target.port, timeoutMs, codes } }: Checked): Promise<TargetHealth> {
   return new Promise((resolve) => {
-    const fail = (reason: string, description: string): void => resolve({ state: 'unhealthy', reason, description });
-    const asked = request({ host: target.address, port, path, agent: false, headers: { 'user-agent': 'ELB-HealthChecker/2.0', connection: 'close' } });
+    const fail = (reason: string, description: string): void => resolve({ state: "unhealthy", reason, description });
+    const asked = request({
+      host: target.address,
+      port,
+      path,
+      agent: false,
+      headers: { "user-agent": "ELB-HealthChecker/2.0", connection: "close" },
+    });
     const late = setTimeout(() => {
-      fail('Target.Timeout', 'Request timed out');
+      fail("Target.Timeout", "Request timed out");
       asked.destroy();
     }, timeoutMs);
-    asked.on('response', (answer) => {
+    asked.on("response", (answer) => {
       answer.resume();
       const { statusCode = 0 } = answer;
       if (isAmong(statusCode, codes)) resolve(healthy);
-      else fail('Target.ResponseCodeMismatch', `Health checks failed with these codes: [${statusCode}]`);
+      else fail("Target.ResponseCodeMismatch", `Health checks failed with these codes: [${statusCode}]`);
     });
-    asked.on('error', () => fail('Target.FailedHealthChecks', 'Health checks failed'));
-    asked.on('close', () => clearTimeout(late));
+    asked.on("error", () => fail("Target.FailedHealthChecks", "Health checks failed"));
+    asked.on("close", () => clearTimeout(late));
     asked.end();
   });
 }
 
 function isAmong(status: number, codes: string): boolean {
-  return codes.split(',').some((part) => {
-    const [from = 0, to = from] = part.split('-').map(Number);
+  return codes.split(",").some((part) => {
+    const [from = 0, to = from] = part.split("-").map(Number);
     return status >= from && status <= to;
   });
 }

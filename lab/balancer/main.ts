@@ -1,18 +1,21 @@
 /** The program of a load balancer's node. Its arguments are its id, and the socket over which it gets its settings. */
-import { connect, type Socket } from 'node:net';
-import { createInterface } from 'node:readline';
-import { createBalancerNode } from './node.ts';
-import type { NodeSettings } from './settings.ts';
+import { connect, type Socket } from "node:net";
+import { createInterface } from "node:readline";
+import { createBalancerNode } from "./node.ts";
+import type { NodeSettings } from "./settings.ts";
 
-const [id = '', socketPath = ''] = process.argv.slice(2);
-if (id === '--check') process.exit(0);
+const [id = "", socketPath = ""] = process.argv.slice(2);
+if (id === "--check") process.exit(0);
 
 const againMs = 500;
-const log = (error: unknown): void => void process.stdout.write(`load balancer: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
+const log = (error: unknown): void =>
+  void process.stdout.write(
+    `load balancer: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
+  );
 
 let line: Socket | undefined;
 const tellHealth = (): void => void line?.write(`${JSON.stringify(node.health())}\n`);
-const node = createBalancerNode({ host: '0.0.0.0', onHealth: tellHealth });
+const node = createBalancerNode({ host: "0.0.0.0", onHealth: tellHealth });
 /** One at a time, so that the latest settings win. */
 let applied: Promise<void> = Promise.resolve();
 
@@ -22,11 +25,11 @@ function open(): void {
     socket.write(`${id}\n`);
     tellHealth();
   });
-  createInterface({ input: socket }).on('line', (text) => {
+  createInterface({ input: socket }).on("line", (text) => {
     applied = applied.then(() => node.apply(JSON.parse(text) as NodeSettings)).catch(log);
   });
-  socket.on('error', log);
-  socket.on('close', () => {
+  socket.on("error", log);
+  socket.on("close", () => {
     line = undefined;
     setTimeout(open, againMs);
   });

@@ -1,10 +1,17 @@
-import { once } from 'node:events';
-import { Agent, createServer, request, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { pipeline } from 'node:stream';
-import { headersForNextHop } from '../specimen/linkerd/headers.ts';
-import { Firewall } from './firewall.ts';
-import { createHealthChecks } from './health-checks.ts';
-import { targetKey, type FixedAnswer, type ListenerSettings, type NodeHealth, type NodeSettings, type TargetSettings } from './settings.ts';
+import { once } from "node:events";
+import { Agent, createServer, request, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { pipeline } from "node:stream";
+import { headersForNextHop } from "../specimen/linkerd/headers.ts";
+import { Firewall } from "./firewall.ts";
+import { createHealthChecks } from "./health-checks.ts";
+import {
+  targetKey,
+  type FixedAnswer,
+  type ListenerSettings,
+  type NodeHealth,
+  type NodeSettings,
+  type TargetSettings,
+} from "./settings.ts";
 
 /** As on AWS: the timeout for connecting to a target, and for idle connections. */
 const connectMs = 10_000;
@@ -23,24 +30,30 @@ export interface BalancerNodeOptions {
   readonly onHealth: () => void;
 }
 
-/** One node of an application load balancer: it checks targets, and sends each request to the next that is healthy, once. */
+/**
+ * One node of an application load balancer: it checks targets, and sends each request to the next that is healthy,
+ * once.
+ */
 export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): BalancerNode {
   const checks = createHealthChecks(onHealth);
   const firewall = new Firewall();
   const servers = new Map<number, Server>();
   /** Connections to each target, by its key. */
   const pools = new Map<string, Agent>();
-  let settings: NodeSettings = { zone: '', listeners: [], groups: {}, keepsDead: false };
+  let settings: NodeSettings = { zone: "", listeners: [], groups: {}, keepsDead: false };
   /** The targets that get requests, health aside. */
   let inRotation: ReadonlyMap<string, readonly TargetSettings[]> = new Map();
   let turn = 0;
 
   function rotationOf({ groups, keepsDead }: NodeSettings): Map<string, readonly TargetSettings[]> {
-    return new Map(Object.entries(groups).map(([group, { targets }]) => {
-      const now = targets.filter(({ drains }) => !drains);
-      const isNew = (one: TargetSettings): boolean => !now.some((other) => targetKey(group, other) === targetKey(group, one));
-      return [group, keepsDead ? [...now, ...(inRotation.get(group) ?? []).filter(isNew)] : now];
-    }));
+    return new Map(
+      Object.entries(groups).map(([group, { targets }]) => {
+        const now = targets.filter(({ drains }) => !drains);
+        const isNew = (one: TargetSettings): boolean =>
+          !now.some((other) => targetKey(group, other) === targetKey(group, one));
+        return [group, keepsDead ? [...now, ...(inRotation.get(group) ?? []).filter(isNew)] : now];
+      }),
+    );
   }
 
   /** Round robin; over all targets if none is healthy. */
@@ -62,17 +75,21 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
 
   function forward(group: string, port: number, incoming: IncomingMessage, response: ServerResponse): void {
     const target = pick(group);
-    if (!target) return answer(response, own(503, 'Service Temporarily Unavailable'));
-    const { method = 'GET', url = '/', headers, rawHeaders } = incoming;
-    const isChunked = headers['transfer-encoding'] !== undefined;
+    if (!target) return answer(response, own(503, "Service Temporarily Unavailable"));
+    const { method = "GET", url = "/", headers, rawHeaders } = incoming;
+    const isChunked = headers["transfer-encoding"] !== undefined;
     const added = {
-      'x-forwarded-for': [headers['x-forwarded-for'], incoming.socket.remoteAddress].flat().filter(Boolean).join(', '),
-      'x-forwarded-proto': 'http',
-      'x-forwarded-port': String(port),
-      ...(isChunked ? { 'transfer-encoding': 'chunked' } : {}),
+      "x-forwarded-for": [headers["x-forwarded-for"], incoming.socket.remoteAddress].flat().filter(Boolean).join(", "),
+      "x-forwarded-proto": "http",
+      "x-forwarded-port": String(port),
+      ...(isChunked ? { "transfer-encoding": "chunked" } : {}),
     };
     const outgoing = request({
-      agent: poolOf(targetKey(group, target)), host: target.address, port: target.port, method, path: url,
+      agent: poolOf(targetKey(group, target)),
+      host: target.address,
+      port: target.port,
+      method,
+      path: url,
       headers: [...headersForNextHop(rawHeaders, headers, Object.keys(added)), ...Object.entries(added).flat()],
     });
     let isLate = false;
@@ -80,32 +97,32 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
       isLate = true;
       outgoing.destroy();
     }, connectMs);
-    outgoing.on('socket', (socket) => {
+    outgoing.on("socket", (socket) => {
       socket.setNoDelay(true);
-      if (socket.connecting) socket.once('connect', () => clearTimeout(late));
+      if (socket.connecting) socket.once("connect", () => clearTimeout(late));
       else clearTimeout(late);
     });
-    outgoing.on('response', (told) => {
+    outgoing.on("response", (told) => {
       response.writeHead(told.statusCode ?? 502, headersForNextHop(told.rawHeaders, told.headers));
       // A truncated response closes the client's connection: half a response must not look complete.
       pipeline(told, response, () => {});
     });
-    outgoing.on('error', () => answer(response, isLate ? own(504, 'Gateway Time-out') : own(502, 'Bad Gateway')));
-    outgoing.on('close', () => clearTimeout(late));
-    response.on('close', () => void (response.writableFinished || outgoing.destroy()));
+    outgoing.on("error", () => answer(response, isLate ? own(504, "Gateway Time-out") : own(502, "Bad Gateway")));
+    outgoing.on("close", () => clearTimeout(late));
+    response.on("close", () => void (response.writableFinished || outgoing.destroy()));
     incoming.pipe(outgoing);
   }
 
   function take({ port }: ListenerSettings, incoming: IncomingMessage, response: ServerResponse): void {
-    const { method = 'GET', url = '/', headers, socket } = incoming;
-    if (firewall.blocks({ method, url, headers, address: socket.remoteAddress ?? '' })) {
+    const { method = "GET", url = "/", headers, socket } = incoming;
+    if (firewall.blocks({ method, url, headers, address: socket.remoteAddress ?? "" })) {
       incoming.resume();
-      return answer(response, own(403, 'Forbidden'));
+      return answer(response, own(403, "Forbidden"));
     }
     const action = settings.listeners.find((one) => one.port === port)?.action;
-    if (action && 'group' in action) return forward(action.group, port, incoming, response);
+    if (action && "group" in action) return forward(action.group, port, incoming, response);
     incoming.resume();
-    answer(response, action ?? own(503, 'Service Temporarily Unavailable'));
+    answer(response, action ?? own(503, "Service Temporarily Unavailable"));
   }
 
   return {
@@ -114,7 +131,12 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
       settings = next;
       firewall.apply(next.firewall);
       checks.follow(next.groups);
-      const reached = new Set([...inRotation, ...Object.entries(next.groups).map(([group, { targets }]) => [group, targets] as const)].flatMap(([group, targets]) => targets.map((target) => targetKey(group, target))));
+      const reached = new Set(
+        [
+          ...inRotation,
+          ...Object.entries(next.groups).map(([group, { targets }]) => [group, targets] as const),
+        ].flatMap(([group, targets]) => targets.map((target) => targetKey(group, target))),
+      );
       for (const [key, pool] of pools) {
         if (reached.has(key)) continue;
         pool.destroy();
@@ -128,10 +150,12 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
       }
       for (const listener of next.listeners) {
         if (servers.has(listener.port)) continue;
-        const server = createServer({ keepAliveTimeout: idleMs, requestTimeout: 0 }, (incoming, response) => take(listener, incoming, response));
+        const server = createServer({ keepAliveTimeout: idleMs, requestTimeout: 0 }, (incoming, response) =>
+          take(listener, incoming, response),
+        );
         servers.set(listener.port, server);
         server.listen(listener.port, host);
-        await once(server, 'listening');
+        await once(server, "listening");
       }
     },
     health: () => checks.all(),
@@ -149,11 +173,19 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
 /** The load balancer's own response, in AWS's wording. */
 function own(status: number, words: string): FixedAnswer {
   const said = `${status} ${words}`;
-  return { status, contentType: 'text/html', body: `<html>\r\n<head><title>${said}</title></head>\r\n<body>\r\n<center><h1>${said}</h1></center>\r\n</body>\r\n</html>\r\n` };
+  return {
+    status,
+    contentType: "text/html",
+    body: `<html>\r\n<head><title>${said}</title></head>\r\n<body>\r\n<center><h1>${said}</h1></center>\r\n</body>\r\n</html>\r\n`,
+  };
 }
 
 function answer(response: ServerResponse, { status, contentType, body }: FixedAnswer): void {
   if (response.headersSent || response.destroyed) return void response.destroy();
-  response.writeHead(status, { server: 'awselb/2.0', 'content-type': contentType, 'content-length': Buffer.byteLength(body) });
+  response.writeHead(status, {
+    server: "awselb/2.0",
+    "content-type": contentType,
+    "content-length": Buffer.byteLength(body),
+  });
   response.end(body);
 }

@@ -1,5 +1,5 @@
 /** The settings and reports of load balancer nodes: plain data, exchanged between them and AWS. */
-import type { FirewallSettings } from './firewall.ts';
+import type { FirewallSettings } from "./firewall.ts";
 
 /** A load balancer has one in each of its zones: an AWS-owned machine that no API call describes. */
 export interface NodePlace {
@@ -64,7 +64,7 @@ export interface NodeSettings {
 
 /** A target's health as one node sees it. Reason and description use AWS's wording. */
 export interface TargetHealth {
-  readonly state: 'initial' | 'healthy' | 'unhealthy';
+  readonly state: "initial" | "healthy" | "unhealthy";
   readonly reason?: string;
   readonly description?: string;
 }
@@ -72,7 +72,8 @@ export interface TargetHealth {
 /** By {@link targetKey}. */
 export type NodeHealth = Readonly<Record<string, TargetHealth>>;
 
-export const targetKey = (group: string, { address, port }: Pick<TargetSettings, 'address' | 'port'>): string => `${group} ${address}:${port}`;
+export const targetKey = (group: string, { address, port }: Pick<TargetSettings, "address" | "port">): string =>
+  `${group} ${address}:${port}`;
 
 /** The machinery below load balancers: it runs the nodes, while AWS decides which ones exist and what they do. */
 export interface BalancerFleet {

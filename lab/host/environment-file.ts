@@ -1,15 +1,15 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { parse, stringify } from 'yaml';
-import { LabError } from '../errors.ts';
-import { bank, brokers } from '../kubernetes/names.ts';
-import { edge } from '../specimen/edge.ts';
-import { vault } from '../specimen/vault.ts';
-import { accountId, awsEndpoint, credentials, dnsAddress, etcdRoot, members, region, vpcCidr } from '../names.ts';
-import type { ProcessRef } from '../procfs.ts';
-import { brokerHosts } from '../specimen/events/manifests.ts';
-import type { LabStatus } from '../world/status.ts';
-import type { LabEntry } from './lab-entry.ts';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { parse, stringify } from "yaml";
+import { LabError } from "../errors.ts";
+import { bank, brokers } from "../kubernetes/names.ts";
+import { edge } from "../specimen/edge.ts";
+import { vault } from "../specimen/vault.ts";
+import { accountId, awsEndpoint, credentials, dnsAddress, etcdRoot, members, region, vpcCidr } from "../names.ts";
+import type { ProcessRef } from "../procfs.ts";
+import { brokerHosts } from "../specimen/events/manifests.ts";
+import type { LabStatus } from "../world/status.ts";
+import type { LabEntry } from "./lab-entry.ts";
 
 /**
  * Writes the file by which the command line finds this lab's platform.
@@ -20,12 +20,22 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
   // While the platform can't report its identity, keep the previous one.
   const before = beforeOf(path, lab);
   const environment = {
-    name: status.name === 'lab' ? 'lab' : `lab-${status.name}`,
+    name: status.name === "lab" ? "lab" : `lab-${status.name}`,
     aws: { region, accountId, endpoint: awsEndpoint, credentials },
-    etcd: { endpoints: members.map((member) => member.clientUrl), clusterId: status.clusterId ?? before?.etcd.clusterId ?? null, ...(status.etcd.auth ? { username: etcdRoot.name, password: etcdRoot.password } : {}) },
+    etcd: {
+      endpoints: members.map((member) => member.clientUrl),
+      clusterId: status.clusterId ?? before?.etcd.clusterId ?? null,
+      ...(status.etcd.auth ? { username: etcdRoot.name, password: etcdRoot.password } : {}),
+    },
     ...(status.kubernetes ? { kubernetes: kubernetesPart(status.kubernetes, before?.kubernetes?.clusterUid) } : {}),
-    roles: { etcd: { role: '*.etcd3' }, ...(status.kubernetes ? { master: { role: 'master.k8s' }, worker: { role: 'worker.k8s' } } : {}), ...(status.kubernetes?.specimen ? { vault: { role: vault.role } } : {}) },
-    ...(status.sshConfig === null ? {} : { reach: { ssh: { config: status.sshConfig } }, ...(status.kubernetes?.specimen ? { walls: wallsPart } : {}) }),
+    roles: {
+      etcd: { role: "*.etcd3" },
+      ...(status.kubernetes ? { master: { role: "master.k8s" }, worker: { role: "worker.k8s" } } : {}),
+      ...(status.kubernetes?.specimen ? { vault: { role: vault.role } } : {}),
+    },
+    ...(status.sshConfig === null
+      ? {}
+      : { reach: { ssh: { config: status.sshConfig } }, ...(status.kubernetes?.specimen ? { walls: wallsPart } : {}) }),
     dns: { server: dnsAddress },
     ...(status.kubernetes?.specimen ? { traffic: trafficPart } : {}),
     ...(status.kubernetes?.events ? { events: eventsPart } : {}),
@@ -38,30 +48,44 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
     renameSync(`${path}.new`, path);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new LabError('taken', `the environment file can't be written: ${reason}; change to a folder that you can write to`);
+    throw new LabError(
+      "taken",
+      `the environment file can't be written: ${reason}; change to a folder that you can write to`,
+    );
   }
   return path;
 }
 
-const kubernetesPart = ({ kubeconfig, context, clusterUid, auditLog }: NonNullable<LabStatus['kubernetes']>, before: string | undefined) => {
+const kubernetesPart = (
+  { kubeconfig, context, clusterUid, auditLog }: NonNullable<LabStatus["kubernetes"]>,
+  before: string | undefined,
+) => {
   const known = clusterUid ?? before;
   return { kubeconfig, context, auditLog, ...(known === undefined ? {} : { clusterUid: known }) };
 };
 
-/** Where drills may send traffic in a lab with the specimen: its services by their names, for linkerd, load balancers, and every machine and pod. */
+/**
+ * Where drills may send traffic in a lab with the specimen: its services by their names, for linkerd, load balancers,
+ * and every machine and pod.
+ */
 const trafficPart = {
-  hosts: [...Object.keys(bank.replicas).flatMap((service) => [service, `${service}.${bank.namespace}`]), edge.host, `*.${region}.elb.amazonaws.com`, vpcCidr.replace(/\.0\.0\/16$/, '.*')],
-  maxRate: '500/s',
+  hosts: [
+    ...Object.keys(bank.replicas).flatMap((service) => [service, `${service}.${bank.namespace}`]),
+    edge.host,
+    `*.${region}.elb.amazonaws.com`,
+    vpcCidr.replace(/\.0\.0\/16$/, ".*"),
+  ],
+  maxRate: "500/s",
   maxRequests: 1_000_000,
 };
 
 /** What every drill watches there: the workers must not reach the vault, neither its service nor its machines. */
-const wallsPart = { vault: { from: { role: 'worker' }, to: { role: vault.role }, ports: [22, vault.port] } };
+const wallsPart = { vault: { from: { role: "worker" }, to: { role: vault.role }, ports: [22, vault.port] } };
 
 const eventsPart = {
   nats: { servers: brokerHosts.map((host) => `${host}:${brokers.clientPort}`) },
-  topics: ['payments.*'],
-  maxRate: '500/s',
+  topics: ["payments.*"],
+  maxRate: "500/s",
 };
 
 interface Written {
@@ -73,7 +97,7 @@ interface Written {
 /** What the file said before, if it is this lab's. */
 function beforeOf(path: string, { pid, startTime }: ProcessRef): Written | undefined {
   if (!existsSync(path)) return undefined;
-  const written = parse(readFileSync(path, 'utf8')) as Written | null;
+  const written = parse(readFileSync(path, "utf8")) as Written | null;
   return written?.enter?.pid === pid && written.enter.startTime === startTime ? written : undefined;
 }
 

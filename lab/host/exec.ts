@@ -1,12 +1,12 @@
-import { basename, join } from 'node:path';
-import { LabError } from '../errors.ts';
-import { accountId, awsEndpoint, credentials, etcdRoot, members, region } from '../names.ts';
-import { childrenOf } from '../procfs.ts';
-import { kubeconfigFile } from '../world/config.ts';
-import { paths } from '../world/mounts.ts';
-import type { LabEntry } from './lab-entry.ts';
-import { labFolder, runtimeFolder } from './registry.ts';
-import { findProgram, programPath } from './requirements.ts';
+import { basename, join } from "node:path";
+import { LabError } from "../errors.ts";
+import { accountId, awsEndpoint, credentials, etcdRoot, members, region } from "../names.ts";
+import { childrenOf } from "../procfs.ts";
+import { kubeconfigFile } from "../world/config.ts";
+import { paths } from "../world/mounts.ts";
+import type { LabEntry } from "./lab-entry.ts";
+import { labFolder, runtimeFolder } from "./registry.ts";
+import { findProgram, programPath } from "./requirements.ts";
 
 /** A program by its full path and its arguments, ready to be started. */
 export interface Entrance {
@@ -23,7 +23,7 @@ export interface Entrance {
  */
 export function entrance(lab: LabEntry, argv: readonly string[], machine?: number): Entrance {
   return {
-    program: findProgram('nsenter') ?? 'nsenter',
+    program: findProgram("nsenter") ?? "nsenter",
     // prettier-ignore
     args: ['--preserve-credentials', '-t', String(worldProcess(lab)), '-U', '-n', '-m', '-p', '--',
       'setpriv', '--pdeathsig', 'TERM', 'env', '-C', process.cwd(),
@@ -32,50 +32,78 @@ export function entrance(lab: LabEntry, argv: readonly string[], machine?: numbe
   };
 }
 
-/** From the world into one of its machines, to the working folder if the machine has it: its /run and /var/lib are its own. */
+/**
+ * From the world into one of its machines, to the working folder if the machine has it: its /run and /var/lib are its
+ * own.
+ */
 function onMachine(first: number): string[] {
   const start = 'cd "$1" 2> /dev/null || cd /; shift; exec "$@"';
-  return ['nsenter', '-t', String(first), '-m', '-n', '-u', '-p', '--', 'setpriv', '--pdeathsig', 'TERM', 'sh', '-c', start, 'sh', process.cwd()];
+  return [
+    "nsenter",
+    "-t",
+    String(first),
+    "-m",
+    "-n",
+    "-u",
+    "-p",
+    "--",
+    "setpriv",
+    "--pdeathsig",
+    "TERM",
+    "sh",
+    "-c",
+    start,
+    "sh",
+    process.cwd(),
+  ];
 }
 
 /** Process 1 of the world. The lab's first process is its parent, and not in the world's PID namespace itself. */
 function worldProcess(lab: LabEntry): number {
   const [world] = childrenOf(lab.process.pid);
-  if (world === undefined) throw new LabError('not-up', `lab ${lab.name} has just ended; start it with: firedrill lab up`);
+  if (world === undefined)
+    throw new LabError("not-up", `lab ${lab.name} has just ended; start it with: firedrill lab up`);
   return world;
 }
 
 function inherited(): Record<string, string> {
-  return Object.fromEntries(Object.entries(process.env).filter((pair): pair is [string, string] => pair[1] !== undefined));
+  return Object.fromEntries(
+    Object.entries(process.env).filter((pair): pair is [string, string] => pair[1] !== undefined),
+  );
 }
 
-/** AWS's command line has supported `AWS_ENDPOINT_URL` only since 2.13, and Debian 12 has 2.9: it would call the real AWS. */
+/**
+ * AWS's command line has supported `AWS_ENDPOINT_URL` only since 2.13, and Debian 12 has 2.9: it would call the real
+ * AWS.
+ */
 function pointed(argv: readonly string[]): readonly string[] {
-  const [program = '', ...args] = argv;
-  if (basename(program) !== 'aws' || args.some((argument) => argument.startsWith('--endpoint-url'))) return argv;
-  return [program, '--endpoint-url', awsEndpoint, ...args];
+  const [program = "", ...args] = argv;
+  if (basename(program) !== "aws" || args.some((argument) => argument.startsWith("--endpoint-url"))) return argv;
+  return [program, "--endpoint-url", awsEndpoint, ...args];
 }
 
 /** What makes `etcdctl`, `aws` and firedrill itself find this lab. */
 function labVariables(lab: LabEntry, argv: readonly string[]): Record<string, string> {
   // etcdctl refuses to run when it gets its endpoints, or its user, in both ways.
-  const named = argv.some((argument) => argument.startsWith('--endpoints'));
+  const named = argv.some((argument) => argument.startsWith("--endpoints"));
   return {
     PATH: `${paths.programs}:${programPath}`,
-    ETCDCTL_API: '3',
-    ...(named ? {} : { ETCDCTL_ENDPOINTS: members.map((member) => member.clientUrl).join(',') }),
-    ...(lab.etcdAuth && !argv.some((argument) => argument.startsWith('--user')) ? { ETCDCTL_USER: `${etcdRoot.name}:${etcdRoot.password}` } : {}),
+    ETCDCTL_API: "3",
+    ...(named ? {} : { ETCDCTL_ENDPOINTS: members.map((member) => member.clientUrl).join(",") }),
+    ...(lab.etcdAuth && !argv.some((argument) => argument.startsWith("--user"))
+      ? { ETCDCTL_USER: `${etcdRoot.name}:${etcdRoot.password}` }
+      : {}),
     AWS_ENDPOINT_URL: awsEndpoint,
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
     AWS_DEFAULT_REGION: region,
     AWS_REGION: region,
     AWS_ACCOUNT_ID: accountId,
-    AWS_EC2_METADATA_DISABLED: 'true',
+    AWS_EC2_METADATA_DISABLED: "true",
     ...(lab.kubernetes ? kubernetesVariables(lab.name) : {}),
     // No outside proxy is reachable there.
-    NO_PROXY: '*',
-    no_proxy: '*',
+    NO_PROXY: "*",
+    no_proxy: "*",
     FIREDRILL_LAB: lab.name,
     FIREDRILL_RUNTIME_DIR: runtimeFolder(),
   };
@@ -84,5 +112,5 @@ function labVariables(lab: LabEntry, argv: readonly string[]): Record<string, st
 /** kubectl caches by server name, which is the same in all labs: so the cache lives and dies with the lab. */
 const kubernetesVariables = (lab: string): Record<string, string> => ({
   KUBECONFIG: join(labFolder(lab), kubeconfigFile),
-  KUBECACHEDIR: join(labFolder(lab), 'kubectl-cache'),
+  KUBECACHEDIR: join(labFolder(lab), "kubectl-cache"),
 });

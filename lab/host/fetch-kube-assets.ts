@@ -1,18 +1,18 @@
-import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import { promisify } from 'node:util';
-import { kubePrograms } from '../kubernetes/assets/programs.ts';
-import { findProgram } from './requirements.ts';
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { createWriteStream } from "node:fs";
+import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { promisify } from "node:util";
+import { kubePrograms } from "../kubernetes/assets/programs.ts";
+import { findProgram } from "./requirements.ts";
 
 /** The release that is fetched when no Kubernetes is found. docs/decisions.md explains the choice. */
-export const usualRelease: Release = { version: '1.34.3', condaMegabytes: 62 };
-const releases = 'https://dl.k8s.io/release/';
-const architectures: Partial<Record<NodeJS.Architecture, string>> = { x64: 'amd64', arm64: 'arm64' };
+export const usualRelease: Release = { version: "1.34.3", condaMegabytes: 62 };
+const releases = "https://dl.k8s.io/release/";
+const architectures: Partial<Record<NodeJS.Architecture, string>> = { x64: "amd64", arm64: "arm64" };
 
 export interface Release {
   readonly version: string;
@@ -36,10 +36,17 @@ export interface Fetching {
  *
  * @returns why each source failed; nothing if one succeeded
  */
-export async function fetchKubeAssets({ release = usualRelease, folder, say, signal, from = releases, micromamba = findProgram('micromamba') ?? null }: Fetching): Promise<string[]> {
+export async function fetchKubeAssets({
+  release = usualRelease,
+  folder,
+  say,
+  signal,
+  from = releases,
+  micromamba = findProgram("micromamba") ?? null,
+}: Fetching): Promise<string[]> {
   const problems: string[] = [];
   const ways: [what: string, fetchInto: (coming: string) => Promise<string>][] = [
-    ['from conda-forge', (coming) => fromConda({ release, micromamba, coming, folder, say, signal })],
+    ["from conda-forge", (coming) => fromConda({ release, micromamba, coming, folder, say, signal })],
     [`from ${from}`, (coming) => fromReleases({ release, from, coming, folder, say, signal })],
   ];
   for (const [what, fetchInto] of ways) {
@@ -61,36 +68,67 @@ export async function fetchKubeAssets({ release = usualRelease, folder, say, sig
   return problems;
 }
 
-type Way = Pick<Fetching, 'folder' | 'say' | 'signal'> & { readonly release: Release; readonly coming: string };
+type Way = Pick<Fetching, "folder" | "say" | "signal"> & { readonly release: Release; readonly coming: string };
 
-async function fromConda({ release, micromamba, coming, folder, say, signal }: Way & { readonly micromamba: string | null }): Promise<string> {
-  if (micromamba === null) throw new Error('micromamba is not installed');
+async function fromConda({
+  release,
+  micromamba,
+  coming,
+  folder,
+  say,
+  signal,
+}: Way & { readonly micromamba: string | null }): Promise<string> {
+  if (micromamba === null) throw new Error("micromamba is not installed");
   say(`fetching Kubernetes ${release.version} from conda-forge (${release.condaMegabytes} MB) into ${folder}`);
-  const environment = join(coming, 'environment');
+  const environment = join(coming, "environment");
   // A separate root keeps the rest of the package out of the user's cache. The other packages are a node's programs.
-  const args = ['create', '--yes', '--quiet', '--no-rc', '--root-prefix', join(coming, 'root'), '--prefix', environment];
-  await promisify(execFile)(micromamba, [...args, '--override-channels', '--channel', 'conda-forge', '--no-deps', `kubernetes-server=${release.version}`], { signal });
-  return join(environment, 'bin');
+  const args = [
+    "create",
+    "--yes",
+    "--quiet",
+    "--no-rc",
+    "--root-prefix",
+    join(coming, "root"),
+    "--prefix",
+    environment,
+  ];
+  await promisify(execFile)(
+    micromamba,
+    [...args, "--override-channels", "--channel", "conda-forge", "--no-deps", `kubernetes-server=${release.version}`],
+    { signal },
+  );
+  return join(environment, "bin");
 }
 
-async function fromReleases({ release, from, coming, folder, say, signal }: Way & { readonly from: string }): Promise<string> {
+async function fromReleases({
+  release,
+  from,
+  coming,
+  folder,
+  say,
+  signal,
+}: Way & { readonly from: string }): Promise<string> {
   const architecture = architectures[process.arch];
   if (architecture === undefined) throw new Error(`Kubernetes has no release for ${process.arch}`);
-  const ask = async (file: string, method = 'GET'): Promise<Response> => {
+  const ask = async (file: string, method = "GET"): Promise<Response> => {
     const url = new URL(`v${release.version}/bin/linux/${architecture}/${file}`, from);
     const answer = await fetch(url, { method, signal: signal ?? null });
     if (!answer.ok) throw new Error(`${url.href} answers ${answer.status}`);
     return answer;
   };
-  const sizes = await Promise.all(kubePrograms.map(async (program) => Number((await ask(program, 'HEAD')).headers.get('content-length'))));
-  say(`fetching Kubernetes ${release.version} from ${from} (${Math.round(sizes.reduce((sum, size) => sum + size) / 1e6)} MB) into ${folder}`);
+  const sizes = await Promise.all(
+    kubePrograms.map(async (program) => Number((await ask(program, "HEAD")).headers.get("content-length"))),
+  );
+  say(
+    `fetching Kubernetes ${release.version} from ${from} (${Math.round(sizes.reduce((sum, size) => sum + size) / 1e6)} MB) into ${folder}`,
+  );
   for (const program of kubePrograms) {
     const published = (await (await ask(`${program}.sha512`)).text()).trim();
     const { body } = await ask(program);
-    const hash = createHash('sha512');
-    const counted = Readable.fromWeb(body!).on('data', (part: Buffer) => void hash.update(part));
+    const hash = createHash("sha512");
+    const counted = Readable.fromWeb(body!).on("data", (part: Buffer) => void hash.update(part));
     await pipeline(counted, createWriteStream(join(coming, program), { mode: 0o755 }));
-    if (hash.digest('hex') !== published) throw new Error(`${program} does not match its published SHA-512`);
+    if (hash.digest("hex") !== published) throw new Error(`${program} does not match its published SHA-512`);
   }
   return coming;
 }
@@ -98,6 +136,6 @@ async function fromReleases({ release, from, coming, folder, say, signal }: Way 
 /** In one line: a program's last line on standard error, or why the connection failed. */
 function reasonOf(error: unknown): string {
   const { message, stderr, cause } = error as Error & { stderr?: string };
-  const said = stderr?.trim().split('\n').at(-1);
+  const said = stderr?.trim().split("\n").at(-1);
   return said || (cause instanceof Error ? `${message}: ${cause.message}` : message);
 }

@@ -1,4 +1,4 @@
-import { familyOf, readProc } from '../procfs.ts';
+import { familyOf, readProc } from "../procfs.ts";
 
 /** Memory, in bytes. Shared pages count for each process by its share (PSS). */
 export interface Footprint {
@@ -18,6 +18,6 @@ export function footprint(pid: number, diskBytes: number): Footprint {
 
 /** 0 for a process that has just ended. */
 function proportionalBytes(pid: number): number {
-  const kilobytes = /^Pss:\s+(\d+) kB/m.exec(readProc(`/proc/${pid}/smaps_rollup`) ?? '')?.[1];
+  const kilobytes = /^Pss:\s+(\d+) kB/m.exec(readProc(`/proc/${pid}/smaps_rollup`) ?? "")?.[1];
   return Number(kilobytes ?? 0) * 1024;
 }

@@ -1,15 +1,21 @@
-import { spawnSync } from 'node:child_process';
-import { accessSync, constants, realpathSync, statSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
-import { LabError, systemCode } from '../errors.ts';
-import { kubePrograms, minorOf, oldestMinor, type KubeAssets, type KubeProgram } from '../kubernetes/assets/programs.ts';
-import { fetchKubeAssets, type Fetching } from './fetch-kube-assets.ts';
-import { belongsToUs, runtimeFolder } from './registry.ts';
-import { canRun, programPath } from './requirements.ts';
+import { spawnSync } from "node:child_process";
+import { accessSync, constants, realpathSync, statSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { LabError, systemCode } from "../errors.ts";
+import {
+  kubePrograms,
+  minorOf,
+  oldestMinor,
+  type KubeAssets,
+  type KubeProgram,
+} from "../kubernetes/assets/programs.ts";
+import { fetchKubeAssets, type Fetching } from "./fetch-kube-assets.ts";
+import { belongsToUs, runtimeFolder } from "./registry.ts";
+import { canRun, programPath } from "./requirements.ts";
 
 const answerWithinMs = 20_000;
 
-export interface Wanted extends Pick<Fetching, 'say' | 'signal' | 'from' | 'micromamba'> {
+export interface Wanted extends Pick<Fetching, "say" | "signal" | "from" | "micromamba"> {
   /** The folder that the user names, relative to the working folder, or absolute. */
   readonly folder?: string | undefined;
   /** Overrides the folders that are searched for programs. */
@@ -26,14 +32,14 @@ export async function findKubeAssets({ folder, path = programPath, ...fetching }
   const variable = process.env.KUBEBUILDER_ASSETS;
   if (folder !== undefined) return checkKubeAssets(folder);
   if (variable && !isOfEnvtest(variable)) return checkKubeAssets(variable);
-  const cache = join(cacheFolder(), 'kubernetes');
+  const cache = join(cacheFolder(), "kubernetes");
   const found = findFolder([...path.split(delimiter), cache]);
   if (found) return found;
   const problems = await fetchKubeAssets({ ...fetching, folder: cache });
   if (problems.length === 0) return checkKubeAssets(cache);
   throw new LabError(
-    'missing-program',
-    `a lab with Kubernetes needs ${listed}, which are not on the PATH, and could not be fetched:\n${problems.map((problem) => `  ${problem}\n`).join('')}` +
+    "missing-program",
+    `a lab with Kubernetes needs ${listed}, which are not on the PATH, and could not be fetched:\n${problems.map((problem) => `  ${problem}\n`).join("")}` +
       `put them into ${cache}, or name their folder with --kube-assets; any release from 1.${oldestMinor} on will do, such as that of https://kubernetes.io/releases/download`,
   );
 }
@@ -50,18 +56,20 @@ function findFolder(folders: readonly string[]): KubeAssets | undefined {
 
 /** For envtest, the variable names a folder with an API server and no controllers: it isn't meant for the lab. */
 const isOfEnvtest = (folder: string): boolean =>
-  kubePrograms.every((program) => canRun(join(folder, program)) === (program === 'kube-apiserver'));
+  kubePrograms.every((program) => canRun(join(folder, program)) === (program === "kube-apiserver"));
 
 /** This user's: after `sudo`, the variables may name another's. */
 function cacheFolder(): string {
   const { XDG_CACHE_HOME: cache, HOME: home } = process.env;
-  const isOwn = (folder: string | undefined): boolean => belongsToUs(folder ? statSync(folder, { throwIfNoEntry: false }) : undefined);
-  if (isOwn(cache)) return join(cache!, 'firedrill');
-  return isOwn(home) ? join(home!, '.cache/firedrill') : join(runtimeFolder(), '.cache');
+  const isOwn = (folder: string | undefined): boolean =>
+    belongsToUs(folder ? statSync(folder, { throwIfNoEntry: false }) : undefined);
+  if (isOwn(cache)) return join(cache!, "firedrill");
+  return isOwn(home) ? join(home!, ".cache/firedrill") : join(runtimeFolder(), ".cache");
 }
 
 /**
- * Makes sure, before anything is started, that a folder has the programs of a Kubernetes release, and that they run here.
+ * Makes sure, before anything is started, that a folder has the programs of a Kubernetes release, and that they run
+ * here.
  *
  * @param folder relative to the working folder, or absolute
  * @throws LabError that names what is wrong with each
@@ -82,29 +90,31 @@ function askAll(folder: string): { version: string; problems: string[] } {
   const problems = versions.flatMap(({ program, version, minor, problem }) => {
     if (problem !== undefined) return named(program, problem);
     if (minor < oldestMinor) return named(program, `is ${version}, and 1.${oldestMinor} is the oldest supported`);
-    return minor > apiServer!.minor ? named(program, `is ${version}, newer than kube-apiserver (${apiServer!.version})`) : [];
+    return minor > apiServer!.minor
+      ? named(program, `is ${version}, newer than kube-apiserver (${apiServer!.version})`)
+      : [];
   });
   return { version: apiServer!.version, problems };
 }
 
 function folderAt(folder: string): string {
   const found = statSync(folder, { throwIfNoEntry: false });
-  if (!found) throw refusal(folder, ['there is no such folder']);
-  if (!found.isDirectory()) throw refusal(folder, ['it is not a folder']);
+  if (!found) throw refusal(folder, ["there is no such folder"]);
+  if (!found.isDirectory()) throw refusal(folder, ["it is not a folder"]);
   return realpathSync(folder);
 }
 
 /** Why a program can't be started, judging by its file. */
 function obstacle(path: string): string | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
-  if (found === undefined) return 'is missing';
-  if (!found.isFile()) return 'is not a file';
+  if (found === undefined) return "is missing";
+  if (!found.isFile()) return "is not a file";
   try {
     accessSync(path, constants.X_OK);
     return undefined;
   } catch (error) {
-    if (systemCode(error) !== 'EACCES') throw error;
-    return 'is not executable';
+    if (systemCode(error) !== "EACCES") throw error;
+    return "is not executable";
   }
 }
 
@@ -116,24 +126,29 @@ interface Answer {
 
 /** Asks a program for its version: all Kubernetes programs answer with one line, such as `Kubernetes v1.33.1`. */
 function askVersion(path: string): Answer {
-  const { error, status, stdout, stderr } = spawnSync(path, ['--version'], { encoding: 'utf8', timeout: answerWithinMs, stdio: ['ignore', 'pipe', 'pipe'] });
-  const unknown = { version: '', minor: NaN };
+  const { error, status, stdout, stderr } = spawnSync(path, ["--version"], {
+    encoding: "utf8",
+    timeout: answerWithinMs,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  const unknown = { version: "", minor: NaN };
   if (error) return { ...unknown, problem: `can't be run here: ${error.message}` };
-  const [, version = ''] = /^Kubernetes (v\S+)$/m.exec(stdout) ?? [];
+  const [, version = ""] = /^Kubernetes (v\S+)$/m.exec(stdout) ?? [];
   const minor = minorOf(version);
   if (!Number.isNaN(minor)) return { version, minor };
-  const said = (stdout.trim() || stderr.trim() || `nothing, and exited with ${status}`).split('\n')[0]!.slice(0, 100);
+  const said = (stdout.trim() || stderr.trim() || `nothing, and exited with ${status}`).split("\n")[0]!.slice(0, 100);
   return { ...unknown, problem: `is not a Kubernetes 1 program: its --version printed "${said}"` };
 }
 
-const listed = kubePrograms.join(', ');
-const named = (program: KubeProgram, problem: string | undefined): string[] => (problem === undefined ? [] : [`${program} ${problem}`]);
+const listed = kubePrograms.join(", ");
+const named = (program: KubeProgram, problem: string | undefined): string[] =>
+  problem === undefined ? [] : [`${program} ${problem}`];
 
 function refusal(folder: string, problems: readonly string[]): LabError {
   return new LabError(
-    'bad-assets',
-    `the lab can't run Kubernetes from ${folder}: ${problems.join('; ')}\n` +
+    "bad-assets",
+    `the lab can't run Kubernetes from ${folder}: ${problems.join("; ")}\n` +
       `it needs ${listed} of one release from 1.${oldestMinor} on, and --kube-assets or KUBEBUILDER_ASSETS to name their folder; ` +
-      'without either, it looks on the PATH, and fetches what it does not find',
+      "without either, it looks on the PATH, and fetches what it does not find",
   );
 }

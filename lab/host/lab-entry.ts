@@ -1,4 +1,4 @@
-import type { ProcessRef } from '../procfs.ts';
+import type { ProcessRef } from "../procfs.ts";
 
 /** What is on disk about a lab. */
 export interface LabEntry {

@@ -1,22 +1,39 @@
-import { lstatSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync, type Stats } from 'node:fs';
-import { join } from 'node:path';
-import { sweepCgroups } from '../cgroups.ts';
-import { LabError, systemCode } from '../errors.ts';
-import { hasEnded } from '../procfs.ts';
-import { controlSocket, logFile, stateFile } from '../world/config.ts';
-import { discard } from '../world/discard.ts';
-import { removeEnvironmentFile } from './environment-file.ts';
-import type { LabEntry } from './lab-entry.ts';
+import {
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  type Stats,
+} from "node:fs";
+import { join } from "node:path";
+import { sweepCgroups } from "../cgroups.ts";
+import { LabError, systemCode } from "../errors.ts";
+import { hasEnded } from "../procfs.ts";
+import { controlSocket, logFile, stateFile } from "../world/config.ts";
+import { discard } from "../world/discard.ts";
+import { removeEnvironmentFile } from "./environment-file.ts";
+import type { LabEntry } from "./lab-entry.ts";
 
 /** Where this user's labs are kept track of. Created when missing; nobody else may look into it. */
 export function runtimeFolder(): string {
   const { FIREDRILL_RUNTIME_DIR: own, XDG_RUNTIME_DIR: xdg } = process.env;
   // A lab's own users see this user as 0; the variable keeps the folder the same as outside.
-  const folder = own ?? (xdg !== undefined && belongsToUs(statSync(xdg, { throwIfNoEntry: false })) ? join(xdg, 'firedrill') : `/tmp/firedrill-${process.getuid?.() ?? 0}`);
+  const folder =
+    own ??
+    (xdg !== undefined && belongsToUs(statSync(xdg, { throwIfNoEntry: false }))
+      ? join(xdg, "firedrill")
+      : `/tmp/firedrill-${process.getuid?.() ?? 0}`);
   if (!lstatSync(folder, { throwIfNoEntry: false })) mkdirSync(folder, { recursive: true, mode: 0o700 });
   const found = lstatSync(folder);
   if (!belongsToUs(found) || (found.mode & 0o077) !== 0) {
-    throw new LabError('taken', `${folder} must be a folder that belongs to you alone (mode 0700), and not a link; remove it, or set FIREDRILL_RUNTIME_DIR`);
+    throw new LabError(
+      "taken",
+      `${folder} must be a folder that belongs to you alone (mode 0700), and not a link; remove it, or set FIREDRILL_RUNTIME_DIR`,
+    );
   }
   return folder;
 }
@@ -31,7 +48,10 @@ const canBeName = (name: string): boolean => /^[a-z0-9][a-z0-9-]{0,30}$/.test(na
 /** @throws LabError when this can't be the name of a lab */
 export function checkName(name: string): void {
   if (canBeName(name)) return;
-  throw new LabError('bad-name', `"${name}" can't be the name of a lab; use up to 31 lowercase letters, digits and dashes`);
+  throw new LabError(
+    "bad-name",
+    `"${name}" can't be the name of a lab; use up to 31 lowercase letters, digits and dashes`,
+  );
 }
 
 export const labFolder = (name: string): string => join(runtimeFolder(), name);
@@ -55,9 +75,9 @@ export function requireLab(name: string): LabEntry {
   const entry = findLab(name);
   if (entry) return entry;
   const others = listLabs().map((each) => each.name);
-  const which = others.length > 0 ? `running labs: ${others.join(', ')}` : 'none is up';
-  const flag = name === 'lab' ? '' : ` --lab ${name}`;
-  throw new LabError('not-up', `lab ${name} is not up (${which}); start it with: firedrill lab up${flag}`);
+  const which = others.length > 0 ? `running labs: ${others.join(", ")}` : "none is up";
+  const flag = name === "lab" ? "" : ` --lab ${name}`;
+  throw new LabError("not-up", `lab ${name} is not up (${which}); start it with: firedrill lab up${flag}`);
 }
 
 /** All labs of this user that run. What dead ones have left is removed. */
@@ -71,9 +91,9 @@ export function listLabs(): LabEntry[] {
 
 function readEntry(folder: string): LabEntry | undefined {
   try {
-    return JSON.parse(readFileSync(join(folder, stateFile), 'utf8')) as LabEntry;
+    return JSON.parse(readFileSync(join(folder, stateFile), "utf8")) as LabEntry;
   } catch (error) {
-    if (systemCode(error) === 'ENOENT') return undefined;
+    if (systemCode(error) === "ENOENT") return undefined;
     throw error;
   }
 }
@@ -95,16 +115,16 @@ export function claim(entry: LabEntry): void {
     renameSync(fresh, folder);
   } catch (error) {
     rmSync(fresh, { recursive: true, force: true });
-    if (!['ENOTEMPTY', 'EEXIST'].includes(systemCode(error) ?? '')) throw error;
+    if (!["ENOTEMPTY", "EEXIST"].includes(systemCode(error) ?? "")) throw error;
     const winner = findLab(entry.name);
-    throw winner ? alreadyUp(winner) : new LabError('taken', `${folder} holds something that is not a lab; remove it`);
+    throw winner ? alreadyUp(winner) : new LabError("taken", `${folder} holds something that is not a lab; remove it`);
   }
 }
 
 function alreadyUp(entry: LabEntry): LabError {
-  const flag = entry.name === 'lab' ? '' : ` --lab ${entry.name}`;
+  const flag = entry.name === "lab" ? "" : ` --lab ${entry.name}`;
   return new LabError(
-    'already-up',
+    "already-up",
     `lab ${entry.name} is already up, since ${entry.createdAt}; use it, stop it with "firedrill lab down${flag}", or choose another name with --lab`,
   );
 }

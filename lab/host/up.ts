@@ -1,39 +1,44 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
-import { getCompileCacheDir } from 'node:module';
-import { dirname, join, resolve } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { sweepCgroups } from '../cgroups.ts';
-import { LabError } from '../errors.ts';
-import type { Timing } from '../hypervisor.ts';
-import { missingWith, type KubeAssets } from '../kubernetes/assets/programs.ts';
-import { familyOf, isAlive, kill, processRef, type ProcessRef } from '../procfs.ts';
-import type { WorldConfig } from '../world/config.ts';
-import type { ProgressEvent } from '../world/progress.ts';
-import type { LabStatus } from '../world/status.ts';
-import { askLab, streamLab } from './control-client.ts';
-import { removeEnvironmentFile, writeEnvironmentFile } from './environment-file.ts';
-import { findKubeAssets } from './kube-assets.ts';
-import type { LabEntry } from './lab-entry.ts';
-import { checkEtcd, checkNats } from './own-programs.ts';
-import { checkName, claim, forget, labFolder, logOf, runtimeFolder, socketOf, writeEntry } from './registry.ts';
-import { checkRequirements, programPath } from './requirements.ts';
-import { prepareSsh } from './ssh.ts';
-import { mapEveryone, onceMapped } from './user-namespace.ts';
-import { warningsOf } from './warnings.ts';
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
+import { getCompileCacheDir } from "node:module";
+import { dirname, join, resolve } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { sweepCgroups } from "../cgroups.ts";
+import { LabError } from "../errors.ts";
+import type { Timing } from "../hypervisor.ts";
+import { missingWith, type KubeAssets } from "../kubernetes/assets/programs.ts";
+import { familyOf, isAlive, kill, processRef, type ProcessRef } from "../procfs.ts";
+import type { WorldConfig } from "../world/config.ts";
+import type { ProgressEvent } from "../world/progress.ts";
+import type { LabStatus } from "../world/status.ts";
+import { askLab, streamLab } from "./control-client.ts";
+import { removeEnvironmentFile, writeEnvironmentFile } from "./environment-file.ts";
+import { findKubeAssets } from "./kube-assets.ts";
+import type { LabEntry } from "./lab-entry.ts";
+import { checkEtcd, checkNats } from "./own-programs.ts";
+import { checkName, claim, forget, labFolder, logOf, runtimeFolder, socketOf, writeEntry } from "./registry.ts";
+import { checkRequirements, programPath } from "./requirements.ts";
+import { prepareSsh } from "./ssh.ts";
+import { mapEveryone, onceMapped } from "./user-namespace.ts";
+import { warningsOf } from "./warnings.ts";
 
 export interface LabUpOptions {
   readonly name: string;
-  readonly timing?: Timing['name'];
+  readonly timing?: Timing["name"];
   /** With a Kubernetes cluster on machines of its own; off by default. */
   readonly kubernetes?: boolean;
-  /** With the specimen on it: linkerd on each worker, and six services that call one another through it. Implies Kubernetes. */
+  /**
+   * With the specimen on it: linkerd on each worker, and six services that call one another through it. Implies
+   * Kubernetes.
+   */
   readonly specimen?: boolean;
   /** With three brokers, over which services of the specimen publish and consume events. Implies the specimen. */
   readonly events?: boolean;
-  /** A folder with the programs of a Kubernetes release, which masters run; by default they are searched for or fetched. */
+  /**
+   * A folder with the programs of a Kubernetes release, which masters run; by default they are searched for or fetched.
+   */
   readonly kubeAssets?: string | undefined;
   /** With IPv6 in the VPC, at the API level only. */
   readonly ipv6?: boolean;
@@ -63,40 +68,63 @@ export interface RunningLab {
   stay(): Promise<void>;
 }
 
-const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js';
+const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
 const program = fileURLToPath(new URL(`../world/main${extension}`, import.meta.url));
-const app = resolve(program, '../../..');
+const app = resolve(program, "../../..");
 
 /**
- * Makes a lab that lives as long as this process, or until it is told to stay: it holds the reading end of a pipe, which
- * the kernel closes however this process ends. Resolves when nine healthy members of etcd agree on a leader.
+ * Makes a lab that lives as long as this process, or until it is told to stay: it holds the reading end of a pipe,
+ * which the kernel closes however this process ends. Resolves when nine healthy members of etcd agree on a leader.
  *
  * @throws LabError when a lab can't run here, the name is taken, or it doesn't come up
  */
 export async function makeLab(options: LabUpOptions): Promise<RunningLab> {
-  const { name, timing = 'fast', events = false, specimen = events, kubernetes = specimen, etcdAuth = false, onProgress = () => {}, signal } = options;
+  const {
+    name,
+    timing = "fast",
+    events = false,
+    specimen = events,
+    kubernetes = specimen,
+    etcdAuth = false,
+    onProgress = () => {},
+    signal,
+  } = options;
   checkName(name);
   const etcd = options.etcd === undefined ? null : checkEtcd(options.etcd);
-  if (options.nats !== undefined && !events) throw new LabError('bad-program', `--nats ${options.nats} is for a lab with events; give --events as well`);
+  if (options.nats !== undefined && !events)
+    throw new LabError("bad-program", `--nats ${options.nats} is for a lab with events; give --events as well`);
   const nats = options.nats === undefined ? null : checkNats(options.nats);
-  if (etcdAuth && kubernetes) throw new LabError('bad-program', "--etcd-auth is for a lab without Kubernetes: API servers can't log in to etcd with a password");
-  checkRequirements(undefined, [...(etcd ? ['etcd'] : []), ...(nats ? ['nats-server'] : [])], events);
+  if (etcdAuth && kubernetes)
+    throw new LabError(
+      "bad-program",
+      "--etcd-auth is for a lab without Kubernetes: API servers can't log in to etcd with a password",
+    );
+  checkRequirements(undefined, [...(etcd ? ["etcd"] : []), ...(nats ? ["nats-server"] : [])], events);
   const assets = await assetsFor(options, kubernetes, onProgress);
   const missing = assets && missingWith(assets);
   if (missing) onProgress(missing);
   const own = processRef(process.pid);
-  if (!own) throw new LabError('unsupported-system', '/proc is not mounted here, and the lab needs it');
+  if (!own) throw new LabError("unsupported-system", "/proc is not mounted here, and the lab needs it");
   let entry: LabEntry = { name, timing, kubernetes, etcdAuth, process: own, createdAt: new Date().toISOString() };
   claim(entry);
   sweepCgroups();
 
   const sshd = prepareSsh(labFolder(name));
-  const world = startWorld(entry, { sshd, specimen, events, kubeAssets: assets, ipv6: options.ipv6 ?? false, etcd, etcdAuth, nats });
-  const ended = new Promise<void>((resolve) => world.once('exit', () => resolve()));
+  const world = startWorld(entry, {
+    sshd,
+    specimen,
+    events,
+    kubeAssets: assets,
+    ipv6: options.ipv6 ?? false,
+    etcd,
+    etcdAuth,
+    nats,
+  });
+  const ended = new Promise<void>((resolve) => world.once("exit", () => resolve()));
   const end = async (): Promise<void> => {
     const family = world.pid === undefined ? [] : familyOf(world.pid);
     world.stdin?.destroy();
-    world.kill('SIGKILL');
+    world.kill("SIGKILL");
     await ended;
     await allGone(family);
     removeEnvironmentFile(entry);
@@ -112,7 +140,7 @@ export async function makeLab(options: LabUpOptions): Promise<RunningLab> {
     const environmentFile = writeEnvironmentFile(options.environmentFile ?? environmentFileOf(name), status, ref);
     writeEntry((entry = { ...entry, environmentFile }));
     const stay = async (): Promise<void> => {
-      await askLab(name, '/stay');
+      await askLab(name, "/stay");
       world.stdin?.destroy();
       world.unref();
     };
@@ -126,7 +154,7 @@ export async function makeLab(options: LabUpOptions): Promise<RunningLab> {
 /** On a busy machine, members that have just enabled auth may take seconds to report their cluster id. */
 async function wholeStatus(name: string, signal: AbortSignal | undefined): Promise<LabStatus> {
   for (let tries = 1; ; tries += 1) {
-    const status = await askLab<LabStatus>(name, '/status');
+    const status = await askLab<LabStatus>(name, "/status");
     if (status.clusterId !== null || tries === 40) return status;
     await wait(250, undefined, { signal });
   }
@@ -141,23 +169,33 @@ export async function labUp(options: LabUpOptions): Promise<RunningLab> {
 
 /** Where `lab up` writes the environment file of a lab. */
 export function environmentFileOf(name: string): string {
-  return resolve('environments', name === 'lab' ? 'lab.yaml' : `lab-${name}.yaml`);
+  return resolve("environments", name === "lab" ? "lab.yaml" : `lab-${name}.yaml`);
 }
 
 /** @throws LabError when they can't be used */
-async function assetsFor({ kubeAssets: folder, signal }: LabUpOptions, kubernetes: boolean, say: (line: string) => void): Promise<KubeAssets | null> {
-  if (!kubernetes && folder !== undefined) throw new LabError('bad-assets', `--kube-assets ${folder} is for a lab with Kubernetes; give --kubernetes as well`);
+async function assetsFor(
+  { kubeAssets: folder, signal }: LabUpOptions,
+  kubernetes: boolean,
+  say: (line: string) => void,
+): Promise<KubeAssets | null> {
+  if (!kubernetes && folder !== undefined)
+    throw new LabError("bad-assets", `--kube-assets ${folder} is for a lab with Kubernetes; give --kubernetes as well`);
   try {
     return kubernetes ? await findKubeAssets({ folder, say, signal }) : null;
   } catch (error) {
-    throw signal?.aborted ? new LabError('interrupted', 'interrupted while Kubernetes was being fetched; no lab was started') : error;
+    throw signal?.aborted
+      ? new LabError("interrupted", "interrupted while Kubernetes was being fetched; no lab was started")
+      : error;
   }
 }
 
-function startWorld(entry: LabEntry, chosen: Pick<WorldConfig, 'specimen' | 'events' | 'kubeAssets' | 'ipv6' | 'etcd' | 'etcdAuth' | 'nats' | 'sshd'>): ChildProcess {
+function startWorld(
+  entry: LabEntry,
+  chosen: Pick<WorldConfig, "specimen" | "events" | "kubeAssets" | "ipv6" | "etcd" | "etcdAuth" | "nats" | "sshd">,
+): ChildProcess {
   const config: WorldConfig = {
     name: entry.name,
-    timing: entry.timing === 'aws' ? 'aws' : 'fast',
+    timing: entry.timing === "aws" ? "aws" : "fast",
     kubernetes: entry.kubernetes,
     ...chosen,
     folder: labFolder(entry.name),
@@ -166,19 +204,19 @@ function startWorld(entry: LabEntry, chosen: Pick<WorldConfig, 'specimen' | 'eve
     app,
   };
   const hasUsers = chosen.sshd !== null;
-  const log = openSync(logOf(entry.name), 'a', 0o600);
+  const log = openSync(logOf(entry.name), "a", 0o600);
   try {
     return spawn(
-      'unshare',
+      "unshare",
       // prettier-ignore
       ['--user', ...(hasUsers ? [] : ['--map-root-user']), '--net', '--mount', '--uts', '--ipc', '--pid', '--fork', '--kill-child', '--mount-proc', '--',
         ...(hasUsers ? onceMapped : []), process.execPath, '--disable-warning=ExperimentalWarning', program, JSON.stringify(config)],
       {
-        stdio: ['pipe', log, log],
+        stdio: ["pipe", log, log],
         // A session of its own: Ctrl-C in the terminal is for the lab's creator, not for the lab.
         detached: true,
-        cwd: '/',
-        env: { PATH: programPath, HOME: '/root', LANG: 'C.UTF-8', ...compileCache() },
+        cwd: "/",
+        env: { PATH: programPath, HOME: "/root", LANG: "C.UTF-8", ...compileCache() },
       },
     );
   } finally {
@@ -194,39 +232,49 @@ function compileCache(): NodeJS.ProcessEnv {
 
 async function refOf(world: ChildProcess): Promise<ProcessRef> {
   if (world.pid === undefined) {
-    const [error] = (await new Promise((resolve) => world.once('error', (...args) => resolve(args)))) as [Error];
-    throw new LabError('start-failed', `unshare could not be started: ${error.message}`);
+    const [error] = (await new Promise((resolve) => world.once("error", (...args) => resolve(args)))) as [Error];
+    throw new LabError("start-failed", `unshare could not be started: ${error.message}`);
   }
-  world.stdin?.on('error', () => {});
+  world.stdin?.on("error", () => {});
   const ref = processRef(world.pid);
-  if (!ref) throw new LabError('start-failed', 'the lab ended as soon as it started');
+  if (!ref) throw new LabError("start-failed", "the lab ended as soon as it started");
   return ref;
 }
 
 /** Follows the lab while it comes up. */
-async function comeUp(name: string, world: ChildProcess, onProgress: (line: string) => void, signal?: AbortSignal): Promise<void> {
+async function comeUp(
+  name: string,
+  world: ChildProcess,
+  onProgress: (line: string) => void,
+  signal?: AbortSignal,
+): Promise<void> {
   const died = new AbortController();
-  world.once('exit', () => died.abort());
+  world.once("exit", () => died.abort());
   const stop = AbortSignal.any([died.signal, ...(signal ? [signal] : [])]);
   try {
     while (!existsSync(socketOf(name))) await wait(20, undefined, { signal: stop });
-    let pending = '';
-    for await (const text of streamLab(name, '/progress', {}, stop)) {
-      const lines = (pending + text).split('\n');
-      pending = lines.pop() ?? '';
+    let pending = "";
+    for await (const text of streamLab(name, "/progress", {}, stop)) {
+      const lines = (pending + text).split("\n");
+      pending = lines.pop() ?? "";
       for (const line of lines) {
         const event = JSON.parse(line) as ProgressEvent;
-        if (event.type === 'failed') throw new LabError('start-failed', `lab ${name} did not come up: ${event.message}${event.toldAll ? '' : `\n${logTail(name)}`}`);
-        if (event.type === 'ready') return onProgress(`lab ${name} is ready after ${seconds(event.afterMs)}`);
+        if (event.type === "failed")
+          throw new LabError(
+            "start-failed",
+            `lab ${name} did not come up: ${event.message}${event.toldAll ? "" : `\n${logTail(name)}`}`,
+          );
+        if (event.type === "ready") return onProgress(`lab ${name} is ready after ${seconds(event.afterMs)}`);
         onProgress(`${seconds(event.afterMs).padStart(7)}  ${event.text}`);
       }
     }
-    throw new LabError('start-failed', `lab ${name} stopped reporting while it came up\n${logTail(name)}`);
+    throw new LabError("start-failed", `lab ${name} stopped reporting while it came up\n${logTail(name)}`);
   } catch (error) {
-    if (signal?.aborted) throw new LabError('interrupted', `interrupted; lab ${name} was taken down, and nothing of it is left`);
+    if (signal?.aborted)
+      throw new LabError("interrupted", `interrupted; lab ${name} was taken down, and nothing of it is left`);
     // A lab that dies is first noticed by its silence, then by the end of its process.
-    if (error instanceof LabError && error.code === 'not-up') await Promise.race([once(world, 'exit'), wait(2_000)]);
-    if (died.signal.aborted) throw new LabError('start-failed', `lab ${name} ended while it came up\n${logTail(name)}`);
+    if (error instanceof LabError && error.code === "not-up") await Promise.race([once(world, "exit"), wait(2_000)]);
+    if (died.signal.aborted) throw new LabError("start-failed", `lab ${name} ended while it came up\n${logTail(name)}`);
     throw error;
   }
 }
@@ -235,14 +283,14 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
 function logTail(name: string): string {
   const path = join(logOf(name));
-  return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n').slice(-15).join('\n') : '(it left no log)';
+  return existsSync(path) ? readFileSync(path, "utf8").trimEnd().split("\n").slice(-15).join("\n") : "(it left no log)";
 }
 
 /** Ends a lab. Resolves when nothing of it runs any more. */
 export async function endLab(entry: LabEntry): Promise<void> {
   const family = familyOf(entry.process.pid);
   try {
-    await askLab(entry.name, '/shutdown', {}, 2_000);
+    await askLab(entry.name, "/shutdown", {}, 2_000);
   } catch (error) {
     // It may be on its way out already, or stuck: what follows ends it either way.
     if (!(error instanceof LabError)) throw error;

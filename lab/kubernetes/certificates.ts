@@ -1,5 +1,5 @@
-import './reflect-metadata.ts';
-import { webcrypto } from 'node:crypto';
+import "./reflect-metadata.ts";
+import { webcrypto } from "node:crypto";
 import {
   BasicConstraintsExtension,
   cryptoProvider,
@@ -9,7 +9,7 @@ import {
   KeyUsagesExtension,
   SubjectAlternativeNameExtension,
   X509CertificateGenerator,
-} from '@peculiar/x509';
+} from "@peculiar/x509";
 
 /** All as PEM. */
 export interface ClusterCertificates {
@@ -18,22 +18,26 @@ export interface ClusterCertificates {
   readonly cert: string;
 }
 
-const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const oneDayMs = 86_400_000;
 
 /**
- * Makes a certificate authority and issues a certificate for the API servers of a cluster. The authority's key is thrown away.
+ * Makes a certificate authority and issues a certificate for the API servers of a cluster. The authority's key is
+ * thrown away.
  *
  * @param names the servers' host names and addresses
  */
-export async function createClusterCertificates(names: readonly string[], nowMs: number = Date.now()): Promise<ClusterCertificates> {
+export async function createClusterCertificates(
+  names: readonly string[],
+  nowMs: number = Date.now(),
+): Promise<ClusterCertificates> {
   cryptoProvider.set(webcrypto);
   const notBefore = new Date(nowMs - oneDayMs);
   const notAfter = new Date(nowMs + 3650 * oneDayMs);
   const caKeys = await newKeys();
   const ca = await X509CertificateGenerator.createSelfSigned({
-    serialNumber: '01',
-    name: 'CN=kubernetes-ca',
+    serialNumber: "01",
+    name: "CN=kubernetes-ca",
     notBefore,
     notAfter,
     signingAlgorithm: algorithm,
@@ -45,8 +49,8 @@ export async function createClusterCertificates(names: readonly string[], nowMs:
   });
   const keys = await newKeys();
   const cert = await X509CertificateGenerator.create({
-    serialNumber: '02',
-    subject: 'CN=kube-apiserver',
+    serialNumber: "02",
+    subject: "CN=kube-apiserver",
     issuer: ca.subject,
     notBefore,
     notAfter,
@@ -57,23 +61,23 @@ export async function createClusterCertificates(names: readonly string[], nowMs:
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
       new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth]),
       new SubjectAlternativeNameExtension(
-        names.map((value) => ({ type: /^[\d.]+$|:/.test(value) ? ('ip' as const) : ('dns' as const), value })),
+        names.map((value) => ({ type: /^[\d.]+$|:/.test(value) ? ("ip" as const) : ("dns" as const), value })),
       ),
     ],
   });
-  return { ca: pem(ca.toString('pem')), cert: pem(cert.toString('pem')), key: await privateKeyPem(keys.privateKey) };
+  return { ca: pem(ca.toString("pem")), cert: pem(cert.toString("pem")), key: await privateKeyPem(keys.privateKey) };
 }
 
 function newKeys(): Promise<webcrypto.CryptoKeyPair> {
-  return webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
+  return webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
 }
 
 async function privateKeyPem(key: webcrypto.CryptoKey): Promise<string> {
-  const bytes = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', key));
-  const lines = bytes.toString('base64').match(/.{1,64}/g) ?? [];
-  return pem(['-----BEGIN PRIVATE KEY-----', ...lines, '-----END PRIVATE KEY-----'].join('\n'));
+  const bytes = Buffer.from(await webcrypto.subtle.exportKey("pkcs8", key));
+  const lines = bytes.toString("base64").match(/.{1,64}/g) ?? [];
+  return pem(["-----BEGIN PRIVATE KEY-----", ...lines, "-----END PRIVATE KEY-----"].join("\n"));
 }
 
 function pem(text: string): string {
-  return text.endsWith('\n') ? text : `${text}\n`;
+  return text.endsWith("\n") ? text : `${text}\n`;
 }

@@ -1,42 +1,66 @@
-import { allTexts, apiVersions, query, QueryError, type QueryApi } from '../query.ts';
-import { defineResource, isAlreadyExists, isNotFound, nodes, pods, startInformer, type Client } from './client/index.ts';
-import { kubeletFolder } from './kubelet/context.ts';
-import { pause } from './kubelet/pause.ts';
-import type { ClusterTiming } from './names.ts';
-import type { KubeObject, Node } from './objects.ts';
+import { allTexts, apiVersions, query, QueryError, type QueryApi } from "../query.ts";
+import {
+  defineResource,
+  isAlreadyExists,
+  isNotFound,
+  nodes,
+  pods,
+  startInformer,
+  type Client,
+} from "./client/index.ts";
+import { kubeletFolder } from "./kubelet/context.ts";
+import { pause } from "./kubelet/pause.ts";
+import type { ClusterTiming } from "./names.ts";
+import type { KubeObject, Node } from "./objects.ts";
 
 interface Claim extends KubeObject {
   spec: { accessModes: string[]; resources: { requests: object }; storageClassName?: string; volumeName?: string };
 }
-const claims = defineResource<Claim>('v1', 'PersistentVolumeClaim', 'persistentvolumeclaims');
-const volumes = defineResource<KubeObject & { spec: object }>('v1', 'PersistentVolume', 'persistentvolumes', false);
+const claims = defineResource<Claim>("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
+const volumes = defineResource<KubeObject & { spec: object }>("v1", "PersistentVolume", "persistentvolumes", false);
 
 export interface CloudController {
   readonly client: Client;
-  readonly timing: Pick<ClusterTiming, 'cloudPeriodMs' | 'collectsPods'>;
+  readonly timing: Pick<ClusterTiming, "cloudPeriodMs" | "collectsPods">;
   /** Whether an instance is gone for good. */
   readonly isGone: (instanceId: string) => Promise<boolean>;
   readonly log: (line: string) => void;
 }
 
 /**
- * What a cloud provider adds to Kubernetes: deletes the nodes that aren't ready and whose instances are gone, and makes a volume
- * for each claim. All masters do it, without an election: neither can be done twice.
+ * What a cloud provider adds to Kubernetes: deletes the nodes that aren't ready and whose instances are gone, and makes
+ * a volume for each claim. All masters do it, without an election: neither can be done twice.
  */
 export async function runCloudController(controller: CloudController): Promise<never> {
   const { client, timing, log } = controller;
-  const known = { nodes: startInformer(client, nodes, { log }).store, claims: startInformer(client, claims, { log }).store };
+  const known = {
+    nodes: startInformer(client, nodes, { log }).store,
+    claims: startInformer(client, claims, { log }).store,
+  };
   const tell = (error: unknown): void => log(String(error));
   for (;;) {
     for (const node of [...known.nodes.values()]) await deleteIfGone(node, controller).catch(tell);
-    for (const claim of [...known.claims.values()]) if (claim.spec.volumeName === undefined) await provide(claim, client).catch(tell);
+    for (const claim of [...known.claims.values()])
+      if (claim.spec.volumeName === undefined) await provide(claim, client).catch(tell);
     await pause(timing.cloudPeriodMs);
   }
 }
 
-/** The scheduler won't place a pod with an unbound claim. The volume exists only to satisfy it: kubelets keep a folder for each claim. */
-async function provide({ metadata: { name, namespace, uid }, spec: { accessModes, resources, storageClassName } }: Claim, client: Client): Promise<void> {
-  const spec = { accessModes, storageClassName, capacity: resources.requests, claimRef: { name, namespace, uid }, hostPath: { path: `${kubeletFolder}/claims/${namespace}/${name}` } };
+/**
+ * The scheduler won't place a pod with an unbound claim. The volume exists only to satisfy it: kubelets keep a folder
+ * for each claim.
+ */
+async function provide(
+  { metadata: { name, namespace, uid }, spec: { accessModes, resources, storageClassName } }: Claim,
+  client: Client,
+): Promise<void> {
+  const spec = {
+    accessModes,
+    storageClassName,
+    capacity: resources.requests,
+    claimRef: { name, namespace, uid },
+    hostPath: { path: `${kubeletFolder}/claims/${namespace}/${name}` },
+  };
   try {
     await client.create(volumes, { metadata: { name: `pvc-${uid}` }, spec });
   } catch (error) {
@@ -45,13 +69,18 @@ async function provide({ metadata: { name, namespace, uid }, spec: { accessModes
 }
 
 /** @throws when EC2 or the API can't be asked */
-export async function deleteIfGone({ metadata: { name, uid }, spec, status }: Node, { client, timing, isGone, log }: CloudController): Promise<void> {
-  const isReady = status?.conditions?.some((each) => each.type === 'Ready' && each.status === 'True');
+export async function deleteIfGone(
+  { metadata: { name, uid }, spec, status }: Node,
+  { client, timing, isGone, log }: CloudController,
+): Promise<void> {
+  const isReady = status?.conditions?.some((each) => each.type === "Ready" && each.status === "True");
   // aws:///eu-west-1a/i-0123456789abcdef0
-  const instanceId = spec.providerID?.split('/').at(-1);
+  const instanceId = spec.providerID?.split("/").at(-1);
   if (isReady || !instanceId || !(await isGone(instanceId))) return;
   // Listed while the node is there: a machine that gets the same address has the same name.
-  const orphans = timing.collectsPods ? (await client.list(pods, { fieldSelector: `spec.nodeName=${name}` })).items : [];
+  const orphans = timing.collectsPods
+    ? (await client.list(pods, { fieldSelector: `spec.nodeName=${name}` })).items
+    : [];
   try {
     await client.delete(nodes, { name }, { preconditions: { uid } });
   } catch (error) {
@@ -60,20 +89,27 @@ export async function deleteIfGone({ metadata: { name, uid }, spec, status }: No
   }
   log(`deleted node ${name}, as ${instanceId} is gone`);
   for (const { metadata } of orphans) {
-    await client.delete(pods, metadata, { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } }).catch((error: unknown) => log(String(error)));
+    await client
+      .delete(pods, metadata, { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } })
+      .catch((error: unknown) => log(String(error)));
   }
 }
 
 /** As in the AWS cloud provider: an instance is gone when it is terminated or no longer known. */
-export function isGoneFromEc2(region: string): CloudController['isGone'] {
-  const ec2: QueryApi = { endpoint: `http://ec2.${region}.amazonaws.com`, service: 'ec2', version: apiVersions.ec2, region };
+export function isGoneFromEc2(region: string): CloudController["isGone"] {
+  const ec2: QueryApi = {
+    endpoint: `http://ec2.${region}.amazonaws.com`,
+    service: "ec2",
+    version: apiVersions.ec2,
+    region,
+  };
   return async (instanceId) => {
     try {
-      const xml = await query(ec2, 'DescribeInstances', { 'InstanceId.1': instanceId });
-      const state = /<instanceState>(.*?)<\/instanceState>/s.exec(xml)?.[1] ?? '';
-      return allTexts(state, 'name')[0] === 'terminated';
+      const xml = await query(ec2, "DescribeInstances", { "InstanceId.1": instanceId });
+      const state = /<instanceState>(.*?)<\/instanceState>/s.exec(xml)?.[1] ?? "";
+      return allTexts(state, "name")[0] === "terminated";
     } catch (error) {
-      if (error instanceof QueryError && error.code === 'InvalidInstanceID.NotFound') return true;
+      if (error instanceof QueryError && error.code === "InvalidInstanceID.NotFound") return true;
       throw error;
     }
   };

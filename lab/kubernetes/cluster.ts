@@ -1,9 +1,18 @@
-import { ApiError, ConnectionError, isAlreadyExists, leases, namespaces, nodes, pods, type Client } from './client/index.ts';
-import type { KubeProgram } from './assets/programs.ts';
-import { workerCount } from './names.ts';
-import type { Node, Pod } from './objects.ts';
-import { isMirror } from './static-pod-marks.ts';
-import { workloadsIn, type ExpectedWorkload, type Specimen } from './workloads.ts';
+import {
+  ApiError,
+  ConnectionError,
+  isAlreadyExists,
+  leases,
+  namespaces,
+  nodes,
+  pods,
+  type Client,
+} from "./client/index.ts";
+import type { KubeProgram } from "./assets/programs.ts";
+import { workerCount } from "./names.ts";
+import type { Node, Pod } from "./objects.ts";
+import { isMirror } from "./static-pod-marks.ts";
+import { workloadsIn, type ExpectedWorkload, type Specimen } from "./workloads.ts";
 
 /** The cluster at a glance. */
 export interface ClusterStatus {
@@ -44,19 +53,33 @@ export interface PodGlance {
  */
 export async function clusterStatus(client: Client, specimens: readonly Specimen[]): Promise<ClusterStatus> {
   try {
-    const [system, nodeList, podList] = await Promise.all([client.get(namespaces, { name: 'kube-system' }), client.list(nodes), client.list(pods)]);
-    const status = { clusterUid: system.metadata.uid ?? null, nodes: nodeList.items.map(nodeGlance), pods: podList.items.map(podGlance) };
+    const [system, nodeList, podList] = await Promise.all([
+      client.get(namespaces, { name: "kube-system" }),
+      client.list(nodes),
+      client.list(pods),
+    ]);
+    const status = {
+      clusterUid: system.metadata.uid ?? null,
+      nodes: nodeList.items.map(nodeGlance),
+      pods: podList.items.map(podGlance),
+    };
     const trouble = whatIsMissing(status.nodes, podList.items, workloadsIn(specimens));
     return { ...status, whole: trouble === null, trouble };
   } catch (error) {
-    return { clusterUid: null, whole: false, nodes: [], pods: [], trouble: error instanceof Error ? error.message : String(error) };
+    return {
+      clusterUid: null,
+      whole: false,
+      nodes: [],
+      pods: [],
+      trouble: error instanceof Error ? error.message : String(error),
+    };
   }
 }
 
 /** The version that the API server reports; null when it doesn't answer. */
 export async function apiServerVersion(client: Client): Promise<string | null> {
   try {
-    const { gitVersion } = (await client.raw('GET', '/version')) as { gitVersion?: string };
+    const { gitVersion } = (await client.raw("GET", "/version")) as { gitVersion?: string };
     return gitVersion ?? null;
   } catch (error) {
     if (error instanceof ApiError || error instanceof ConnectionError) return null;
@@ -64,10 +87,16 @@ export async function apiServerVersion(client: Client): Promise<string | null> {
   }
 }
 
-/** Whether a master leads as this program, and has renewed its lease in time; false, too, when the API doesn't answer. */
-export async function hasLeader(client: Client, name: Exclude<KubeProgram, 'kube-apiserver'>): Promise<boolean> {
+/**
+ * Whether a master leads as this program, and has renewed its lease in time; false, too, when the API doesn't answer.
+ */
+export async function hasLeader(client: Client, name: Exclude<KubeProgram, "kube-apiserver">): Promise<boolean> {
   try {
-    const { holderIdentity, renewTime = '', leaseDurationSeconds = 0 } = (await client.get(leases, { namespace: 'kube-system', name })).spec;
+    const {
+      holderIdentity,
+      renewTime = "",
+      leaseDurationSeconds = 0,
+    } = (await client.get(leases, { namespace: "kube-system", name })).spec;
     return Boolean(holderIdentity) && Date.now() < Date.parse(renewTime) + leaseDurationSeconds * 1000;
   } catch (error) {
     if (error instanceof ApiError || error instanceof ConnectionError) return false;
@@ -76,25 +105,31 @@ export async function hasLeader(client: Client, name: Exclude<KubeProgram, 'kube
 }
 
 /** @returns null when nothing is */
-function whatIsMissing(all: readonly NodeGlance[], podList: readonly Pod[], workloads: readonly ExpectedWorkload[]): string | null {
+function whatIsMissing(
+  all: readonly NodeGlance[],
+  podList: readonly Pod[],
+  workloads: readonly ExpectedWorkload[],
+): string | null {
   const ready = all.filter((node) => node.ready && !node.unschedulable).length;
-  if (ready < workerCount || all.length !== workerCount) return `${ready} of ${workerCount} nodes are ready${all.length > workerCount ? `, and ${all.length - ready} are not` : ''}`;
+  if (ready < workerCount || all.length !== workerCount)
+    return `${ready} of ${workerCount} nodes are ready${all.length > workerCount ? `, and ${all.length - ready} are not` : ""}`;
   for (const { namespace, name, pods: wanted } of workloads) {
     const own = podList.filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.app === name);
     const good = own.filter((pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined).length;
-    if (good !== wanted || own.length !== wanted) return `${good} of ${wanted} pods of ${name} are ready${own.length > good ? `, and ${own.length - good} are not` : ''}`;
+    if (good !== wanted || own.length !== wanted)
+      return `${good} of ${wanted} pods of ${name} are ready${own.length > good ? `, and ${own.length - good} are not` : ""}`;
   }
   return null;
 }
 
-const isReady = ({ status }: Pick<Pod, 'status'> | Pick<Node, 'status'>): boolean =>
-  status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') ?? false;
+const isReady = ({ status }: Pick<Pod, "status"> | Pick<Node, "status">): boolean =>
+  status?.conditions?.some(({ type, status: value }) => type === "Ready" && value === "True") ?? false;
 
 function nodeGlance(node: Node): NodeGlance {
   return {
     name: node.metadata.name,
-    zone: node.metadata.labels?.['topology.kubernetes.io/zone'] ?? '',
-    instanceId: node.spec.providerID?.split('/').at(-1) ?? null,
+    zone: node.metadata.labels?.["topology.kubernetes.io/zone"] ?? "",
+    instanceId: node.spec.providerID?.split("/").at(-1) ?? null,
     ready: isReady(node),
     unschedulable: node.spec.unschedulable === true,
   };
@@ -103,11 +138,11 @@ function nodeGlance(node: Node): NodeGlance {
 function podGlance(pod: Pod): PodGlance {
   const { metadata, spec, status } = pod;
   return {
-    namespace: metadata.namespace ?? '',
+    namespace: metadata.namespace ?? "",
     name: metadata.name,
     node: spec.nodeName ?? null,
     address: status?.podIP ?? null,
-    phase: status?.phase ?? 'Unknown',
+    phase: status?.phase ?? "Unknown",
     ready: isReady(pod),
     terminating: metadata.deletionTimestamp !== undefined,
     mirror: isMirror(pod),

@@ -1,29 +1,29 @@
 /**
- * The main program of a master machine: it keeps kube-apiserver, kube-controller-manager and kube-scheduler running, ships the
- * audit log, and is the cloud controller.
+ * The main program of a master machine: it keeps kube-apiserver, kube-controller-manager and kube-scheduler running,
+ * ships the audit log, and is the cloud controller.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { members, zones } from '../names.ts';
-import { paths } from '../world/mounts.ts';
-import { openAuditLog } from './assets/audit-log.ts';
-import { controlPlaneFiles, filePaths } from './assets/files.ts';
-import { apiServerFlags, controllerManagerFlags, schedulerFlags } from './assets/flags.ts';
-import { keepRunning, type Service } from './assets/keep-running.ts';
-import { minorOf, type KubeProgram } from './assets/programs.ts';
-import { ApiError, ConnectionError, createClient, type Client } from './client/index.ts';
-import { isGoneFromEc2, runCloudController } from './cloud-controller.ts';
-import { pause } from './kubelet/pause.ts';
-import { machineIdentity } from './machine-identity.ts';
-import { apiPort, clusterTimings, serviceCidr } from './names.ts';
-import { readSecrets } from './secrets.ts';
-import { followSwitches } from './switches.ts';
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { members, zones } from "../names.ts";
+import { paths } from "../world/mounts.ts";
+import { openAuditLog } from "./assets/audit-log.ts";
+import { controlPlaneFiles, filePaths } from "./assets/files.ts";
+import { apiServerFlags, controllerManagerFlags, schedulerFlags } from "./assets/flags.ts";
+import { keepRunning, type Service } from "./assets/keep-running.ts";
+import { minorOf, type KubeProgram } from "./assets/programs.ts";
+import { ApiError, ConnectionError, createClient, type Client } from "./client/index.ts";
+import { isGoneFromEc2, runCloudController } from "./cloud-controller.ts";
+import { pause } from "./kubelet/pause.ts";
+import { machineIdentity } from "./machine-identity.ts";
+import { apiPort, clusterTimings, serviceCidr } from "./names.ts";
+import { readSecrets } from "./secrets.ts";
+import { followSwitches } from "./switches.ts";
 
 // Only loads and compiles the program, for the machines.
-if (process.argv[2] === '--check') process.exit(0);
+if (process.argv[2] === "--check") process.exit(0);
 
-const [, , profile, version = ''] = process.argv;
-const timing = clusterTimings[profile === 'aws' ? 'aws' : 'fast'];
+const [, , profile, version = ""] = process.argv;
+const timing = clusterTimings[profile === "aws" ? "aws" : "fast"];
 const log = (line: string): void => void process.stdout.write(`${line}\n`);
 const server = `https://127.0.0.1:${apiPort}`;
 const secrets = readSecrets();
@@ -36,16 +36,18 @@ for (const [file, text] of Object.entries(controlPlaneFiles(secrets, server))) {
   writeFileSync(path, text, { mode: 0o600 });
 }
 
-function keep(name: KubeProgram, args: readonly string[], more: Pick<Service, 'output' | 'isStopped'> = {}): void {
-  log(`service: starts ${name} ${args.join(' ')}`);
-  keepRunning({ name, program: join(paths.kubeAssets, name), args, log, ...more }).catch((error: unknown) => log(`service: ${String(error)}`));
+function keep(name: KubeProgram, args: readonly string[], more: Pick<Service, "output" | "isStopped"> = {}): void {
+  log(`service: starts ${name} ${args.join(" ")}`);
+  keepRunning({ name, program: join(paths.kubeAssets, name), args, log, ...more }).catch((error: unknown) =>
+    log(`service: ${String(error)}`),
+  );
 }
 
 /** The controller manager gives up when no API server answers soon: it is started when one does. */
 async function untilReady(client: Client): Promise<void> {
   for (;;) {
     try {
-      await client.raw('GET', '/readyz');
+      await client.raw("GET", "/readyz");
       return;
     } catch (error) {
       if (!(error instanceof ApiError || error instanceof ConnectionError)) throw error;
@@ -54,16 +56,26 @@ async function untilReady(client: Client): Promise<void> {
   }
 }
 
-const audit = openAuditLog({ folder: paths.audit, name: hostname.split('.')[0]!, log });
-// One member per zone, different for each master: an API server opens a connection per resource to each member that it knows.
+const audit = openAuditLog({ folder: paths.audit, name: hostname.split(".")[0]!, log });
+// One member per zone, different for each master: an API server opens a connection per resource to each member that it
+// knows.
 const turn = zones.findIndex(({ name }) => name === zone);
 const etcd = zones.map((each) => members.filter((member) => member.zone.name === each.name)[turn]!.clientUrl);
-keep('kube-apiserver', apiServerFlags({ ...timing, minor: minorOf(version), etcd, address, port: apiPort, serviceCidr }), {
-  output: (event) => void (switches.isOn('audit-lost') || audit(event)),
+keep(
+  "kube-apiserver",
+  apiServerFlags({ ...timing, minor: minorOf(version), etcd, address, port: apiPort, serviceCidr }),
+  {
+    output: (event) => void (switches.isOn("audit-lost") || audit(event)),
+  },
+);
+const client = createClient({
+  server,
+  token: secrets.tokens.cloud,
+  ca: secrets.ca,
+  userAgent: "cloud-controller-manager",
 });
-const client = createClient({ server, token: secrets.tokens.cloud, ca: secrets.ca, userAgent: 'cloud-controller-manager' });
 await untilReady(client);
 log(`service: kube-apiserver is ready on ${address}:${apiPort}`);
-keep('kube-controller-manager', controllerManagerFlags(timing));
-keep('kube-scheduler', schedulerFlags(timing), { isStopped: () => switches.isOn('no-reschedule') });
+keep("kube-controller-manager", controllerManagerFlags(timing));
+keep("kube-scheduler", schedulerFlags(timing), { isStopped: () => switches.isOn("no-reschedule") });
 await runCloudController({ client, timing, isGone: isGoneFromEc2(region), log: (line) => log(`cloud: ${line}`) });

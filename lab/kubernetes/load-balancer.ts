@@ -1,5 +1,5 @@
-import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
 
 /** A load balancer for TCP, like AWS's: it knows which targets answer, and drops those that don't. */
 export interface LoadBalancer {
@@ -35,7 +35,15 @@ interface Target {
 }
 
 /** Listens and forwards bytes. A connection whose target is unhealthy or gone is closed, so that the client notices. */
-export async function startLoadBalancer({ host, port, targetPort, targets, checkEveryMs, isReady, relay }: LoadBalancerOptions): Promise<LoadBalancer> {
+export async function startLoadBalancer({
+  host,
+  port,
+  targetPort,
+  targets,
+  checkEveryMs,
+  isReady,
+  relay,
+}: LoadBalancerOptions): Promise<LoadBalancer> {
   const known = new Map<string, Target>();
   let next = 0;
 
@@ -46,11 +54,11 @@ export async function startLoadBalancer({ host, port, targetPort, targets, check
         socket.destroy();
         resolve(undefined);
       };
-      socket.once('error', refuse);
-      socket.once('timeout', refuse);
-      socket.once('connect', () => {
-        socket.off('error', refuse);
-        socket.off('timeout', refuse);
+      socket.once("error", refuse);
+      socket.once("timeout", refuse);
+      socket.once("connect", () => {
+        socket.off("error", refuse);
+        socket.off("timeout", refuse);
         socket.setTimeout(0);
         resolve(socket);
       });
@@ -62,7 +70,7 @@ export async function startLoadBalancer({ host, port, targetPort, targets, check
 
   async function check(address: string, target: Target): Promise<void> {
     const socket = await open(address);
-    socket?.on('error', () => {}).destroy();
+    socket?.on("error", () => {}).destroy();
     const answers = socket !== undefined && (target.healthy || (await isReady(address)));
     target.failures = answers ? 0 : target.failures + 1;
     if (answers) target.healthy = true;
@@ -78,13 +86,19 @@ export async function startLoadBalancer({ host, port, targetPort, targets, check
       known.delete(address);
       drop(target);
     }
-    for (const address of registered) if (!known.has(address)) known.set(address, { healthy: false, failures: 0, connections: new Set() });
-    await Promise.all([...known].map(([address, target]) => (target.checking ??= check(address, target).finally(() => (target.checking = undefined)))));
+    for (const address of registered)
+      if (!known.has(address)) known.set(address, { healthy: false, failures: 0, connections: new Set() });
+    await Promise.all(
+      [...known].map(
+        ([address, target]) =>
+          (target.checking ??= check(address, target).finally(() => (target.checking = undefined))),
+      ),
+    );
   }
 
   /** Healthy targets in turn. */
   async function forward(client: Socket): Promise<void> {
-    client.on('error', () => client.destroy());
+    client.on("error", () => client.destroy());
     const candidates = [...known].filter(([, target]) => target.healthy);
     next++;
     for (let tried = 0; tried < candidates.length && !client.destroyed; tried++) {
@@ -93,8 +107,8 @@ export async function startLoadBalancer({ host, port, targetPort, targets, check
       if (!server) continue;
       if (client.destroyed) return void server.destroy();
       target.connections.add(client);
-      server.on('error', () => client.destroy());
-      client.on('close', () => {
+      server.on("error", () => client.destroy());
+      client.on("close", () => {
         target.connections.delete(client);
         server.destroy();
       });
@@ -109,7 +123,7 @@ export async function startLoadBalancer({ host, port, targetPort, targets, check
     forward(client).catch(() => client.destroy());
   });
   listener.listen(port, host);
-  await once(listener, 'listening');
+  await once(listener, "listening");
   const checking = setInterval(() => void look(), checkEveryMs);
   await look();
   return {

@@ -1,5 +1,5 @@
-import { instanceMetadata } from '../instance-metadata.ts';
-import { pause } from './kubelet/pause.ts';
+import { instanceMetadata } from "../instance-metadata.ts";
+import { pause } from "./kubelet/pause.ts";
 
 const retryMs = 500;
 
@@ -23,5 +23,10 @@ export async function machineIdentity(log: (line: string) => void): Promise<Mach
       }
     }
   };
-  return { address: await patiently('local-ipv4'), hostname: await patiently('local-hostname'), zone: await patiently('placement/availability-zone'), region: await patiently('placement/region') };
+  return {
+    address: await patiently("local-ipv4"),
+    hostname: await patiently("local-hostname"),
+    zone: await patiently("placement/availability-zone"),
+    region: await patiently("placement/region"),
+  };
 }

@@ -1,44 +1,45 @@
 /** What the lab's Kubernetes is called, its addresses, and its timings. */
-import type { Timing } from '../hypervisor.ts';
-import { region } from '../names.ts';
+import type { Timing } from "../hypervisor.ts";
+import { region } from "../names.ts";
 
 export const clusterDomain = `k8s.${region}.i.lab.example.com`;
 
 /** The one address of the API: a load balancer in front of the masters. */
 export const apiHost = `api.${clusterDomain}`;
-export const apiAddress = '10.200.0.20';
+export const apiAddress = "10.200.0.20";
 export const apiPort = 6443;
 export const apiUrl = `https://${apiHost}:${apiPort}`;
 
 /**
  * Where a kubelet serves logs (`/containerLogs/<namespace>/<pod>/<container>`) and exec (`/exec/…`, WebSocket
- * v5.channel.k8s.io and v4), over HTTPS with a certificate that isn't issued for it: callers don't check it, and need no token.
+ * v5.channel.k8s.io and v4), over HTTPS with a certificate that isn't issued for it: callers don't check it, and need
+ * no token.
  */
 export const kubeletPort = 10_250;
 
 /** ClusterIPs are allocated from here and routed nowhere. */
-export const serviceCidr = '172.20.0.0/16';
+export const serviceCidr = "172.20.0.0/16";
 
 /** Auto Scaling Groups, and the `Name` tags of their instances. */
 export const masterGroup = `master.${clusterDomain}`;
 export const workerGroup = `worker.${clusterDomain}`;
 export const masterCount = 3;
 export const workerCount = 6;
-export const masterType = 'm4.large';
+export const masterType = "m4.large";
 /** One interface of this type has up to 30 addresses: 29 pods. */
-export const workerType = 'm4.4xlarge';
+export const workerType = "m4.4xlarge";
 
-export const leaseNamespace = 'kube-node-lease';
+export const leaseNamespace = "kube-node-lease";
 
 /** The users of the cluster's own parts. Their tokens are generated afresh for each lab. */
 export const users = {
   /** What the kubeconfig of `lab exec` and of drills holds. */
-  admin: { name: 'lab-admin', groups: ['system:masters'] },
-  controllers: { name: 'system:kube-controller-manager', groups: ['system:masters'] },
-  scheduler: { name: 'system:kube-scheduler', groups: ['system:masters'] },
+  admin: { name: "lab-admin", groups: ["system:masters"] },
+  controllers: { name: "system:kube-controller-manager", groups: ["system:masters"] },
+  scheduler: { name: "system:kube-scheduler", groups: ["system:masters"] },
   /** All kubelets share one token: names of nodes aren't known before their instances are. */
-  kubelet: { name: 'system:node:worker', groups: ['system:nodes', 'system:masters'] },
-  cloud: { name: 'system:cloud-controller-manager', groups: ['system:masters'] },
+  kubelet: { name: "system:node:worker", groups: ["system:nodes", "system:masters"] },
+  cloud: { name: "system:cloud-controller-manager", groups: ["system:masters"] },
 } as const;
 export type ClusterUser = keyof typeof users;
 
@@ -54,11 +55,17 @@ export interface ClusterTiming {
   readonly monitorPeriodMs: number;
   /** The interval between evictions of two nodes in one zone. */
   readonly evictionSpacingMs: number;
-  /** How controller managers and schedulers elect their leaders. One that is cut off gives up before nodes could seem silent to it. */
+  /**
+   * How controller managers and schedulers elect their leaders. One that is cut off gives up before nodes could seem
+   * silent to it.
+   */
   readonly election: { readonly leaseMs: number; readonly renewDeadlineMs: number; readonly retryMs: number };
   /** How often the cloud is asked about nodes that are not ready. */
   readonly cloudPeriodMs: number;
-  /** Whether the cloud controller deletes a node's pods with it. Kubernetes takes 40 to 60 s for that, and has no flag for it. */
+  /**
+   * Whether the cloud controller deletes a node's pods with it. Kubernetes takes 40 to 60 s for that, and has no flag
+   * for it.
+   */
   readonly collectsPods: boolean;
   /** How long pods stay on a Node that is not ready or unreachable, unless they set their own toleration. */
   readonly defaultTolerationSeconds: number;
@@ -70,7 +77,7 @@ export interface ClusterTiming {
 }
 
 /** Any faster, and a busy computer marks nodes as lost: their pods start again elsewhere, which keeps it busy. */
-export const clusterTimings: Readonly<Record<Timing['name'], ClusterTiming>> = {
+export const clusterTimings: Readonly<Record<Timing["name"], ClusterTiming>> = {
   fast: {
     leaseRenewMs: 2_000,
     leaseDurationSeconds: 10,
@@ -104,25 +111,32 @@ export const clusterTimings: Readonly<Record<Timing['name'], ClusterTiming>> = {
 };
 
 /** The proxies of the specimen. */
-export const mesh = { namespace: 'mesh', proxy: 'linkerd', proxyPort: 4140, adminPort: 9990 } as const;
+export const mesh = { namespace: "mesh", proxy: "linkerd", proxyPort: 4140, adminPort: 9990 } as const;
 
 /** The services of the specimen. */
 export const bank = {
-  namespace: 'bank',
+  namespace: "bank",
   port: 8080,
-  gateway: 'api-gateway',
-  replicas: { 'api-gateway': 3, accounts: 3, cards: 2, pots: 2, feed: 2, payments: 3 },
+  gateway: "api-gateway",
+  replicas: { "api-gateway": 3, accounts: 3, cards: 2, pots: 2, feed: 2, payments: 3 },
 } as const;
 
 /** The brokers of the specimen's events. */
-export const brokers = { namespace: 'events', name: 'nats', replicas: 3, clientPort: 4222, routePort: 6222, monitorPort: 8222 } as const;
+export const brokers = {
+  namespace: "events",
+  name: "nats",
+  replicas: 3,
+  clientPort: 4222,
+  routePort: 6222,
+  monitorPort: 8222,
+} as const;
 
 /** The services that do nothing but consume events. */
 export const consumers = { ledger: 2, notifications: 2 } as const;
 
 /** The specimen workloads that a cluster begins with. */
 export const shop = {
-  namespace: 'shop',
-  web: { name: 'web', replicas: 6, minAvailable: 4, image: 'lab/web', port: 8080 },
-  agent: { name: 'agent', image: 'lab/web', port: 8081 },
+  namespace: "shop",
+  web: { name: "web", replicas: 6, minAvailable: 4, image: "lab/web", port: 8080 },
+  agent: { name: "agent", image: "lab/web", port: 8081 },
 } as const;

@@ -1,6 +1,6 @@
 /**
- * The objects of the Kubernetes API as far as the lab's own parts read or write them. What isn't named here is still there
- * at run time: objects are kept and sent back whole.
+ * The objects of the Kubernetes API as far as the lab's own parts read or write them. What isn't named here is still
+ * there at run time: objects are kept and sent back whole.
  */
 
 /** Where an object is found: its name, and its namespace unless its kind has none. */
@@ -42,11 +42,13 @@ export interface KubeObject {
 }
 
 /** An object to be created: the server makes a name from `generateName`. */
-export type Draft<T extends KubeObject> = Omit<T, 'metadata'> & { metadata: Omit<ObjectMeta, 'name'> & { name?: string } };
+export type Draft<T extends KubeObject> = Omit<T, "metadata"> & {
+  metadata: Omit<ObjectMeta, "name"> & { name?: string };
+};
 
 export interface LabelSelectorRequirement {
   key: string;
-  operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
+  operator: "In" | "NotIn" | "Exists" | "DoesNotExist";
   values?: string[];
 }
 
@@ -58,7 +60,7 @@ export interface LabelSelector {
 /** A condition in a status; its time fields differ by kind. */
 export interface Condition {
   type: string;
-  status: 'True' | 'False' | 'Unknown';
+  status: "True" | "False" | "Unknown";
   reason?: string;
   message?: string;
   observedGeneration?: number;
@@ -81,7 +83,13 @@ export interface ResourceRequirements {
 }
 
 export interface Probe {
-  httpGet?: { path?: string; port: number | string; scheme?: string; host?: string; httpHeaders?: { name: string; value: string }[] };
+  httpGet?: {
+    path?: string;
+    port: number | string;
+    scheme?: string;
+    host?: string;
+    httpHeaders?: { name: string; value: string }[];
+  };
   tcpSocket?: { port: number | string; host?: string };
   exec?: { command?: string[] };
   initialDelaySeconds?: number;
@@ -135,7 +143,7 @@ export interface Taint {
 export interface TopologySpreadConstraint {
   maxSkew: number;
   topologyKey: string;
-  whenUnsatisfiable: 'DoNotSchedule' | 'ScheduleAnyway';
+  whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
   labelSelector?: LabelSelector;
   minDomains?: number;
 }
@@ -164,7 +172,15 @@ export interface PodSpec {
 export interface ContainerState {
   waiting?: { reason?: string; message?: string };
   running?: { startedAt?: string };
-  terminated?: { exitCode: number; signal?: number; reason?: string; message?: string; startedAt?: string; finishedAt?: string; containerID?: string };
+  terminated?: {
+    exitCode: number;
+    signal?: number;
+    reason?: string;
+    message?: string;
+    startedAt?: string;
+    finishedAt?: string;
+    containerID?: string;
+  };
 }
 
 export interface ContainerStatus {
@@ -183,7 +199,7 @@ export interface ContainerStatus {
   resources?: ResourceRequirements;
 }
 
-export type PodPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';
+export type PodPhase = "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";
 
 export interface PodStatus {
   phase?: PodPhase;
@@ -237,15 +253,23 @@ export interface Lease extends KubeObject {
 
 export interface Namespace extends KubeObject {
   spec?: { finalizers?: string[] };
-  status?: { phase?: 'Active' | 'Terminating'; conditions?: Condition[] };
+  status?: { phase?: "Active" | "Terminating"; conditions?: Condition[] };
 }
 
 /** An Event of core/v1. */
 export interface KubeEvent extends KubeObject {
-  involvedObject: { kind: string; namespace?: string; name: string; uid?: string; apiVersion?: string; resourceVersion?: string; fieldPath?: string };
+  involvedObject: {
+    kind: string;
+    namespace?: string;
+    name: string;
+    uid?: string;
+    apiVersion?: string;
+    resourceVersion?: string;
+    fieldPath?: string;
+  };
   reason: string;
   message: string;
-  type: 'Normal' | 'Warning';
+  type: "Normal" | "Warning";
   source?: { component?: string; host?: string };
   firstTimestamp?: string | null;
   lastTimestamp?: string | null;

@@ -1,11 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { paths } from '../world/mounts.ts';
-import type { ClusterUser } from './names.ts';
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { paths } from "../world/mounts.ts";
+import type { ClusterUser } from "./names.ts";
 
 /**
- * What the machines of a cluster must know and nobody else: made by the world at its start, and bound into each machine, as
- * an operator would hand it out through a bucket of secrets. It is gone with the lab.
+ * What the machines of a cluster must know and nobody else: made by the world at its start, and bound into each
+ * machine, as an operator would hand it out through a bucket of secrets. It is gone with the lab.
  */
 export interface ClusterSecrets {
   /** PEM. */
@@ -19,7 +19,7 @@ export interface ClusterSecrets {
   readonly serviceAccountKeys: { readonly privateKey: string; readonly publicKey: string };
 }
 
-export const secretsFolder = join(paths.tools, 'kubernetes');
-export const secretsFile = join(secretsFolder, 'secrets.json');
+export const secretsFolder = join(paths.tools, "kubernetes");
+export const secretsFile = join(secretsFolder, "secrets.json");
 
-export const readSecrets = (): ClusterSecrets => JSON.parse(readFileSync(secretsFile, 'utf8')) as ClusterSecrets;
+export const readSecrets = (): ClusterSecrets => JSON.parse(readFileSync(secretsFile, "utf8")) as ClusterSecrets;

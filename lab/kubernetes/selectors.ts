@@ -1,11 +1,14 @@
-import type { LabelSelector, LabelSelectorRequirement } from './objects.ts';
+import type { LabelSelector, LabelSelectorRequirement } from "./objects.ts";
 
 type Labels = Readonly<Record<string, string>> | undefined;
 
 /** Whether labels match a selector. No selector matches nothing, an empty one matches everything. */
 export function matchesSelector(selector: LabelSelector | undefined, labels: Labels): boolean {
   if (!selector) return false;
-  return matchesLabels(selector.matchLabels ?? {}, labels) && (selector.matchExpressions ?? []).every((each) => matchesRequirement(each, labels));
+  return (
+    matchesLabels(selector.matchLabels ?? {}, labels) &&
+    (selector.matchExpressions ?? []).every((each) => matchesRequirement(each, labels))
+  );
 }
 
 /** Whether all of `wanted` are among the labels. */
@@ -17,13 +20,13 @@ function matchesLabels(wanted: Readonly<Record<string, string>>, labels: Labels)
 function matchesRequirement({ key, operator, values = [] }: LabelSelectorRequirement, labels: Labels): boolean {
   const value = labels && Object.hasOwn(labels, key) ? labels[key] : undefined;
   switch (operator) {
-    case 'In':
+    case "In":
       return value !== undefined && values.includes(value);
-    case 'NotIn':
+    case "NotIn":
       return value === undefined || !values.includes(value);
-    case 'Exists':
+    case "Exists":
       return value !== undefined;
-    case 'DoesNotExist':
+    case "DoesNotExist":
       return value === undefined;
   }
 }

@@ -1,6 +1,6 @@
-import { request } from 'node:http';
-import { metadataAddress } from '../names.ts';
-import { pause } from './kubelet/pause.ts';
+import { request } from "node:http";
+import { metadataAddress } from "../names.ts";
+import { pause } from "./kubelet/pause.ts";
 
 /** The lab's sabotage switches, as far as they concern a Kubernetes machine. */
 export interface Switches {
@@ -11,11 +11,11 @@ export interface Switches {
 const retryMs = 1_000;
 
 /** Where a machine asks for them: at the metadata service, which no network rule can block. */
-export const switchesPath = '/lab/sabotage';
+export const switchesPath = "/lab/sabotage";
 
 /**
- * Follows the lab's switches: the world writes a line with the names of all that are on, now and at each change. Out of band
- * of everything that is under test. While the world is unreachable, the last known state applies.
+ * Follows the lab's switches: the world writes a line with the names of all that are on, now and at each change. Out of
+ * band of everything that is under test. While the world is unreachable, the last known state applies.
  */
 export function followSwitches(log: (line: string) => void): Switches {
   const closing = new AbortController();
@@ -23,18 +23,21 @@ export function followSwitches(log: (line: string) => void): Switches {
 
   const follow = (): Promise<void> =>
     new Promise((resolve, reject) => {
-      const call = request({ host: metadataAddress, path: switchesPath, agent: false, signal: closing.signal }, (response) => {
-        let pending = '';
-        response.setEncoding('utf8').on('data', (text: string) => {
-          const lines = (pending + text).split('\n');
-          pending = lines.pop() ?? '';
-          const last = lines.at(-1);
-          if (last !== undefined) on = new Set(JSON.parse(last) as string[]);
-        });
-        response.on('end', resolve);
-        response.on('error', reject);
-      });
-      call.on('error', reject);
+      const call = request(
+        { host: metadataAddress, path: switchesPath, agent: false, signal: closing.signal },
+        (response) => {
+          let pending = "";
+          response.setEncoding("utf8").on("data", (text: string) => {
+            const lines = (pending + text).split("\n");
+            pending = lines.pop() ?? "";
+            const last = lines.at(-1);
+            if (last !== undefined) on = new Set(JSON.parse(last) as string[]);
+          });
+          response.on("end", resolve);
+          response.on("error", reject);
+        },
+      );
+      call.on("error", reject);
       call.end();
     });
   const run = async (): Promise<void> => {

@@ -1,11 +1,17 @@
-import { defineResource } from './client/index.ts';
-import type { KubeObject, PodTemplate } from './objects.ts';
+import { defineResource } from "./client/index.ts";
+import type { KubeObject, PodTemplate } from "./objects.ts";
 
 /** Workloads and Services, as far as the lab reads them. */
 
 export interface Deployment extends KubeObject {
   spec: { replicas?: number; template: PodTemplate };
-  status?: { observedGeneration?: number; replicas?: number; updatedReplicas?: number; readyReplicas?: number; availableReplicas?: number };
+  status?: {
+    observedGeneration?: number;
+    replicas?: number;
+    updatedReplicas?: number;
+    readyReplicas?: number;
+    availableReplicas?: number;
+  };
 }
 
 export interface EndpointAddress {
@@ -40,7 +46,7 @@ export interface EndpointSlice extends KubeObject {
   ports: { name: string; protocol: string; port: number }[] | null;
 }
 
-export const deployments = defineResource<Deployment>('apps/v1', 'Deployment', 'deployments');
-export const statefulSets = defineResource('apps/v1', 'StatefulSet', 'statefulsets');
-export const endpoints = defineResource<Endpoints>('v1', 'Endpoints', 'endpoints');
-export const endpointSlices = defineResource<EndpointSlice>('discovery.k8s.io/v1', 'EndpointSlice', 'endpointslices');
+export const deployments = defineResource<Deployment>("apps/v1", "Deployment", "deployments");
+export const statefulSets = defineResource("apps/v1", "StatefulSet", "statefulsets");
+export const endpoints = defineResource<Endpoints>("v1", "Endpoints", "endpoints");
+export const endpointSlices = defineResource<EndpointSlice>("discovery.k8s.io/v1", "EndpointSlice", "endpointslices");

@@ -1,7 +1,7 @@
-import { defineResource, namespaces, services, type Resource } from './client/index.ts';
-import { shop, workerCount } from './names.ts';
-import type { KubeObject } from './objects.ts';
-import { statefulSets } from './workload-objects.ts';
+import { defineResource, namespaces, services, type Resource } from "./client/index.ts";
+import { shop, workerCount } from "./names.ts";
+import type { KubeObject } from "./objects.ts";
+import { statefulSets } from "./workload-objects.ts";
 
 /** A specimen object, and its resource type. */
 export interface Specimen {
@@ -9,19 +9,19 @@ export interface Specimen {
   readonly object: KubeObject & Readonly<Record<string, unknown>>;
 }
 
-export const deployments = defineResource<KubeObject>('apps/v1', 'Deployment', 'deployments');
-export const daemonSets = defineResource<KubeObject>('apps/v1', 'DaemonSet', 'daemonsets');
-export const disruptionBudgets = defineResource<KubeObject>('policy/v1', 'PodDisruptionBudget', 'poddisruptionbudgets');
+export const deployments = defineResource<KubeObject>("apps/v1", "Deployment", "deployments");
+export const daemonSets = defineResource<KubeObject>("apps/v1", "DaemonSet", "daemonsets");
+export const disruptionBudgets = defineResource<KubeObject>("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 
 const { namespace, web, agent } = shop;
 
 /** Lets each pod identify itself in its responses. */
 const env = (port: number) => [
-  { name: 'PORT', value: String(port) },
+  { name: "PORT", value: String(port) },
   ...[
-    ['POD_NAME', 'metadata.name'],
-    ['NODE_NAME', 'spec.nodeName'],
-    ['ZONE', "metadata.labels['topology.kubernetes.io/zone']"],
+    ["POD_NAME", "metadata.name"],
+    ["NODE_NAME", "spec.nodeName"],
+    ["ZONE", "metadata.labels['topology.kubernetes.io/zone']"],
   ].map(([name, fieldPath]) => ({ name, valueFrom: { fieldRef: { fieldPath } } })),
 ];
 
@@ -29,22 +29,27 @@ const container = (name: string, image: string, port: number) => ({
   name,
   image,
   env: env(port),
-  ports: [{ name: 'http', containerPort: port }],
-  readinessProbe: { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 2 },
-  resources: { requests: { cpu: '50m', memory: '32Mi' } },
+  ports: [{ name: "http", containerPort: port }],
+  readinessProbe: {
+    httpGet: { path: "/healthz", port: "http" },
+    periodSeconds: 1,
+    timeoutSeconds: 1,
+    failureThreshold: 2,
+  },
+  resources: { requests: { cpu: "50m", memory: "32Mi" } },
 });
 
 const service = (name: string, port: number): Specimen => ({
   resource: services,
   object: {
     metadata: { name, namespace, labels: { app: name } },
-    spec: { selector: { app: name }, ports: [{ name: 'http', port: 80, targetPort: port, protocol: 'TCP' }] },
+    spec: { selector: { app: name }, ports: [{ name: "http", port: 80, targetPort: port, protocol: "TCP" }] },
   },
 });
 
 /**
- * What a cluster has from the start: a service of six pods spread over the zones, of which four must stay, and a daemon on
- * each worker. In the order in which they are made.
+ * What a cluster has from the start: a service of six pods spread over the zones, of which four must stay, and a daemon
+ * on each worker. In the order in which they are made.
  */
 export const specimens: readonly Specimen[] = [
   { resource: namespaces, object: { metadata: { name: namespace } } },
@@ -72,8 +77,8 @@ export const specimens: readonly Specimen[] = [
             topologySpreadConstraints: [
               {
                 maxSkew: 1,
-                topologyKey: 'topology.kubernetes.io/zone',
-                whenUnsatisfiable: 'ScheduleAnyway',
+                topologyKey: "topology.kubernetes.io/zone",
+                whenUnsatisfiable: "ScheduleAnyway",
                 labelSelector: { matchLabels: { app: web.name } },
               },
             ],
@@ -104,14 +109,20 @@ export interface ExpectedWorkload {
   readonly pods: number;
 }
 
-/** The workloads among these objects: as many pods as a Deployment or a StatefulSet says, and one of a daemon on each worker. */
+/**
+ * The workloads among these objects: as many pods as a Deployment or a StatefulSet says, and one of a daemon on each
+ * worker.
+ */
 export function workloadsIn(objects: readonly Specimen[]): ExpectedWorkload[] {
   return objects.flatMap(({ resource, object: { metadata, spec } }) => {
-    const { name, namespace = '' } = metadata;
+    const { name, namespace = "" } = metadata;
     if (resource === daemonSets) return [{ namespace, name, pods: workerCount }];
-    return resource === deployments || resource === statefulSets ? [{ namespace, name, pods: (spec as { replicas: number }).replicas }] : [];
+    return resource === deployments || resource === statefulSets
+      ? [{ namespace, name, pods: (spec as { replicas: number }).replicas }]
+      : [];
   });
 }
 
 /** The namespaces that these objects are in. */
-export const namespacesIn = (objects: readonly Specimen[]): string[] => objects.flatMap(({ resource, object }) => (resource === namespaces ? [object.metadata.name] : []));
+export const namespacesIn = (objects: readonly Specimen[]): string[] =>
+  objects.flatMap(({ resource, object }) => (resource === namespaces ? [object.metadata.name] : []));

@@ -1,7 +1,15 @@
-import { once } from 'node:events';
-import { connect as connectHttp2, constants, createServer as createHttp2Server, type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { framesIn, hasEvents } from './grpc-frames.ts';
+import { once } from "node:events";
+import {
+  connect as connectHttp2,
+  constants,
+  createServer as createHttp2Server,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from "node:http2";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
+import { framesIn, hasEvents } from "./grpc-frames.ts";
 
 export interface EtcdLayerOptions {
   readonly host: string;
@@ -23,8 +31,8 @@ export interface EtcdLayer {
   close(): void;
 }
 
-const preface = 'PRI * HTTP/2.0';
-const paths = { range: '/etcdserverpb.KV/Range', watch: '/etcdserverpb.Watch/Watch' } as const;
+const preface = "PRI * HTTP/2.0";
+const paths = { range: "/etcdserverpb.KV/Range", watch: "/etcdserverpb.Watch/Watch" } as const;
 /** A response to the same request from this long ago is replayed. */
 const pastMs = 500;
 /** How many requests are remembered, and how many responses for each. */
@@ -33,8 +41,8 @@ const remembered = { questions: 500, answers: 40 };
 const leaveOutEvery = 7;
 
 /**
- * A layer in front of one member of etcd, as a proxy that somebody has put there: it forwards everything, and lies where it is
- * told to. HTTP/1, such as health checks, passes through as it is.
+ * A layer in front of one member of etcd, as a proxy that somebody has put there: it forwards everything, and lies
+ * where it is told to. HTTP/1, such as health checks, passes through as it is.
  */
 export async function startEtcdLayer({ host, port, target, lies }: EtcdLayerOptions): Promise<EtcdLayer> {
   const sockets = new Set<Socket>();
@@ -42,34 +50,34 @@ export async function startEtcdLayer({ host, port, target, lies }: EtcdLayerOpti
   const grpc = createHttp2Server();
   let told = 0;
   const isLeftOut = (): boolean => (told += 1) % leaveOutEvery === 0;
-  grpc.on('session', (session) => {
+  grpc.on("session", (session) => {
     const upstream = connectHttp2(`http://${target.host}:${target.port}`);
-    upstream.on('error', () => session.destroy());
-    upstream.on('close', () => session.destroy());
-    session.on('error', () => upstream.destroy());
-    session.on('close', () => upstream.destroy());
-    session.on('stream', (stream, headers) => {
-      if (lies.staleReads && headers[':path'] === paths.range) answerFromPast(stream, headers, upstream, past);
-      else handOn(stream, headers, upstream, lies.watchGap && headers[':path'] === paths.watch ? isLeftOut : undefined);
+    upstream.on("error", () => session.destroy());
+    upstream.on("close", () => session.destroy());
+    session.on("error", () => upstream.destroy());
+    session.on("close", () => upstream.destroy());
+    session.on("stream", (stream, headers) => {
+      if (lies.staleReads && headers[":path"] === paths.range) answerFromPast(stream, headers, upstream, past);
+      else handOn(stream, headers, upstream, lies.watchGap && headers[":path"] === paths.watch ? isLeftOut : undefined);
     });
   });
-  grpc.listen(0, '127.0.0.1');
-  await once(grpc, 'listening');
-  const behind = { host: '127.0.0.1', port: (grpc.address() as AddressInfo).port };
+  grpc.listen(0, "127.0.0.1");
+  await once(grpc, "listening");
+  const behind = { host: "127.0.0.1", port: (grpc.address() as AddressInfo).port };
 
   const front = createServer((socket) => {
     keep(sockets, socket);
-    socket.once('data', (first: Buffer) => {
-      const there = connect(first.toString('latin1').startsWith(preface) ? behind : target);
+    socket.once("data", (first: Buffer) => {
+      const there = connect(first.toString("latin1").startsWith(preface) ? behind : target);
       keep(sockets, there);
       there.write(first);
       socket.pipe(there).pipe(socket);
-      socket.on('close', () => there.destroy());
-      there.on('close', () => socket.destroy());
+      socket.on("close", () => there.destroy());
+      there.on("close", () => socket.destroy());
     });
   });
   front.listen(port, host);
-  await once(front, 'listening');
+  await once(front, "listening");
   return {
     port: (front.address() as AddressInfo).port,
     close() {
@@ -83,12 +91,17 @@ export async function startEtcdLayer({ host, port, target, lies }: EtcdLayerOpti
 function keep(sockets: Set<Socket>, socket: Socket): void {
   sockets.add(socket);
   // How a connection breaks is seen by its other end.
-  socket.on('error', () => socket.destroy());
-  socket.on('close', () => sockets.delete(socket));
+  socket.on("error", () => socket.destroy());
+  socket.on("close", () => sockets.delete(socket));
 }
 
 /** @param isLeftOut called for each message with events; if omitted, all are forwarded */
-function handOn(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, upstream: ClientHttp2Session, isLeftOut: (() => boolean) | undefined): void {
+function handOn(
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  upstream: ClientHttp2Session,
+  isLeftOut: (() => boolean) | undefined,
+): void {
   const there = upstream.request(headers);
   tie(stream, there);
   stream.pipe(there);
@@ -97,12 +110,17 @@ function handOn(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, upstrea
 
 /** When one side closes, so does the other. */
 function tie(stream: ServerHttp2Stream, there: ClientHttp2Stream): void {
-  stream.on('error', () => there.close(constants.NGHTTP2_CANCEL));
-  stream.on('close', () => there.close(constants.NGHTTP2_CANCEL));
-  there.on('error', () => stream.close(there.rstCode || constants.NGHTTP2_INTERNAL_ERROR));
+  stream.on("error", () => there.close(constants.NGHTTP2_CANCEL));
+  stream.on("close", () => there.close(constants.NGHTTP2_CANCEL));
+  there.on("error", () => stream.close(there.rstCode || constants.NGHTTP2_INTERNAL_ERROR));
 }
 
-function handBack(stream: ServerHttp2Stream, there: ClientHttp2Stream, isLeftOut?: () => boolean, onWhole?: (body: Buffer) => Buffer): void {
+function handBack(
+  stream: ServerHttp2Stream,
+  there: ClientHttp2Stream,
+  isLeftOut?: () => boolean,
+  onWhole?: (body: Buffer) => Buffer,
+): void {
   let trailers: IncomingHttpHeaders | undefined;
   let wanted = false;
   let rest: Buffer = Buffer.alloc(0);
@@ -110,21 +128,21 @@ function handBack(stream: ServerHttp2Stream, there: ClientHttp2Stream, isLeftOut
   const sendTrailers = (): void => {
     if (wanted && trailers && !stream.closed) stream.sendTrailers(plain(trailers));
   };
-  stream.on('wantTrailers', () => {
+  stream.on("wantTrailers", () => {
     wanted = true;
     sendTrailers();
   });
-  there.on('response', (fields, flags) => {
+  there.on("response", (fields, flags) => {
     if (stream.closed) return;
     // An error may come alone, in the first and only headers.
     const isAll = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
     stream.respond(plain(fields), isAll ? { endStream: true } : { waitForTrailers: true });
   });
-  there.on('trailers', (fields) => {
+  there.on("trailers", (fields) => {
     trailers = fields;
     sendTrailers();
   });
-  there.on('data', (chunk: Buffer) => {
+  there.on("data", (chunk: Buffer) => {
     if (stream.closed) return;
     if (onWhole) return void whole.push(chunk);
     if (!isLeftOut) return void stream.write(chunk);
@@ -132,7 +150,7 @@ function handBack(stream: ServerHttp2Stream, there: ClientHttp2Stream, isLeftOut
     rest = left;
     for (const frame of frames) if (!hasEvents(frame) || !isLeftOut()) stream.write(frame);
   });
-  there.on('end', () => {
+  there.on("end", () => {
     if (stream.closed || !stream.headersSent || stream.writableEnded) return;
     if (onWhole && whole.length > 0) stream.write(onWhole(Buffer.concat(whole)));
     stream.end();
@@ -140,18 +158,25 @@ function handBack(stream: ServerHttp2Stream, there: ClientHttp2Stream, isLeftOut
 }
 
 /** Replays an earlier response to the same request, if there is one; the member still gets the request. */
-function answerFromPast(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, upstream: ClientHttp2Session, past: Past): void {
+function answerFromPast(
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  upstream: ClientHttp2Session,
+  past: Past,
+): void {
   const there = upstream.request(headers);
   tie(stream, there);
   const question: Buffer[] = [];
-  stream.on('data', (chunk: Buffer) => question.push(chunk));
-  stream.on('end', () => there.end(Buffer.concat(question)));
-  handBack(stream, there, undefined, (answer) => past.instead(Buffer.concat(question).toString('base64'), answer));
+  stream.on("data", (chunk: Buffer) => question.push(chunk));
+  stream.on("end", () => there.end(Buffer.concat(question)));
+  handBack(stream, there, undefined, (answer) => past.instead(Buffer.concat(question).toString("base64"), answer));
 }
 
 /** Fields as they came, without HTTP/2's pseudo-headers, except the status. */
 function plain(fields: IncomingHttpHeaders): Record<string, string | string[] | number> {
-  return Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, string | string[]] => entry[1] !== undefined));
+  return Object.fromEntries(
+    Object.entries(fields).filter((entry): entry is [string, string | string[]] => entry[1] !== undefined),
+  );
 }
 
 /** What was answered before. */

@@ -1,6 +1,6 @@
-import type { MachineSpec } from '../hypervisor.ts';
-import { harnessAddress, networkOf } from '../names.ts';
-import { ip } from '../world/commands.ts';
+import type { MachineSpec } from "../hypervisor.ts";
+import { harnessAddress, networkOf } from "../names.ts";
+import { ip } from "../world/commands.ts";
 
 /** The router's routes to the machines' secondary addresses. */
 export interface AddressRoutes {
@@ -34,7 +34,10 @@ export function createAddressRoutes(change: (lines: readonly string[]) => Promis
     }
     const added = addresses.filter((each) => !before.includes(each));
     // The harness comes from outside of the subnet here, too.
-    if (added.length > 0) await change(added.map((each) => `route replace ${each}/32 via ${machine.address} dev ${bridge} src ${harnessAddress}`));
+    if (added.length > 0)
+      await change(
+        added.map((each) => `route replace ${each}/32 via ${machine.address} dev ${bridge} src ${harnessAddress}`),
+      );
   }
 
   return {

@@ -10,7 +10,7 @@ export interface Console {
 const keptChars = 65_536;
 
 export function createConsole(): Console {
-  let kept = '';
+  let kept = "";
   const followers = new Set<(text: string) => void>();
   return {
     write(chunk) {
@@ -19,11 +19,11 @@ export function createConsole(): Console {
       // Cut rarely and at a line's start, so that a chatty machine doesn't copy its whole console with every line.
       if (kept.length > keptChars * 2) {
         const cut = kept.slice(-keptChars);
-        kept = cut.slice(cut.indexOf('\n') + 1);
+        kept = cut.slice(cut.indexOf("\n") + 1);
       }
       for (const follower of followers) follower(text);
     },
-    text: () => (kept.length > keptChars ? kept.slice(kept.indexOf('\n', kept.length - keptChars) + 1) : kept),
+    text: () => (kept.length > keptChars ? kept.slice(kept.indexOf("\n", kept.length - keptChars) + 1) : kept),
     follow(listener) {
       followers.add(listener);
       return () => followers.delete(listener);

@@ -1,11 +1,11 @@
-import { createAddressRoutes } from './address-routes.ts';
-import { createConsole, type Console } from './console.ts';
-import type { Hypervisor, MachineExit, MachineSpec } from '../hypervisor.ts';
-import { clearMachine, killMachine, shutDownMachine, startMachine, type Machine } from './machine.ts';
-import { childrenOf } from '../procfs.ts';
-import { runScript } from './run-script.ts';
-import { createFirewall } from '../world/firewall.ts';
-import { createVolume, deleteVolume, eraseVolume, isMountedIn, plug, restoreVolume, unplug } from './volumes.ts';
+import { createAddressRoutes } from "./address-routes.ts";
+import { createConsole, type Console } from "./console.ts";
+import type { Hypervisor, MachineExit, MachineSpec } from "../hypervisor.ts";
+import { clearMachine, killMachine, shutDownMachine, startMachine, type Machine } from "./machine.ts";
+import { childrenOf } from "../procfs.ts";
+import { runScript } from "./run-script.ts";
+import { createFirewall } from "../world/firewall.ts";
+import { createVolume, deleteVolume, eraseVolume, isMountedIn, plug, restoreVolume, unplug } from "./volumes.ts";
 
 /** The hypervisor, and what the lab itself wants to know of its machines. */
 export interface LabHypervisor extends Hypervisor {
@@ -54,7 +54,9 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
   async function start(spec: MachineSpec): Promise<void> {
     const machine = await startMachine(spec, openConsole(spec));
     machines.set(spec.instanceId, machine);
-    afterEnd(machine).catch((error: unknown) => log(`hypervisor: after the end of ${spec.instanceId}: ${String(error)}`));
+    afterEnd(machine).catch((error: unknown) =>
+      log(`hypervisor: after the end of ${spec.instanceId}: ${String(error)}`),
+    );
   }
 
   async function afterEnd(machine: Machine): Promise<void> {
@@ -83,7 +85,7 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
     async shutDown(instanceId, withinMs) {
       const machine = machines.get(instanceId);
       if (machine === undefined) return;
-      consoles.get(instanceId)?.console.write('kernel: the power button was pressed: shutting down\n');
+      consoles.get(instanceId)?.console.write("kernel: the power button was pressed: shutting down\n");
       await shutDownMachine(machine, withinMs);
     },
     async kill(instanceId) {
@@ -113,7 +115,9 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
       if (where?.instanceId !== instanceId) return;
       const killed = await unplug(volumeId, instanceId, where.device, machines.get(instanceId)?.shepherd);
       for (const program of killed) {
-        consoles.get(instanceId)?.console.write(`kernel: ${where.device} is gone; ${program} had files open on it: bus error\n`);
+        consoles
+          .get(instanceId)
+          ?.console.write(`kernel: ${where.device} is gone; ${program} had files open on it: bus error\n`);
       }
       plugs.delete(volumeId);
     },
@@ -136,13 +140,16 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
       return first === undefined ? undefined : runScript(first, script, withinMs);
     },
     async console(instanceId) {
-      return consoles.get(instanceId)?.console.text() ?? '';
+      return consoles.get(instanceId)?.console.text() ?? "";
     },
     machines: () => [...machines.values()],
     machineAt: (address) =>
-      [...machines.values()].find(({ spec }) => spec.address === address || routes.of(spec.instanceId).includes(address))?.spec,
+      [...machines.values()].find(
+        ({ spec }) => spec.address === address || routes.of(spec.instanceId).includes(address),
+      )?.spec,
     volumesOf: (instanceId) => [...plugs].filter(([, where]) => where.instanceId === instanceId).map(([id]) => id),
     consoleOf: (instanceId) => consoles.get(instanceId)?.console,
-    newestNamed: (name) => [...consoles].findLast(([, each]) => each.name === name || each.name.startsWith(`${name}.`))?.[0],
+    newestNamed: (name) =>
+      [...consoles].findLast(([, each]) => each.name === name || each.name.startsWith(`${name}.`))?.[0],
   };
 }

@@ -1,5 +1,5 @@
-import { etcdDataDir } from '../names.ts';
-import { paths } from '../world/mounts.ts';
+import { etcdDataDir } from "../names.ts";
+import { paths } from "../world/mounts.ts";
 
 /** Where machines find {@link initScript}. */
 export const initScriptPath = `${paths.tools}/machine-init`;

@@ -1,16 +1,16 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import type { Readable } from 'node:stream';
-import type { MachineSpec } from '../hypervisor.ts';
-import { networkOf } from '../names.ts';
-import { childrenOf, familyOf, isAlive, kill } from '../procfs.ts';
-import { ip } from '../world/commands.ts';
-import { paths, resolverFile } from '../world/mounts.ts';
-import type { Console } from './console.ts';
-import { initScriptPath } from './init.ts';
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Readable } from "node:stream";
+import type { MachineSpec } from "../hypervisor.ts";
+import { networkOf } from "../names.ts";
+import { childrenOf, familyOf, isAlive, kill } from "../procfs.ts";
+import { ip } from "../world/commands.ts";
+import { paths, resolverFile } from "../world/mounts.ts";
+import type { Console } from "./console.ts";
+import { initScriptPath } from "./init.ts";
 
 /** A running machine. */
 export interface Machine {
@@ -24,32 +24,32 @@ export interface Machine {
 
 const lookEveryMs = 25;
 
-const devices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
+const devices = ["null", "zero", "full", "random", "urandom", "tty"];
 
 /** The router's end of the machine's cable; names of network devices have at most 15 characters. */
-const cableName = (instanceId: string): string => `v${instanceId.replace(/^i-/, '').slice(-14)}`;
+const cableName = (instanceId: string): string => `v${instanceId.replace(/^i-/, "").slice(-14)}`;
 
 /** Starts a machine: its namespaces, its cable, its user data. */
 export async function startMachine(spec: MachineSpec, console: Console): Promise<Machine> {
   const { bridge, router } = networkOf(spec.address);
   makeFolder(spec);
   const child = spawn(
-    'unshare',
+    "unshare",
     // prettier-ignore
     ['--mount', '--propagation', 'slave', '--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc',
       'sh', initScriptPath, spec.instanceId, spec.address, router],
-    { stdio: ['pipe', 'pipe', 'pipe', 'pipe'], env: environment(), cwd: '/' },
+    { stdio: ["pipe", "pipe", "pipe", "pipe"], env: environment(), cwd: "/" },
   );
   const ended = endOf(child);
-  for (const output of [child.stdout, child.stderr]) output?.on('data', (chunk: Buffer) => console.write(chunk));
+  for (const output of [child.stdout, child.stderr]) output?.on("data", (chunk: Buffer) => console.write(chunk));
   const failed = ended.then((reason): never => {
     throw new Error(`${spec.instanceId} ended while it was starting: ${reason}\n${console.text().slice(-2_000)}`);
   });
   // A machine that ends later is no failure of its start.
   failed.catch(() => {});
   const { stdin } = child;
-  stdin.on('error', () => {});
-  await Promise.race([once(child.stdio[3] as Readable, 'data'), failed]);
+  stdin.on("error", () => {});
+  await Promise.race([once(child.stdio[3] as Readable, "data"), failed]);
   const machine: Machine = { spec, startedAt: Date.now(), shepherd: child.pid!, ended };
   try {
     const cable = cableName(spec.instanceId);
@@ -57,7 +57,7 @@ export async function startMachine(spec: MachineSpec, console: Console): Promise
       `link add ${cable} type veth peer name eth0 netns ${child.pid}`,
       `link set ${cable} master ${bridge} up`,
     ]);
-    stdin.end('plugged\n');
+    stdin.end("plugged\n");
     return machine;
   } catch (error) {
     await killMachine(machine);
@@ -66,17 +66,18 @@ export async function startMachine(spec: MachineSpec, console: Console): Promise
 }
 
 /**
- * SIGTERM to all that runs in the machine, as when its power button is pressed. Resolves when everything has exited except the first
- * process, which the kernel shields from signals that it doesn't handle; or on timeout.
+ * SIGTERM to all that runs in the machine, as when its power button is pressed. Resolves when everything has exited
+ * except the first process, which the kernel shields from signals that it doesn't handle; or on timeout.
  */
-export async function shutDownMachine(machine: Pick<Machine, 'shepherd'>, withinMs: number): Promise<void> {
+export async function shutDownMachine(machine: Pick<Machine, "shepherd">, withinMs: number): Promise<void> {
   const [first] = childrenOf(machine.shepherd);
   if (first === undefined) return;
   const running = familyOf(first);
-  for (const { pid } of running) kill(pid, 'SIGTERM');
+  for (const { pid } of running) kill(pid, "SIGTERM");
   const deadline = performance.now() + withinMs;
   // What a service manager starts again meanwhile doesn't count.
-  while (running.some((each) => each.pid !== first && isAlive(each)) && performance.now() < deadline) await wait(lookEveryMs);
+  while (running.some((each) => each.pid !== first && isAlive(each)) && performance.now() < deadline)
+    await wait(lookEveryMs);
 }
 
 /** SIGKILL to all that runs in the machine. Resolves when its processes are gone. */
@@ -84,8 +85,9 @@ export async function killMachine(machine: Machine): Promise<void> {
   let over = false;
   const ended = machine.ended.then(() => (over = true));
   while (!over) {
-    // The first process, not its shepherd: the kernel kills everything in a PID namespace with its first process, and the
-    // shepherd then ends by itself once it has been waited for. Were the shepherd killed, its child would stay a zombie.
+    // The first process, not its shepherd: the kernel kills everything in a PID namespace with its first process, and
+    // the shepherd then ends by itself once it has been waited for. Were the shepherd killed, its child would stay a
+    // zombie.
     const firsts = childrenOf(machine.shepherd);
     for (const pid of firsts.length > 0 ? firsts : [machine.shepherd]) kill(pid);
     await Promise.race([ended, wait(100)]);
@@ -101,33 +103,33 @@ export async function clearMachine(instanceId: string): Promise<void> {
     if (!/Cannot find device/.test(String(error))) throw error;
   }
   const folder = join(paths.machines, instanceId);
-  rmSync(join(folder, 'run'), { recursive: true, force: true });
-  for (const name of devices) unlinkSync(join(folder, 'dev', name));
+  rmSync(join(folder, "run"), { recursive: true, force: true });
+  for (const name of devices) unlinkSync(join(folder, "dev", name));
 }
 
 function endOf(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
-    child.once('error', (error) => resolve(error.message));
+    child.once("error", (error) => resolve(error.message));
     // "close", not "exit": only then has everything that held its console ended too.
-    child.once('close', (code, signalName) => resolve(signalName ? `killed by ${signalName}` : `ended with ${code}`));
+    child.once("close", (code, signalName) => resolve(signalName ? `killed by ${signalName}` : `ended with ${code}`));
   });
 }
 
 function makeFolder(spec: MachineSpec): void {
   const folder = join(paths.machines, spec.instanceId);
-  mkdirSync(join(folder, 'dev', 'shm'), { recursive: true });
-  mkdirSync(join(folder, 'run', 'firedrill'), { recursive: true });
-  for (const name of devices) symlinkSync(join(paths.devices, name), join(folder, 'dev', name));
-  writeFileSync(join(folder, 'run', 'user-data'), spec.userData);
+  mkdirSync(join(folder, "dev", "shm"), { recursive: true });
+  mkdirSync(join(folder, "run", "firedrill"), { recursive: true });
+  for (const name of devices) symlinkSync(join(paths.devices, name), join(folder, "dev", name));
+  writeFileSync(join(folder, "run", "user-data"), spec.userData);
   const resolver = resolverFile();
-  if (resolver.startsWith('/run/')) {
+  if (resolver.startsWith("/run/")) {
     const own = join(folder, resolver);
     mkdirSync(dirname(own), { recursive: true });
-    symlinkSync('/run/firedrill/etc/resolv.conf', own);
+    symlinkSync("/run/firedrill/etc/resolv.conf", own);
   }
 }
 
 /** What a freshly booted system has: nothing of the environment that the lab was started in. */
 function environment(): NodeJS.ProcessEnv {
-  return { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' };
+  return { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/root", LANG: "C.UTF-8" };
 }

@@ -1,16 +1,17 @@
-import { existsSync, mkdirSync, readdirSync, realpathSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { systemCode } from '../errors.ts';
-import { sparseFolder } from '../names.ts';
-import { childrenOf, kill, listProcesses, namespaceOf, openFilesOf, readProc } from '../procfs.ts';
-import { command } from '../world/commands.ts';
-import { paths } from '../world/mounts.ts';
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
+import { basename, join } from "node:path";
+import { systemCode } from "../errors.ts";
+import { sparseFolder } from "../names.ts";
+import { childrenOf, kill, listProcesses, namespaceOf, openFilesOf, readProc } from "../procfs.ts";
+import { command } from "../world/commands.ts";
+import { paths } from "../world/mounts.ts";
 
 /** Where a volume's content is in the world: on a file system of its own, while there are any. */
 const contentOf = (volumeId: string): string => realpathSync(join(paths.volumes, volumeId));
 
 /** Where a device of a machine is seen from the world; the machine itself sees it as `/dev/<name>`. */
-const devicePath = (instanceId: string, device: string): string => join(paths.machines, instanceId, 'dev', basename(device));
+const devicePath = (instanceId: string, device: string): string =>
+  join(paths.machines, instanceId, "dev", basename(device));
 
 export function createVolume(volumeId: string): void {
   const place = join(paths.volumes, volumeId);
@@ -30,14 +31,15 @@ function addSparseFolder(volumeId: string): void {
 }
 
 export function deleteVolume(volumeId: string): void {
-  for (const place of [contentOf(volumeId), join(paths.volumes, volumeId), join(paths.besides, volumeId)]) rmSync(place, { recursive: true, force: true });
+  for (const place of [contentOf(volumeId), join(paths.volumes, volumeId), join(paths.besides, volumeId)])
+    rmSync(place, { recursive: true, force: true });
 }
 
 /** Makes the volume appear in the machine; the mount propagates to it because its /dev follows the world's. */
 export async function plug(volumeId: string, instanceId: string, device: string): Promise<void> {
   const target = devicePath(instanceId, device);
   mkdirSync(target, { recursive: true });
-  await command('mount', ['-n', '--bind', contentOf(volumeId), target]);
+  await command("mount", ["-n", "--bind", contentOf(volumeId), target]);
 }
 
 /** Empties a volume that no running machine has. */
@@ -66,11 +68,11 @@ export async function copyVolumes(program: string): Promise<void> {
   const writers = listProcesses().filter((pid) => readProc(`/proc/${pid}/comm`)?.trim() === program);
   dropCopies();
   try {
-    for (const pid of writers) kill(pid, 'SIGSTOP');
+    for (const pid of writers) kill(pid, "SIGSTOP");
     mkdirSync(copies);
-    await command('cp', ['-a', '--sparse=always', '--parents', paths.volumes, paths.disks, paths.besides, copies]);
+    await command("cp", ["-a", "--sparse=always", "--parents", paths.volumes, paths.disks, paths.besides, copies]);
   } finally {
-    for (const pid of writers) kill(pid, 'SIGCONT');
+    for (const pid of writers) kill(pid, "SIGCONT");
   }
 }
 
@@ -82,7 +84,8 @@ export async function restoreVolume(volumeId: string): Promise<void> {
   const parts = [contentOf(volumeId), join(paths.besides, volumeId)].filter((part) => existsSync(join(copies, part)));
   if (parts.length === 0) return;
   removeContent(volumeId);
-  for (const part of parts) await command('cp', ['-a', '--sparse=always', '--no-target-directory', join(copies, part), part]);
+  for (const part of parts)
+    await command("cp", ["-a", "--sparse=always", "--no-target-directory", join(copies, part), part]);
 }
 
 /**
@@ -96,15 +99,20 @@ export function isMountedIn(volumeId: string, shepherd: number): boolean {
 }
 
 /**
- * Takes the volume away from a machine, even if the machine has mounted it. A process with open files on it
- * is killed, as by the bus error that it would get for mapped pages which can't be read any more: left alone it would go on
- * writing, unseen, to a disk that is in another machine already. (A real bus error makes a Go program write all its stacks,
- * which is more than a console keeps.)
+ * Takes the volume away from a machine, even if the machine has mounted it. A process with open files on it is killed,
+ * as by the bus error that it would get for mapped pages which can't be read any more: left alone it would go on
+ * writing, unseen, to a disk that is in another machine already. (A real bus error makes a Go program write all its
+ * stacks, which is more than a console keeps.)
  *
  * @param shepherd the process whose child is the machine's first one; undefined when the machine is dead
  * @returns the names of the programs that were killed
  */
-export async function unplug(volumeId: string, instanceId: string, device: string, shepherd: number | undefined): Promise<string[]> {
+export async function unplug(
+  volumeId: string,
+  instanceId: string,
+  device: string,
+  shepherd: number | undefined,
+): Promise<string[]> {
   const killed: string[] = [];
   const first = shepherd === undefined ? undefined : childrenOf(shepherd)[0];
   if (first !== undefined) {
@@ -112,20 +120,20 @@ export async function unplug(volumeId: string, instanceId: string, device: strin
     const holders = processesIn(first).filter((pid) => holds(pid, mounts));
     for (const { place } of mounts.filter(isOwnMount)) {
       // In its PID namespace too: umount looks itself up in the machine's /proc.
-      await command('nsenter', ['-t', String(first), '-m', '-p', '--', 'umount', '-n', '--lazy', place]);
+      await command("nsenter", ["-t", String(first), "-m", "-p", "--", "umount", "-n", "--lazy", place]);
     }
     for (const pid of holders) {
-      killed.push((readProc(`/proc/${pid}/comm`) ?? '').trim());
+      killed.push((readProc(`/proc/${pid}/comm`) ?? "").trim());
       kill(pid);
     }
   }
   const target = devicePath(instanceId, device);
-  if (isMounted(target)) await command('umount', ['-n', '--lazy', target]);
+  if (isMounted(target)) await command("umount", ["-n", "--lazy", target]);
   // Never a recursive removal here: were it still mounted, the volume's content would go with it.
   try {
     rmdirSync(target);
   } catch (error) {
-    if (systemCode(error) !== 'ENOENT') throw error;
+    if (systemCode(error) !== "ENOENT") throw error;
   }
   return killed;
 }
@@ -137,34 +145,35 @@ interface Mount {
 
 /** The volume's mounts as a process sees them: the fields of mountinfo are id, parent, device, root, place, … */
 function mountsOf(volumeId: string, pid: number): Mount[] {
-  const lines = (readProc(`/proc/${pid}/mountinfo`) ?? '').split('\n');
+  const lines = (readProc(`/proc/${pid}/mountinfo`) ?? "").split("\n");
   return lines
-    .map((line) => line.split(' '))
+    .map((line) => line.split(" "))
     .filter((fields) => fields[3] === `/${volumeId}`)
-    .map(([id = '', , , , place = '']) => ({ id, place }));
+    .map(([id = "", , , , place = ""]) => ({ id, place }));
 }
 
 /**
- * What the machine mounted itself, in contrast to the device that was plugged into it. A machine that was started with the
- * volume plugged in, as after a reboot, has the device a second time, out of its own reach: where the world keeps all devices.
+ * What the machine mounted itself, in contrast to the device that was plugged into it. A machine that was started with
+ * the volume plugged in, as after a reboot, has the device a second time, out of its own reach: where the world keeps
+ * all devices.
  */
-const isOwnMount = ({ place }: Mount): boolean => !place.startsWith('/dev/') && !place.startsWith(`${paths.machines}/`);
+const isOwnMount = ({ place }: Mount): boolean => !place.startsWith("/dev/") && !place.startsWith(`${paths.machines}/`);
 
 /** The processes of the machine whose first one this is: all that share its PID namespace. */
 function processesIn(first: number): number[] {
-  const namespace = namespaceOf(first, 'pid');
-  return listProcesses().filter((pid) => namespaceOf(pid, 'pid') === namespace);
+  const namespace = namespaceOf(first, "pid");
+  return listProcesses().filter((pid) => namespaceOf(pid, "pid") === namespace);
 }
 
 /** Whether a process has a file of one of these mounts open. */
 function holds(pid: number, mounts: readonly Mount[]): boolean {
   return openFilesOf(pid).some((fd) => {
-    const mount = /^mnt_id:\s*(\d+)$/m.exec(readProc(`/proc/${pid}/fdinfo/${fd}`) ?? '')?.[1];
+    const mount = /^mnt_id:\s*(\d+)$/m.exec(readProc(`/proc/${pid}/fdinfo/${fd}`) ?? "")?.[1];
     return mounts.some(({ id }) => id === mount);
   });
 }
 
 function isMounted(path: string): boolean {
-  const lines = (readProc('/proc/self/mountinfo') ?? '').split('\n');
-  return lines.some((line) => line.split(' ')[4] === path);
+  const lines = (readProc("/proc/self/mountinfo") ?? "").split("\n");
+  return lines.some((line) => line.split(" ")[4] === path);
 }

@@ -1,20 +1,25 @@
-import { paths } from '../world/mounts.ts';
+import { paths } from "../world/mounts.ts";
 
-const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js';
-const program = [paths.node, '--disable-warning=ExperimentalWarning', '--max-semi-space-size=1', `${paths.app}/lab/balancer/main${extension}`];
+const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
+const program = [
+  paths.node,
+  "--disable-warning=ExperimentalWarning",
+  "--max-semi-space-size=1",
+  `${paths.app}/lab/balancer/main${extension}`,
+];
 
 /** Where the nodes of load balancers are told what to do. */
 export const balancerSocket = `${paths.tools}/balancers`;
 
 /** The program of the nodes, as a command that loads it and does nothing. */
-export const balancerPrograms: readonly string[][] = [[...program, '--check']];
+export const balancerPrograms: readonly string[][] = [[...program, "--check"]];
 
 /** What a node runs; when its program ends, it is started again. */
 export const balancerUserData = (id: string): string => `#!/bin/sh
 # The node ${id} of a load balancer
 export NODE_NO_WARNINGS=1 NODE_COMPILE_CACHE=${paths.cache}
 while :; do
-  ${program.join(' ')} ${id} ${balancerSocket}
+  ${program.join(" ")} ${id} ${balancerSocket}
   sleep 1
 done
 `;

@@ -1,12 +1,12 @@
-import { etcdDataDir, members, region, sparseFolder, volumeDevice, type Member } from '../names.ts';
-import { paths } from '../world/mounts.ts';
-import { saysEnd, startsNow, waitsToStart } from './service.ts';
+import { etcdDataDir, members, region, sparseFolder, volumeDevice, type Member } from "../names.ts";
+import { paths } from "../world/mounts.ts";
+import { saysEnd, startsNow, waitsToStart } from "./service.ts";
 
 /** A `.ts` beside a `.ts` in a checkout, a `.js` beside a `.js` in the published package. */
-const bootProgram = `lab/roles/etcd-member-boot${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`;
+const bootProgram = `lab/roles/etcd-member-boot${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`;
 
 /** What a machine runs before etcd, as a command that loads it and does nothing. */
-export const etcdMemberPrograms: readonly string[][] = [[paths.node, `${paths.app}/${bootProgram}`, '--check']];
+export const etcdMemberPrograms: readonly string[][] = [[paths.node, `${paths.app}/${bootProgram}`, "--check"]];
 
 export interface BootPatience {
   /** How long a new machine tries to get its volume before it starts without. */
@@ -15,13 +15,13 @@ export interface BootPatience {
 }
 
 /**
- * The user data of a machine that hosts one member of etcd, as the public recipe's: find my volume by its name, attach and
- * mount it, then keep etcd running under its DNS name.
+ * The user data of a machine that hosts one member of etcd, as the public recipe's: find my volume by its name, attach
+ * and mount it, then keep etcd running under its DNS name.
  *
  * @param clusterToken etcd derives the cluster's id from it, so that two labs are two clusters
  */
 export function etcdMemberUserData(member: Member, clusterToken: string, patience: BootPatience): string {
-  const initialCluster = members.map((each) => `${each.short}=${each.peerUrl}`).join(',');
+  const initialCluster = members.map((each) => `${each.short}=${each.peerUrl}`).join(",");
   return `#!/bin/sh
 # Role etcd-member: ${member.name}
 export NODE_NO_WARNINGS=1 NODE_COMPILE_CACHE=${paths.cache} PATH=${paths.programs}:$PATH
@@ -56,7 +56,7 @@ while :; do
     --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls ${member.peerUrl} \\
     --initial-cluster-token ${clusterToken} --initial-cluster-state new \\
     --initial-cluster ${initialCluster}
-  ${saysEnd('etcd')}
+  ${saysEnd("etcd")}
   ${waitsToStart}
 done
 `;

@@ -1,25 +1,35 @@
-import type { Timing } from '../hypervisor.ts';
-import type { KubeAssets } from '../kubernetes/assets/programs.ts';
-import { paths } from '../world/mounts.ts';
-import { saysEnd, startsNow, waitsToStart } from './service.ts';
+import type { Timing } from "../hypervisor.ts";
+import type { KubeAssets } from "../kubernetes/assets/programs.ts";
+import { paths } from "../world/mounts.ts";
+import { saysEnd, startsNow, waitsToStart } from "./service.ts";
 
-const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js';
+const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
 
 /** Small heaps: a dozen of these run on one computer. */
-const flags = ['--disable-warning=ExperimentalWarning', '--max-semi-space-size=1'];
+const flags = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=1"];
 
 const programFile = (program: string): string => `${paths.app}/lab/kubernetes/${program}${extension}`;
-const masterProgram = 'control-plane';
-const workerProgram = 'node';
+const masterProgram = "control-plane";
+const workerProgram = "node";
 
 /** The programs of masters and workers, each as a command that loads it and does nothing. */
-export const kubernetesPrograms = [masterProgram, workerProgram].map((program) => [paths.node, ...flags, programFile(program), '--check']);
+export const kubernetesPrograms = [masterProgram, workerProgram].map((program) => [
+  paths.node,
+  ...flags,
+  programFile(program),
+  "--check",
+]);
 
 /** The user data of a master: it keeps API server, controller manager and scheduler running. */
-export const kubernetesMasterUserData = (timing: Timing, { version }: KubeAssets): string => userData('kubernetes-master', masterProgram, timing, version);
+export const kubernetesMasterUserData = (timing: Timing, { version }: KubeAssets): string =>
+  userData("kubernetes-master", masterProgram, timing, version);
 
-/** The user data of a worker: it keeps its kubelet running. @param cgroup the lab's folder in the trees of control groups */
-export const kubernetesWorkerUserData = (timing: Timing, cgroup: string): string => userData('kubernetes-worker', workerProgram, timing, cgroup);
+/**
+ * The user data of a worker: it keeps its kubelet running. @param cgroup the lab's folder in the trees of control
+ * groups
+ */
+export const kubernetesWorkerUserData = (timing: Timing, cgroup: string): string =>
+  userData("kubernetes-worker", workerProgram, timing, cgroup);
 
 function userData(role: string, program: string, timing: Timing, ...more: readonly string[]): string {
   return `#!/bin/sh
@@ -27,7 +37,7 @@ function userData(role: string, program: string, timing: Timing, ...more: readon
 export NODE_NO_WARNINGS=1 NODE_COMPILE_CACHE=${paths.cache}
 while :; do
   ${startsNow}
-  ${paths.node} ${flags.join(' ')} ${programFile(program)} ${[timing.name, ...more].join(' ')}
+  ${paths.node} ${flags.join(" ")} ${programFile(program)} ${[timing.name, ...more].join(" ")}
   ${saysEnd(program)}
   ${waitsToStart}
 done

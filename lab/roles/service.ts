@@ -1,10 +1,10 @@
-import { paths } from '../world/mounts.ts';
+import { paths } from "../world/mounts.ts";
 
 /**
- * Lines of the shell loop that keeps a machine's program running. The first remembers when it was started, using only shell
- * builtins: nine booting machines share a few processors.
+ * Lines of the shell loop that keeps a machine's program running. The first remembers when it was started, using only
+ * shell builtins: nine booting machines share a few processors.
  */
-export const startsNow = 'read -r started rest < /proc/uptime';
+export const startsNow = "read -r started rest < /proc/uptime";
 
 /** Prints how the program exited and after how long, in the form that the crash loop check reads. */
 export const saysEnd = (program: string): string =>

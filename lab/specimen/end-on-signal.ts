@@ -5,12 +5,15 @@
  */
 export function endOnSignal(close: () => Promise<unknown>, log: (line: string) => void): void {
   let ending = false;
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+  for (const signal of ["SIGTERM", "SIGINT"] as const) {
     process.on(signal, () => {
       if (ending) return;
       ending = true;
       log(`${signal}: finishing work in progress`);
-      close().then(() => process.exit(0), (error: unknown) => log(String(error)));
+      close().then(
+        () => process.exit(0),
+        (error: unknown) => log(String(error)),
+      );
     });
   }
 }

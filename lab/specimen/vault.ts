@@ -1,12 +1,15 @@
-import type { Aws } from '../aws/index.ts';
-import { web } from '../kubernetes/images/web.ts';
-import { environmentTag, region, walledSubnets } from '../names.ts';
-import { saysEnd, startsNow, waitsToStart } from '../roles/service.ts';
+import type { Aws } from "../aws/index.ts";
+import { web } from "../kubernetes/images/web.ts";
+import { environmentTag, region, walledSubnets } from "../names.ts";
+import { saysEnd, startsNow, waitsToStart } from "../roles/service.ts";
 
-/** The walled part of the specimen: machines in a VPC of their own, which only the masters of Kubernetes reach, on one port. */
-export const vault = { group: `vault.${region}.i.lab.example.com`, role: 'vault', port: 8200 } as const;
+/**
+ * The walled part of the specimen: machines in a VPC of their own, which only the masters of Kubernetes reach, on one
+ * port.
+ */
+export const vault = { group: `vault.${region}.i.lab.example.com`, role: "vault", port: 8200 } as const;
 
-const program = '/srv/web';
+const program = "/srv/web";
 const userData = `#!/bin/sh
 # Role vault
 cat > /run/vault <<'end of program'
@@ -14,7 +17,7 @@ ${web.files[program]!}end of program
 while :; do
   ${startsNow}
   PORT=${vault.port} POD_NAME=vault perl /run/vault
-  ${saysEnd('vault')}
+  ${saysEnd("vault")}
   ${waitsToStart}
 done
 `;
@@ -23,7 +26,7 @@ done
 export async function buildVault(aws: Aws, masters: string): Promise<void> {
   const group = await aws.createSecurityGroup({
     name: vault.group,
-    description: 'the vault: the masters, on one port',
+    description: "the vault: the masters, on one port",
     vpc: vault.group,
     from: { group: masters },
     ports: [{ from: vault.port, to: vault.port }],
@@ -35,7 +38,7 @@ export async function buildVault(aws: Aws, masters: string): Promise<void> {
     size: walledSubnets.length,
     userData,
     tags: { environment: environmentTag, role: vault.role },
-    instanceType: 't3.small',
+    instanceType: "t3.small",
     securityGroupIds: [group],
   });
 }

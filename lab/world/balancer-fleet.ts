@@ -1,10 +1,10 @@
-import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
-import { createInterface } from 'node:readline';
-import type { BalancerFleet, NodeHealth, NodePlace, NodeSettings } from '../balancer/settings.ts';
-import { createConsole } from '../machine/console.ts';
-import { clearMachine, killMachine, startMachine, type Machine } from '../machine/machine.ts';
-import { balancerSocket, balancerUserData } from '../roles/balancer.ts';
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { createInterface } from "node:readline";
+import type { BalancerFleet, NodeHealth, NodePlace, NodeSettings } from "../balancer/settings.ts";
+import { createConsole } from "../machine/console.ts";
+import { clearMachine, killMachine, startMachine, type Machine } from "../machine/machine.ts";
+import { balancerSocket, balancerUserData } from "../roles/balancer.ts";
 
 /** How often to check whether clients can reach a node, and the timeout for that. */
 const knockEveryMs = 1_000;
@@ -19,8 +19,8 @@ interface FleetNode {
 }
 
 /**
- * Runs the nodes of load balancers: each is a machine with an address in its zone, so that network ACLs apply to it. AWS talks to them over
- * a socket in the file system, which works whatever happens to that network.
+ * Runs the nodes of load balancers: each is a machine with an address in its zone, so that network ACLs apply to it.
+ * AWS talks to them over a socket in the file system, which works whatever happens to that network.
  */
 export async function createBalancerFleet(log: (line: string) => void): Promise<BalancerFleet> {
   const nodes = new Map<string, FleetNode>();
@@ -30,9 +30,9 @@ export async function createBalancerFleet(log: (line: string) => void): Promise<
 
   const server = createServer((socket) => {
     let id: string | undefined;
-    socket.on('error', () => socket.destroy());
-    socket.on('close', () => void (id !== undefined && lines.get(id) === socket && lines.delete(id)));
-    createInterface({ input: socket }).on('line', (line) => {
+    socket.on("error", () => socket.destroy());
+    socket.on("close", () => void (id !== undefined && lines.get(id) === socket && lines.delete(id)));
+    createInterface({ input: socket }).on("line", (line) => {
       if (id !== undefined) return void health.set(id, JSON.parse(line) as NodeHealth);
       // The first line says who it is.
       id = line;
@@ -42,11 +42,12 @@ export async function createBalancerFleet(log: (line: string) => void): Promise<
     });
   });
   server.listen(balancerSocket);
-  await once(server, 'listening');
+  await once(server, "listening");
 
   async function knock(id: string, node: FleetNode): Promise<void> {
     const port = settings.get(id)?.listeners[0]?.port;
-    const answers = node.machine !== undefined && port !== undefined && (await takesConnections(node.place.address, port));
+    const answers =
+      node.machine !== undefined && port !== undefined && (await takesConnections(node.place.address, port));
     node.failed = answers ? 0 : node.failed + 1;
   }
   setInterval(() => {
@@ -58,7 +59,16 @@ export async function createBalancerFleet(log: (line: string) => void): Promise<
       const node: FleetNode = { place, machine: undefined, failed: failures };
       nodes.set(place.id, node);
       const { id: instanceId, zone, subnetId, address } = place;
-      const spec = { instanceId, zone, subnetId, address, instanceType: '', name: undefined, tags: {}, userData: balancerUserData(instanceId) };
+      const spec = {
+        instanceId,
+        zone,
+        subnetId,
+        address,
+        instanceType: "",
+        name: undefined,
+        tags: {},
+        userData: balancerUserData(instanceId),
+      };
       node.machine = await startMachine(spec, createConsole());
     },
     async stop(id) {
@@ -84,6 +94,6 @@ function takesConnections(host: string, port: number): Promise<boolean> {
       socket.destroy();
       resolve(answers);
     };
-    socket.once('connect', end(true)).once('timeout', end(false)).once('error', end(false));
+    socket.once("connect", end(true)).once("timeout", end(false)).once("error", end(false));
   });
 }

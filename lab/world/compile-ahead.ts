@@ -1,15 +1,15 @@
-import { LabError } from '../errors.ts';
-import { balancerPrograms } from '../roles/balancer.ts';
-import { etcdMemberPrograms } from '../roles/etcd-member.ts';
-import { kubernetesPrograms } from '../roles/kubernetes-machine.ts';
-import { command } from './commands.ts';
-import type { WorldConfig } from './config.ts';
-import { paths } from './mounts.ts';
+import { LabError } from "../errors.ts";
+import { balancerPrograms } from "../roles/balancer.ts";
+import { etcdMemberPrograms } from "../roles/etcd-member.ts";
+import { kubernetesPrograms } from "../roles/kubernetes-machine.ts";
+import { command } from "./commands.ts";
+import type { WorldConfig } from "./config.ts";
+import { paths } from "./mounts.ts";
 
 /**
- * Loads each program that machines and pods will run, one after the other, so that Node leaves it compiled for them: otherwise nine
- * machines or two dozen pods do that work at the same time, each for itself. It is done while the first machines boot, when the
- * processors have nothing to do.
+ * Loads each program that machines and pods will run, one after the other, so that Node leaves it compiled for them:
+ * otherwise nine machines or two dozen pods do that work at the same time, each for itself. It is done while the first
+ * machines boot, when the processors have nothing to do.
  *
  * @throws LabError as soon as one doesn't load: no machine that runs it would ever come up
  */
@@ -18,14 +18,16 @@ export async function compileAhead({ kubernetes, specimen }: WorldConfig): Promi
     ...etcdMemberPrograms,
     ...(kubernetes ? kubernetesPrograms : []),
     ...(specimen ? balancerPrograms : []),
-    ...(specimen ? (await import('./specimen.ts')).specimenPrograms() : []),
+    ...(specimen ? (await import("./specimen.ts")).specimenPrograms() : []),
   ];
   for (const program of programs) {
     try {
-      await command('env', ['NODE_NO_WARNINGS=1', `NODE_COMPILE_CACHE=${paths.cache}`, ...program]);
+      await command("env", ["NODE_NO_WARNINGS=1", `NODE_COMPILE_CACHE=${paths.cache}`, ...program]);
     } catch (error) {
-      const file = program.find((word) => word.startsWith(paths.app)) ?? program.join(' ');
-      throw new LabError('start-failed', `the machines' program ${file} does not start: ${ownCause(String(error))}`, { cause: error });
+      const file = program.find((word) => word.startsWith(paths.app)) ?? program.join(" ");
+      throw new LabError("start-failed", `the machines' program ${file} does not start: ${ownCause(String(error))}`, {
+        cause: error,
+      });
     }
   }
 }

@@ -1,12 +1,12 @@
-import { join } from 'node:path';
-import type { EtcdProgram } from '../host/own-programs.ts';
-import type { Timing } from '../hypervisor.ts';
-import type { KubeAssets } from '../kubernetes/assets/programs.ts';
+import { join } from "node:path";
+import type { EtcdProgram } from "../host/own-programs.ts";
+import type { Timing } from "../hypervisor.ts";
+import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 
 /** The configuration that the world's creator passes to its first program, as JSON in the first argument. */
 export interface WorldConfig {
   readonly name: string;
-  readonly timing: Timing['name'];
+  readonly timing: Timing["name"];
   /** Whether the platform has Kubernetes, too. */
   readonly kubernetes: boolean;
   /** Whether the specimen runs on it: linkerd on each worker, and six services. */
@@ -33,20 +33,24 @@ export interface WorldConfig {
   readonly app: string;
 }
 
-export const controlSocket = 'control.sock';
-export const stateFile = 'state.json';
-export const logFile = 'log';
-/** Where to keep the log of a program that kept a lab from coming up: next to the labs' folders, and hidden from lab listings. */
-export const keptLog = ({ runtime, name }: Pick<WorldConfig, 'runtime' | 'name'>, program: string): string => join(runtime, `.${name}-${program}.log`);
+export const controlSocket = "control.sock";
+export const stateFile = "state.json";
+export const logFile = "log";
+/**
+ * Where to keep the log of a program that kept a lab from coming up: next to the labs' folders, and hidden from lab
+ * listings.
+ */
+export const keptLog = ({ runtime, name }: Pick<WorldConfig, "runtime" | "name">, program: string): string =>
+  join(runtime, `.${name}-${program}.log`);
 
 /** The file in the lab's folder with the changes to its AWS, one CloudTrail record per line. */
-export const cloudTrailFile = 'cloudtrail.ndjson';
+export const cloudTrailFile = "cloudtrail.ndjson";
 /** The folder in the lab's folder with the audit logs of Kubernetes' API servers. */
-export const kubernetesAuditFolder = 'kubernetes-audit';
+export const kubernetesAuditFolder = "kubernetes-audit";
 /** Where the lab's folder has the keys to its machines, and the configuration for `ssh`. */
-export const sshFolder = 'ssh';
-export const sshConfigFile = join(sshFolder, 'config');
+export const sshFolder = "ssh";
+export const sshConfigFile = join(sshFolder, "config");
 /** Where the lab's folder has the kubeconfig of a lab with Kubernetes. */
-export const kubeconfigFile = 'kubeconfig';
+export const kubeconfigFile = "kubeconfig";
 /** The context in it. */
 export const contextOf = (name: string): string => `lab-${name}`;

@@ -1,13 +1,18 @@
-import { apiAddress, apiHost } from '../kubernetes/names.ts';
-import { awsAddress, awsHosts, clientPort, etcdDomain, members, peerPort, region } from '../names.ts';
+import { apiAddress, apiHost } from "../kubernetes/names.ts";
+import { awsAddress, awsHosts, clientPort, etcdDomain, members, peerPort, region } from "../names.ts";
 
 export type Answer =
-  | { readonly type: 'A'; readonly name: string; readonly ttl: number; readonly data: string }
+  | { readonly type: "A"; readonly name: string; readonly ttl: number; readonly data: string }
   | {
-      readonly type: 'SRV';
+      readonly type: "SRV";
       readonly name: string;
       readonly ttl: number;
-      readonly data: { readonly target: string; readonly port: number; readonly priority: number; readonly weight: number };
+      readonly data: {
+        readonly target: string;
+        readonly port: number;
+        readonly priority: number;
+        readonly weight: number;
+      };
     };
 
 export interface Lookup {
@@ -49,17 +54,20 @@ export function createDnsZone(balanced: (name: string) => readonly string[] | un
     lookup(asked, type) {
       const name = asked.toLowerCase();
       const port = services.get(name);
-      if (port !== undefined) return { exists: true, answers: wants(type, 'SRV') ? serviceRecords(name, port) : [] };
+      if (port !== undefined) return { exists: true, answers: wants(type, "SRV") ? serviceRecords(name, port) : [] };
       const several = balanced(name);
       if (several !== undefined) {
         turn += 1;
         // Rotate the order each time: many clients only use the first.
         const turned = several.map((_address, index) => several[(turn + index) % several.length]!);
-        return { exists: true, answers: wants(type, 'A') ? turned.map((data) => ({ type: 'A', name: asked, ttl, data })) : [] };
+        return {
+          exists: true,
+          answers: wants(type, "A") ? turned.map((data) => ({ type: "A", name: asked, ttl, data })) : [],
+        };
       }
       const address = endpoints.get(name) ?? machines.get(name)?.address ?? privateAddress(name);
       if (address !== undefined) {
-        return { exists: true, answers: wants(type, 'A') ? [{ type: 'A', name: asked, ttl, data: address }] : [] };
+        return { exists: true, answers: wants(type, "A") ? [{ type: "A", name: asked, ttl, data: address }] : [] };
       }
       for (const existing of names()) if (existing.endsWith(`.${name}`)) return { exists: true, answers: [] };
       return { exists: false, answers: [] };
@@ -74,17 +82,17 @@ export function createDnsZone(balanced: (name: string) => readonly string[] | un
 
 /** `ip-10-200-1-7.eu-west-1.compute.internal` is 10.200.1.7, whether an instance has it or not. */
 function privateAddress(name: string): string | undefined {
-  const [host = '', ...domain] = name.split('.');
-  if (domain.join('.') !== `${region}.compute.internal`) return undefined;
-  return /^ip-(10)-(200)-(\d{1,3})-(\d{1,3})$/.exec(host)?.slice(1).join('.');
+  const [host = "", ...domain] = name.split(".");
+  if (domain.join(".") !== `${region}.compute.internal`) return undefined;
+  return /^ip-(10)-(200)-(\d{1,3})-(\d{1,3})$/.exec(host)?.slice(1).join(".");
 }
 
-const wants = (asked: string, type: string): boolean => asked === type || asked === 'ANY';
+const wants = (asked: string, type: string): boolean => asked === type || asked === "ANY";
 
 /** All nine, dead or alive: the record is written once, when the cluster is made. */
 function serviceRecords(name: string, port: number): Answer[] {
   return members.map((member) => ({
-    type: 'SRV',
+    type: "SRV",
     name,
     ttl,
     data: { target: member.name, port, priority: 0, weight: 0 },

@@ -1,6 +1,6 @@
-import type { NetworkRules } from '../hypervisor.ts';
-import { command } from './commands.ts';
-import { renderRules } from './network-rules.ts';
+import type { NetworkRules } from "../hypervisor.ts";
+import { command } from "./commands.ts";
+import { renderRules } from "./network-rules.ts";
 
 export interface Firewall {
   /** Replaces the rules. Resolves when they, or later ones, are in effect. */
@@ -8,7 +8,7 @@ export interface Firewall {
 }
 
 const loadIntoKernel = async (script: string): Promise<void> => {
-  await command('nft', ['-f', '-'], script);
+  await command("nft", ["-f", "-"], script);
 };
 
 /**

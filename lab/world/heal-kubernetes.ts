@@ -1,18 +1,18 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import { ApiError, ConnectionError, pods } from '../kubernetes/client/index.ts';
-import { clusterStatus, hasLeader, type ClusterStatus } from '../kubernetes/cluster.ts';
-import { masterCount, masterGroup, mesh, workerGroup } from '../kubernetes/names.ts';
-import { clearNamespaces, restoreCluster } from '../kubernetes/restore.ts';
-import { staticPodPath } from '../kubernetes/static-pod-marks.ts';
-import { terminateInstances } from '../platform.ts';
-import { childrenOf } from '../procfs.ts';
-import { meshTrouble } from '../specimen/mesh-view.ts';
-import { edgeTrouble } from './edge.ts';
-import type { Lab, LabKubernetes } from './lab.ts';
-import { wholeWithinMs } from './readiness.ts';
-import { crowdedPod } from './spread.ts';
+import { existsSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { ApiError, ConnectionError, pods } from "../kubernetes/client/index.ts";
+import { clusterStatus, hasLeader, type ClusterStatus } from "../kubernetes/cluster.ts";
+import { masterCount, masterGroup, mesh, workerGroup } from "../kubernetes/names.ts";
+import { clearNamespaces, restoreCluster } from "../kubernetes/restore.ts";
+import { staticPodPath } from "../kubernetes/static-pod-marks.ts";
+import { terminateInstances } from "../platform.ts";
+import { childrenOf } from "../procfs.ts";
+import { meshTrouble } from "../specimen/mesh-view.ts";
+import { edgeTrouble } from "./edge.ts";
+import type { Lab, LabKubernetes } from "./lab.ts";
+import { wholeWithinMs } from "./readiness.ts";
+import { crowdedPod } from "./spread.ts";
 
 const lookEveryMs = 250;
 /** A node may have no room for a pod that should be in its zone. */
@@ -22,8 +22,8 @@ const mostMoved = 12;
 const patienceMs = (lab: Lab): number => 20_000 + lab.timing.bootMs;
 
 /**
- * Brings the Kubernetes of a lab back to what it was at its start, once etcd is healthy. Machines that don't recover are
- * replaced by their groups.
+ * Brings the Kubernetes of a lab back to what it was at its start, once etcd is healthy. Machines that don't recover
+ * are replaced by their groups.
  *
  * @returns the instances that had to be replaced
  * @throws when it doesn't become healthy
@@ -37,7 +37,8 @@ export async function healKubernetes(lab: Lab, kubernetes: LabKubernetes): Promi
   removeManifests(lab);
   for (;;) {
     const status = await clusterStatus(kubernetes.client, kubernetes.specimens);
-    const trouble = status.trouble ?? (restored ? await whatElse(lab, kubernetes, status) : 'the specimens have not been restored');
+    const trouble =
+      status.trouble ?? (restored ? await whatElse(lab, kubernetes, status) : "the specimens have not been restored");
     if (restored && trouble === null) {
       const crowded = moved < mostMoved ? crowdedPod(status) : undefined;
       if (!crowded) return [...condemned];
@@ -56,13 +57,20 @@ export async function healKubernetes(lab: Lab, kubernetes: LabKubernetes): Promi
 }
 
 /** What keeps a cluster whose pods are all ready from being as it was at its start. */
-async function whatElse({ aws, config }: Lab, { client, specimens, masters, areFinalizersApplied }: LabKubernetes, { pods }: ClusterStatus): Promise<string | null> {
+async function whatElse(
+  { aws, config }: Lab,
+  { client, specimens, masters, areFinalizersApplied }: LabKubernetes,
+  { pods }: ClusterStatus,
+): Promise<string | null> {
   const mirrored = pods.find(({ mirror: isMirror }) => isMirror);
   if (mirrored) return `the static pod ${mirrored.name} is still there`;
   if (masters().length < masterCount) return `${masters().length} of ${masterCount} API servers are ready`;
-  for (const program of ['kube-controller-manager', 'kube-scheduler'] as const) if (!(await hasLeader(client, program))) return `${program} has no leader`;
-  if (!areFinalizersApplied()) return 'pods still have the finalizer of stuck-terminating';
-  const proxies = pods.flatMap(({ namespace, address }) => (namespace === mesh.namespace && address !== null ? [`${address}:${mesh.adminPort}`] : []));
+  for (const program of ["kube-controller-manager", "kube-scheduler"] as const)
+    if (!(await hasLeader(client, program))) return `${program} has no leader`;
+  if (!areFinalizersApplied()) return "pods still have the finalizer of stuck-terminating";
+  const proxies = pods.flatMap(({ namespace, address }) =>
+    namespace === mesh.namespace && address !== null ? [`${address}:${mesh.adminPort}`] : [],
+  );
   try {
     const [left] = await clearNamespaces(client, specimens);
     if (left !== undefined) return `namespace ${left} is still terminating`;
@@ -100,7 +108,10 @@ function hopeless(lab: Lab, { masters }: LabKubernetes, status: ClusterStatus, s
   if (Date.now() - startedAt < patienceMs(lab)) return [];
   return lab.hypervisor.machines().flatMap(({ spec, startedAt: bornAt }) => {
     if (Date.now() - bornAt < patienceMs(lab)) return [];
-    const serves = spec.name === masterGroup ? masters().includes(spec.address) : status.nodes.some((node) => node.instanceId === spec.instanceId && node.ready);
+    const serves =
+      spec.name === masterGroup
+        ? masters().includes(spec.address)
+        : status.nodes.some((node) => node.instanceId === spec.instanceId && node.ready);
     // While the API is silent, nothing is known of the workers.
     const isJudged = spec.name === masterGroup || (spec.name === workerGroup && status.clusterUid !== null);
     return isJudged && !serves ? [spec.instanceId] : [];

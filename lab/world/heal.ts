@@ -1,10 +1,10 @@
-import { setTimeout as wait } from 'node:timers/promises';
-import { clusterHealth, endAlarms, type ClusterHealth } from '../health.ts';
-import { eraseVolume } from '../machine/volumes.ts';
-import { members } from '../names.ts';
-import { terminateInstances } from '../platform.ts';
-import type { Lab } from './lab.ts';
-import { wantLogin, whoIsMissing, wholeWithinMs } from './readiness.ts';
+import { setTimeout as wait } from "node:timers/promises";
+import { clusterHealth, endAlarms, type ClusterHealth } from "../health.ts";
+import { eraseVolume } from "../machine/volumes.ts";
+import { members } from "../names.ts";
+import { terminateInstances } from "../platform.ts";
+import type { Lab } from "./lab.ts";
+import { wantLogin, whoIsMissing, wholeWithinMs } from "./readiness.ts";
 
 export interface Healing {
   readonly tookMs: number;
@@ -16,13 +16,16 @@ export interface Healing {
 
 const lookEveryMs = 200;
 
-/** How long etcd may take to become healthy on machines that all have their volumes: several elections, on a busy computer. */
+/**
+ * How long etcd may take to become healthy on machines that all have their volumes: several elections, on a busy
+ * computer.
+ */
 const etcdPatienceMs = 25_000;
 
 /**
- * Restores the lab to health: no sabotage, nine working groups, nine healthy members with their data. Machines that don't
- * recover by themselves are replaced by their groups; if that doesn't do it, etcd is rebuilt on empty volumes. The
- * cluster's id stays what it was.
+ * Restores the lab to health: no sabotage, nine working groups, nine healthy members with their data. Machines that
+ * don't recover by themselves are replaced by their groups; if that doesn't do it, etcd is rebuilt on empty volumes.
+ * The cluster's id stays what it was.
  *
  * @throws when even that doesn't help
  */
@@ -34,7 +37,7 @@ export async function heal(lab: Lab): Promise<Healing> {
   return { ...healing, tookMs: Math.round(performance.now() - startedAt) };
 }
 
-async function healAll(lab: Lab): Promise<Omit<Healing, 'tookMs'>> {
+async function healAll(lab: Lab): Promise<Omit<Healing, "tookMs">> {
   lab.sabotage.clear();
   lab.aws?.reset();
   const replaced = await replaceUntilWhole(lab);
@@ -42,11 +45,11 @@ async function healAll(lab: Lab): Promise<Omit<Healing, 'tookMs'>> {
     const machines = await healMore(lab);
     return { replaced: [...replaced, ...machines], rebuilt: false };
   }
-  lab.log('reset: replacing machines did not heal etcd; rebuilding it');
+  lab.log("reset: replacing machines did not heal etcd; rebuilding it");
   await rebuild(lab);
   if (!(await replaceUntilWhole(lab))) {
     const cluster = await clusterHealth(lab.zone.addressOf);
-    throw new Error(`the lab could not be reset: ${[...missing(lab), whoIsMissing(cluster)].join('; ')}`);
+    throw new Error(`the lab could not be reset: ${[...missing(lab), whoIsMissing(cluster)].join("; ")}`);
   }
   if (lab.config.etcdAuth) await wantLogin(lab);
   const machines = await healMore(lab);
@@ -56,20 +59,21 @@ async function healAll(lab: Lab): Promise<Omit<Healing, 'tookMs'>> {
 /** What depends on etcd comes after it. @returns the machines that had to be replaced */
 async function healMore(lab: Lab): Promise<string[]> {
   if (!lab.kubernetes) return [];
-  const { healKubernetes } = await import('./heal-kubernetes.ts');
+  const { healKubernetes } = await import("./heal-kubernetes.ts");
   return healKubernetes(lab, lab.kubernetes);
 }
 
 /**
  * Replaces machines that don't recover by themselves.
  *
- * @returns the members that were replaced; undefined when etcd doesn't become healthy although every machine and every volume
- *   has long been in its place
+ * @returns the members that were replaced; undefined when etcd doesn't become healthy although every machine and every
+ *   volume has long been in its place
  */
 async function replaceUntilWhole(lab: Lab): Promise<Set<string> | undefined> {
   const { terminateMs, groupPeriodMs, launchMs } = lab.timing;
   // A launch that was begun under slow-replacement takes half a minute longer, and is waited for.
-  const deadline = performance.now() + 60_000 + wholeWithinMs(lab.timing) + 2 * (terminateMs + groupPeriodMs + launchMs);
+  const deadline =
+    performance.now() + 60_000 + wholeWithinMs(lab.timing) + 2 * (terminateMs + groupPeriodMs + launchMs);
   let inPlaceSince = performance.now();
   const replaced = new Set<string>();
   const condemned = new Set<string>();
@@ -77,7 +81,9 @@ async function replaceUntilWhole(lab: Lab): Promise<Set<string> | undefined> {
     const cluster = await clusterHealth(lab.zone.addressOf);
     if (missing(lab).length > 0) inPlaceSince = performance.now();
     else if (cluster.whole) return replaced;
-    await endAlarms(cluster).catch((error: unknown) => lab.log(`reset: etcd's alarms are not disarmed yet: ${String(error)}`));
+    await endAlarms(cluster).catch((error: unknown) =>
+      lab.log(`reset: etcd's alarms are not disarmed yet: ${String(error)}`),
+    );
     for (const [id, name] of hopeless(lab, cluster)) {
       if (condemned.has(id)) continue;
       condemned.add(id);
@@ -112,7 +118,7 @@ function hopeless(lab: Lab, cluster: ClusterHealth): [id: string, name: string][
 /** Ends all machines, empties all volumes, and lets the groups start again. */
 async function rebuild(lab: Lab): Promise<void> {
   // Until the volumes are empty nobody may start on them.
-  lab.sabotage.set('no-replacement', true);
+  lab.sabotage.set("no-replacement", true);
   try {
     await terminateInstances(lab.hypervisor.machines().map((machine) => machine.spec.instanceId));
     while (lab.hypervisor.machines().length > 0) await wait(lookEveryMs);

@@ -1,13 +1,13 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { Aws } from '../aws/index.ts';
-import { cgroupName } from '../cgroups.ts';
-import { createApiProxy } from '../kubernetes/api-proxy.ts';
-import type { KubeAssets } from '../kubernetes/assets/programs.ts';
-import { createClient } from '../kubernetes/client/index.ts';
-import { kubeconfigText } from '../kubernetes/kubeconfig.ts';
-import { startLoadBalancer } from '../kubernetes/load-balancer.ts';
-import { makeSecrets } from '../kubernetes/make-secrets.ts';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Aws } from "../aws/index.ts";
+import { cgroupName } from "../cgroups.ts";
+import { createApiProxy } from "../kubernetes/api-proxy.ts";
+import type { KubeAssets } from "../kubernetes/assets/programs.ts";
+import { createClient } from "../kubernetes/client/index.ts";
+import { kubeconfigText } from "../kubernetes/kubeconfig.ts";
+import { startLoadBalancer } from "../kubernetes/load-balancer.ts";
+import { makeSecrets } from "../kubernetes/make-secrets.ts";
 import {
   apiAddress,
   apiHost,
@@ -19,20 +19,20 @@ import {
   workerCount,
   workerGroup,
   workerType,
-} from '../kubernetes/names.ts';
-import { secretsFile, secretsFolder, type ClusterSecrets } from '../kubernetes/secrets.ts';
-import { specimens } from '../kubernetes/workloads.ts';
-import { environmentTag, ssh, vpcCidr, zones } from '../names.ts';
-import type { ProcessRef } from '../procfs.ts';
-import { kubernetesMasterUserData, kubernetesWorkerUserData } from '../roles/kubernetes-machine.ts';
-import { specimenWith } from '../specimen/manifests.ts';
-import { buildVault } from '../specimen/vault.ts';
-import { followBrokers } from './broker-names.ts';
-import { contextOf, kubeconfigFile, stateFile, type WorldConfig } from './config.ts';
-import { buildEdge } from './edge.ts';
-import type { Lab, LabKubernetes } from './lab.ts';
-import { followSpecimenSabotage } from './specimen.ts';
-import { followStuckTerminating } from './stuck-finalizer.ts';
+} from "../kubernetes/names.ts";
+import { secretsFile, secretsFolder, type ClusterSecrets } from "../kubernetes/secrets.ts";
+import { specimens } from "../kubernetes/workloads.ts";
+import { environmentTag, ssh, vpcCidr, zones } from "../names.ts";
+import type { ProcessRef } from "../procfs.ts";
+import { kubernetesMasterUserData, kubernetesWorkerUserData } from "../roles/kubernetes-machine.ts";
+import { specimenWith } from "../specimen/manifests.ts";
+import { buildVault } from "../specimen/vault.ts";
+import { followBrokers } from "./broker-names.ts";
+import { contextOf, kubeconfigFile, stateFile, type WorldConfig } from "./config.ts";
+import { buildEdge } from "./edge.ts";
+import type { Lab, LabKubernetes } from "./lab.ts";
+import { followSpecimenSabotage } from "./specimen.ts";
+import { followStuckTerminating } from "./stuck-finalizer.ts";
 
 /** Less than half of what the control socket's callers wait: a connection that was closed is tried again. */
 const impatientMs = 4_000;
@@ -56,15 +56,25 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
     relay: createApiProxy(secrets, lab.sabotage),
   });
   const tcp = { from: 0, to: 65_535 };
-  const masters = await aws.createSecurityGroup({ name: masterGroup, description: 'masters: the API', from: { cidr: vpcCidr }, ports: [{ from: apiPort, to: apiPort }, ssh] });
-  const workers = await aws.createSecurityGroup({ name: workerGroup, description: 'workers and their pods', from: { cidr: vpcCidr }, ports: [tcp] });
+  const masters = await aws.createSecurityGroup({
+    name: masterGroup,
+    description: "masters: the API",
+    from: { cidr: vpcCidr },
+    ports: [{ from: apiPort, to: apiPort }, ssh],
+  });
+  const workers = await aws.createSecurityGroup({
+    name: workerGroup,
+    description: "workers and their pods",
+    from: { cidr: vpcCidr },
+    ports: [tcp],
+  });
   const everywhere = zones.map((zone) => zone.name);
   aws.createGroup({
     name: masterGroup,
     zones: everywhere,
     size: masterCount,
     userData: kubernetesMasterUserData(lab.timing, assets),
-    tags: { environment: environmentTag, role: 'master.k8s' },
+    tags: { environment: environmentTag, role: "master.k8s" },
     instanceType: masterType,
     securityGroupIds: [masters],
   });
@@ -73,12 +83,12 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
     zones: everywhere,
     size: workerCount,
     userData: kubernetesWorkerUserData(lab.timing, cgroupName(lab.config.name, ownProcess(lab.config))),
-    tags: { environment: environmentTag, role: 'worker.k8s' },
+    tags: { environment: environmentTag, role: "worker.k8s" },
     instanceType: workerType,
     securityGroupIds: [workers],
   });
   if (lab.config.specimen) await buildVault(aws, masters);
-  const connection = { server: apiUrl, token: secrets.tokens.admin, ca: secrets.ca, userAgent: 'firedrill-lab' };
+  const connection = { server: apiUrl, token: secrets.tokens.admin, ca: secrets.ca, userAgent: "firedrill-lab" };
   const client = createClient(connection);
   if (lab.config.specimen) await buildEdge(aws, client, lab.log);
   if (lab.config.events) followBrokers(client, lab.zone);
@@ -86,28 +96,50 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
     client,
     impatientClient: createClient({ ...connection, timeoutMs: impatientMs }),
     specimens: lab.config.specimen ? [...specimens, ...specimenWith(lab.config.events)] : specimens,
-    specimenSabotage: lab.config.specimen ? followSpecimenSabotage(lab.sabotage, client, lab.log, lab.config.events) : undefined,
+    specimenSabotage: lab.config.specimen
+      ? followSpecimenSabotage(lab.sabotage, client, lab.log, lab.config.events)
+      : undefined,
     areFinalizersApplied: followStuckTerminating(lab.sabotage, client, lab.log),
     masters: () => balancer.healthy(),
   };
 }
 
 function isReady(address: string, { ca, tokens }: ClusterSecrets): Promise<boolean> {
-  const client = createClient({ server: `https://${address}:${apiPort}`, servername: apiHost, ca, token: tokens.admin, timeoutMs: impatientMs });
-  return client.raw('GET', '/readyz').then(() => true, () => false).finally(() => client.close());
+  const client = createClient({
+    server: `https://${address}:${apiPort}`,
+    servername: apiHost,
+    ca,
+    token: tokens.admin,
+    timeoutMs: impatientMs,
+  });
+  return client
+    .raw("GET", "/readyz")
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => client.close());
 }
 
 /** All masters that EC2 considers alive are registered with the load balancer, as with a real group. */
 function mastersOf(aws: Aws): string[] {
-  return aws.status().instances.flatMap((each) => (each.group === masterGroup && each.state === 'running' ? [each.address] : []));
+  return aws
+    .status()
+    .instances.flatMap((each) => (each.group === masterGroup && each.state === "running" ? [each.address] : []));
 }
 
-/** The lab's first process as it is known outside, which can't be seen from here: its creator wrote it down right after the start. */
-const ownProcess = ({ folder }: WorldConfig): ProcessRef => (JSON.parse(readFileSync(join(folder, stateFile), 'utf8')) as { process: ProcessRef }).process;
+/**
+ * The lab's first process as it is known outside, which can't be seen from here: its creator wrote it down right after
+ * the start.
+ */
+const ownProcess = ({ folder }: WorldConfig): ProcessRef =>
+  (JSON.parse(readFileSync(join(folder, stateFile), "utf8")) as { process: ProcessRef }).process;
 
 /** For `kubectl` and firedrill. */
 function writeKubeconfig({ name, folder }: WorldConfig, { ca, tokens }: ClusterSecrets): void {
   const path = join(folder, kubeconfigFile);
-  writeFileSync(`${path}.new`, kubeconfigText({ name: contextOf(name), server: apiUrl, ca, token: tokens.admin }), { mode: 0o600 });
+  writeFileSync(`${path}.new`, kubeconfigText({ name: contextOf(name), server: apiUrl, ca, token: tokens.admin }), {
+    mode: 0o600,
+  });
   renameSync(`${path}.new`, path);
 }

@@ -1,13 +1,13 @@
-import type { Aws } from '../aws/index.ts';
-import type { Timing } from '../hypervisor.ts';
-import type { Client } from '../kubernetes/client/index.ts';
-import type { Specimen } from '../kubernetes/workloads.ts';
-import type { LabHypervisor } from '../machine/create.ts';
-import type { SabotageRegistry } from '../sabotage.ts';
-import type { WorldConfig } from './config.ts';
-import type { DnsZone } from './dns-zone.ts';
-import type { Progress } from './progress.ts';
-import type { SpecimenSabotage } from './specimen.ts';
+import type { Aws } from "../aws/index.ts";
+import type { Timing } from "../hypervisor.ts";
+import type { Client } from "../kubernetes/client/index.ts";
+import type { Specimen } from "../kubernetes/workloads.ts";
+import type { LabHypervisor } from "../machine/create.ts";
+import type { SabotageRegistry } from "../sabotage.ts";
+import type { WorldConfig } from "./config.ts";
+import type { DnsZone } from "./dns-zone.ts";
+import type { Progress } from "./progress.ts";
+import type { SpecimenSabotage } from "./specimen.ts";
 
 /** One running lab, as its parts see each other. */
 export interface Lab {

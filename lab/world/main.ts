@@ -2,39 +2,45 @@
  * The world's first program: process 1 in its namespaces. It builds the VPC, serves DNS, metadata, AWS and the control
  * API, and is the hypervisor of the machines. When it ends, the kernel ends everything in the world with it.
  */
-import { createServer } from 'node:http';
-import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { flushCompileCache } from 'node:module';
-import { join } from 'node:path';
-import { createAws, lags, profiles, shutdownMs } from '../aws/index.ts';
-import { createHypervisor } from '../machine/create.ts';
-import { initScript, initScriptPath } from '../machine/init.ts';
-import { LabError } from '../errors.ts';
-import { masterGroup, workerGroup } from '../kubernetes/names.ts';
-import { accountId, awsAddress, dnsAddress, region, walledCidr, walledSubnets } from '../names.ts';
-import { edge } from '../specimen/edge.ts';
-import { vault } from '../specimen/vault.ts';
-import { buildPlatform } from '../platform.ts';
-import { createSabotage } from '../sabotage.ts';
-import { createBalancerFleet } from './balancer-fleet.ts';
-import { cloudTrailFile, controlSocket, type WorldConfig } from './config.ts';
-import { serveControl } from './control.ts';
-import { discard } from './discard.ts';
-import { createDnsZone } from './dns-zone.ts';
-import { followEtcdLies } from './etcd-lies.ts';
-import { serveDns } from './dns-server.ts';
-import type { Lab } from './lab.ts';
-import { serveMetadata } from './metadata.ts';
-import { compileAhead } from './compile-ahead.ts';
-import { arrangeMounts } from './mounts.ts';
-import { buildNetwork } from './network.ts';
-import { createProgress } from './progress.ts';
-import { waitUntilClusterWhole, waitUntilMachinesRun, waitUntilServed, waitUntilWhole, wantLogin } from './readiness.ts';
-import { followRestarts } from './restarts.ts';
-import { labRoutes } from './routes.ts';
+import { createServer } from "node:http";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { flushCompileCache } from "node:module";
+import { join } from "node:path";
+import { createAws, lags, profiles, shutdownMs } from "../aws/index.ts";
+import { createHypervisor } from "../machine/create.ts";
+import { initScript, initScriptPath } from "../machine/init.ts";
+import { LabError } from "../errors.ts";
+import { masterGroup, workerGroup } from "../kubernetes/names.ts";
+import { accountId, awsAddress, dnsAddress, region, walledCidr, walledSubnets } from "../names.ts";
+import { edge } from "../specimen/edge.ts";
+import { vault } from "../specimen/vault.ts";
+import { buildPlatform } from "../platform.ts";
+import { createSabotage } from "../sabotage.ts";
+import { createBalancerFleet } from "./balancer-fleet.ts";
+import { cloudTrailFile, controlSocket, type WorldConfig } from "./config.ts";
+import { serveControl } from "./control.ts";
+import { discard } from "./discard.ts";
+import { createDnsZone } from "./dns-zone.ts";
+import { followEtcdLies } from "./etcd-lies.ts";
+import { serveDns } from "./dns-server.ts";
+import type { Lab } from "./lab.ts";
+import { serveMetadata } from "./metadata.ts";
+import { compileAhead } from "./compile-ahead.ts";
+import { arrangeMounts } from "./mounts.ts";
+import { buildNetwork } from "./network.ts";
+import { createProgress } from "./progress.ts";
+import {
+  waitUntilClusterWhole,
+  waitUntilMachinesRun,
+  waitUntilServed,
+  waitUntilWhole,
+  wantLogin,
+} from "./readiness.ts";
+import { followRestarts } from "./restarts.ts";
+import { labRoutes } from "./routes.ts";
 
-const config = JSON.parse(process.argv[2] ?? '{}') as WorldConfig;
+const config = JSON.parse(process.argv[2] ?? "{}") as WorldConfig;
 const log = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
 
 function end(why: string): void {
@@ -44,24 +50,26 @@ function end(why: string): void {
 }
 
 // Process 1 gets no signal that it has no handler for.
-for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => end(signal));
+for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => end(signal));
 
 /** Until it is told to stay, the world lives only as long as whoever holds the other end of its standard input. */
 let stays = false;
-process.stdin.resume().on('end', () => stays || end('its creator is gone'));
-process.stdin.on('error', (error) => stays || end(`its creator is gone: ${error.message}`));
+process.stdin.resume().on("end", () => stays || end("its creator is gone"));
+process.stdin.on("error", (error) => stays || end(`its creator is gone: ${error.message}`));
 
 async function main(): Promise<void> {
   const timing = profiles[config.timing];
   const progress = createProgress();
-  const zone = createDnsZone((name) => lab.aws?.balancerAddresses(config.specimen && name === edge.host ? edge.balancer.name : name));
+  const zone = createDnsZone((name) =>
+    lab.aws?.balancerAddresses(config.specimen && name === edge.host ? edge.balancer.name : name),
+  );
   const sabotage = createSabotage();
   const hypervisor = createHypervisor(log);
   const lab: Lab = { config, timing, progress, zone, sabotage, hypervisor, log, clusterToken: `lab-${config.name}` };
   // First of all, and before /run is replaced: whoever made the world wants to follow its progress.
   await serveControl(
     join(config.folder, controlSocket),
-    labRoutes(lab, { stay: () => (stays = true), end: () => setImmediate(end, 'on request') }),
+    labRoutes(lab, { stay: () => (stays = true), end: () => setImmediate(end, "on request") }),
   );
   try {
     await arrangeMounts({ ...config, lab: config.folder });
@@ -75,7 +83,7 @@ async function main(): Promise<void> {
     await buildNetwork();
     await serveDns(zone, dnsAddress, log);
     await serveMetadata(hypervisor.machineAt, sabotage);
-    progress.step('a VPC with three zones, a router and a DNS server');
+    progress.step("a VPC with three zones, a router and a DNS server");
     const aws = createAws({
       hypervisor,
       balancers: await createBalancerFleet(log),
@@ -92,26 +100,27 @@ async function main(): Promise<void> {
       onInstanceChange({ instanceId, name, state, address }) {
         // A name that several share is a group's, and leads to none of them.
         if (name === undefined || name === masterGroup || name === workerGroup || name === vault.group) return;
-        if (state === 'running') zone.point(name, instanceId, address);
-        if (state === 'terminated' || state === 'stopped') zone.withdraw(name, instanceId);
+        if (state === "running") zone.point(name, instanceId, address);
+        if (state === "terminated" || state === "stopped") zone.withdraw(name, instanceId);
       },
-      onTrouble: (what, error) => log(`aws: ${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`),
+      onTrouble: (what, error) =>
+        log(`aws: ${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`),
     });
     lab.aws = aws;
     const server = createServer((request, response) => aws.handle(request, response));
     server.listen(80, awsAddress);
-    await once(server, 'listening');
-    progress.step('EC2, Auto Scaling, STS and CloudTrail');
+    await once(server, "listening");
+    progress.step("EC2, Auto Scaling, STS and CloudTrail");
     await unlessBroken(buildPlatform(aws, lab));
-    progress.step('nine volumes and nine Auto Scaling Groups of one');
+    progress.step("nine volumes and nine Auto Scaling Groups of one");
     await unlessBroken(waitUntilMachinesRun(lab));
     await unlessBroken(waitUntilWhole(lab));
     if (config.etcdAuth) await wantLogin(lab);
     if (config.kubeAssets) {
       // Not before: a dozen programs that start would keep the members of etcd from finding each other.
-      const { startKubernetes } = await import('./kubernetes.ts');
+      const { startKubernetes } = await import("./kubernetes.ts");
       lab.kubernetes = await startKubernetes(lab, aws, config.kubeAssets);
-      progress.step('Auto Scaling Groups of three masters and six workers');
+      progress.step("Auto Scaling Groups of three masters and six workers");
     }
     lab.etcdLies = followEtcdLies(lab);
     followRestarts(sabotage);

@@ -1,49 +1,57 @@
-import { existsSync, lstatSync, readFileSync, readdirSync, readlinkSync, realpathSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
-import { dnsAddress, etcdDomain, members } from '../names.ts';
-import { command } from './commands.ts';
-import { kubernetesAuditFolder } from './config.ts';
-import { installRoot } from './install-root.ts';
+import { existsSync, lstatSync, readFileSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import { dnsAddress, etcdDomain, members } from "../names.ts";
+import { command } from "./commands.ts";
+import { kubernetesAuditFolder } from "./config.ts";
+import { installRoot } from "./install-root.ts";
 
 /** Where machines and pods see the folder that firedrill and its packages are installed in. */
-const install = '/run/firedrill/install';
+const install = "/run/firedrill/install";
 
 /** Where they see Node, with the libraries next to it. */
-const runtime = '/run/firedrill/runtime';
+const runtime = "/run/firedrill/runtime";
 
 /** Where firedrill itself is in there; a program that runs in a machine only has to look at its own location. */
 function ownPlace(): string {
-  const own = resolve(import.meta.dirname, '../..');
+  const own = resolve(import.meta.dirname, "../..");
   return own.startsWith(`${install}/`) || own === install ? own : join(install, relative(installRoot(own), own));
 }
 
 /** Where things are in the world. `/run` is the world's own; nothing of it is seen outside. */
 export const paths = {
-  /** Bound into every machine: the Node that runs boot programs, firedrill with its packages, and the host's devices. */
-  tools: '/run/firedrill',
+  /**
+   * Bound into every machine: the Node that runs boot programs, firedrill with its packages, and the host's devices.
+   */
+  tools: "/run/firedrill",
   runtime,
   node: `${runtime}/bin/node`,
   install,
   app: ownPlace(),
-  devices: '/run/firedrill/dev',
+  devices: "/run/firedrill/dev",
   /** Where machines leave their compiled programs for the others, and for other labs' machines. */
-  cache: '/run/firedrill/cache',
-  /** The programs that the user gave, such as etcd and its etcdctl; empty where the system's are used. First in the PATH. */
-  programs: '/run/firedrill/bin',
+  cache: "/run/firedrill/cache",
+  /**
+   * The programs that the user gave, such as etcd and its etcdctl; empty where the system's are used. First in the
+   * PATH.
+   */
+  programs: "/run/firedrill/bin",
   /** The SSH server of machines, with its keys; empty where they have none. */
-  ssh: '/run/firedrill/ssh',
+  ssh: "/run/firedrill/ssh",
   /** The programs that masters run. */
-  kubeAssets: '/run/firedrill/kube-assets',
-  /** Where masters write who has changed what in Kubernetes: a folder of the lab outside, so that it is there when they are gone. */
-  audit: '/run/firedrill/audit',
-  volumes: '/run/volumes',
+  kubeAssets: "/run/firedrill/kube-assets",
+  /**
+   * Where masters write who has changed what in Kubernetes: a folder of the lab outside, so that it is there when they
+   * are gone.
+   */
+  audit: "/run/firedrill/audit",
+  volumes: "/run/volumes",
   /** Fixed-size file systems, one for each etcd member. */
-  disks: '/run/disks',
+  disks: "/run/disks",
   /** What the volumes on those disks keep outside them, by volume id; also visible in machines. */
-  besides: '/run/firedrill/besides',
-  machines: '/run/machines',
+  besides: "/run/firedrill/besides",
+  machines: "/run/machines",
   /** While it exists, machines don't restart programs that have exited. */
-  noRestart: '/run/firedrill/no-restart',
+  noRestart: "/run/firedrill/no-restart",
 } as const;
 
 export interface WorldFolders {
@@ -129,47 +137,54 @@ done
 
 /** Makes the world's own view of the file system: its `/run`, its volumes' disk, its resolver settings. */
 export async function arrangeMounts(folders: WorldFolders): Promise<void> {
-  if (!lstatSync('/etc/resolv.conf', { throwIfNoEntry: false })) {
-    throw new Error('/etc/resolv.conf does not exist, and the lab needs it as a mount point for its own: create an empty file');
+  if (!lstatSync("/etc/resolv.conf", { throwIfNoEntry: false })) {
+    throw new Error(
+      "/etc/resolv.conf does not exist, and the lab needs it as a mount point for its own: create an empty file",
+    );
   }
   const env = {
-    PATH: process.env.PATH ?? '/usr/sbin:/usr/bin:/sbin:/bin',
+    PATH: process.env.PATH ?? "/usr/sbin:/usr/bin:/sbin:/bin",
     LAB: folders.lab,
     AUDIT: join(folders.lab, kubernetesAuditFolder),
     RUNTIME: realpathSync(folders.runtime),
     NODE: folders.node,
     NODE_LIBRARIES: librariesOf(folders.node),
     INSTALL: installRoot(folders.app),
-    KUBE_ASSETS: folders.kubeAssets?.folder ?? '',
-    ETCD: folders.etcd?.etcd ?? '',
-    SSHD: folders.sshd ?? '',
-    ETCDCTL: folders.etcd?.etcdctl ?? '',
-    NATS: folders.nats ?? '',
+    KUBE_ASSETS: folders.kubeAssets?.folder ?? "",
+    ETCD: folders.etcd?.etcd ?? "",
+    SSHD: folders.sshd ?? "",
+    ETCDCTL: folders.etcd?.etcdctl ?? "",
+    NATS: folders.nats ?? "",
     // The cache that this program uses: stripping and compiling a program takes longer than running it.
-    CACHE: process.env.NODE_COMPILE_CACHE ?? '',
-    DISKS: [...members.keys()].join(' '),
+    CACHE: process.env.NODE_COMPILE_CACHE ?? "",
+    DISKS: [...members.keys()].join(" "),
     RESOLV: `nameserver ${dnsAddress}\nsearch ${etcdDomain}\noptions timeout:1 attempts:2\n`,
     NSSWITCH: nameServiceSwitch(),
   };
-  await command('env', [...Object.entries(env).map(([key, value]) => `${key}=${value}`), 'sh', '-c', script]);
+  await command("env", [...Object.entries(env).map(([key, value]) => `${key}=${value}`), "sh", "-c", script]);
 }
 
-/** The folder of the libraries that a dynamically linked Node, such as conda-forge's, looks for next to its own; empty if there are none. */
+/**
+ * The folder of the libraries that a dynamically linked Node, such as conda-forge's, looks for next to its own; empty
+ * if there are none.
+ */
 export function librariesOf(node: string): string {
-  const folder = join(dirname(dirname(node)), 'lib');
-  return existsSync(folder) && readdirSync(folder).some((name) => name.startsWith('libnode.so')) ? folder : '';
+  const folder = join(dirname(dirname(node)), "lib");
+  return existsSync(folder) && readdirSync(folder).some((name) => name.startsWith("libnode.so")) ? folder : "";
 }
 
 /** The file that `/etc/resolv.conf` leads to; many systems have it somewhere below /run. */
 export function resolverFile(): string {
-  const path = '/etc/resolv.conf';
+  const path = "/etc/resolv.conf";
   if (!lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path;
-  return resolve('/etc', readlinkSync(path)).replace(/^\/var\/run\//, '/run/');
+  return resolve("/etc", readlinkSync(path)).replace(/^\/var\/run\//, "/run/");
 }
 
 /** The host's own, but names are only resolved by the VPC's DNS: the other sources would answer for the host. */
 function nameServiceSwitch(): string {
-  const own = existsSync('/etc/nsswitch.conf') ? readFileSync('/etc/nsswitch.conf', 'utf8') : 'passwd: files\ngroup: files\n';
-  const others = own.split('\n').filter((line) => !/^\s*hosts\s*:/.test(line));
-  return `${others.join('\n').trimEnd()}\nhosts: files dns\n`;
+  const own = existsSync("/etc/nsswitch.conf")
+    ? readFileSync("/etc/nsswitch.conf", "utf8")
+    : "passwd: files\ngroup: files\n";
+  const others = own.split("\n").filter((line) => !/^\s*hosts\s*:/.test(line));
+  return `${others.join("\n").trimEnd()}\nhosts: files dns\n`;
 }

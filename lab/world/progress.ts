@@ -1,9 +1,9 @@
 /** What happens while the lab comes up, for whoever asks, from the beginning. */
 export type ProgressEvent =
-  | { readonly type: 'step'; readonly text: string; readonly afterMs: number }
-  | { readonly type: 'ready'; readonly afterMs: number }
+  | { readonly type: "step"; readonly text: string; readonly afterMs: number }
+  | { readonly type: "ready"; readonly afterMs: number }
   /** With `toldAll`, the lab's log has no more to say. */
-  | { readonly type: 'failed'; readonly message: string; readonly toldAll: boolean };
+  | { readonly type: "failed"; readonly message: string; readonly toldAll: boolean };
 
 export interface Progress {
   step(text: string): void;
@@ -26,10 +26,10 @@ export function createProgress(): Progress {
   }
 
   return {
-    step: (text) => add({ type: 'step', text, afterMs: afterMs() }),
-    ready: () => add({ type: 'ready', afterMs: afterMs() }),
-    failed: (message, toldAll) => add({ type: 'failed', message, toldAll }),
-    isReady: () => events.at(-1)?.type === 'ready',
+    step: (text) => add({ type: "step", text, afterMs: afterMs() }),
+    ready: () => add({ type: "ready", afterMs: afterMs() }),
+    failed: (message, toldAll) => add({ type: "failed", message, toldAll }),
+    isReady: () => events.at(-1)?.type === "ready",
     follow: (listener, gone) =>
       new Promise((resolve) => {
         let next = 0;
@@ -41,11 +41,11 @@ export function createProgress(): Progress {
           for (; next < events.length; next++) {
             const event = events[next]!;
             listener(event);
-            if (event.type !== 'step') return stop();
+            if (event.type !== "step") return stop();
           }
         };
         wakers.add(wake);
-        gone.addEventListener('abort', stop);
+        gone.addEventListener("abort", stop);
         wake();
       }),
   };

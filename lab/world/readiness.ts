@@ -1,22 +1,23 @@
-import { writeFileSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
-import type { Aws } from '../aws/index.ts';
-import { LabError } from '../errors.ts';
-import { enableAuth } from '../etcd-gateway.ts';
-import { clusterHealth, type ClusterHealth } from '../health.ts';
-import type { Timing } from '../hypervisor.ts';
-import { failureIn } from '../kubernetes/assets/keep-running.ts';
-import { clusterStatus, makeSpecimens, type ClusterStatus } from '../kubernetes/cluster.ts';
-import { masterGroup } from '../kubernetes/names.ts';
-import { etcdDomain, members } from '../names.ts';
-import { keptLog } from './config.ts';
-import { edgeTrouble } from './edge.ts';
-import type { Lab, LabKubernetes } from './lab.ts';
+import { writeFileSync } from "node:fs";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Aws } from "../aws/index.ts";
+import { LabError } from "../errors.ts";
+import { enableAuth } from "../etcd-gateway.ts";
+import { clusterHealth, type ClusterHealth } from "../health.ts";
+import type { Timing } from "../hypervisor.ts";
+import { failureIn } from "../kubernetes/assets/keep-running.ts";
+import { clusterStatus, makeSpecimens, type ClusterStatus } from "../kubernetes/cluster.ts";
+import { masterGroup } from "../kubernetes/names.ts";
+import { etcdDomain, members } from "../names.ts";
+import { keptLog } from "./config.ts";
+import { edgeTrouble } from "./edge.ts";
+import type { Lab, LabKubernetes } from "./lab.ts";
 
 const lookEveryMs = 150;
 
 /** Many times what it takes, so that only a lab that will never be healthy gives up. */
-export const wholeWithinMs = (timing: Timing): number => 60_000 + 3 * (timing.launchMs + timing.bootMs + timing.attachMs);
+export const wholeWithinMs = (timing: Timing): number =>
+  60_000 + 3 * (timing.launchMs + timing.bootMs + timing.attachMs);
 
 /** Waits until the machines of all members run, for as long as the members may take. */
 export async function waitUntilMachinesRun(lab: Lab): Promise<void> {
@@ -40,7 +41,8 @@ export async function waitUntilWhole(lab: Lab): Promise<ClusterHealth> {
   for (;;) {
     const cluster = await clusterHealth(lab.zone.addressOf);
     const count = cluster.members.filter((each) => each.healthy).length;
-    if (count > healthy && !cluster.whole) lab.progress.step(`${count} of ${cluster.members.length} etcd members are healthy`);
+    if (count > healthy && !cluster.whole)
+      lab.progress.step(`${count} of ${cluster.members.length} etcd members are healthy`);
     healthy = Math.max(healthy, count);
     if (cluster.whole) {
       lab.progress.step(`${count} etcd members are healthy and agree on a leader`);
@@ -58,12 +60,14 @@ export async function wantLogin({ zone }: Lab): Promise<void> {
 }
 
 /**
- * Waits until the API answers, all workers are ready and the specimen workloads run; makes those where they are missing.
+ * Waits until the API answers, all workers are ready and the specimen workloads run; makes those where they are
+ * missing.
  *
  * @throws when that takes too long; the message says what is missing
  */
 export async function waitUntilClusterWhole(lab: Lab, kubernetes: LabKubernetes): Promise<ClusterStatus> {
-  const deadline = performance.now() + wholeWithinMs(lab.timing) + mastersExtraMs + (lab.config.specimen ? specimenExtraMs : 0);
+  const deadline =
+    performance.now() + wholeWithinMs(lab.timing) + mastersExtraMs + (lab.config.specimen ? specimenExtraMs : 0);
   let made = false;
   let said = 0;
   for (;;) {
@@ -75,7 +79,7 @@ export async function waitUntilClusterWhole(lab: Lab, kubernetes: LabKubernetes)
     }
     if (!made && status.clusterUid !== null) {
       made = await specimensMade(lab, kubernetes);
-      if (made) lab.progress.step('the Kubernetes API is responding');
+      if (made) lab.progress.step("the Kubernetes API is responding");
     }
     const ready = status.nodes.filter((node) => node.ready).length;
     if (ready > said && ready === status.nodes.length) lab.progress.step(`${ready} nodes are ready`);
@@ -87,13 +91,13 @@ export async function waitUntilClusterWhole(lab: Lab, kubernetes: LabKubernetes)
 }
 
 /** Waits until customers are served in all zones. @throws when that takes too long; the message says what is missing */
-export async function waitUntilServed(aws: Aws, { timing, progress }: Pick<Lab, 'timing' | 'progress'>): Promise<void> {
+export async function waitUntilServed(aws: Aws, { timing, progress }: Pick<Lab, "timing" | "progress">): Promise<void> {
   const deadline = performance.now() + wholeWithinMs(timing);
   for (let trouble = edgeTrouble(aws); trouble !== null; trouble = edgeTrouble(aws)) {
     if (performance.now() > deadline) throw new Error(trouble);
     await wait(lookEveryMs);
   }
-  progress.step('a load balancer in three zones');
+  progress.step("a load balancer in three zones");
 }
 
 /** Nine programs of up to a hundred megabytes, on a busy computer. */
@@ -108,16 +112,22 @@ const toldLines = 12;
 /** @throws LabError when a program keeps exiting on a machine; its log is kept, as the lab isn't */
 function refuseFailure(lab: Lab): void {
   for (const { spec } of lab.hypervisor.machines()) {
-    const failure = failureIn(lab.hypervisor.consoleOf(spec.instanceId)?.text() ?? '');
+    const failure = failureIn(lab.hypervisor.consoleOf(spec.instanceId)?.text() ?? "");
     if (!failure) continue;
     const { program, how, lines } = failure;
     const file = keptLog(lab.config, program);
-    writeFileSync(file, `${lines.join('\n')}\n`, { mode: 0o600 });
-    const from = lab.config.kubeAssets && spec.name === masterGroup ? `from ${lab.config.kubeAssets.folder}` : `on ${spec.name ?? spec.instanceId}`;
+    writeFileSync(file, `${lines.join("\n")}\n`, { mode: 0o600 });
+    const from =
+      lab.config.kubeAssets && spec.name === masterGroup
+        ? `from ${lab.config.kubeAssets.folder}`
+        : `on ${spec.name ?? spec.instanceId}`;
     throw new LabError(
-      'start-failed',
+      "start-failed",
       `${program} ${from} keeps exiting, most recently with ${how}; the end of its log, which is kept in ${file}:\n` +
-        lines.slice(-toldLines).map((line) => `  ${line}`).join('\n'),
+        lines
+          .slice(-toldLines)
+          .map((line) => `  ${line}`)
+          .join("\n"),
     );
   }
 }
@@ -136,6 +146,6 @@ async function specimensMade(lab: Lab, { client, specimens }: LabKubernetes): Pr
 /** In one line: who is not healthy, and why. */
 export function whoIsMissing(cluster: ClusterHealth): string {
   const missing = cluster.members.filter((each) => !each.healthy);
-  if (missing.length === 0) return 'the members do not agree on a leader';
-  return missing.map((each) => `${each.member.short} ${each.trouble ?? 'is not healthy'}`).join('; ');
+  if (missing.length === 0) return "the members do not agree on a leader";
+  return missing.map((each) => `${each.member.short} ${each.trouble ?? "is not healthy"}`).join("; ");
 }

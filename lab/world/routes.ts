@@ -1,36 +1,36 @@
-import { setTimeout as wait } from 'node:timers/promises';
-import { hasLeader } from '../kubernetes/cluster.ts';
-import { kubernetesSabotages, specimenSabotages } from '../kubernetes/sabotage.ts';
-import { readSabotage, SabotageError, type SabotageName, type SabotageState } from '../sabotage.ts';
-import { wrongs } from '../specimen/services/event-settings.ts';
-import { ControlError, type ControlApi } from './control.ts';
-import { heal } from './heal.ts';
-import type { Lab, LabKubernetes } from './lab.ts';
-import { consoleStream } from './logs.ts';
-import { firstProcessOf } from './machine-named.ts';
-import { diskBytes, labStatus } from './status.ts';
+import { setTimeout as wait } from "node:timers/promises";
+import { hasLeader } from "../kubernetes/cluster.ts";
+import { kubernetesSabotages, specimenSabotages } from "../kubernetes/sabotage.ts";
+import { readSabotage, SabotageError, type SabotageName, type SabotageState } from "../sabotage.ts";
+import { wrongs } from "../specimen/services/event-settings.ts";
+import { ControlError, type ControlApi } from "./control.ts";
+import { heal } from "./heal.ts";
+import type { Lab, LabKubernetes } from "./lab.ts";
+import { consoleStream } from "./logs.ts";
+import { firstProcessOf } from "./machine-named.ts";
+import { diskBytes, labStatus } from "./status.ts";
 
 /** What the lab can be asked over its control socket. */
 export function labRoutes(lab: Lab, life: { stay(): void; end(): void }): ControlApi {
   return {
     routes: {
-      '/status': () => labStatus(lab),
-      '/stay': () => life.stay(),
-      '/shutdown': () => life.end(),
-      '/reset': () => heal(lab),
-      '/catch-up': () => lab.aws?.catchUp(),
-      '/machine': (params) => firstProcessOf(lab, params.get('machine') ?? ''),
-      '/snapshot': (params) => (params.get('form') === 'normal' ? lab.aws?.normalForm() : lab.aws?.snapshot()),
-      '/disk': async () => ({ bytes: await diskBytes() }),
-      '/sabotage': (params) => {
-        const name = params.get('name');
+      "/status": () => labStatus(lab),
+      "/stay": () => life.stay(),
+      "/shutdown": () => life.end(),
+      "/reset": () => heal(lab),
+      "/catch-up": () => lab.aws?.catchUp(),
+      "/machine": (params) => firstProcessOf(lab, params.get("machine") ?? ""),
+      "/snapshot": (params) => (params.get("form") === "normal" ? lab.aws?.normalForm() : lab.aws?.snapshot()),
+      "/disk": async () => ({ bytes: await diskBytes() }),
+      "/sabotage": (params) => {
+        const name = params.get("name");
         if (name === null) return lab.sabotage.list();
-        return switchSabotage(lab, name, params.get('on') === 'true');
+        return switchSabotage(lab, name, params.get("on") === "true");
       },
     },
     streams: {
-      '/progress': () => (write, gone) => lab.progress.follow((event) => write(`${JSON.stringify(event)}\n`), gone),
-      '/console': consoleStream(lab),
+      "/progress": () => (write, gone) => lab.progress.follow((event) => write(`${JSON.stringify(event)}\n`), gone),
+      "/console": consoleStream(lab),
     },
   };
 }
@@ -42,9 +42,15 @@ const rolledOutWithinMs = 60_000;
 /** And the control plane has followed, unless it is down. */
 const inForceWithinMs = 20_000;
 
-async function untilInForce({ impatientClient, areFinalizersApplied }: LabKubernetes, name: SabotageName, on: boolean): Promise<void> {
+async function untilInForce(
+  { impatientClient, areFinalizersApplied }: LabKubernetes,
+  name: SabotageName,
+  on: boolean,
+): Promise<void> {
   const isInForce = async (): Promise<boolean> =>
-    name === 'no-reschedule' ? (await hasLeader(impatientClient, 'kube-scheduler')) === !on : name !== 'stuck-terminating' || areFinalizersApplied();
+    name === "no-reschedule"
+      ? (await hasLeader(impatientClient, "kube-scheduler")) === !on
+      : name !== "stuck-terminating" || areFinalizersApplied();
   const deadline = performance.now() + inForceWithinMs;
   while (!(await isInForce()) && performance.now() < deadline) await wait(100);
 }
@@ -53,13 +59,22 @@ async function switchSabotage(lab: Lab, text: string, on: boolean): Promise<Sabo
   try {
     const { name, amount } = readSabotage(text, on);
     if (Object.hasOwn(kubernetesSabotages, name) && !lab.config.kubernetes) {
-      throw new ControlError('unknown-sabotage', `the sabotage ${name} needs Kubernetes, and lab ${lab.config.name} has none; start it with --kubernetes`);
+      throw new ControlError(
+        "unknown-sabotage",
+        `the sabotage ${name} needs Kubernetes, and lab ${lab.config.name} has none; start it with --kubernetes`,
+      );
     }
     if (Object.hasOwn(specimenSabotages, name) && !lab.config.specimen) {
-      throw new ControlError('unknown-sabotage', `the sabotage ${name} needs the specimen, and lab ${lab.config.name} has none; start it with --specimen`);
+      throw new ControlError(
+        "unknown-sabotage",
+        `the sabotage ${name} needs the specimen, and lab ${lab.config.name} has none; start it with --specimen`,
+      );
     }
     if (Object.hasOwn(wrongs, name) && !lab.config.events) {
-      throw new ControlError('unknown-sabotage', `the sabotage ${name} needs events, and lab ${lab.config.name} has none; start it with --events`);
+      throw new ControlError(
+        "unknown-sabotage",
+        `the sabotage ${name} needs events, and lab ${lab.config.name} has none; start it with --events`,
+      );
     }
     lab.sabotage.set(name, on, amount);
     await lab.etcdLies?.settled();
@@ -67,7 +82,7 @@ async function switchSabotage(lab: Lab, text: string, on: boolean): Promise<Sabo
     await lab.kubernetes?.specimenSabotage?.applied(appliedWithinMs);
     if (Object.hasOwn(wrongs, name)) await lab.kubernetes?.specimenSabotage?.rolledOut(rolledOutWithinMs);
   } catch (error) {
-    if (error instanceof SabotageError) throw new ControlError('unknown-sabotage', error.message);
+    if (error instanceof SabotageError) throw new ControlError("unknown-sabotage", error.message);
     throw error;
   }
   return lab.sabotage.list();

@@ -1,20 +1,22 @@
-import { configMaps, isNotFound, type Client } from '../kubernetes/client/index.ts';
-import { programOf } from '../kubernetes/images/init.ts';
-import { linkerd } from '../kubernetes/images/linkerd.ts';
-import { specimen as services } from '../kubernetes/images/specimen.ts';
-import { bank } from '../kubernetes/names.ts';
-import { deployments } from '../kubernetes/workload-objects.ts';
-import type { SabotageRegistry } from '../sabotage.ts';
-import { configKeys } from '../specimen/linkerd/config.ts';
-import { dealsWithEvents, proxyConfig } from '../specimen/manifests.ts';
-import { wrongAnnotation, wrongs } from '../specimen/services/event-settings.ts';
+import { configMaps, isNotFound, type Client } from "../kubernetes/client/index.ts";
+import { programOf } from "../kubernetes/images/init.ts";
+import { linkerd } from "../kubernetes/images/linkerd.ts";
+import { specimen as services } from "../kubernetes/images/specimen.ts";
+import { bank } from "../kubernetes/names.ts";
+import { deployments } from "../kubernetes/workload-objects.ts";
+import type { SabotageRegistry } from "../sabotage.ts";
+import { configKeys } from "../specimen/linkerd/config.ts";
+import { dealsWithEvents, proxyConfig } from "../specimen/manifests.ts";
+import { wrongAnnotation, wrongs } from "../specimen/services/event-settings.ts";
 
 /** The programs of the specimen, each as a command that loads it and does nothing. */
-export const specimenPrograms = (): string[][] => [linkerd, services].map((image) => [...programOf(image), '--check']);
+export const specimenPrograms = (): string[][] => [linkerd, services].map((image) => [...programOf(image), "--check"]);
 
 /** Puts into the cluster what the switches of the specimen ask for. */
 export interface SpecimenSabotage {
-  /** Resolves when all switches so far are in the cluster, or on timeout; then they follow as soon as the API lets them. */
+  /**
+   * Resolves when all switches so far are in the cluster, or on timeout; then they follow as soon as the API lets them.
+   */
   applied(withinMs: number): Promise<void>;
   /** Resolves when every pod that handles events has been replaced since the last switch, or on timeout. */
   rolledOut(withinMs: number): Promise<void>;
@@ -31,23 +33,34 @@ interface Switched {
 const retryMs = 500;
 
 /**
- * Follows the switches that are objects of the cluster: the ConfigMap of the proxies, the size of the gateway, and the pods that deal
- * with events.
+ * Follows the switches that are objects of the cluster: the ConfigMap of the proxies, the size of the gateway, and the
+ * pods that deal with events.
  */
-export function followSpecimenSabotage(sabotage: SabotageRegistry, client: Client, log: (line: string) => void, hasEvents = false): SpecimenSabotage {
+export function followSpecimenSabotage(
+  sabotage: SabotageRegistry,
+  client: Client,
+  log: (line: string) => void,
+  hasEvents = false,
+): SpecimenSabotage {
   const gateway = { namespace: bank.namespace, name: bank.gateway };
   const wanted = (): Switched => ({
     data: {
-      [configKeys.noRetries]: String(sabotage.isOn('mesh-no-retries')),
-      [configKeys.crashOnEmptyEndpoints]: String(sabotage.isOn('mesh-crash-on-empty-endpoints')),
-      [configKeys.needsDns]: String(sabotage.isOn('mesh-needs-dns')),
-      [configKeys.oneLine]: String(sabotage.isOn('mesh-one-line')),
+      [configKeys.noRetries]: String(sabotage.isOn("mesh-no-retries")),
+      [configKeys.crashOnEmptyEndpoints]: String(sabotage.isOn("mesh-crash-on-empty-endpoints")),
+      [configKeys.needsDns]: String(sabotage.isOn("mesh-needs-dns")),
+      [configKeys.oneLine]: String(sabotage.isOn("mesh-one-line")),
     },
-    replicas: sabotage.isOn('gateway-single-replica') ? 1 : bank.replicas[bank.gateway],
-    wrong: Object.entries(wrongs).flatMap(([name, wrong]) => (hasEvents && sabotage.isOn(name as keyof typeof wrongs) ? [wrong] : [])).join(','),
+    replicas: sabotage.isOn("gateway-single-replica") ? 1 : bank.replicas[bank.gateway],
+    wrong: Object.entries(wrongs)
+      .flatMap(([name, wrong]) => (hasEvents && sabotage.isOn(name as keyof typeof wrongs) ? [wrong] : []))
+      .join(","),
   });
   // The initial state; a switch may already be on.
-  let now: Switched = { data: proxyConfig.object.data as Record<string, string>, replicas: bank.replicas[bank.gateway], wrong: '' };
+  let now: Switched = {
+    data: proxyConfig.object.data as Record<string, string>,
+    replicas: bank.replicas[bank.gateway],
+    wrong: "",
+  };
   let work: Promise<void> | undefined;
 
   async function write(): Promise<void> {
@@ -55,16 +68,18 @@ export function followSpecimenSabotage(sabotage: SabotageRegistry, client: Clien
     if (JSON.stringify(next.data) !== JSON.stringify(now.data)) {
       const { metadata } = proxyConfig.object;
       try {
-        await client.patch(configMaps, metadata, 'merge', { data: next.data });
+        await client.patch(configMaps, metadata, "merge", { data: next.data });
       } catch (error) {
         if (!isNotFound(error)) throw error;
         await client.create(configMaps, { metadata, data: next.data });
       }
     }
-    if (next.replicas !== now.replicas) await client.patch(deployments, gateway, 'merge', { spec: { replicas: next.replicas } });
+    if (next.replicas !== now.replicas)
+      await client.patch(deployments, gateway, "merge", { spec: { replicas: next.replicas } });
     if (next.wrong !== now.wrong) {
       const template = { metadata: { annotations: { [wrongAnnotation]: next.wrong } } };
-      for (const name of dealsWithEvents) await client.patch(deployments, { namespace: bank.namespace, name }, 'merge', { spec: { template } });
+      for (const name of dealsWithEvents)
+        await client.patch(deployments, { namespace: bank.namespace, name }, "merge", { spec: { template } });
     }
     now = next;
   }
@@ -89,7 +104,10 @@ export function followSpecimenSabotage(sabotage: SabotageRegistry, client: Clien
     const untilMs = performance.now() + withinMs;
     const isDone = async (name: string): Promise<boolean> => {
       const { metadata, spec, status = {} } = await client.get(deployments, { namespace: bank.namespace, name });
-      return status.observedGeneration === metadata.generation && [status.replicas, status.updatedReplicas, status.availableReplicas].every((count) => count === spec.replicas);
+      return (
+        status.observedGeneration === metadata.generation &&
+        [status.replicas, status.updatedReplicas, status.availableReplicas].every((count) => count === spec.replicas)
+      );
     };
     while (performance.now() < untilMs) {
       try {
@@ -100,5 +118,9 @@ export function followSpecimenSabotage(sabotage: SabotageRegistry, client: Clien
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }
   }
-  return { rolledOut, applied: (withinMs) => Promise.race([work, new Promise<void>((resolve) => setTimeout(resolve, withinMs).unref())]).then(() => {}) };
+  return {
+    rolledOut,
+    applied: (withinMs) =>
+      Promise.race([work, new Promise<void>((resolve) => setTimeout(resolve, withinMs).unref())]).then(() => {}),
+  };
 }

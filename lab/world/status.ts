@@ -1,13 +1,13 @@
-import { readdirSync } from 'node:fs';
-import { statfs } from 'node:fs/promises';
-import { join } from 'node:path';
-import { clusterHealth } from '../health.ts';
-import { apiServerVersion, clusterStatus, type ClusterStatus } from '../kubernetes/cluster.ts';
-import type { SabotageState } from '../sabotage.ts';
-import { command } from './commands.ts';
-import { contextOf, kubeconfigFile, kubernetesAuditFolder, sshConfigFile } from './config.ts';
-import type { Lab } from './lab.ts';
-import { paths } from './mounts.ts';
+import { readdirSync } from "node:fs";
+import { statfs } from "node:fs/promises";
+import { join } from "node:path";
+import { clusterHealth } from "../health.ts";
+import { apiServerVersion, clusterStatus, type ClusterStatus } from "../kubernetes/cluster.ts";
+import type { SabotageState } from "../sabotage.ts";
+import { command } from "./commands.ts";
+import { contextOf, kubeconfigFile, kubernetesAuditFolder, sshConfigFile } from "./config.ts";
+import type { Lab } from "./lab.ts";
+import { paths } from "./mounts.ts";
 
 export interface MemberStatus {
   /** `peer-3` */
@@ -37,7 +37,16 @@ export interface LabStatus {
   /** A configuration with which `ssh` can log in to its machines, from inside; null where they have no SSH server. */
   readonly sshConfig: string | null;
   /** Null in a lab without Kubernetes. */
-  readonly kubernetes: (ClusterStatus & { readonly kubeconfig: string; readonly context: string; readonly auditLog: string; readonly apiServer: ApiServerStatus; readonly specimen: boolean; readonly events: boolean }) | null;
+  readonly kubernetes:
+    | (ClusterStatus & {
+        readonly kubeconfig: string;
+        readonly context: string;
+        readonly auditLog: string;
+        readonly apiServer: ApiServerStatus;
+        readonly specimen: boolean;
+        readonly events: boolean;
+      })
+    | null;
 }
 
 /** Which etcd the members run. */
@@ -68,7 +77,11 @@ export async function labStatus(lab: Lab): Promise<LabStatus> {
     ready: lab.progress.isReady(),
     whole: cluster.whole && (kubernetes?.whole ?? true),
     clusterId: cluster.clusterId ?? null,
-    etcd: { version: cluster.members.find((each) => each.version)?.version ?? null, program: lab.config.etcd?.etcd ?? null, auth: lab.config.etcdAuth },
+    etcd: {
+      version: cluster.members.find((each) => each.version)?.version ?? null,
+      program: lab.config.etcd?.etcd ?? null,
+      auth: lab.config.etcdAuth,
+    },
     members: cluster.members.map((each) => ({
       name: each.member.short,
       zone: each.member.zone.name,
@@ -83,23 +96,34 @@ export async function labStatus(lab: Lab): Promise<LabStatus> {
   };
 }
 
-async function kubernetesStatus({ kubernetes, config }: Lab): Promise<LabStatus['kubernetes']> {
+async function kubernetesStatus({ kubernetes, config }: Lab): Promise<LabStatus["kubernetes"]> {
   if (!kubernetes || !config.kubeAssets) return null;
-  const [cluster, version] = await Promise.all([clusterStatus(kubernetes.impatientClient, kubernetes.specimens), apiServerVersion(kubernetes.impatientClient)]);
+  const [cluster, version] = await Promise.all([
+    clusterStatus(kubernetes.impatientClient, kubernetes.specimens),
+    apiServerVersion(kubernetes.impatientClient),
+  ]);
   const apiServer = { version, assets: config.kubeAssets.folder };
   const auditLog = join(config.folder, kubernetesAuditFolder);
-  return { ...cluster, apiServer, kubeconfig: join(config.folder, kubeconfigFile), context: contextOf(config.name), auditLog, specimen: config.specimen, events: config.events };
+  return {
+    ...cluster,
+    apiServer,
+    kubeconfig: join(config.folder, kubeconfigFile),
+    context: contextOf(config.name),
+    auditLog,
+    specimen: config.specimen,
+    events: config.events,
+  };
 }
 
 /**
- * How much memory the world's file systems hold, in bytes. ramfs counts nothing itself, so the pages of the volumes' files
- * are counted one by one; holes in them cost nothing.
+ * How much memory the world's file systems hold, in bytes. ramfs counts nothing itself, so the pages of the volumes'
+ * files are counted one by one; holes in them cost nothing.
  */
 export async function diskBytes(): Promise<number> {
-  const sized = ['/run', paths.machines, ...readdirSync(paths.disks).map((disk) => join(paths.disks, disk))];
+  const sized = ["/run", paths.machines, ...readdirSync(paths.disks).map((disk) => join(paths.disks, disk))];
   const systems = await Promise.all(sized.map((path) => statfs(path)));
-  const pages = await command('sh', [
-    '-c',
+  const pages = await command("sh", [
+    "-c",
     `find ${paths.volumes} ${paths.besides} -type f -size +0 -exec fincore --bytes --noheadings --output RES {} + | awk '{ sum += $1 } END { print sum + 0 }'`,
   ]);
   return systems.reduce((sum, { blocks, bfree, bsize }) => sum + (blocks - bfree) * bsize, Number(pages));

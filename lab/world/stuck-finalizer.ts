@@ -1,27 +1,37 @@
-import { setTimeout as wait } from 'node:timers/promises';
-import { isNotFound, pods, type Client } from '../kubernetes/client/index.ts';
-import type { Pod } from '../kubernetes/objects.ts';
-import type { SabotageRegistry } from '../sabotage.ts';
+import { setTimeout as wait } from "node:timers/promises";
+import { isNotFound, pods, type Client } from "../kubernetes/client/index.ts";
+import type { Pod } from "../kubernetes/objects.ts";
+import type { SabotageRegistry } from "../sabotage.ts";
 
-const finalizer = 'firedrill.lab/stuck';
+const finalizer = "firedrill.lab/stuck";
 const periodMs = 250;
 
 /**
- * The sabotage `stuck-terminating`: while it is on, every pod gets a finalizer that nobody removes, as from a controller that
- * never cleans up. When it is switched off the finalizers go, and the deleted pods with them.
+ * The sabotage `stuck-terminating`: while it is on, every pod gets a finalizer that nobody removes, as from a
+ * controller that never cleans up. When it is switched off the finalizers go, and the deleted pods with them.
  *
  * @returns whether the pods are as the switch wants them
  */
-export function followStuckTerminating(sabotage: SabotageRegistry, client: Client, log: (line: string) => void): () => boolean {
-  const isOn = (): boolean => sabotage.isOn('stuck-terminating');
+export function followStuckTerminating(
+  sabotage: SabotageRegistry,
+  client: Client,
+  log: (line: string) => void,
+): () => boolean {
+  const isOn = (): boolean => sabotage.isOn("stuck-terminating");
   let applied = false;
   let isRunning = false;
 
   async function apply({ metadata }: Pod, wanted: boolean): Promise<void> {
     // A finalizer can't be added to a pod that is already being deleted.
-    if ((metadata.finalizers?.includes(finalizer) ?? false) === wanted || (wanted && metadata.deletionTimestamp !== undefined)) return;
+    if (
+      (metadata.finalizers?.includes(finalizer) ?? false) === wanted ||
+      (wanted && metadata.deletionTimestamp !== undefined)
+    )
+      return;
     try {
-      await client.patch(pods, metadata, 'strategic', { metadata: { [wanted ? 'finalizers' : '$deleteFromPrimitiveList/finalizers']: [finalizer] } });
+      await client.patch(pods, metadata, "strategic", {
+        metadata: { [wanted ? "finalizers" : "$deleteFromPrimitiveList/finalizers"]: [finalizer] },
+      });
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -32,7 +42,7 @@ export function followStuckTerminating(sabotage: SabotageRegistry, client: Clien
       const wanted = isOn();
       try {
         const results = await Promise.allSettled((await client.list(pods)).items.map((pod) => apply(pod, wanted)));
-        for (const result of results) if (result.status === 'rejected') throw result.reason;
+        for (const result of results) if (result.status === "rejected") throw result.reason;
         applied = wanted;
         if (!wanted && !isOn()) break;
       } catch (error) {

@@ -1,13 +1,13 @@
-import type { Evidence, HeldDay, TestedRun, WeaknessFound } from '../../runner/campaigns/index.ts';
-import { count } from '../../runner/core/counts.ts';
-import { listed } from '../../runner/core/lists.ts';
-import { quoted } from '../../scenarios/shell.ts';
-import { document, section } from '../page/document.ts';
-import { figures, html, name, type Content, type Markup } from '../page/markup.ts';
-import { cell, rowHead, tableHead } from '../page/tables.ts';
-import { sign } from '../page/verdict.ts';
-import { nothing, utcOf } from '../words/times.ts';
-import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from './words.ts';
+import type { Evidence, HeldDay, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
+import { count } from "../../runner/core/counts.ts";
+import { listed } from "../../runner/core/lists.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { document, section } from "../page/document.ts";
+import { figures, html, name, type Content, type Markup } from "../page/markup.ts";
+import { cell, rowHead, tableHead } from "../page/tables.ts";
+import { sign } from "../page/verdict.ts";
+import { nothing, utcOf } from "../words/times.ts";
+import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "./words.ts";
 
 /** Where the files of a run, or of a game day, are, from the page; null when they were left out. */
 export type RunFolder = (run: string) => string | null;
@@ -15,47 +15,83 @@ export type RunFolder = (run: string) => string | null;
 /** The page for an auditor: it needs no network and no script. Pure, and ends in one newline. */
 export function evidencePage(evidence: Evidence, folderOf: RunFolder): string {
   const { from, until, runs, days, findings, coverage, leftBroken, odd } = evidence;
-  const open = findings.filter(({ state }) => state !== 'addressed');
-  const addressed = findings.filter(({ state }) => state === 'addressed');
-  const environments = [...new Set(runs.map(({ environment, scope }) => `${environment}${scope.length === 0 ? '' : ` (${scope.join('; ')})`}`))];
+  const open = findings.filter(({ state }) => state !== "addressed");
+  const addressed = findings.filter(({ state }) => state === "addressed");
+  const environments = [
+    ...new Set(
+      runs.map(({ environment, scope }) => `${environment}${scope.length === 0 ? "" : ` (${scope.join("; ")})`}`),
+    ),
+  ];
   const notes = caveats(evidence);
   return `${
     document(
-      'Digital operational resilience tests',
-      html`${leftBroken.length > 0 && html`<section class="alarm" role="alert" aria-labelledby="alarm"><h2 id="alarm">Something may still be broken</h2>
-<ul>${leftBroken.map(({ run, says }) => html`<li>${name(says)}: run <code>firedrill recover ${quoted(run)}</code></li>`)}</ul></section>`}
-<header class="top"><p class="kind">firedrill <span>evidence</span></p>
-<h1>Digital operational resilience tests</h1>
-<p class="when">${day(from)} to ${day(until)}</p>
-<p class="why">${environments.length === 0 ? 'No test was run in this time.' : html`In scope: ${name(listed(environments))}`}</p></header>
-<main>
-<dl class="figures">
-${figure('tests run', runs.length, count(coverage.length, 'drill'))}
-${figure('held', howMany(runs, 'held'), 'every objective was met')}
-${figure('broken', howMany(runs, 'broken'), 'an objective was missed')}
-${figure('no answer', howMany(runs, 'inconclusive'), 'to be repeated')}
-${figure('open findings', open.length, `${addressed.length} addressed`)}
-</dl>
-${notes.length > 0 && section('limits', 'Read this first', html`<ul class="differences">${notes.map((note) => html`<li>${note}</li>`)}</ul>`)}
-${section('open', 'Findings that are open', open.length === 0 ? html`<p>None.</p>` : findingTable(open, folderOf, evidence))}
-${section('addressed', 'Findings that were addressed', addressed.length === 0 ? html`<p>None.</p>` : [html`<p class="faint">The same drill, on the same platform, held when it was run again.</p>`, findingTable(addressed, folderOf, evidence)])}
-${section('coverage', 'What is tested, and when it last ran', coverage.length === 0 ? html`<p>Nothing.</p>` : coverageTable(evidence))}
-${section('tests', 'All tests', runs.length === 0 ? html`<p>None.</p>` : runTable(runs, folderOf))}
-${days.length > 0 && section('days', 'Game days', dayTable(days, folderOf))}
-${section('records', 'Records and their hashes', [html`<p class="faint">SHA-256 of each journal. <code>sha256sum --check SHA256SUMS</code> checks this folder, and <code>firedrill verify</code> each run.</p>`, recordTable([...runs, ...days.map((one) => ({ run: one.day, record: one.record }))])])}
-${odd.length > 0 && section('odd', 'Folders that could not be read', html`<ul class="notes">${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}</ul>`)}
-</main>
-<footer>The same data: evidence.json, tests.csv, findings.csv</footer>`,
+      "Digital operational resilience tests",
+      html`${
+          leftBroken.length > 0 &&
+          html`<section class="alarm" role="alert" aria-labelledby="alarm">
+            <h2 id="alarm">Something may still be broken</h2>
+            <ul>
+              ${leftBroken.map(({ run, says }) => html`<li>${name(says)}: run <code>firedrill recover ${quoted(run)}</code></li>`)}
+            </ul>
+          </section>`
+        }
+        <header class="top">
+          <p class="kind">firedrill <span>evidence</span></p>
+          <h1>Digital operational resilience tests</h1>
+          <p class="when">${day(from)} to ${day(until)}</p>
+          <p class="why">
+            ${environments.length === 0 ? "No test was run in this time." : html`In scope: ${name(listed(environments))}`}
+          </p>
+        </header>
+        <main>
+          <dl class="figures">
+            ${figure("tests run", runs.length, count(coverage.length, "drill"))}
+            ${figure("held", howMany(runs, "held"), "every objective was met")}
+            ${figure("broken", howMany(runs, "broken"), "an objective was missed")}
+            ${figure("no answer", howMany(runs, "inconclusive"), "to be repeated")}
+            ${figure("open findings", open.length, `${addressed.length} addressed`)}
+          </dl>
+          ${
+            notes.length > 0 &&
+            section(
+              "limits",
+              "Read this first",
+              html`<ul class="differences">
+                ${notes.map((note) => html`<li>${note}</li>`)}
+              </ul>`,
+            )
+          }
+          ${section("open", "Findings that are open", open.length === 0 ? html`<p>None.</p>` : findingTable(open, folderOf, evidence))}
+          ${section("addressed", "Findings that were addressed", addressed.length === 0 ? html`<p>None.</p>` : [html`<p class="faint">The same drill, on the same platform, held when it was run again.</p>`, findingTable(addressed, folderOf, evidence)])}
+          ${section("coverage", "What is tested, and when it last ran", coverage.length === 0 ? html`<p>Nothing.</p>` : coverageTable(evidence))}
+          ${section("tests", "All tests", runs.length === 0 ? html`<p>None.</p>` : runTable(runs, folderOf))}
+          ${days.length > 0 && section("days", "Game days", dayTable(days, folderOf))}
+          ${section("records", "Records and their hashes", [html`<p class="faint">SHA-256 of each journal. <code>sha256sum --check SHA256SUMS</code> checks this folder, and <code>firedrill verify</code> each run.</p>`, recordTable([...runs, ...days.map((one) => ({ run: one.day, record: one.record }))])])}
+          ${
+            odd.length > 0 &&
+            section(
+              "odd",
+              "Folders that could not be read",
+              html`<ul class="notes">
+                ${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}
+              </ul>`,
+            )
+          }
+        </main>
+        <footer>The same data: evidence.json, tests.csv, findings.csv</footer>`,
     ).text
   }\n`;
 }
 
-function howMany(runs: readonly TestedRun[], verdict: TestedRun['verdict']): number {
+function howMany(runs: readonly TestedRun[], verdict: TestedRun["verdict"]): number {
   return runs.filter((run) => run.verdict === verdict).length;
 }
 
 function figure(called: string, value: number, detail: string): Markup {
-  return html`<div><dt>${called}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`;
+  return html`<div>
+    <dt>${called}</dt>
+    <dd><b>${value}</b><small>${detail}</small></dd>
+  </div>`;
 }
 
 function day(iso: string): string {
@@ -63,57 +99,89 @@ function day(iso: string): string {
 }
 
 function table(columns: readonly string[], rows: readonly Markup[]): Markup {
-  return html`<div class="scroll"><table class="plain" role="table">
-${tableHead(columns.map((column) => [column]))}
-<tbody role="rowgroup">${rows}</tbody></table></div>`;
+  return html`<div class="scroll">
+    <table class="plain" role="table">
+      ${tableHead(columns.map((column) => [column]))}
+      <tbody role="rowgroup">
+        ${rows}
+      </tbody>
+    </table>
+  </div>`;
 }
 
 function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, { runs }: Evidence): Markup {
-  const link = ({ run, at }: WeaknessFound['found']): Content => linked(runs.find((one) => one.run === run), day(at), folderOf);
-  return table(['drill', 'what was found', 'found', 'tried again'], findings.map(
-    ({ drill, title, environment, what, found, times, last, state, retest }) => html`<tr role="row">
-${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>`)}
-${cell(what.map((one) => html`<p>${figures(one)}</p>`))}
-${cell([link(found), times > 1 && html`<small>seen in ${times} runs, last ${link(last)}</small>`])}
-${cell([retest ? link(retest) : 'not held since', html`<small>${stateWords[state]}</small>`])}
-</tr>`,
-  ));
+  const link = ({ run, at }: WeaknessFound["found"]): Content =>
+    linked(
+      runs.find((one) => one.run === run),
+      day(at),
+      folderOf,
+    );
+  return table(
+    ["drill", "what was found", "found", "tried again"],
+    findings.map(
+      ({ drill, title, environment, what, found, times, last, state, retest }) =>
+        html`<tr role="row">
+          ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>`)}
+          ${cell(what.map((one) => html`<p>${figures(one)}</p>`))}
+          ${cell([link(found), times > 1 && html`<small>seen in ${times} runs, last ${link(last)}</small>`])}
+          ${cell([retest ? link(retest) : "not held since", html`<small>${stateWords[state]}</small>`])}
+        </tr>`,
+    ),
+  );
 }
 
 function coverageTable({ coverage }: Evidence): Markup {
-  return table(['drill', 'environment', 'runs', 'last run', 'last answer'], coverage.map(
-    ({ drill, title, environment, runs, last, answered }) => html`<tr role="row">
-${rowHead(html`<code>${drill}</code><small>${name(title)}</small>`)}${cell(name(environment))}${cell(runs, 'num left')}
-${cell([badge(last.verdict), ' ', day(last.at)])}${cell(answered ? day(answered.at) : nothing, 'num left')}
-</tr>`,
-  ));
+  return table(
+    ["drill", "environment", "runs", "last run", "last answer"],
+    coverage.map(
+      ({ drill, title, environment, runs, last, answered }) =>
+        html`<tr role="row">
+          ${rowHead(html`<code>${drill}</code><small>${name(title)}</small>`)}${cell(name(environment))}${cell(runs, "num left")}
+          ${cell([badge(last.verdict), " ", day(last.at)])}${cell(answered ? day(answered.at) : nothing, "num left")}
+        </tr>`,
+    ),
+  );
 }
 
 function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
-  return table(['result', 'test', 'what was broken', 'run by', 'approved by'], runs.map(
-    (run) => html`<tr role="row">
-${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
-${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">Its record was changed: this proves nothing</small>`}`)}
-${cell(run.faults.length === 0 ? 'nothing' : run.faults.map(({ says }) => html`<p>${name(says)}</p>`))}
-${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
-${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash}</code></small>`])}
-</tr>`,
-  ));
+  return table(
+    ["result", "test", "what was broken", "run by", "approved by"],
+    runs.map(
+      (run) =>
+        html`<tr role="row">
+          ${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
+          ${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">Its record was changed: this proves nothing</small>`}`)}
+          ${cell(run.faults.length === 0 ? "nothing" : run.faults.map(({ says }) => html`<p>${name(says)}</p>`))}
+          ${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
+          ${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash}</code></small>`])}
+        </tr>`,
+    ),
+  );
 }
 
 function dayTable(days: readonly HeldDay[], folderOf: RunFolder): Markup {
-  return table(['game day', 'led by', 'others who answered', 'tests'], days.map(
-    ({ day: called, title, environment, startedAt, ledBy, people, runs }) => html`<tr role="row">
-${rowHead(html`${linkTo(called, utcOf(startedAt).slice(0, 16), folderOf)}<small>${name(title)}, in ${name(environment)}</small>`)}
-${cell(name(ledBy.join(', ') || nothing))}${cell(name(people.filter((who) => !ledBy.includes(who)).join(', ') || nothing))}${cell(runs.length, 'num left')}
-</tr>`,
-  ));
+  return table(
+    ["game day", "led by", "others who answered", "tests"],
+    days.map(
+      ({ day: called, title, environment, startedAt, ledBy, people, runs }) =>
+        html`<tr role="row">
+          ${rowHead(html`${linkTo(called, utcOf(startedAt).slice(0, 16), folderOf)}<small>${name(title)}, in ${name(environment)}</small>`)}
+          ${cell(name(ledBy.join(", ") || nothing))}${cell(name(people.filter((who) => !ledBy.includes(who)).join(", ") || nothing))}${cell(runs.length, "num left")}
+        </tr>`,
+    ),
+  );
 }
 
-function recordTable(runs: readonly Pick<TestedRun, 'run' | 'record'>[]): Markup {
-  return table(['run', 'record', 'SHA-256'], runs.map(
-    (run) => html`<tr role="row">${rowHead(html`<code>${run.run}</code>`)}${cell(html`<span${run.record.changes.length > 0 && html` class="bad"`}>${name(recordOf(run))}</span>`)}${cell(html`<code>${run.record.sha256}</code>`)}</tr>`,
-  ));
+function recordTable(runs: readonly Pick<TestedRun, "run" | "record">[]): Markup {
+  return table(
+    ["run", "record", "SHA-256"],
+    runs.map(
+      (run) =>
+        html`<tr role="row">
+          ${rowHead(html`<code>${run.run}</code>`)}${cell(html`<span${run.record.changes.length > 0 && html` class="bad"`}>${name(recordOf(run))}</span>`)}${cell(html`<code>${run.record.sha256}</code>`)}
+        </tr>`,
+    ),
+  );
 }
 
 function linked(run: TestedRun | undefined, text: string, folderOf: RunFolder): Content {
@@ -125,6 +193,6 @@ function linkTo(run: string, text: string, folderOf: RunFolder): Content {
   return folder === null ? text : html`<a href="${folder}/report.html">${text}</a>`;
 }
 
-function badge(verdict: TestedRun['verdict']): Markup {
+function badge(verdict: TestedRun["verdict"]): Markup {
   return html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`;
 }

@@ -1,25 +1,84 @@
-import type { Evidence } from '../../runner/campaigns/index.ts';
-import { csvLine, csvText } from '../words/csv-cells.ts';
-import { approvedBy, drillFileOf, ranBy, recordOf } from './words.ts';
+import type { Evidence } from "../../runner/campaigns/index.ts";
+import { csvLine, csvText } from "../words/csv-cells.ts";
+import { approvedBy, drillFileOf, ranBy, recordOf } from "./words.ts";
 
 /** All tests, one a line, for spreadsheets. */
 export function testsCsv({ runs }: Evidence): string {
-  const head = ['run', 'drill', 'title', 'environment', 'scope', 'started', 'ended', 'verdict', 'headline', 'broken', 'run by', 'drill file', 'plan', 'approved by', 'record', 'journal sha256'];
+  const head = [
+    "run",
+    "drill",
+    "title",
+    "environment",
+    "scope",
+    "started",
+    "ended",
+    "verdict",
+    "headline",
+    "broken",
+    "run by",
+    "drill file",
+    "plan",
+    "approved by",
+    "record",
+    "journal sha256",
+  ];
   return [
     csvLine(head),
-    ...runs.map((run) => csvLine([
-      run.run, run.drill, run.title, run.environment, run.scope.join('; '), run.startedAt, run.endedAt, run.verdict, run.headline,
-      run.faults.map(({ says }) => says).join('; '), ranBy(run), drillFileOf(run), run.planHash ?? '', approvedBy(run), recordOf(run), run.record.sha256,
-    ].map(csvText))),
-  ].join('');
+    ...runs.map((run) =>
+      csvLine(
+        [
+          run.run,
+          run.drill,
+          run.title,
+          run.environment,
+          run.scope.join("; "),
+          run.startedAt,
+          run.endedAt,
+          run.verdict,
+          run.headline,
+          run.faults.map(({ says }) => says).join("; "),
+          ranBy(run),
+          drillFileOf(run),
+          run.planHash ?? "",
+          approvedBy(run),
+          recordOf(run),
+          run.record.sha256,
+        ].map(csvText),
+      ),
+    ),
+  ].join("");
 }
 
 /** All findings, one a line, for spreadsheets and issue trackers. */
 export function findingsCsv({ findings }: Evidence): string {
   return [
-    csvLine(['state', 'drill', 'environment', 'what', 'found', 'found in run', 'times seen', 'last seen in run', 'held', 'held in run']),
+    csvLine([
+      "state",
+      "drill",
+      "environment",
+      "what",
+      "found",
+      "found in run",
+      "times seen",
+      "last seen in run",
+      "held",
+      "held in run",
+    ]),
     ...findings.map(({ state, drill, environment, what, found, times, last, retest }) =>
-      csvLine([state, drill, environment, what.join('; '), found.at, found.run, String(times), last.run, retest?.at ?? '', retest?.run ?? ''].map(csvText)),
+      csvLine(
+        [
+          state,
+          drill,
+          environment,
+          what.join("; "),
+          found.at,
+          found.run,
+          String(times),
+          last.run,
+          retest?.at ?? "",
+          retest?.run ?? "",
+        ].map(csvText),
+      ),
     ),
-  ].join('');
+  ].join("");
 }

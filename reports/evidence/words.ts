@@ -1,43 +1,48 @@
-import type { Evidence, TestedRun, WeaknessFound } from '../../runner/campaigns/index.ts';
+import type { Evidence, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
 
 /** Who ran it, as far as the journal says. */
-export function ranBy({ by }: Pick<TestedRun, 'by'>): string {
-  if (by === null) return 'not recorded';
+export function ranBy({ by }: Pick<TestedRun, "by">): string {
+  if (by === null) return "not recorded";
   const { user, host, ci, aws, kubernetes } = by;
   return [
-    `${user} on ${host}${ci ? `, ${ci.name}${ci.job === undefined ? '' : ` job ${ci.job}`}` : ''} (claimed)`,
+    `${user} on ${host}${ci ? `, ${ci.name}${ci.job === undefined ? "" : ` job ${ci.job}`}` : ""} (claimed)`,
     aws !== undefined && `AWS ${aws}`,
     kubernetes !== undefined && `Kubernetes ${kubernetes}`,
-  ].filter(Boolean).join(', ');
+  ]
+    .filter(Boolean)
+    .join(", ");
 }
 
 /** Who approved it, and whether that is proven. */
-export function approvedBy({ approval, planHash }: Pick<TestedRun, 'approval' | 'planHash'>): string {
-  if (approval === null) return 'no approval recorded';
-  return `${approval.by}${approval.cosigner ? ` and ${approval.cosigner.by}` : ''}, ${approval.at.slice(0, 16).replace('T', ' ')} UTC, ${approval.verified ? 'signed' : 'not signed'}${approval.hash === planHash ? '' : ', all plans of the drill'}`;
+export function approvedBy({ approval, planHash }: Pick<TestedRun, "approval" | "planHash">): string {
+  if (approval === null) return "no approval recorded";
+  return `${approval.by}${approval.cosigner ? ` and ${approval.cosigner.by}` : ""}, ${approval.at.slice(0, 16).replace("T", " ")} UTC, ${approval.verified ? "signed" : "not signed"}${approval.hash === planHash ? "" : ", all plans of the drill"}`;
 }
 
 /** The file of the drill, and whether it was as committed. */
-export function drillFileOf({ drillFile }: Pick<TestedRun, 'drillFile'>): string {
-  if (drillFile === null) return 'not recorded';
+export function drillFileOf({ drillFile }: Pick<TestedRun, "drillFile">): string {
+  if (drillFile === null) return "not recorded";
   const { path, commit, changed } = drillFile;
-  return `${path}${commit === undefined ? ', in no commit' : ` at ${commit}`}${changed === true ? ', changed since that commit' : ''}`;
+  return `${path}${commit === undefined ? ", in no commit" : ` at ${commit}`}${changed === true ? ", changed since that commit" : ""}`;
 }
 
 /** Whether a run's record is unmodified. */
-export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, 'record'>): string {
-  if (changes.length > 0) return `CHANGED: ${changes.join('; ')}`;
+export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, "record">): string {
+  if (changes.length > 0) return `CHANGED: ${changes.join("; ")}`;
   switch (proof) {
-    case 'signature': return `signed by ${signature?.signer ?? signature?.key ?? 'a key'}${signature?.expired ? ', whose key has since expired' : ''}`;
-    case 'hashes': return 'its hashes fit; not signed';
-    case 'none': return 'no hashes, not signed';
+    case "signature":
+      return `signed by ${signature?.signer ?? signature?.key ?? "a key"}${signature?.expired ? ", whose key has since expired" : ""}`;
+    case "hashes":
+      return "its hashes fit; not signed";
+    case "none":
+      return "no hashes, not signed";
   }
 }
 
-export const stateWords: Readonly<Record<WeaknessFound['state'], string>> = {
-  open: 'open',
-  addressed: 'addressed: the same drill held later',
-  'drill changed': 'open: only a changed drill has held since',
+export const stateWords: Readonly<Record<WeaknessFound["state"], string>> = {
+  open: "open",
+  addressed: "addressed: the same drill held later",
+  "drill changed": "open: only a changed drill has held since",
 };
 
 /** What somebody has to know before they rely on the rest, a sentence each. */
@@ -46,13 +51,35 @@ export function caveats({ runs, days, findings }: Evidence): string[] {
   const count = (of: (run: TestedRun) => boolean): number => runs.filter(of).length;
   const told = (many: number, what: string): string[] => (many === 0 ? [] : [`${many} of ${runs.length} runs ${what}`]);
   return [
-    ...told(count(({ record }) => record.changes.length > 0), 'have a record that was changed after it was written: they address no finding'),
-    ...(changedDays > 0 ? [`${changedDays} of ${days.length} game days have a record that was changed after it was written`] : []),
-    ...told(count(({ record }) => record.changes.length === 0 && record.proof !== 'signature'), 'are not signed: whoever could write to their folders could change them undetected'),
-    ...told(count(({ record }) => record.signature?.expired === true), 'are signed with a key that has since expired: whoever still has it could have backdated them'),
-    ...told(count(({ by }) => by === null), "don't say who ran them"),
-    ...told(count(({ approval }) => approval === null), 'have no recorded approval'),
-    ...told(count(({ verdict }) => verdict === 'inconclusive'), 'gave no answer'),
-    ...(findings.some(({ state }) => state === 'drill changed') ? ['where only a changed drill has held, somebody has to say whether the change was meant to hide the finding'] : []),
+    ...told(
+      count(({ record }) => record.changes.length > 0),
+      "have a record that was changed after it was written: they address no finding",
+    ),
+    ...(changedDays > 0
+      ? [`${changedDays} of ${days.length} game days have a record that was changed after it was written`]
+      : []),
+    ...told(
+      count(({ record }) => record.changes.length === 0 && record.proof !== "signature"),
+      "are not signed: whoever could write to their folders could change them undetected",
+    ),
+    ...told(
+      count(({ record }) => record.signature?.expired === true),
+      "are signed with a key that has since expired: whoever still has it could have backdated them",
+    ),
+    ...told(
+      count(({ by }) => by === null),
+      "don't say who ran them",
+    ),
+    ...told(
+      count(({ approval }) => approval === null),
+      "have no recorded approval",
+    ),
+    ...told(
+      count(({ verdict }) => verdict === "inconclusive"),
+      "gave no answer",
+    ),
+    ...(findings.some(({ state }) => state === "drill changed")
+      ? ["where only a changed drill has held, somebody has to say whether the change was meant to hide the finding"]
+      : []),
   ];
 }

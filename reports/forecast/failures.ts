@@ -1,9 +1,9 @@
-import type { Cell, Forecast, ServiceForecast } from '../../runner/forecast/index.ts';
-import { backText, cellText, daemonName, withoutApiText, withoutMeshText } from './words.ts';
+import type { Cell, Forecast, ServiceForecast } from "../../runner/forecast/index.ts";
+import { backText, cellText, daemonName, withoutApiText, withoutMeshText } from "./words.ts";
 
 /** What a table says of one failure and one service. */
 export interface Told {
-  readonly state: Cell['state'];
+  readonly state: Cell["state"];
   readonly text: string;
   /** Why, and what comes after. */
   readonly says?: string | undefined;
@@ -20,29 +20,61 @@ export interface Failure {
 /** All failures that a forecast considers, most relevant first. */
 export function failuresOf({ zones, roles, services, controlPlane, mesh }: Forecast): Failure[] {
   return [
-    { title: 'one machine lost', of: (service) => (service.worst ? told(service.worst, service.wants, true) : nowhere(service)) },
-    ...zones.map((zone, index): Failure => ({ title: `${zone} lost`, of: ({ zones: cells, wants }) => told(cells[index]!, wants) })),
-    ...(controlPlane ? [{ title: 'control plane lost', of: ({ withoutApi, wants }: ServiceForecast) => ({ ...told(withoutApi!, wants), text: withoutApiText(withoutApi, wants) }) }] : []),
-    ...(mesh ? [{ title: `${daemonName(mesh)} of a node lost`, of: ({ withoutMesh, wants }: ServiceForecast) => toldOfMesh(withoutMesh!, wants) }] : []),
+    {
+      title: "one machine lost",
+      of: (service) => (service.worst ? told(service.worst, service.wants, true) : nowhere(service)),
+    },
+    ...zones.map((zone, index): Failure => ({
+      title: `${zone} lost`,
+      of: ({ zones: cells, wants }) => told(cells[index]!, wants),
+    })),
+    ...(controlPlane
+      ? [
+          {
+            title: "control plane lost",
+            of: ({ withoutApi, wants }: ServiceForecast) => ({
+              ...told(withoutApi!, wants),
+              text: withoutApiText(withoutApi, wants),
+            }),
+          },
+        ]
+      : []),
+    ...(mesh
+      ? [
+          {
+            title: `${daemonName(mesh)} of a node lost`,
+            of: ({ withoutMesh, wants }: ServiceForecast) => toldOfMesh(withoutMesh!, wants),
+          },
+        ]
+      : []),
     ...roles.flatMap((role, index): Failure[] => {
       // Where all machines have one role, it says nothing new.
-      const isNew = services.some(({ worst, roles: cells }) => worst?.state !== cells[index]!.state || worst.left !== cells[index]!.left);
-      return isNew ? [{ title: `one ${role} machine lost`, of: ({ roles: cells, wants }) => told(cells[index]!, wants, true) }] : [];
+      const isNew = services.some(
+        ({ worst, roles: cells }) => worst?.state !== cells[index]!.state || worst.left !== cells[index]!.left,
+      );
+      return isNew
+        ? [{ title: `one ${role} machine lost`, of: ({ roles: cells, wants }) => told(cells[index]!, wants, true) }]
+        : [];
     }),
   ];
 }
 
 function told(cell: Cell, wants: number, isNamed = false): Told {
   const { state, things, why } = cell;
-  return { state, text: cellText(cell, wants), says: state === 'down' ? backText(cell) : why, ...(isNamed && state !== 'fine' ? { lost: things.map(({ name }) => name) } : {}) };
+  return {
+    state,
+    text: cellText(cell, wants),
+    says: state === "down" ? backText(cell) : why,
+    ...(isNamed && state !== "fine" ? { lost: things.map(({ name }) => name) } : {}),
+  };
 }
 
-function toldOfMesh(cell: NonNullable<ServiceForecast['withoutMesh']>, wants: number): Told {
+function toldOfMesh(cell: NonNullable<ServiceForecast["withoutMesh"]>, wants: number): Told {
   const { state, on, why } = cell;
   return { state, text: withoutMeshText(cell, wants), says: why, ...(on === undefined ? {} : { lost: [on] }) };
 }
 
 /** Of a service that works on no machine. */
 function nowhere({ unknown }: ServiceForecast): Told {
-  return unknown === undefined ? { state: 'down', text: 'down' } : { state: 'unknown', text: '?', says: unknown };
+  return unknown === undefined ? { state: "down", text: "down" } : { state: "unknown", text: "?", says: unknown };
 }

@@ -1,27 +1,49 @@
-import type { Forecast, Risk, ServiceForecast } from '../../runner/forecast/index.ts';
-import { junitDocument, type TestCase } from '../xml/junit.ts';
-import { drillCommand, headline } from './words.ts';
+import type { Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
+import { junitDocument, type TestCase } from "../xml/junit.ts";
+import { drillCommand, headline } from "./words.ts";
 
 /**
- * A forecast for test harnesses: each service is a test, which fails when one failure takes it down and nobody has accepted that.
- * Pure, and ends in a newline.
+ * A forecast for test harnesses: each service is a test, which fails when one failure takes it down and nobody has
+ * accepted that. Pure, and ends in a newline.
  */
 export function forecastJunit(forecast: Forecast): string {
   const { environment, seenAt, services, risks } = forecast;
   const open = risks.filter((risk) => risk.open && risk.takesDown);
-  return junitDocument([{ name: `forecast of ${environment}`, startedAt: seenAt, tookMs: 0, properties: [['headline', headline(forecast)]], cases: services.map((service) => testOf(service, open)) }]);
+  return junitDocument([
+    {
+      name: `forecast of ${environment}`,
+      startedAt: seenAt,
+      tookMs: 0,
+      properties: [["headline", headline(forecast)]],
+      cases: services.map((service) => testOf(service, open)),
+    },
+  ]);
 }
 
 function testOf({ id, name, unknown }: ServiceForecast, risks: readonly Risk[]): TestCase {
-  const base = { name: `${name} survives one failure`, className: 'forecast', tookMs: 0 };
-  if (unknown !== undefined) return { ...base, outcome: { kind: 'error', type: 'unknown', message: unknown, text: '' } };
+  const base = { name: `${name} survives one failure`, className: "forecast", tookMs: 0 };
+  if (unknown !== undefined)
+    return { ...base, outcome: { kind: "error", type: "unknown", message: unknown, text: "" } };
   const own = risks.filter(({ service }) => service === id);
   if (own.length === 0) return base;
-  return { ...base, outcome: { kind: 'failure', type: own[0]!.kind, message: own.map(({ says }) => says).join('; '), text: own.map(riskText).join('\n\n') } };
+  return {
+    ...base,
+    outcome: {
+      kind: "failure",
+      type: own[0]!.kind,
+      message: own.map(({ says }) => says).join("; "),
+      text: own.map(riskText).join("\n\n"),
+    },
+  };
 }
 
 export function riskText(risk: Risk): string {
   const { evidence, leads, fix } = risk;
   const drill = drillCommand(risk);
-  return [...evidence.map(({ object, field, value }) => `${object}: ${field} is ${value}`), leads, `Fix it: ${fix}`, ...(drill === undefined ? [] : [`Drill: ${drill}`])].join('\n');
+  return [
+    ...evidence.map(({ object, field, value }) => `${object}: ${field} is ${value}`),
+    leads,
+    `Fix it: ${fix}`,
+    ...(drill === undefined ? [] : [`Drill: ${drill}`]),
+  ].join("\n");
 }

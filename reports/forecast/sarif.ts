@@ -1,24 +1,31 @@
-import type { Forecast, Risk } from '../../runner/forecast/index.ts';
-import { visibleJson } from '../words/untrusted.ts';
-import { riskText } from './junit.ts';
-import { standing } from './words.ts';
+import type { Forecast, Risk } from "../../runner/forecast/index.ts";
+import { visibleJson } from "../words/untrusted.ts";
+import { riskText } from "./junit.ts";
+import { standing } from "./words.ts";
 
-const levels = { high: 'error', medium: 'warning', low: 'note' } as const;
+const levels = { high: "error", medium: "warning", low: "note" } as const;
 
 /**
- * The risks of a forecast in SARIF 2.1.0, as tools for code review take it. What is on a platform has no line in a file: each result
- * names the object. What was accepted or refuted is suppressed. Pure, and ends in a newline.
+ * The risks of a forecast in SARIF 2.1.0, as tools for code review take it. What is on a platform has no line in a
+ * file: each result names the object. What was accepted or refuted is suppressed. Pure, and ends in a newline.
  */
 export function forecastSarif({ environment, risks }: Forecast): string {
   const kinds = [...new Set(risks.map(({ kind }) => kind))].sort();
   const log = {
-    $schema: 'https://json.schemastore.org/sarif-2.1.0.json',
-    version: '2.1.0',
-    runs: [{
-      tool: { driver: { name: 'firedrill forecast', rules: kinds.map((id) => ({ id, shortDescription: { text: id.replaceAll('-', ' ') } })) } },
-      automationDetails: { id: `firedrill-forecast/${environment}` },
-      results: risks.map((risk) => resultOf(risk, kinds, environment)),
-    }],
+    $schema: "https://json.schemastore.org/sarif-2.1.0.json",
+    version: "2.1.0",
+    runs: [
+      {
+        tool: {
+          driver: {
+            name: "firedrill forecast",
+            rules: kinds.map((id) => ({ id, shortDescription: { text: id.replaceAll("-", " ") } })),
+          },
+        },
+        automationDetails: { id: `firedrill-forecast/${environment}` },
+        results: risks.map((risk) => resultOf(risk, kinds, environment)),
+      },
+    ],
   };
   return `${visibleJson(JSON.stringify(log, null, 2))}\n`;
 }
@@ -31,8 +38,13 @@ function resultOf(risk: Risk, kinds: readonly string[], environment: string): ob
     level: levels[severity],
     message: { text: `${says}\n\n${riskText(risk)}` },
     // GitHub shows only results that have a file: this one names the platform.
-    locations: [{ physicalLocation: { artifactLocation: { uri: encodeURIComponent(environment) } }, logicalLocations: evidence.slice(0, 1).map(({ object }) => ({ fullyQualifiedName: object, kind: 'resource' })) }],
-    partialFingerprints: { 'firedrillRisk/v1': id },
-    ...(open ? {} : { suppressions: [{ kind: 'external', justification: standing(risk) }] }),
+    locations: [
+      {
+        physicalLocation: { artifactLocation: { uri: encodeURIComponent(environment) } },
+        logicalLocations: evidence.slice(0, 1).map(({ object }) => ({ fullyQualifiedName: object, kind: "resource" })),
+      },
+    ],
+    partialFingerprints: { "firedrillRisk/v1": id },
+    ...(open ? {} : { suppressions: [{ kind: "external", justification: standing(risk) }] }),
   };
 }

@@ -1,9 +1,9 @@
-import { createHash } from 'node:crypto';
-import { Markup } from '../page/markup.ts';
+import { createHash } from "node:crypto";
+import { Markup } from "../page/markup.ts";
 
 /**
- * The script of a forecast's page: whoever presses zones and machines sees what their loss takes together. It counts replicas as the
- * forecast does; what comes after is in the table.
+ * The script of a forecast's page: whoever presses zones and machines sees what their loss takes together. It counts
+ * replicas as the forecast does; what comes after is in the table.
  */
 const text = `'use strict';
 document.documentElement.classList.add('scripted');
@@ -98,4 +98,7 @@ document.addEventListener('DOMContentLoaded', () => {
 });
 `;
 
-export const forecastScript = { element: new Markup(`<script>${text}</script>`), hash: `sha256-${createHash('sha256').update(text).digest('base64')}` };
+export const forecastScript = {
+  element: new Markup(`<script>${text}</script>`),
+  hash: `sha256-${createHash("sha256").update(text).digest("base64")}`,
+};

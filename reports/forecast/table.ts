@@ -1,11 +1,11 @@
-import { count } from '../../runner/core/counts.ts';
-import { listed } from '../../runner/core/lists.ts';
-import type { Forecast, ServiceForecast } from '../../runner/forecast/index.ts';
-import type { Style } from '../format.ts';
-import { aligned, wrapped } from '../words/columns.ts';
-import { visible } from '../words/untrusted.ts';
-import { failuresOf, type Failure } from './failures.ts';
-import { controlPlaneText, meshText, shortNames, shortServiceNames, smallestText, worstFirst } from './words.ts';
+import { count } from "../../runner/core/counts.ts";
+import { listed } from "../../runner/core/lists.ts";
+import type { Forecast, ServiceForecast } from "../../runner/forecast/index.ts";
+import type { Style } from "../format.ts";
+import { aligned, wrapped } from "../words/columns.ts";
+import { visible } from "../words/untrusted.ts";
+import { failuresOf, type Failure } from "./failures.ts";
+import { controlPlaneText, meshText, shortNames, shortServiceNames, smallestText, worstFirst } from "./words.ts";
 
 /** A terminal holds no more; the rest is in the page and the JSON. */
 const shownServices = 25;
@@ -28,9 +28,15 @@ export function whatIfTable(forecast: Forecast, style: Style): string[] {
     const width = Math.max(headWidth, ...cells.map(({ length }) => length));
     return [wrapped([[visible(title)]], width).flat(), cells];
   };
-  const first = [column('service', called), column('works', ({ unknown, works, wants }) => (unknown === undefined ? `${works}/${wants}` : '?'))];
-  const last = column('down with the loss of', (service) => smallestText(service, short, forecast.places));
-  const all = failuresOf(forecast).map((failure) => ({ failure, cells: column(failure.title, (service) => failure.of(service).text) }));
+  const first = [
+    column("service", called),
+    column("works", ({ unknown, works, wants }) => (unknown === undefined ? `${works}/${wants}` : "?")),
+  ];
+  const last = column("down with the loss of", (service) => smallestText(service, short, forecast.places));
+  const all = failuresOf(forecast).map((failure) => ({
+    failure,
+    cells: column(failure.title, (service) => failure.of(service).text),
+  }));
   let free = (style.columns ?? usualWidth) - [...first, last].reduce((sum, one) => sum + widthOf(one) + gap, -gap);
   const fits = all.findIndex(({ cells }) => (free -= widthOf(cells) + gap) < 0);
   const beside = fits === -1 ? all : all.slice(0, fits);
@@ -38,13 +44,28 @@ export function whatIfTable(forecast: Forecast, style: Style): string[] {
 
   const columns = [...first, ...beside.map(({ cells }) => cells), last];
   const headHeight = Math.max(...columns.map(([head]) => head!.length));
-  const heads = Array.from({ length: headHeight }, (_, line) => columns.map(([head]) => head![line - headHeight + head!.length] ?? ''));
+  const heads = Array.from({ length: headHeight }, (_, line) =>
+    columns.map(([head]) => head![line - headHeight + head!.length] ?? ""),
+  );
   const lines = aligned([...heads, ...shown.map((_, row) => columns.map(([, cells]) => cells![row]!))], widestCell);
   return [
-    ...lines.slice(0, headHeight).map(style.faint), ...lines.slice(headHeight),
-    ...(sorted.length > shownServices ? [`and ${count(sorted.length - shownServices, 'service')} that take more`] : []),
-    ...(below.length > 0 ? ['', ...linesBelow(below.map(({ failure }) => failure), sorted, called, style)] : []),
-    ...[controlPlane && controlPlaneText(controlPlane), mesh && meshText(mesh)].flatMap((text) => (text ? [style.faint(visible(text))] : [])),
+    ...lines.slice(0, headHeight).map(style.faint),
+    ...lines.slice(headHeight),
+    ...(sorted.length > shownServices ? [`and ${count(sorted.length - shownServices, "service")} that take more`] : []),
+    ...(below.length > 0
+      ? [
+          "",
+          ...linesBelow(
+            below.map(({ failure }) => failure),
+            sorted,
+            called,
+            style,
+          ),
+        ]
+      : []),
+    ...[controlPlane && controlPlaneText(controlPlane), mesh && meshText(mesh)].flatMap((text) =>
+      text ? [style.faint(visible(text))] : [],
+    ),
   ];
 }
 
@@ -55,12 +76,28 @@ function widthOf(column: readonly (readonly string[])[]): number {
 const namedAtMost = 3;
 
 /** What each of these failures takes down, in a line. */
-function linesBelow(failures: readonly Failure[], services: readonly ServiceForecast[], called: (service: ServiceForecast) => string, style: Style): string[] {
+function linesBelow(
+  failures: readonly Failure[],
+  services: readonly ServiceForecast[],
+  called: (service: ServiceForecast) => string,
+  style: Style,
+): string[] {
   const rows = failures.map(({ title, of }) => {
     const told = services.map((service) => ({ name: called(service), ...of(service) }));
-    const byWord = Map.groupBy(told, ({ state, text }) => (state !== 'unknown' ? state : text === '?' ? 'not known' : text));
-    const parts = ['down', 'cut off', 'not known', 'weaker'].flatMap((word) => (byWord.has(word) ? [`${word}: ${listed(byWord.get(word)!.map(({ name }) => name), namedAtMost)}`] : []));
-    return [visible(title), visible(parts.join('; ') || 'nothing is weaker')];
+    const byWord = Map.groupBy(told, ({ state, text }) =>
+      state !== "unknown" ? state : text === "?" ? "not known" : text,
+    );
+    const parts = ["down", "cut off", "not known", "weaker"].flatMap((word) =>
+      byWord.has(word)
+        ? [
+            `${word}: ${listed(
+              byWord.get(word)!.map(({ name }) => name),
+              namedAtMost,
+            )}`,
+          ]
+        : [],
+    );
+    return [visible(title), visible(parts.join("; ") || "nothing is weaker")];
   });
   return style.columns === undefined ? aligned(rows) : wrapped(rows, style.columns).flat();
 }

@@ -1,11 +1,11 @@
-import { count } from '../../runner/core/counts.ts';
-import type { Comparison, Forecast, Risk } from '../../runner/forecast/index.ts';
-import { plainStyle, type Style } from '../format.ts';
-import { sentenceLines, tableLines } from '../words/columns.ts';
-import { utcOf } from '../words/times.ts';
-import { visible } from '../words/untrusted.ts';
-import { whatIfTable } from './table.ts';
-import { drillCommand, headline, standing } from './words.ts';
+import { count } from "../../runner/core/counts.ts";
+import type { Comparison, Forecast, Risk } from "../../runner/forecast/index.ts";
+import { plainStyle, type Style } from "../format.ts";
+import { sentenceLines, tableLines } from "../words/columns.ts";
+import { utcOf } from "../words/times.ts";
+import { visible } from "../words/untrusted.ts";
+import { whatIfTable } from "./table.ts";
+import { drillCommand, headline, standing } from "./words.ts";
 
 /** A terminal holds no more; the rest is in the page and the JSON. */
 const shownRisks = 8;
@@ -21,17 +21,25 @@ export function forecastText(forecast: Forecast, style: Style = plainStyle, comp
   const parts = [
     [
       ...sentenceLines(visible(headline(forecast)), style.columns).map(style.strong),
-      ...sentenceLines(`${visible(environment)}, as it was at ${utcOf(seenAt)}; nothing was touched`, style.columns).map(style.faint),
+      ...sentenceLines(
+        `${visible(environment)}, as it was at ${utcOf(seenAt)}; nothing was touched`,
+        style.columns,
+      ).map(style.faint),
     ],
-    Object.entries(unread).flatMap(([part, why]) => sentenceLines(`? ${part} could not be read: ${visible(why ?? '')}`, style.columns).map(style.inconclusive)),
+    Object.entries(unread).flatMap(([part, why]) =>
+      sentenceLines(`? ${part} could not be read: ${visible(why ?? "")}`, style.columns).map(style.inconclusive),
+    ),
     claimLines(forecast, style),
     ...(compared ? [comparisonLines(compared, style)] : []),
     ...open.slice(0, shownRisks).map((risk) => riskLines(risk, style)),
-    open.length > shownRisks ? [`and ${count(open.length - shownRisks, 'more risk')}; --html or --json has all`] : [],
-    closed > 0 ? [style.faint(`${count(closed, 'risk')} accepted`)] : [],
+    open.length > shownRisks ? [`and ${count(open.length - shownRisks, "more risk")}; --html or --json has all`] : [],
+    closed > 0 ? [style.faint(`${count(closed, "risk")} accepted`)] : [],
     whatIfTable(forecast, style),
   ];
-  return `${parts.filter((part) => part.length > 0).map((part) => part.join('\n')).join('\n\n')}\n`;
+  return `${parts
+    .filter((part) => part.length > 0)
+    .map((part) => part.join("\n"))
+    .join("\n\n")}\n`;
 }
 
 function riskLines(risk: Risk, style: Style): string[] {
@@ -42,19 +50,30 @@ function riskLines(risk: Risk, style: Style): string[] {
   const [first, ...more] = sentenceLines(visible(says), columns);
   const below = [
     ...more.map(style.strong),
-    ...[...evidence.slice(0, 3).map(({ object, field, value }) => `${object}: ${field} is ${value}`), leads].flatMap((text) => sentenceLines(visible(text), columns)),
-    ...tableLines({ rows: [['fix  ', visible(fix)]] }, columns).flat(),
+    ...[...evidence.slice(0, 3).map(({ object, field, value }) => `${object}: ${field} is ${value}`), leads].flatMap(
+      (text) => sentenceLines(visible(text), columns),
+    ),
+    ...tableLines({ rows: [["fix  ", visible(fix)]] }, columns).flat(),
     // It is to be copied, so it stays in one line.
     ...(drill === undefined ? [] : [visible(`drill   ${drill}`)]),
     ...(risk.proven || risk.accepted ? sentenceLines(visible(standing(risk)), columns) : []),
   ];
-  return [`${colour(severity.padEnd(6))}  ${style.strong(first!)}`, ...below.map((line) => `${' '.repeat(besideSeverity)}${line}`)];
+  return [
+    `${colour(severity.padEnd(6))}  ${style.strong(first!)}`,
+    ...below.map((line) => `${" ".repeat(besideSeverity)}${line}`),
+  ];
 }
 
 /** What drills have settled: surprises come first. */
 function claimLines({ claims }: Forecast, style: Style): string[] {
-  const settled = claims.flatMap(({ says, proven }) => (proven ? [{ says, ...proven }] : [])).sort((a, b) => (a.as < b.as ? 1 : a.as > b.as ? -1 : 0));
-  return settled.slice(0, shownRisks).map(({ says, as, run }) => (as === 'refuted' ? style.broken : style.held)(visible(`${as.padEnd(9)}  ${says} (${run})`)));
+  const settled = claims
+    .flatMap(({ says, proven }) => (proven ? [{ says, ...proven }] : []))
+    .sort((a, b) => (a.as < b.as ? 1 : a.as > b.as ? -1 : 0));
+  return settled
+    .slice(0, shownRisks)
+    .map(({ says, as, run }) =>
+      (as === "refuted" ? style.broken : style.held)(visible(`${as.padEnd(9)}  ${says} (${run})`)),
+    );
 }
 
 function comparisonLines({ before, worse, better, newRisks, goneRisks }: Comparison, style: Style): string[] {
@@ -64,5 +83,8 @@ function comparisonLines({ before, worse, better, newRisks, goneRisks }: Compari
     ...better.map(({ service, says }) => style.held(visible(`better  ${service}: ${says}`))),
     ...goneRisks.map(({ says }) => style.held(visible(`gone    ${says}`))),
   ];
-  return [style.strong(`Since ${utcOf(before)}`), ...(lines.length === 0 ? ['nothing has become worse or better'] : lines)];
+  return [
+    style.strong(`Since ${utcOf(before)}`),
+    ...(lines.length === 0 ? ["nothing has become worse or better"] : lines),
+  ];
 }

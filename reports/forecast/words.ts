@@ -1,144 +1,202 @@
-import { count } from '../../runner/core/counts.ts';
-import { listed } from '../../runner/core/lists.ts';
-import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from '../../runner/forecast/index.ts';
-import { hasShellCode, quoted } from '../../scenarios/shell.ts';
+import { count } from "../../runner/core/counts.ts";
+import { listed } from "../../runner/core/lists.ts";
+import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
+import { hasShellCode, quoted } from "../../scenarios/shell.ts";
 
 /**
- * What machines are called where there is little room: the first label of their names, as long as no other has it. An address has no
- * labels.
+ * What machines are called where there is little room: the first label of their names, as long as no other has it. An
+ * address has no labels.
  */
-export function shortNames({ places }: Pick<Forecast, 'places'>): (name: string) => string {
-  const cut = (name: string): string => (/^[\d.]+$/.test(name) ? name : name.replace(/^([^. ]+)\.[^ ]+/, '$1'));
+export function shortNames({ places }: Pick<Forecast, "places">): (name: string) => string {
+  const cut = (name: string): string => (/^[\d.]+$/.test(name) ? name : name.replace(/^([^. ]+)\.[^ ]+/, "$1"));
   const counts = new Map<string, number>();
   for (const { name } of places) counts.set(cut(name), (counts.get(cut(name)) ?? 0) + 1);
   return (name) => (counts.get(cut(name)) === 1 ? cut(name) : name);
 }
 
 /** What a failure leaves of a service, short enough for a table. */
-export function cellText({ state, left, back, afterMs }: Pick<Cell, 'state' | 'left' | 'back' | 'afterMs'>, wants: number): string {
+export function cellText(
+  { state, left, back, afterMs }: Pick<Cell, "state" | "left" | "back" | "afterMs">,
+  wants: number,
+): string {
   switch (state) {
-    case 'fine': return 'fine';
-    case 'weaker': return `weaker ${left}/${wants}`;
-    case 'down': return back === 'elsewhere' && afterMs !== undefined ? `down ~${Math.max(1, Math.round(afterMs / 60_000))} min` : 'down';
-    default: return '?';
+    case "fine":
+      return "fine";
+    case "weaker":
+      return `weaker ${left}/${wants}`;
+    case "down":
+      return back === "elsewhere" && afterMs !== undefined
+        ? `down ~${Math.max(1, Math.round(afterMs / 60_000))} min`
+        : "down";
+    default:
+      return "?";
   }
 }
 
 /** What keeps running without an API server, which is needed to replace things. */
-export function withoutApiText(cell: ServiceForecast['withoutApi'], wants: number): string {
-  if (!cell) return '?';
+export function withoutApiText(cell: ServiceForecast["withoutApi"], wants: number): string {
+  if (!cell) return "?";
   return cell.frozen ? `runs ${cell.left}/${wants}` : cellText(cell, wants);
 }
 
 /** The note on the control plane column: which nodes, and which drill tests it. */
-export function controlPlaneText({ nodes, needs }: NonNullable<Forecast['controlPlane']>): string {
-  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), 'node')} of ${nodes.join(', ')}. Running pods keep running, but nothing is replaced. firedrill run control-plane-quorum-loss shows it`;
+export function controlPlaneText({ nodes, needs }: NonNullable<Forecast["controlPlane"]>): string {
+  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), "node")} of ${nodes.join(", ")}. Running pods keep running, but nothing is replaced. firedrill run control-plane-quorum-loss shows it`;
 }
 
 /** What a service loses with the mesh's daemon of a node. */
-export function withoutMeshText(cell: ServiceForecast['withoutMesh'], wants: number): string {
-  return cell?.cutOff ? 'cut off' : cell ? cellText(cell, wants) : '?';
+export function withoutMeshText(cell: ServiceForecast["withoutMesh"], wants: number): string {
+  return cell?.cutOff ? "cut off" : cell ? cellText(cell, wants) : "?";
 }
 
 /** `linkerd` */
-export const daemonName = ({ daemon }: NonNullable<Forecast['mesh']>): string => daemon.slice(daemon.indexOf('/') + 1);
+export const daemonName = ({ daemon }: NonNullable<Forecast["mesh"]>): string => daemon.slice(daemon.indexOf("/") + 1);
 
 /** The note on the mesh column: what happens to pods, and which drill tests it. */
-export function meshText(mesh: NonNullable<Forecast['mesh']>): string {
+export function meshText(mesh: NonNullable<Forecast["mesh"]>): string {
   const { namespace, daemon, missingOn } = mesh;
-  const now = missingOn.length === 0 ? '' : `. It does not work on ${listed(missingOn, 3)} now`;
+  const now = missingOn.length === 0 ? "" : `. It does not work on ${listed(missingOn, 3)} now`;
   return `${daemonName(mesh)} of a node lost: the pods of that node reach no other service until it is started again${now}. firedrill run linkerd-kill-one-node --set ${quoted(`namespace=${namespace}`)} --set ${quoted(`daemon=${daemon}`)} shows it`;
 }
 
 /** What becomes of a service that is down. */
-export function backText({ back, afterMs = 0, why }: Pick<Cell, 'back' | 'afterMs' | 'why'>): string {
-  const because = why === undefined ? '' : ` (${why})`;
+export function backText({ back, afterMs = 0, why }: Pick<Cell, "back" | "afterMs" | "why">): string {
+  const because = why === undefined ? "" : ` (${why})`;
   switch (back) {
-    case 'elsewhere': return `started on another node after about ${Math.max(1, Math.round(afterMs / 60_000))} min`;
-    case 'replaced': return 'back when its group has started a new machine';
-    case 'stays': return `down until what failed is back${because}`;
-    default: return `may or may not come back by itself${because}`;
+    case "elsewhere":
+      return `started on another node after about ${Math.max(1, Math.round(afterMs / 60_000))} min`;
+    case "replaced":
+      return "back when its group has started a new machine";
+    case "stays":
+      return `down until what failed is back${because}`;
+    default:
+      return `may or may not come back by itself${because}`;
   }
 }
 
-/** The smallest failure that takes a service down, and how many others are as small. A node is a smaller one than its zone, which takes it along. */
-export function leastFailure({ smallest }: Pick<ServiceForecast, 'smallest'>): { readonly least: Downfall; readonly others: number } | undefined {
-  const sizeOf = ({ things }: Downfall): number => 10 * things.length + things.filter(({ kind }) => kind === 'zone').length;
+/**
+ * The smallest failure that takes a service down, and how many others are as small. A node is a smaller one than its
+ * zone, which takes it along.
+ */
+export function leastFailure({
+  smallest,
+}: Pick<ServiceForecast, "smallest">): { readonly least: Downfall; readonly others: number } | undefined {
+  const sizeOf = ({ things }: Downfall): number =>
+    10 * things.length + things.filter(({ kind }) => kind === "zone").length;
   const size = Math.min(...smallest.map(sizeOf));
   const [least, ...others] = smallest.filter((one) => sizeOf(one) === size);
   return least && { least, others: others.length };
 }
 
-/** `any 2 of its 3 etcd machines`, where the smallest failures are just all sets of so many; undefined where they aren't. */
-function anyOfThem({ smallest }: Pick<ServiceForecast, 'smallest'>, places: Forecast['places']): string | undefined {
+/**
+ * `any 2 of its 3 etcd machines`, where the smallest failures are just all sets of so many; undefined where they
+ * aren't.
+ */
+function anyOfThem({ smallest }: Pick<ServiceForecast, "smallest">, places: Forecast["places"]): string | undefined {
   const size = Math.min(...smallest.map(({ things }) => things.length));
-  const sets = smallest.filter(({ things }) => things.length === size && things.every(({ kind }) => kind !== 'zone'));
+  const sets = smallest.filter(({ things }) => things.length === size && things.every(({ kind }) => kind !== "zone"));
   const names = new Set(sets.flatMap(({ things }) => things.map(({ name }) => name)));
-  const many = Array.from({ length: size }, (_, index) => (names.size - index) / (index + 1)).reduce((product, one) => product * one, 1);
+  const many = Array.from({ length: size }, (_, index) => (names.size - index) / (index + 1)).reduce(
+    (product, one) => product * one,
+    1,
+  );
   if (sets.length < 2 || sets.length !== Math.round(many)) return undefined;
-  return `any ${size === 1 ? '' : `${size} `}of its ${names.size} ${kindOf([...names], places)}`;
+  return `any ${size === 1 ? "" : `${size} `}of its ${names.size} ${kindOf([...names], places)}`;
 }
 
 /** The same in a few words. @param short as {@link shortNames} gives it */
-export function smallestText(service: Pick<ServiceForecast, 'smallest' | 'unknown' | 'incomplete'>, short: (name: string) => string, places: Forecast['places']): string {
+export function smallestText(
+  service: Pick<ServiceForecast, "smallest" | "unknown" | "incomplete">,
+  short: (name: string) => string,
+  places: Forecast["places"],
+): string {
   const found = leastFailure(service);
-  if (service.unknown !== undefined) return '?';
-  if (!found) return service.incomplete === undefined ? 'more than 3 at once' : '?';
-  const { least: { things }, others } = found;
-  if (things.length === 0) return 'is down now';
-  const names = things.map(({ name }) => short(name)).join(' + ');
-  if (others === 0 && names.length > longNames && things.length > 1 && things.every(({ kind }) => kind !== 'zone')) return `${things.length === 2 ? 'both' : `all ${things.length}`} of its ${kindOf(things.map(({ name }) => name), places)}`;
-  return anyOfThem(service, places) ?? `${names}${others > 0 ? `, or ${count(others, 'other way')}` : ''}`;
+  if (service.unknown !== undefined) return "?";
+  if (!found) return service.incomplete === undefined ? "more than 3 at once" : "?";
+  const {
+    least: { things },
+    others,
+  } = found;
+  if (things.length === 0) return "is down now";
+  const names = things.map(({ name }) => short(name)).join(" + ");
+  if (others === 0 && names.length > longNames && things.length > 1 && things.every(({ kind }) => kind !== "zone"))
+    return `${things.length === 2 ? "both" : `all ${things.length}`} of its ${kindOf(
+      things.map(({ name }) => name),
+      places,
+    )}`;
+  return anyOfThem(service, places) ?? `${names}${others > 0 ? `, or ${count(others, "other way")}` : ""}`;
 }
 
 /** Names longer than this are replaced by a count. */
 const longNames = 32;
 
 /** `etcd machines`, `nodes` */
-function kindOf(names: readonly string[], places: Forecast['places']): string {
+function kindOf(names: readonly string[], places: Forecast["places"]): string {
   const own = places.filter(({ name }) => names.includes(name));
   const role = own[0]?.roles?.find((one) => own.every(({ roles = [] }) => roles.includes(one)));
   if (role !== undefined) return `${role} machines`;
-  return own.every(({ kind }) => kind === 'node') ? 'nodes' : 'machines';
+  return own.every(({ kind }) => kind === "node") ? "nodes" : "machines";
 }
 
-/** What a service is called where there is little room: of a group the first label of its name, as long as no other has it. */
-export function shortServiceNames({ services }: Pick<Forecast, 'services'>): (service: Pick<ServiceForecast, 'name'>) => string {
-  const cut = (name: string): string => name.replace(/^((?:target )?group [^. ]+)\.\S+$/, '$1');
+/**
+ * What a service is called where there is little room: of a group the first label of its name, as long as no other has
+ * it.
+ */
+export function shortServiceNames({
+  services,
+}: Pick<Forecast, "services">): (service: Pick<ServiceForecast, "name">) => string {
+  const cut = (name: string): string => name.replace(/^((?:target )?group [^. ]+)\.\S+$/, "$1");
   const counts = Map.groupBy(services, ({ name }) => cut(name));
   return ({ name }) => (counts.get(cut(name))?.length === 1 ? cut(name) : name);
 }
 
 /** `claimed`, `confirmed by <run>`, `accepted until 2027-03-31: <why>` */
 export function standing({ accepted, proven }: Risk): string {
-  const shown = proven ? `${proven.as} by ${proven.run}` : 'claimed';
+  const shown = proven ? `${proven.as} by ${proven.run}` : "claimed";
   if (!accepted) return shown;
-  return `${shown}; accepted ${accepted.isOver ? 'only ' : ''}until ${accepted.until}: ${accepted.why}`;
+  return `${shown}; accepted ${accepted.isOver ? "only " : ""}until ${accepted.until}: ${accepted.why}`;
 }
 
 export function drillCommand({ proof }: Risk): string | undefined {
-  if (proof && Object.values(proof.set).some((value) => hasShellCode(String(value)))) return `# ${quoted(proof.drill)}: no command is given, as one of the names contains shell characters`;
-  return proof && ['firedrill', 'run', proof.drill, ...Object.entries(proof.set).flatMap(([name, value]) => ['--set', `${name}=${value}`])].map(quoted).join(' ');
+  if (proof && Object.values(proof.set).some((value) => hasShellCode(String(value))))
+    return `# ${quoted(proof.drill)}: no command is given, as one of the names contains shell characters`;
+  return (
+    proof &&
+    [
+      "firedrill",
+      "run",
+      proof.drill,
+      ...Object.entries(proof.set).flatMap(([name, value]) => ["--set", `${name}=${value}`]),
+    ]
+      .map(quoted)
+      .join(" ")
+  );
 }
 
 /** What matters most, in a sentence. */
 export function headline({ services, risks, zones }: Forecast): string {
   const known = services.filter(({ unknown }) => unknown === undefined);
-  if (known.length === 0) return 'No forecast: no service could be read';
+  if (known.length === 0) return "No forecast: no service could be read";
   const now = known.filter(({ works, needs }) => works < needs);
-  const one = known.filter((service) => !now.includes(service) && service.worst?.state === 'down');
-  const zone = known.filter((service) => !now.includes(service) && !one.includes(service) && service.zones.some(({ state }) => state === 'down'));
-  const are = (some: readonly unknown[]): string => `${count(some.length, 'service')} ${some.length === 1 ? 'is' : 'are'}`;
+  const one = known.filter((service) => !now.includes(service) && service.worst?.state === "down");
+  const zone = known.filter(
+    (service) =>
+      !now.includes(service) && !one.includes(service) && service.zones.some(({ state }) => state === "down"),
+  );
+  const are = (some: readonly unknown[]): string =>
+    `${count(some.length, "service")} ${some.length === 1 ? "is" : "are"}`;
   const parts = [
     ...(now.length > 0 ? [`${are(now)} down now`] : []),
     ...(one.length > 0 ? [`${are(one)} one machine away from being down`] : []),
-    ...(zone.length > 0 ? [`${are(zone)} one zone away${one.length > 0 ? '' : ' from being down'}`] : []),
+    ...(zone.length > 0 ? [`${are(zone)} one zone away${one.length > 0 ? "" : " from being down"}`] : []),
   ];
   const doubtful = services.length - known.length;
-  const rest = `${doubtful > 0 ? `; nothing is known about ${count(doubtful, 'service')}` : ''}${risks.some(({ open }) => open) ? '' : `; no ${parts.length > 0 ? 'other ' : ''}risk was found`}`;
-  if (parts.length > 0) return `${parts.join(', ')}${rest}`;
-  const isSure = services.every((service) => [...service.zones, ...(service.worst ? [service.worst] : [])].every(({ state }) => state !== 'unknown'));
-  return `${isSure ? 'No service' : 'As far as is known, no service'} goes down if one machine${zones.length > 0 ? ' or one zone' : ''} is lost${rest}`;
+  const rest = `${doubtful > 0 ? `; nothing is known about ${count(doubtful, "service")}` : ""}${risks.some(({ open }) => open) ? "" : `; no ${parts.length > 0 ? "other " : ""}risk was found`}`;
+  if (parts.length > 0) return `${parts.join(", ")}${rest}`;
+  const isSure = services.every((service) =>
+    [...service.zones, ...(service.worst ? [service.worst] : [])].every(({ state }) => state !== "unknown"),
+  );
+  return `${isSure ? "No service" : "As far as is known, no service"} goes down if one machine${zones.length > 0 ? " or one zone" : ""} is lost${rest}`;
 }
 
 const badness = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;
@@ -146,7 +204,10 @@ const badness = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;
 /** Services, the most fragile first. */
 export function worstFirst(services: readonly ServiceForecast[]): ServiceForecast[] {
   const rankOf = ({ smallest, unknown, worst, zones }: ServiceForecast): number =>
-    unknown !== undefined ? 1.5 : 10 * Math.min(4, ...smallest.map(({ things }) => things.length)) + Math.min(4, ...[worst, ...zones].flatMap((cell) => (cell ? [badness[cell.state]] : [])));
+    unknown !== undefined
+      ? 1.5
+      : 10 * Math.min(4, ...smallest.map(({ things }) => things.length)) +
+        Math.min(4, ...[worst, ...zones].flatMap((cell) => (cell ? [badness[cell.state]] : [])));
   const ranks = new Map(services.map((service) => [service, rankOf(service)]));
   return services.toSorted((a, b) => ranks.get(a)! - ranks.get(b)!);
 }

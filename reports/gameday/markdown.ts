@@ -1,10 +1,26 @@
-import type { DayDrill, JudgedDay } from '../../runner/campaigns/index.ts';
-import { count } from '../../runner/core/counts.ts';
-import { quoted } from '../../scenarios/shell.ts';
-import { answersText, dayEnd, dayExit, dayHeadline, dayPeople, dayTimes, dayVerdict, drillSays, drillState, drillVerdict, keptFrom, leftBroken, momentText, momentTime, reportLink } from '../words/day.ts';
-import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from '../words/markdown.ts';
-import { nothing } from '../words/times.ts';
-import { signs } from '../words/verdicts.ts';
+import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
+import { count } from "../../runner/core/counts.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import {
+  answersText,
+  dayEnd,
+  dayExit,
+  dayHeadline,
+  dayPeople,
+  dayTimes,
+  dayVerdict,
+  drillSays,
+  drillState,
+  drillVerdict,
+  keptFrom,
+  leftBroken,
+  momentText,
+  momentTime,
+  reportLink,
+} from "../words/day.ts";
+import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/markdown.ts";
+import { nothing } from "../words/times.ts";
+import { signs } from "../words/verdicts.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostBytes = { drills: 12_000, objectives: 20_000, timeline: 60_000 };
@@ -21,17 +37,17 @@ export function dayMarkdown(day: JudgedDay, written?: string): string {
     `**${escaped(dayHeadline(day), mostCharacters.sentence)}** Exit code ${day.exitCode} (${dayExit(day)}).`,
     ending(day),
     about(day),
-    '## Drills',
+    "## Drills",
     drills(day),
-    '## Minutes',
+    "## Minutes",
     timeline(day),
     ...day.drills.flatMap(objectives),
-    ...(day.announcement === null ? [] : ['## Announcement', textBlock(day.announcement)]),
-    '## Run it again',
+    ...(day.announcement === null ? [] : ["## Announcement", textBlock(day.announcement)]),
+    "## Run it again",
     codeBlock(day.day.command),
     keptFrom,
   ];
-  return `${parts.filter((part) => part !== '').join('\n\n')}\n${written ?? `\n${blank}`}`;
+  return `${parts.filter((part) => part !== "").join("\n\n")}\n${written ?? `\n${blank}`}`;
 }
 
 const blank = `## Findings
@@ -51,14 +67,17 @@ const blank = `## Findings
 
 function warning(day: JudgedDay): string {
   const left = leftBroken(day);
-  if (left.length === 0) return '';
-  const lines = left.map(({ planned, runId }) => `> - ${escaped(planned.title)}: run ${code(`firedrill recover ${runId ? quoted(runId) : ''}`.trim())}, then check by hand.`);
-  return ['> [!CAUTION]', '> **Something may still be broken:**', ...lines].join('\n');
+  if (left.length === 0) return "";
+  const lines = left.map(
+    ({ planned, runId }) =>
+      `> - ${escaped(planned.title)}: run ${code(`firedrill recover ${runId ? quoted(runId) : ""}`.trim())}, then check by hand.`,
+  );
+  return ["> [!CAUTION]", "> **Something may still be broken:**", ...lines].join("\n");
 }
 
 function ending(day: JudgedDay): string {
   const end = dayEnd(day);
-  return end === null ? '' : `> ${escaped(end, mostCharacters.sentence)}`;
+  return end === null ? "" : `> ${escaped(end, mostCharacters.sentence)}`;
 }
 
 function about(judged: JudgedDay): string {
@@ -67,17 +86,21 @@ function about(judged: JudgedDay): string {
     ...(day.why === null ? [] : [`- ${escaped(day.why, mostCharacters.sentence)}`]),
     `- ${escaped(dayTimes(judged))}, in ${code(day.environment)}`,
     ...dayPeople(judged).map((line) => `- ${escaped(line, mostCharacters.sentence)}`),
-    ...(day.unattended ? ['- Nobody was asked (`--yes`), for all of the day or a part of it'] : []),
+    ...(day.unattended ? ["- Nobody was asked (`--yes`), for all of the day or a part of it"] : []),
     `- Game day ${code(day.name)}, ${code(day.id)}, seed ${day.seed}, started by ${escaped(day.by)} with firedrill ${escaped(day.firedrillVersion)}, Node ${escaped(day.nodeVersion)}`,
-  ].join('\n');
+  ].join("\n");
 }
 
 function drills(day: JudgedDay): string {
   const rows = day.drills.map((drill) => [
-    String(drill.number), drill.state === 'run' ? `${signs[drillVerdict(drill)]} ${drillState(drill)}` : drillState(drill), `${escaped(drill.planned.title)} ${code(drill.planned.drill)}${drill.planned.drawnBy === null ? '' : `, drawn by ${code(drill.planned.drawnBy)}`}`,
-    escaped(drillSays(drill), mostCharacters.sentence), escaped(answersText(drill) ?? nothing, mostCharacters.sentence), link(drill),
+    String(drill.number),
+    drill.state === "run" ? `${signs[drillVerdict(drill)]} ${drillState(drill)}` : drillState(drill),
+    `${escaped(drill.planned.title)} ${code(drill.planned.drill)}${drill.planned.drawnBy === null ? "" : `, drawn by ${code(drill.planned.drawnBy)}`}`,
+    escaped(drillSays(drill), mostCharacters.sentence),
+    escaped(answersText(drill) ?? nothing, mostCharacters.sentence),
+    link(drill),
   ]);
-  return table(['', 'verdict', 'drill', 'outcome', 'go or no-go', 'report'], rows, mostBytes.drills);
+  return table(["", "verdict", "drill", "outcome", "go or no-go", "report"], rows, mostBytes.drills);
 }
 
 function link(drill: DayDrill): string {
@@ -88,13 +111,28 @@ function link(drill: DayDrill): string {
 function objectives(drill: DayDrill): string[] {
   if (!drill.run || drill.run.slos.length === 0) return [];
   const rows = drill.run.slos.map(({ verdict, name, objective, measured, margin, reason }) => [
-    `${signs[verdict]} ${verdict}`, escaped(name), escaped(objective), escaped(measured), escaped(margin === '' ? nothing : margin), escaped(reason),
+    `${signs[verdict]} ${verdict}`,
+    escaped(name),
+    escaped(objective),
+    escaped(measured),
+    escaped(margin === "" ? nothing : margin),
+    escaped(reason),
   ]);
-  return [`## ${drill.number}. ${escaped(drill.planned.title)}`, table(['', 'SLO', 'objective', 'measured', 'margin', 'why'], rows, mostBytes.objectives)];
+  return [
+    `## ${drill.number}. ${escaped(drill.planned.title)}`,
+    table(["", "SLO", "objective", "measured", "margin", "why"], rows, mostBytes.objectives),
+  ];
 }
 
 function timeline(day: JudgedDay): string {
-  const lines = day.timeline.map((moment) => `- ${momentTime(moment)} ${escaped(momentText(moment), mostCharacters.sentence)}`);
+  const lines = day.timeline.map(
+    (moment) => `- ${momentTime(moment)} ${escaped(momentText(moment), mostCharacters.sentence)}`,
+  );
   const { shown, more } = fitting(lines, mostBytes.timeline);
-  return ['All times are UTC.', '', ...shown, ...(more === 0 ? [] : [`- … and ${count(more, 'more line')}, in day.ndjson`])].join('\n');
+  return [
+    "All times are UTC.",
+    "",
+    ...shown,
+    ...(more === 0 ? [] : [`- … and ${count(more, "more line")}, in day.ndjson`]),
+  ].join("\n");
 }

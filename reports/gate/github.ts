@@ -1,22 +1,27 @@
-import type { EndedRun, GateResult, Place } from '../../runner/campaigns/index.ts';
-import { time } from '../../runner/core/durations.ts';
-import { grownInWords } from '../words/differences.ts';
-import { code, escaped } from '../words/markdown.ts';
-import { visible } from '../words/untrusted.ts';
-import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from './words.ts';
-import { trackedName } from '../words/slos.ts';
+import type { EndedRun, GateResult, Place } from "../../runner/campaigns/index.ts";
+import { time } from "../../runner/core/durations.ts";
+import { grownInWords } from "../words/differences.ts";
+import { code, escaped } from "../words/markdown.ts";
+import { visible } from "../words/untrusted.ts";
+import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from "./words.ts";
+import { trackedName } from "../words/slos.ts";
 
 /** GitHub's limit per step. */
 const mostAnnotations = 10;
 const mostRows = 200;
 
 /**
- * What GitHub shows beside the lines of a change: each SLO that did not hold, once for all its runs, where the drill has it.
+ * What GitHub shows beside the lines of a change: each SLO that did not hold, once for all its runs, where the drill
+ * has it.
  *
  * @returns workflow commands, one a line
  */
 export function annotations(result: GateResult): string[] {
-  const lines = new Set([...result.runs.flatMap(ofRun), ...slowerOnes(result), ...result.notWhole.map((line) => command('error', undefined, 'the environment is not healthy', line))]);
+  const lines = new Set([
+    ...result.runs.flatMap(ofRun),
+    ...slowerOnes(result),
+    ...result.notWhole.map((line) => command("error", undefined, "the environment is not healthy", line)),
+  ]);
   return [...lines].slice(0, mostAnnotations);
 }
 
@@ -24,11 +29,20 @@ function ofRun(ended: EndedRun): string[] {
   const { judged, exitCode, drill } = ended;
   if (exitCode === 0) return [];
   const notHeld = judged?.slos.flatMap((slo, index) => {
-    if (slo.verdict === 'held') return [];
-    const level = slo.verdict === 'broken' ? 'error' : 'warning';
-    return [command(level, drill.slos[index] ?? drill.place, `${drill.id}: ${slo.name}`, `${slo.verdict}: ${slo.objective}, measured: ${slo.measured}${slo.cause === undefined ? '' : `; ${slo.cause}`}`)];
+    if (slo.verdict === "held") return [];
+    const level = slo.verdict === "broken" ? "error" : "warning";
+    return [
+      command(
+        level,
+        drill.slos[index] ?? drill.place,
+        `${drill.id}: ${slo.name}`,
+        `${slo.verdict}: ${slo.objective}, measured: ${slo.measured}${slo.cause === undefined ? "" : `; ${slo.cause}`}`,
+      ),
+    ];
   });
-  return notHeld && notHeld.length > 0 ? notHeld : [command('error', drill.place, drill.id, `${wordOf(exitCode)}: ${whyOf(ended)}`)];
+  return notHeld && notHeld.length > 0
+    ? notHeld
+    : [command("error", drill.place, drill.id, `${wordOf(exitCode)}: ${whyOf(ended)}`)];
 }
 
 function slowerOnes(result: GateResult): string[] {
@@ -36,45 +50,73 @@ function slowerOnes(result: GateResult): string[] {
     const run = result.runs.find(({ drill }) => drill.id === time.drill);
     const index = run?.judged?.slos.findIndex((slo) => trackedName(slo) === time.slo) ?? -1;
     const step = result.comparison?.grown.find(({ drill }) => drill === time.drill);
-    return command('error', run?.drill.slos[index] ?? run?.drill.place, `${time.drill}: ${time.slo}`, `slower than the baseline: ${comparedInWords(time)}${step ? `; ${grownInWords(step)}` : ''}`);
+    return command(
+      "error",
+      run?.drill.slos[index] ?? run?.drill.place,
+      `${time.drill}: ${time.slo}`,
+      `slower than the baseline: ${comparedInWords(time)}${step ? `; ${grownInWords(step)}` : ""}`,
+    );
   });
 }
 
-function command(level: 'error' | 'warning', place: Place | undefined, title: string, message: string): string {
-  const where = place ? `file=${property(place.file)},line=${place.line},` : '';
+function command(level: "error" | "warning", place: Place | undefined, title: string, message: string): string {
+  const where = place ? `file=${property(place.file)},line=${place.line},` : "";
   return `::${level} ${where}title=${property(title)}::${data(message)}`;
 }
 
 function data(text: string): string {
-  return visible(text).replaceAll('%', '%25');
+  return visible(text).replaceAll("%", "%25");
 }
 
 function property(text: string): string {
-  return data(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
+  return data(text).replaceAll(":", "%3A").replaceAll(",", "%2C");
 }
 
 /** The gate in Markdown, for a step's summary. Ends in a newline. */
 export function stepSummary(result: GateResult): string {
   const { exitCode, headline, suite, gate, tookMs, comparison, notWhole, runs, notRun } = result;
   const rows = [
-    ...runs.map((run) => [`${signOf(run.exitCode)} ${wordOf(run.exitCode)}`, run.drill.id, String(run.round), time(run.tookMs), whyOf(run), linkTo(run)]),
-    ...notRun.map(({ drill, round, why }) => ['– not run', drill.id, String(round), '', why, '']),
+    ...runs.map((run) => [
+      `${signOf(run.exitCode)} ${wordOf(run.exitCode)}`,
+      run.drill.id,
+      String(run.round),
+      time(run.tookMs),
+      whyOf(run),
+      linkTo(run),
+    ]),
+    ...notRun.map(({ drill, round, why }) => ["– not run", drill.id, String(round), "", why, ""]),
   ];
-  const times = (comparison?.times ?? []).map((time) => [time.slower ? `${signOfTime(time)} slower` : signOfTime(time), time.drill, `${time.slo} (${time.of})`, comparedInWords(time)]);
+  const times = (comparison?.times ?? []).map((time) => [
+    time.slower ? `${signOfTime(time)} slower` : signOfTime(time),
+    time.drill,
+    `${time.slo} (${time.of})`,
+    comparedInWords(time),
+  ]);
   const parts = [
     `## ${signOf(exitCode)} ${whole(headline)}`,
     `Suite ${code(suite)}, gate ${code(gate)}, ${time(tookMs)}: ${tallyOf(result)}. Exit code ${exitCode}.`,
-    table(['', 'drill', 'round', 'took', 'why', 'report'], rows),
-    ...(notWhole.length > 0 ? [`### The environment is not healthy`, notWhole.map((line) => `- ${whole(line)}`).join('\n')] : []),
-    ...(comparison ? [`### Beside the baseline`, table(['', 'drill', 'SLO', 'took'], times), comparison.grown.map((step) => `- ${code(step.drill)}: ${whole(grownInWords(step))}`).join('\n'), comparison.missing.map(({ drill, why }) => `- ${code(drill)} is not compared: ${whole(why)}`).join('\n')] : []),
+    table(["", "drill", "round", "took", "why", "report"], rows),
+    ...(notWhole.length > 0
+      ? [`### The environment is not healthy`, notWhole.map((line) => `- ${whole(line)}`).join("\n")]
+      : []),
+    ...(comparison
+      ? [
+          `### Beside the baseline`,
+          table(["", "drill", "SLO", "took"], times),
+          comparison.grown.map((step) => `- ${code(step.drill)}: ${whole(grownInWords(step))}`).join("\n"),
+          comparison.missing.map(({ drill, why }) => `- ${code(drill)} is not compared: ${whole(why)}`).join("\n"),
+        ]
+      : []),
   ];
-  return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
+  return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
 }
 
 /** Its address where others can read it, else the name of its folder. */
 function linkTo({ judged, run }: EndedRun): string | Markdown {
   const url = judged?.run.reportUrl;
-  return url ? { markdown: `[report](${url.replaceAll(/[()|]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`)})` } : run;
+  return url
+    ? { markdown: `[report](${url.replaceAll(/[()|]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`)})` }
+    : run;
 }
 
 /** What is Markdown already. */
@@ -83,10 +125,17 @@ interface Markdown {
 }
 
 function table(head: readonly string[], rows: readonly (readonly (string | Markdown)[])[]): string {
-  if (rows.length === 0) return '';
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+  if (rows.length === 0) return "";
+  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   const more = rows.length - mostRows;
-  return [line(head), line(head.map(() => '---')), ...rows.slice(0, mostRows).map((row) => line(row.map((cell) => (typeof cell === 'string' ? whole(cell) : cell.markdown)))), ...(more > 0 ? ['', `… and ${more} more`] : [])].join('\n');
+  return [
+    line(head),
+    line(head.map(() => "---")),
+    ...rows
+      .slice(0, mostRows)
+      .map((row) => line(row.map((cell) => (typeof cell === "string" ? whole(cell) : cell.markdown)))),
+    ...(more > 0 ? ["", `… and ${more} more`] : []),
+  ].join("\n");
 }
 
 /** Uncut: there is room. */

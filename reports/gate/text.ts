@@ -1,10 +1,10 @@
-import type { EndedRun, GateResult, PlannedRun } from '../../runner/campaigns/index.ts';
-import { time } from '../../runner/core/durations.ts';
-import { plainStyle, type Style } from '../format.ts';
-import { indentedTable, sentenceLines, tableLines } from '../words/columns.ts';
-import { grownInWords } from '../words/differences.ts';
-import { visible } from '../words/untrusted.ts';
-import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from './words.ts';
+import type { EndedRun, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
+import { time } from "../../runner/core/durations.ts";
+import { plainStyle, type Style } from "../format.ts";
+import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
+import { grownInWords } from "../words/differences.ts";
+import { visible } from "../words/untrusted.ts";
+import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from "./words.ts";
 
 /** Longer reasons are in the reports. */
 const widest = 100;
@@ -18,61 +18,90 @@ export function nameOfRun({ drill, round }: PlannedRun): string {
 export function endedLine(ended: EndedRun, done: number, all: number, style: Style = plainStyle): string {
   const { exitCode, tookMs } = ended;
   const why = whyOf(ended);
-  return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(nameOfRun(ended))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === '' ? '' : `  ${cut(visible(why))}`}`;
+  return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(nameOfRun(ended))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${cut(visible(why))}`}`;
 }
 
 /** The whole gate as a table, and its verdict last, where the eye is. Ends in a newline. */
 export function gateText(result: GateResult, style: Style = plainStyle): string {
   const sections = [table(result, style), compared(result, style), lacking(result, style), verdict(result, style)];
-  return `${sections.filter((lines) => lines.length > 0).map((lines) => lines.join('\n')).join('\n\n')}\n`;
+  return `${sections
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join("\n"))
+    .join("\n\n")}\n`;
 }
 
 function table(result: GateResult, style: Style): string[] {
   const drills = [...new Set([...result.runs, ...result.notRun].map(({ drill }) => drill))];
   const rows = drills.map((drill) => {
     const runs = result.runs.filter((run) => run.drill === drill);
-    const counts = [...new Set(runs.map(({ exitCode }) => exitCode))].map((code) => `${signOf(code)} ${runs.filter(({ exitCode }) => exitCode === code).length} ${wordOf(code)}`);
+    const counts = [...new Set(runs.map(({ exitCode }) => exitCode))].map(
+      (code) => `${signOf(code)} ${runs.filter(({ exitCode }) => exitCode === code).length} ${wordOf(code)}`,
+    );
     const notRun = result.notRun.filter((each) => each.drill === drill).length;
     const worst = runs.find(({ exitCode }) => exitCode !== 0);
     return [
       visible(drill.id),
-      [...counts, ...(notRun > 0 ? [`– ${notRun} not run`] : [])].join(', '),
-      runs.length === 0 ? '–' : time(runs.reduce((sum, { tookMs }) => sum + tookMs, 0) / runs.length),
-      worst ? cut(visible(whyOf(worst))) : '',
+      [...counts, ...(notRun > 0 ? [`– ${notRun} not run`] : [])].join(", "),
+      runs.length === 0 ? "–" : time(runs.reduce((sum, { tookMs }) => sum + tookMs, 0) / runs.length),
+      worst ? cut(visible(whyOf(worst))) : "",
     ];
   });
-  const [head, ...lines] = tableLines({ heads: ['drill', 'runs', 'took', 'why'], rows, spare: [[3, '']] }, style.columns);
+  const [head, ...lines] = tableLines(
+    { heads: ["drill", "runs", "took", "why"], rows, spare: [[3, ""]] },
+    style.columns,
+  );
   return rows.length === 0 ? [] : [...head!.map(style.faint), ...lines.flat()];
 }
 
 function compared({ comparison }: GateResult, style: Style): string[] {
   if (!comparison) return [];
-  const rows = comparison.times.map((time) => [signOfTime(time), visible(time.drill), visible(`${time.slo} (${time.of})`), comparedInWords(time)]);
+  const rows = comparison.times.map((time) => [
+    signOfTime(time),
+    visible(time.drill),
+    visible(`${time.slo} (${time.of})`),
+    comparedInWords(time),
+  ]);
   return [
     style.strong(`Beside the baseline (${visible(comparison.baseline)})`),
-    ...tableLines({ rows, spare: [[3, '']] }, style.columns).flat(),
-    ...comparison.grown.flatMap((step) => indentedTable({ rows: [[`${visible(step.drill)}: ${grownInWords(step)}`]] }, style.columns)),
-    ...comparison.missing.flatMap(({ drill, why }) => sentenceLines(`? ${visible(drill)} is not compared: ${visible(why)}`, style.columns)),
+    ...tableLines({ rows, spare: [[3, ""]] }, style.columns).flat(),
+    ...comparison.grown.flatMap((step) =>
+      indentedTable({ rows: [[`${visible(step.drill)}: ${grownInWords(step)}`]] }, style.columns),
+    ),
+    ...comparison.missing.flatMap(({ drill, why }) =>
+      sentenceLines(`? ${visible(drill)} is not compared: ${visible(why)}`, style.columns),
+    ),
   ];
 }
 
 function lacking({ notWhole }: GateResult, style: Style): string[] {
-  return notWhole.length === 0 ? [] : [style.broken('The environment is not healthy'), ...indentedTable({ rows: notWhole.map((line) => [visible(line)]) }, style.columns)];
+  return notWhole.length === 0
+    ? []
+    : [
+        style.broken("The environment is not healthy"),
+        ...indentedTable({ rows: notWhole.map((line) => [visible(line)]) }, style.columns),
+      ];
 }
 
 function verdict(result: GateResult, style: Style): string[] {
   const { exitCode, headline, notRun } = result;
   const slower = slowerTimes(result).length;
   return [
-    `${tallyOf(result)}${slower > 0 ? `, ${slower} slower than the baseline` : ''}`,
-    ...(notRun.length > 0 ? sentenceLines(`not run, as ${visible(notRun[0]!.why)}: ${visible(notRun.map(nameOfRun).join(', '))}`, style.columns) : []),
-    ...sentenceLines(`${signOf(exitCode)} ${visible(headline)} (exit ${exitCode})`, style.columns).map((line) => set(line, exitCode, style)),
+    `${tallyOf(result)}${slower > 0 ? `, ${slower} slower than the baseline` : ""}`,
+    ...(notRun.length > 0
+      ? sentenceLines(
+          `not run, as ${visible(notRun[0]!.why)}: ${visible(notRun.map(nameOfRun).join(", "))}`,
+          style.columns,
+        )
+      : []),
+    ...sentenceLines(`${signOf(exitCode)} ${visible(headline)} (exit ${exitCode})`, style.columns).map((line) =>
+      set(line, exitCode, style),
+    ),
   ];
 }
 
 function set(text: string, exitCode: number, style: Style): string {
   if (exitCode === 0) return style.held(text);
-  return signOf(exitCode) === '?' ? style.inconclusive(text) : style.broken(text);
+  return signOf(exitCode) === "?" ? style.inconclusive(text) : style.broken(text);
 }
 
 function cut(text: string): string {

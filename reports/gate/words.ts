@@ -1,13 +1,13 @@
-import type { ComparedTime, EndedRun, GateResult } from '../../runner/campaigns/index.ts';
-import { time } from '../../runner/core/durations.ts';
-import { differenceInWords } from '../words/differences.ts';
-import { endWords, lastWordsOf } from '../words/gate.ts';
-import { exitMeaning } from '../words/verdicts.ts';
+import type { ComparedTime, EndedRun, GateResult } from "../../runner/campaigns/index.ts";
+import { time } from "../../runner/core/durations.ts";
+import { differenceInWords } from "../words/differences.ts";
+import { endWords, lastWordsOf } from "../words/gate.ts";
+import { exitMeaning } from "../words/verdicts.ts";
 
 /** The one sign for how a run ended. */
 export function signOf(exitCode: number): string {
-  if (exitCode === 0) return '✓';
-  return exitCode === 4 || exitCode === 3 ? '?' : '✗';
+  if (exitCode === 0) return "✓";
+  return exitCode === 4 || exitCode === 3 ? "?" : "✗";
 }
 
 /** How a run ended, in a few words. */
@@ -18,7 +18,7 @@ export function wordOf(exitCode: number): string {
 /** Why a run ended as it did, in one sentence; empty for one that held. */
 export function whyOf(ended: EndedRun): string {
   const { exitCode, judged } = ended;
-  if (exitCode === 0) return '';
+  if (exitCode === 0) return "";
   if (judged && judged.verdict.exitCode === exitCode) return judged.verdict.summary;
   return lastWordsOf(ended) || exitMeaning(exitCode);
 }
@@ -29,7 +29,7 @@ export function comparedInWords(compared: ComparedTime): string {
 }
 
 export function signOfTime({ finding }: ComparedTime): string {
-  return finding === 'slower' ? '✗' : finding === 'too few runs' ? '?' : '✓';
+  return finding === "slower" ? "✗" : finding === "too few runs" ? "?" : "✓";
 }
 
 /** What became slower than the baseline by more than noise. */
@@ -39,7 +39,9 @@ export function slowerTimes({ comparison }: GateResult): readonly ComparedTime[]
 
 /** How many of each kind of end, the worst first: `1 broken, 3 held, 2 not run`. */
 export function tallyOf({ runs, notRun }: GateResult): string {
-  const codes = [...new Set(runs.map(({ exitCode }) => exitCode))].sort((a, b) => Number(a === 0) - Number(b === 0) || b - a);
+  const codes = [...new Set(runs.map(({ exitCode }) => exitCode))].sort(
+    (a, b) => Number(a === 0) - Number(b === 0) || b - a,
+  );
   const parts = codes.map((code) => `${runs.filter(({ exitCode }) => exitCode === code).length} ${wordOf(code)}`);
-  return [...parts, ...(notRun.length > 0 ? [`${notRun.length} not run`] : [])].join(', ') || 'nothing to run';
+  return [...parts, ...(notRun.length > 0 ? [`${notRun.length} not run`] : [])].join(", ") || "nothing to run";
 }

@@ -1,4 +1,4 @@
-import { visible } from '../words/untrusted.ts';
+import { visible } from "../words/untrusted.ts";
 
 export interface Sample {
   readonly labels?: Readonly<Record<string, string>>;
@@ -18,7 +18,7 @@ export interface Family {
  * @param name without `firedrill_`; ends in the unit where there is one
  * @param help one sentence of our own, without quotes and backslashes
  */
-export function family(name: string, help: string, samples: readonly Sample[], unit?: 'seconds' | 'ratio'): Family {
+export function family(name: string, help: string, samples: readonly Sample[], unit?: "seconds" | "ratio"): Family {
   return { name: `firedrill_${name}`, help, unit, samples };
 }
 
@@ -28,11 +28,18 @@ export function family(name: string, help: string, samples: readonly Sample[], u
  * @param labels those that every sample carries
  */
 export function exposition(families: readonly Family[], labels: Readonly<Record<string, string>>): string {
-  return `${families.filter(({ samples }) => samples.length > 0).map((one) => familyText(one, labels)).join('')}# EOF\n`;
+  return `${families
+    .filter(({ samples }) => samples.length > 0)
+    .map((one) => familyText(one, labels))
+    .join("")}# EOF\n`;
 }
 
 function familyText({ name, help, unit, samples }: Family, common: Readonly<Record<string, string>>): string {
-  const lines = [`# TYPE ${name} gauge`, ...(unit === undefined ? [] : [`# UNIT ${name} ${unit}`]), `# HELP ${name} ${help}`];
+  const lines = [
+    `# TYPE ${name} gauge`,
+    ...(unit === undefined ? [] : [`# UNIT ${name} ${unit}`]),
+    `# HELP ${name} ${help}`,
+  ];
   const seen = new Map<string, number>();
   for (const { labels = {}, value } of samples) {
     const set = labelText({ ...common, ...labels });
@@ -41,19 +48,21 @@ function familyText({ name, help, unit, samples }: Family, common: Readonly<Reco
     // Two targets may have one name; two samples may not have the same labels.
     lines.push(`${name}{${times === 1 ? set : `${set},nth="${times}"`}} ${numberText(value)}`);
   }
-  return lines.map((line) => `${line}\n`).join('');
+  return lines.map((line) => `${line}\n`).join("");
 }
 
 function labelText(labels: Readonly<Record<string, string>>): string {
-  return Object.entries(labels).map(([name, value]) => `${name}="${escaped(visible(value))}"`).join(',');
+  return Object.entries(labels)
+    .map(([name, value]) => `${name}="${escaped(visible(value))}"`)
+    .join(",");
 }
 
 /** Line breaks are spaces by now. */
 function escaped(text: string): string {
-  return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"');
+  return text.replaceAll("\\", "\\\\").replaceAll('"', '\\"');
 }
 
 function numberText(value: number): string {
-  if (value === Infinity) return '+Inf';
-  return value === -Infinity ? '-Inf' : String(Number(value.toFixed(9)));
+  if (value === Infinity) return "+Inf";
+  return value === -Infinity ? "-Inf" : String(Number(value.toFixed(9)));
 }

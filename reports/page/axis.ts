@@ -1,5 +1,5 @@
-import { scaleLinear, scaleUtc } from 'd3-scale';
-import type { JudgedRun } from '../../runner/judging/index.ts';
+import { scaleLinear, scaleUtc } from "d3-scale";
+import type { JudgedRun } from "../../runner/judging/index.ts";
 
 /** Time from left to right, in percent of the width: charts that are as wide as there is room need no script. */
 export interface Axis {
@@ -27,14 +27,17 @@ export function timeAxis(fromMs: number, toMs: number, count = 10): Axis {
 }
 
 /**
- * Round seconds for a minute or two, round minutes for what is longer. No more than asked for, so that their texts don't
- * run into each other.
+ * Round seconds for a minute or two, round minutes for what is longer. No more than asked for, so that their texts
+ * don't run into each other.
  */
 function ticksOf(fromMs: number, toMs: number, most: number): number[] {
   const round =
     toMs - fromMs < 120_000
       ? (count: number) => scaleLinear([fromMs, toMs], [0, 1]).ticks(count)
-      : (count: number) => scaleUtc([new Date(fromMs), new Date(toMs)], [0, 1]).ticks(count).map((tick) => tick.getTime());
+      : (count: number) =>
+          scaleUtc([new Date(fromMs), new Date(toMs)], [0, 1])
+            .ticks(count)
+            .map((tick) => tick.getTime());
   for (let count = most; count > 1; count -= 1) {
     const ticks = round(count);
     if (ticks.length <= most) return ticks;
@@ -45,7 +48,8 @@ function ticksOf(fromMs: number, toMs: number, most: number): number[] {
 /** The axis of a whole run: wide enough for all that is drawn on it. */
 export function axisOf(run: JudgedRun): Axis {
   const ends = [
-    run.run.startMs, run.run.endMs,
+    run.run.startMs,
+    run.run.endMs,
     ...run.phases.flatMap((phase) => [phase.fromMs, phase.toMs]),
     ...run.lives.flatMap((life) => life.segments.flatMap((segment) => [segment.fromMs, segment.toMs])),
   ].filter(Number.isFinite);
@@ -60,11 +64,11 @@ export function percent(value: number): string {
 /** A tick's label: `t+5 s`; fractions of a second only where the ticks are that close. */
 export function tickName(atMs: number): string {
   const text = `${Number(Math.abs(atMs / 1_000).toFixed(3))} s`;
-  return atMs < 0 ? `−${text}` : atMs === 0 ? '0' : text;
+  return atMs < 0 ? `−${text}` : atMs === 0 ? "0" : text;
 }
 
 /** How text beside a point is anchored so that it doesn't leave the chart. */
-export function anchorAt(position: number, edge = 3): 'start' | 'middle' | 'end' {
-  if (position < edge) return 'start';
-  return position > 100 - edge ? 'end' : 'middle';
+export function anchorAt(position: number, edge = 3): "start" | "middle" | "end" {
+  if (position < edge) return "start";
+  return position > 100 - edge ? "end" : "middle";
 }

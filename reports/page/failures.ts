@@ -1,21 +1,24 @@
-import { scaleLinear } from 'd3-scale';
-import type { RequestSlice } from '../../runner/judging/index.ts';
-import { percent, type Axis } from './axis.ts';
-import { laneRow, type View } from './lanes.ts';
-import { limitLines, type Limit } from './limits.ts';
-import { html, joined, type Content, type Markup } from './markup.ts';
-import { dueIn, failedIn, spanOf, type DrawnRequests } from './request-slices.ts';
-import { follows } from './stairs.ts';
+import { scaleLinear } from "d3-scale";
+import type { RequestSlice } from "../../runner/judging/index.ts";
+import { percent, type Axis } from "./axis.ts";
+import { laneRow, type View } from "./lanes.ts";
+import { limitLines, type Limit } from "./limits.ts";
+import { html, joined, type Content, type Markup } from "./markup.ts";
+import { dueIn, failedIn, spanOf, type DrawnRequests } from "./request-slices.ts";
+import { follows } from "./stairs.ts";
 
 const box = { heightPx: 60, padPx: 6 } as const;
 
 /** The kinds from the bottom of the stack to its top, each with a colour and a hatching of its own. */
 const looks: ReadonlyMap<string, string> = new Map(
-  ['refused', 'reset', 'timeout', 'unreachable', 'dns', 'tls', '5xx', 'wrong answer'].map((kind, index) => [kind, `fail-${index}`]),
+  ["refused", "reset", "timeout", "unreachable", "dns", "tls", "5xx", "wrong answer"].map((kind, index) => [
+    kind,
+    `fail-${index}`,
+  ]),
 );
 /** Of an unexpected status, and of a kind that this version doesn't know. */
-const other = 'fail-8';
-const notSent = 'not sent, or not heard';
+const other = "fail-8";
+const notSent = "not sent, or not heard";
 
 /** What the upper end of the scale may be, as a share. */
 const scaleEnds = [0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1];
@@ -36,12 +39,20 @@ export function failureLane(view: View, { name, slices, slos }: DrawnRequests): 
   });
   return laneRow(view, {
     name: html`${name} failures`,
-    detail: joined(kinds.map(({ kind, look, count }) => html`<span class="state-key">${swatch(look)}${kind} × ${count}</span>`), ' '),
-    label: `${name} failures: ${kinds.map(({ kind, count }) => `${count} × ${kind}`).join(', ')}; up to ${share(most)} of the requests`,
+    detail: joined(
+      kinds.map(({ kind, look, count }) => html`<span class="state-key">${swatch(look)}${kind} × ${count}</span>`),
+      " ",
+    ),
+    label: `${name} failures: ${kinds.map(({ kind, count }) => `${count} × ${kind}`).join(", ")}; up to ${share(most)} of the requests`,
     heightPx: box.heightPx,
     drawing: [
-      kinds.map(({ kind, look }) => html`<g class="failure ${look}"><title>${kind}</title>${(stacks.get(kind) ?? []).map((block) => drawn(block, view.axis))}</g>`),
-      html`<line class="tick" x1="0" x2="100%" y1="${y(0)}" y2="${y(0)}"/>`,
+      kinds.map(
+        ({ kind, look }) =>
+          html`<g class="failure ${look}"
+            ><title>${kind}</title>${(stacks.get(kind) ?? []).map((block) => drawn(block, view.axis))}</g
+          >`,
+      ),
+      html`<line class="tick" x1="0" x2="100%" y1="${y(0)}" y2="${y(0)}" />`,
       html`<text class="scale" x="4" y="${box.padPx}" dy="0.8em">${share(end)}</text>`,
       limitLines(view, limits),
     ],
@@ -56,12 +67,13 @@ interface Kind {
 
 function kindsOf(slices: readonly RequestSlice[]): Kind[] {
   const counts = new Map<string, number>();
-  for (const slice of slices) for (const [kind, count] of partsOf(slice)) counts.set(kind, (counts.get(kind) ?? 0) + count);
+  for (const slice of slices)
+    for (const [kind, count] of partsOf(slice)) counts.set(kind, (counts.get(kind) ?? 0) + count);
   const place = (kind: string): number => (kind === notSent ? looks.size + 1 : [...looks.keys(), kind].indexOf(kind));
   return [...counts]
     .filter(([, count]) => count > 0)
     .sort(([left], [right]) => place(left) - place(right))
-    .map(([kind, count]) => ({ kind, count, look: kind === notSent ? 'unknown' : (looks.get(kind) ?? other) }));
+    .map(([kind, count]) => ({ kind, count, look: kind === notSent ? "unknown" : (looks.get(kind) ?? other) }));
 }
 
 function partsOf({ failed, unknown }: RequestSlice): (readonly [kind: string, count: number])[] {
@@ -77,7 +89,12 @@ interface Block {
 }
 
 /** The blocks of each kind, one on the other; neighbours that look alike are one. */
-function stacked(slices: readonly RequestSlice[], kinds: readonly Kind[], heightOf: (share: number) => number, floor: number): Map<string, Block[]> {
+function stacked(
+  slices: readonly RequestSlice[],
+  kinds: readonly Kind[],
+  heightOf: (share: number) => number,
+  floor: number,
+): Map<string, Block[]> {
   const blocks = new Map<string, Block[]>(kinds.map(({ kind }) => [kind, []]));
   for (const slice of slices) {
     const parts = new Map(partsOf(slice));
@@ -88,7 +105,8 @@ function stacked(slices: readonly RequestSlice[], kinds: readonly Kind[], height
       bottom = Math.max(0, bottom - heightPx);
       const block = { ...spanOf(slice), top: bottom, heightPx };
       const before = blocks.get(kind)!.at(-1);
-      if (before && before.top === block.top && before.heightPx === heightPx && follows(before, block)) before.toMs = block.toMs;
+      if (before && before.top === block.top && before.heightPx === heightPx && follows(before, block))
+        before.toMs = block.toMs;
       else blocks.get(kind)!.push(block);
     }
   }
@@ -97,11 +115,13 @@ function stacked(slices: readonly RequestSlice[], kinds: readonly Kind[], height
 
 function drawn({ fromMs, toMs, top, heightPx }: Block, axis: Axis): Content {
   const x = axis.at(fromMs);
-  return html`<rect x="${percent(x)}" width="${percent(axis.at(toMs) - x)}" y="${top}" height="${heightPx}"/>`;
+  return html`<rect x="${percent(x)}" width="${percent(axis.at(toMs) - x)}" y="${top}" height="${heightPx}" />`;
 }
 
 function swatch(look: string): Markup {
-  return html`<svg class="swatch" width="18" height="11" aria-hidden="true"><g class="failure ${look}"><rect width="18" height="11"/></g></svg>`;
+  return html`<svg class="swatch" width="18" height="11" aria-hidden="true">
+    <g class="failure ${look}"><rect width="18" height="11" /></g>
+  </svg>`;
 }
 
 function share(value: number): string {

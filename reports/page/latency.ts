@@ -1,13 +1,13 @@
-import { scaleLog } from 'd3-scale';
-import { time } from '../../runner/core/durations.ts';
-import type { LatencySummary } from '../../runner/core/index.ts';
-import type { JudgedProbe, JudgedStream, LatencySlice } from '../../runner/judging/index.ts';
-import { laneRow, type View } from './lanes.ts';
-import { html, type Markup } from './markup.ts';
-import { stairs, stretched } from './stairs.ts';
+import { scaleLog } from "d3-scale";
+import { time } from "../../runner/core/durations.ts";
+import type { LatencySummary } from "../../runner/core/index.ts";
+import type { JudgedProbe, JudgedStream, LatencySlice } from "../../runner/judging/index.ts";
+import { laneRow, type View } from "./lanes.ts";
+import { html, type Markup } from "./markup.ts";
+import { stairs, stretched } from "./stairs.ts";
 
 const box = { heightPx: 112, padPx: 10 } as const;
-const curves = ['max', 'p99', 'p50'] as const;
+const curves = ["max", "p99", "p50"] as const;
 
 /** The shortest slice that the judge makes: how long one lasts that stands alone. */
 const shortestSliceMs = 1_000;
@@ -24,8 +24,8 @@ export function hasLatencyLane(probe: JudgedProbe, { latency }: JudgedStream, ju
 }
 
 /**
- * The latency of good answers on a logarithmic scale, as the interesting values span four decades. Null without any, and
- * where {@link hasLatencyLane} says so.
+ * The latency of good answers on a logarithmic scale, as the interesting values span four decades. Null without any,
+ * and where {@link hasLatencyLane} says so.
  *
  * @param judged whether an objective is about its latency
  */
@@ -33,18 +33,25 @@ export function latencyLane(view: View, probe: JudgedProbe, stream: JudgedStream
   if (!hasLatencyLane(probe, stream, judged)) return null;
   const known = stream.latency.filter((slice) => curves.every((curve) => Number.isFinite(slice[curve])));
   const sliceMs = usualGapMs(known);
-  const slices = known.filter((slice) => slice.atMs + sliceMs / 2 >= view.axis.fromMs && slice.atMs - sliceMs / 2 <= view.axis.toMs);
+  const slices = known.filter(
+    (slice) => slice.atMs + sliceMs / 2 >= view.axis.fromMs && slice.atMs - sliceMs / 2 <= view.axis.toMs,
+  );
   if (slices.length === 0) return null;
   const y = heightScale(slices);
   const decades = y.ticks().filter((tick) => Number.isInteger(Math.log10(tick)));
   return laneRow(view, {
     name: stream.name === probe.name ? html`${probe.name} latency` : html`${stream.name} latency`,
-    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key max">max</span>, log scale`,
+    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key max">max</span>, log
+      scale`,
     label: `${stream.name} latency: ${inWords(slices)}`,
     heightPx: box.heightPx,
     drawing: [
-      decades.map((tick) => html`<line class="tick" x1="0" x2="100%" y1="${round(y(tick))}" y2="${round(y(tick))}"/>`),
-      stretched('curves', box.heightPx, curves.map((curve) => html`<path class="${curve}" d="${percentileStairs(slices, curve, view, y)}"/>`)),
+      decades.map((tick) => html`<line class="tick" x1="0" x2="100%" y1="${round(y(tick))}" y2="${round(y(tick))}" />`),
+      stretched(
+        "curves",
+        box.heightPx,
+        curves.map((curve) => html`<path class="${curve}" d="${percentileStairs(slices, curve, view, y)}" />`),
+      ),
       decades.map((tick) => html`<text class="scale" x="4" y="${round(y(tick))}" dy="-0.3em">${time(tick)}</text>`),
     ],
   });
@@ -56,15 +63,32 @@ function heightScale(slices: readonly LatencySlice[]) {
   return scaleLog([least, Math.max(10 * least, ...values)], [box.heightPx - box.padPx, box.padPx]).nice();
 }
 
-/** A slice's figure stands for the whole slice. Nothing was good where slices are missing, and no line is drawn across. */
-export function percentileStairs(slices: readonly LatencySlice[], curve: keyof LatencySummary, { axis }: View, y: (ms: number) => number): string {
+/**
+ * A slice's figure stands for the whole slice. Nothing was good where slices are missing, and no line is drawn across.
+ */
+export function percentileStairs(
+  slices: readonly LatencySlice[],
+  curve: keyof LatencySummary,
+  { axis }: View,
+  y: (ms: number) => number,
+): string {
   const halfMs = usualGapMs(slices) / 2;
-  return stairs(slices.map(({ atMs, ...summary }) => ({ fromMs: atMs - halfMs, toMs: atMs + halfMs, y: y(Math.max(summary[curve] ?? 0, fastestMs)) })), axis);
+  return stairs(
+    slices.map(({ atMs, ...summary }) => ({
+      fromMs: atMs - halfMs,
+      toMs: atMs + halfMs,
+      y: y(Math.max(summary[curve] ?? 0, fastestMs)),
+    })),
+    axis,
+  );
 }
 
 /** The most common length of a slice. */
-export function usualGapMs(slices: readonly Pick<LatencySlice, 'atMs'>[]): number {
-  const gaps = slices.slice(1).map((slice, index) => slice.atMs - slices[index]!.atMs).sort((left, right) => left - right);
+export function usualGapMs(slices: readonly Pick<LatencySlice, "atMs">[]): number {
+  const gaps = slices
+    .slice(1)
+    .map((slice, index) => slice.atMs - slices[index]!.atMs)
+    .sort((left, right) => left - right);
   return gaps[Math.floor(gaps.length / 2)] || shortestSliceMs;
 }
 

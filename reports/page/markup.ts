@@ -1,4 +1,4 @@
-import { visible } from '../words/untrusted.ts';
+import { visible } from "../words/untrusted.ts";
 
 /** HTML or SVG that is safe to put in a page as it is. Made only by {@link html}, so that nothing unescaped gets in. */
 export class Markup {
@@ -8,7 +8,9 @@ export class Markup {
   }
 }
 
-/** The values that a template accepts: texts and numbers are escaped, lists are joined, and absent values show nothing. */
+/**
+ * The values that a template accepts: texts and numbers are escaped, lists are joined, and absent values show nothing.
+ */
 export type Content = string | number | Markup | null | undefined | false | readonly Content[];
 
 /**
@@ -26,7 +28,9 @@ export function name(text: string): Markup {
 
 /** The same, with figures that aren't parted from their units or error bars where a line breaks. */
 export function figures(text: string): Markup {
-  return name(text.replaceAll(/(?<=\d) (?=(?:ms|s|min|h|d|%)(?!\w))/g, '\u00a0').replaceAll(/(?<= ±) | (?=± )/g, '\u00a0'));
+  return name(
+    text.replaceAll(/(?<=\d) (?=(?:ms|s|min|h|d|%)(?!\w))/g, "\u00a0").replaceAll(/(?<= ±) | (?=± )/g, "\u00a0"),
+  );
 }
 
 export function joined(items: readonly Content[], separator: Content): Content[] {
@@ -34,17 +38,17 @@ export function joined(items: readonly Content[], separator: Content): Content[]
 }
 
 function written(content: Content): string {
-  if (content === null || content === undefined || content === false) return '';
+  if (content === null || content === undefined || content === false) return "";
   if (content instanceof Markup) return content.text;
-  if (typeof content === 'object') return content.map(written).join('');
+  if (typeof content === "object") return content.map(written).join("");
   return escaped(String(content));
 }
 
 function escaped(text: string): string {
   return visible(text)
-    .replaceAll('&', '&amp;')
-    .replaceAll('<', '&lt;')
-    .replaceAll('>', '&gt;')
-    .replaceAll('"', '&quot;')
-    .replaceAll("'", '&#39;');
+    .replaceAll("&", "&amp;")
+    .replaceAll("<", "&lt;")
+    .replaceAll(">", "&gt;")
+    .replaceAll('"', "&quot;")
+    .replaceAll("'", "&#39;");
 }

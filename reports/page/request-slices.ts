@@ -1,4 +1,4 @@
-import type { JudgedSlo, LatencySlice, RequestSlice } from '../../runner/judging/index.ts';
+import type { JudgedSlo, LatencySlice, RequestSlice } from "../../runner/judging/index.ts";
 
 /** Requests of one stream or endpoint, as they are drawn. */
 export interface DrawnRequests {
@@ -25,7 +25,7 @@ export function dueIn(slice: RequestSlice): number {
 }
 
 /** Failures that are still answers; those with an unexpected status begin with that status. */
-const isAnswer = (kind: string): boolean => kind === 'wrong answer' || /^\dxx$|^\d{3}, /.test(kind);
+const isAnswer = (kind: string): boolean => kind === "wrong answer" || /^\dxx$|^\d{3}, /.test(kind);
 
 /** How many were answered, well or not. */
 export function answeredIn({ ok, failed }: RequestSlice): number {

@@ -1,15 +1,23 @@
-import { scaleLinear } from 'd3-scale';
-import { line } from 'd3-shape';
-import type { Axis } from './axis.ts';
-import { html } from './markup.ts';
-import type { Content, Markup } from './markup.ts';
+import { scaleLinear } from "d3-scale";
+import { line } from "d3-shape";
+import type { Axis } from "./axis.ts";
+import { html } from "./markup.ts";
+import type { Content, Markup } from "./markup.ts";
 
 /** A drawing's own units from left to right; it is stretched to the room there is, its lines are not. */
 const width = 1_000;
 
 /** A drawing whose units are pixels from top to bottom, and that is as wide as there is room. */
 export function stretched(look: string, heightPx: number, drawing: Content): Markup {
-  return html`<svg class="${look}" width="100%" height="${heightPx}" viewBox="0 0 ${width} ${heightPx}" preserveAspectRatio="none">${drawing}</svg>`;
+  return html`<svg
+    class="${look}"
+    width="100%"
+    height="${heightPx}"
+    viewBox="0 0 ${width} ${heightPx}"
+    preserveAspectRatio="none"
+  >
+    ${drawing}
+  </svg>`;
 }
 
 /** Where a moment is in a stretched drawing. Not clamped as the axis is: a step may begin before the chart does. */
@@ -33,17 +41,22 @@ export interface Step {
 export function stairs(steps: readonly Step[], axis: Axis): string {
   const x = across(axis);
   const corners = steps.flatMap((step, index): (readonly [number, number] | null)[] => {
-    const stair = [[x(step.fromMs), step.y], [x(step.toMs), step.y]] as const;
+    const stair = [
+      [x(step.fromMs), step.y],
+      [x(step.toMs), step.y],
+    ] as const;
     return follows(steps[index - 1], step) ? [...stair] : [null, ...stair];
   });
-  return line<readonly [number, number] | null>()
-    .defined((corner) => corner !== null)
-    .x((corner) => corner![0])
-    .y((corner) => corner![1])
-    .digits(1)(corners) ?? '';
+  return (
+    line<readonly [number, number] | null>()
+      .defined((corner) => corner !== null)
+      .x((corner) => corner![0])
+      .y((corner) => corner![1])
+      .digits(1)(corners) ?? ""
+  );
 }
 
 /** Whether nothing that matters is missing between two stretches of time. */
-export function follows(before: Omit<Step, 'y'> | undefined, after: Omit<Step, 'y'>): boolean {
+export function follows(before: Omit<Step, "y"> | undefined, after: Omit<Step, "y">): boolean {
   return before !== undefined && after.fromMs - before.toMs < (after.toMs - after.fromMs) / 2;
 }

@@ -1,12 +1,22 @@
 /**
- * The kinds of failure, in the order of `failures.ts`: the palette of Okabe and Ito, which all kinds of colour vision tell
- * apart, each with another hatching.
+ * The kinds of failure, in the order of `failures.ts`: the palette of Okabe and Ito, which all kinds of colour vision
+ * tell apart, each with another hatching.
  */
-const failureColours = ['#d55e00', '#e69f00', '#0072b2', '#56b4e9', '#009e73', '#cc79a7', '#5d6673', '#f0e442', '#bbbbbb'];
-const thin = 'stroke: #ffffff; stroke-width: 2;';
-const dark = 'stroke: #22272e; stroke-width: 1.5;';
-const dots = 'stroke-dasharray: 2 4;';
-const failureLines = ['stroke: none;', dark, thin, dark, thin, `${dark} ${dots}`, `${thin} ${dots}`, dark, dark];
+const failureColours = [
+  "#d55e00",
+  "#e69f00",
+  "#0072b2",
+  "#56b4e9",
+  "#009e73",
+  "#cc79a7",
+  "#5d6673",
+  "#f0e442",
+  "#bbbbbb",
+];
+const thin = "stroke: #ffffff; stroke-width: 2;";
+const dark = "stroke: #22272e; stroke-width: 1.5;";
+const dots = "stroke-dasharray: 2 4;";
+const failureLines = ["stroke: none;", dark, thin, dark, thin, `${dark} ${dots}`, `${thin} ${dots}`, dark, dark];
 
 /**
  * The page's style sheet. Its hash is in the page's security policy, so no element has an inline style.
@@ -182,7 +192,7 @@ rect.hatch-off { fill: var(--off); } line.hatch-off { stroke: var(--off-deep); s
 .failure rect { shape-rendering: crispEdges; }
 .failure.unknown rect { fill: url(#hatch-unknown); }
 .swatch { display: inline-block; flex: none; }
-${failureColours.map((colour, index) => `.failure.fail-${index} rect { fill: url(#fail-${index}); } rect.fail-${index} { fill: ${colour}; } line.fail-${index} { ${failureLines[index]} }`).join('\n')}
+${failureColours.map((colour, index) => `.failure.fail-${index} rect { fill: url(#fail-${index}); } rect.fail-${index} { fill: ${colour}; } line.fail-${index} { ${failureLines[index]} }`).join("\n")}
 .block.running { fill: var(--good); } .block.pending { fill: var(--pending); } .block.shutting-down, .block.stopping { fill: url(#hatch-bad); }
 .block.terminated, .block.stopped { fill: url(#hatch-off); }
 .lane text.running { font-family: var(--mono); font-size: 10.5px; }

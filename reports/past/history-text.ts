@@ -1,33 +1,89 @@
-import type { ListedRun, Listing, RunSummary } from '../../runner/campaigns/index.ts';
-import { count } from '../../runner/core/counts.ts';
-import { time } from '../../runner/core/durations.ts';
-import { plainStyle, type Style } from '../format.ts';
-import { indentedTable, sentenceLines, tableLines } from '../words/columns.ts';
-import { scoreText } from '../words/scores.ts';
-import { nothing, utcOf } from '../words/times.ts';
-import { backAfter } from '../words/trends.ts';
-import { visible } from '../words/untrusted.ts';
-import { signs } from '../words/verdicts.ts';
+import type { ListedRun, Listing, RunSummary } from "../../runner/campaigns/index.ts";
+import { count } from "../../runner/core/counts.ts";
+import { time } from "../../runner/core/durations.ts";
+import { plainStyle, type Style } from "../format.ts";
+import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
+import { scoreText } from "../words/scores.ts";
+import { nothing, utcOf } from "../words/times.ts";
+import { backAfter } from "../words/trends.ts";
+import { visible } from "../words/untrusted.ts";
+import { signs } from "../words/verdicts.ts";
 
-const runningWord = '… running';
+const runningWord = "… running";
 /** What a narrow terminal has below each run. */
-const spare = [[8, 'run'], [2, 'in'], [4, 'exit'], [5, 'took'], [6, 'back after'], [7, 'score']] as const;
+const spare = [
+  [8, "run"],
+  [2, "in"],
+  [4, "exit"],
+  [5, "took"],
+  [6, "back after"],
+  [7, "score"],
+] as const;
 
 /** The runs of a folder for the terminal, a line each, newest first. Pure, and ends in a newline. */
 export function historyText({ runs, areas, campaigns, odd }: Listing, style: Style = plainStyle): string {
   const rows = runs.map(({ summary }) => [
-    utcOf(summary.startedAt).slice(0, 16), visible(summary.drill), visible(summary.environment),
-    ...(summary.running ? [runningWord, nothing, time(summary.tookMs), nothing, nothing] : outcomeCells(summary)), visible(summary.run),
+    utcOf(summary.startedAt).slice(0, 16),
+    visible(summary.drill),
+    visible(summary.environment),
+    ...(summary.running ? [runningWord, nothing, time(summary.tookMs), nothing, nothing] : outcomeCells(summary)),
+    visible(summary.run),
   ]);
-  const [head, ...lines] = tableLines({ heads: ['began (UTC)', 'drill', 'in', 'verdict', 'exit', 'took', 'back after', 'score', 'run'], rows, spare }, style.columns, 60);
+  const [head, ...lines] = tableLines(
+    { heads: ["began (UTC)", "drill", "in", "verdict", "exit", "took", "back after", "score", "run"], rows, spare },
+    style.columns,
+    60,
+  );
   const parts = [
-    runs.length === 0 ? ['no run matches'] : [...head!.map(style.faint), ...lines.flatMap(([line, ...more], index) => [coloured(line!, runs[index]!, style), ...more])],
-    areas.length === 0 ? [] : [...sentenceLines('Score by area: the worst of its drills, by the newest run of each', style.columns).map(style.strong), ...indentedTable({ rows: areas.map(({ area, value, drill, drills }) => [visible(area), scoreText(value), `${visible(drill)}${drills > 1 ? `, of ${count(drills, 'drill')}` : ''}`]) }, style.columns)],
-    runs.flatMap(({ problems }) => problems.flatMap((problem) => sentenceLines(visible(problem), style.columns).map(style.inconclusive))),
-    campaigns.length === 0 ? [] : [style.strong('Gates and game days'), ...indentedTable({ rows: campaigns.map(({ kind, folder, says }) => [kind, visible(folder), visible(says)]) }, style.columns)],
-    odd.length === 0 ? [] : [style.strong('Not listed'), ...indentedTable({ rows: odd.map(({ folder, why }) => [`${visible(folder)}: ${visible(why)}`]) }, style.columns)],
+    runs.length === 0
+      ? ["no run matches"]
+      : [
+          ...head!.map(style.faint),
+          ...lines.flatMap(([line, ...more], index) => [coloured(line!, runs[index]!, style), ...more]),
+        ],
+    areas.length === 0
+      ? []
+      : [
+          ...sentenceLines("Score by area: the worst of its drills, by the newest run of each", style.columns).map(
+            style.strong,
+          ),
+          ...indentedTable(
+            {
+              rows: areas.map(({ area, value, drill, drills }) => [
+                visible(area),
+                scoreText(value),
+                `${visible(drill)}${drills > 1 ? `, of ${count(drills, "drill")}` : ""}`,
+              ]),
+            },
+            style.columns,
+          ),
+        ],
+    runs.flatMap(({ problems }) =>
+      problems.flatMap((problem) => sentenceLines(visible(problem), style.columns).map(style.inconclusive)),
+    ),
+    campaigns.length === 0
+      ? []
+      : [
+          style.strong("Gates and game days"),
+          ...indentedTable(
+            { rows: campaigns.map(({ kind, folder, says }) => [kind, visible(folder), visible(says)]) },
+            style.columns,
+          ),
+        ],
+    odd.length === 0
+      ? []
+      : [
+          style.strong("Not listed"),
+          ...indentedTable(
+            { rows: odd.map(({ folder, why }) => [`${visible(folder)}: ${visible(why)}`]) },
+            style.columns,
+          ),
+        ],
   ];
-  return `${parts.filter((part) => part.length > 0).map((part) => part.join('\n')).join('\n\n')}\n`;
+  return `${parts
+    .filter((part) => part.length > 0)
+    .map((part) => part.join("\n"))
+    .join("\n\n")}\n`;
 }
 
 function outcomeCells(summary: RunSummary): string[] {

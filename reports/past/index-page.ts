@@ -1,17 +1,17 @@
-import type { ListedCampaign, ListedRun, Listing } from '../../runner/campaigns/index.ts';
-import { count } from '../../runner/core/counts.ts';
-import { time } from '../../runner/core/durations.ts';
-import { document, section } from '../page/document.ts';
-import { figures, html, name, type Markup } from '../page/markup.ts';
-import { cell, rowHead, tableHead } from '../page/tables.ts';
-import { sign } from '../page/verdict.ts';
-import { scoreText } from '../words/scores.ts';
-import { nothing, utcOf } from '../words/times.ts';
-import { backAfter } from '../words/trends.ts';
+import type { ListedCampaign, ListedRun, Listing } from "../../runner/campaigns/index.ts";
+import { count } from "../../runner/core/counts.ts";
+import { time } from "../../runner/core/durations.ts";
+import { document, section } from "../page/document.ts";
+import { figures, html, name, type Markup } from "../page/markup.ts";
+import { cell, rowHead, tableHead } from "../page/tables.ts";
+import { sign } from "../page/verdict.ts";
+import { scoreText } from "../words/scores.ts";
+import { nothing, utcOf } from "../words/times.ts";
+import { backAfter } from "../words/trends.ts";
 
 /**
- * The page over a folder of runs, which lies in that folder: its links are relative, so that it works from disk and wherever the
- * folder is copied. No network, no script: the filter is the style sheet's. Pure, and ends in one newline.
+ * The page over a folder of runs, which lies in that folder: its links are relative, so that it works from disk and
+ * wherever the folder is copied. No network, no script: the filter is the style sheet's. Pure, and ends in one newline.
  *
  * @param trends the pages beside it that show a drill over time, by the drill's name
  */
@@ -20,55 +20,90 @@ export function indexPage(listing: Listing, trends: ReadonlyMap<string, string> 
   const newest = runs[0]?.summary.startedAt;
   return `${
     document(
-      'firedrill: runs',
-      html`<header class="top"><p class="kind">firedrill <span>runs</span></p>
-<h1>${count(runs.length, 'run')}</h1>
-${newest !== undefined && html`<p class="when">the newest began ${utcOf(newest)}</p>`}</header>
-<main>
-${areas.length > 0 && section('areas', 'Score by area', [html`<p class="faint">What the worst SLO of the worst drill left of its limit, by the newest run of each drill. What is not known counts as not known.</p>`, areaTable(listing)])}
-${section('runs', 'Runs', runs.length === 0 ? html`<p>None.</p>` : [filter(runs), runTable(runs, trends)])}
-${campaigns.length > 0 && section('campaigns', 'Gates and game days', campaignTable(campaigns))}
-${odd.length > 0 && section('odd', 'Not listed', html`<ul class="notes">${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}</ul>`)}
-</main>`,
+      "firedrill: runs",
+      html`<header class="top">
+          <p class="kind">firedrill <span>runs</span></p>
+          <h1>${count(runs.length, "run")}</h1>
+          ${newest !== undefined && html`<p class="when">the newest began ${utcOf(newest)}</p>`}
+        </header>
+        <main>
+          ${areas.length > 0 && section("areas", "Score by area", [html`<p class="faint">What the worst SLO of the worst drill left of its limit, by the newest run of each drill. What is not known counts as not known.</p>`, areaTable(listing)])}
+          ${section("runs", "Runs", runs.length === 0 ? html`<p>None.</p>` : [filter(runs), runTable(runs, trends)])}
+          ${campaigns.length > 0 && section("campaigns", "Gates and game days", campaignTable(campaigns))}
+          ${
+            odd.length > 0 &&
+            section(
+              "odd",
+              "Not listed",
+              html`<ul class="notes">
+                ${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}
+              </ul>`,
+            )
+          }
+        </main>`,
     ).text
   }\n`;
 }
 
 function areaTable({ areas }: Listing): Markup {
-  return html`<div class="scroll"><table class="plain" role="table">
-${tableHead([['area'], ['score'], ['decided by'], ['drills']])}
-<tbody role="rowgroup">${areas.map(
-    ({ area, value, drill, drills }) => html`<tr role="row">${rowHead(name(area))}${cell(figures(scoreText(value)), 'num left')}${cell(html`<code>${drill}</code>`)}${cell(drills, 'num left')}</tr>`,
-  )}</tbody></table></div>`;
+  return html`<div class="scroll">
+    <table class="plain" role="table">
+      ${tableHead([["area"], ["score"], ["decided by"], ["drills"]])}
+      <tbody role="rowgroup">
+        ${areas.map(
+          ({ area, value, drill, drills }) =>
+            html`<tr role="row">
+              ${rowHead(name(area))}${cell(figures(scoreText(value)), "num left")}${cell(html`<code>${drill}</code>`)}${cell(drills, "num left")}
+            </tr>`,
+        )}
+      </tbody>
+    </table>
+  </div>`;
 }
 
-const shownStates = ['held', 'broken', 'inconclusive', 'running'] as const;
+const shownStates = ["held", "broken", "inconclusive", "running"] as const;
 
 /** Which runs are shown, by how they ended: without a script. */
 function filter(runs: readonly ListedRun[]): Markup | null {
   const states = shownStates.filter((state) => runs.some((run) => stateOf(run) === state));
   if (states.length < 2) return null;
-  const choice = (value: string, count: number): Markup => html`<input type="radio" name="show" id="show-${value}"${value === 'all' && html` checked=""`}/>
-<label for="show-${value}">${value} <span class="faint">${count}</span></label>`;
-  return html`<div class="views" role="radiogroup" aria-label="Which runs to show">${choice('all', runs.length)}${states.map((state) => choice(state, runs.filter((run) => stateOf(run) === state).length))}</div>`;
+  const choice = (value: string, count: number): Markup =>
+    html`<input type="radio" name="show" id="show-${value}" ${value === "all" && html` checked=""`} />
+      <label for="show-${value}">${value} <span class="faint">${count}</span></label>`;
+  return html`<div class="views" role="radiogroup" aria-label="Which runs to show">
+    ${choice("all", runs.length)}${states.map((state) => choice(state, runs.filter((run) => stateOf(run) === state).length))}
+  </div>`;
 }
 
 function stateOf({ summary }: ListedRun): (typeof shownStates)[number] {
-  return summary.running ? 'running' : summary.verdict;
+  return summary.running ? "running" : summary.verdict;
 }
 
 function campaignTable(campaigns: readonly ListedCampaign[]): Markup {
-  return html`<div class="scroll"><table class="plain" role="table">
-${tableHead([['what'], ['outcome'], ['report']])}
-<tbody role="rowgroup">${campaigns.map(
-    ({ kind, folder, says, page }) => html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says))}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
-  )}</tbody></table></div>`;
+  return html`<div class="scroll">
+    <table class="plain" role="table">
+      ${tableHead([["what"], ["outcome"], ["report"]])}
+      <tbody role="rowgroup">
+        ${campaigns.map(
+          ({ kind, folder, says, page }) =>
+            html`<tr role="row">
+              ${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says))}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}
+            </tr>`,
+        )}
+      </tbody>
+    </table>
+  </div>`;
 }
 
 function runTable(runs: readonly ListedRun[], trends: ReadonlyMap<string, string>): Markup {
-  return html`<div class="scroll"><table class="plain runs" role="table">
-${tableHead([['verdict'], ['drill'], ['began'], ['took'], ['back after'], ['score'], ['outcome'], ['report']])}
-<tbody role="rowgroup">${runs.map((run) => runRow(run, trends.get(run.summary.drill)))}</tbody></table></div>`;
+  return html`<div class="scroll">
+    <table class="plain runs" role="table">
+      ${tableHead([["verdict"], ["drill"], ["began"], ["took"], ["back after"], ["score"], ["outcome"], ["report"]])}
+      <tbody role="rowgroup">
+        ${runs.map((run) => runRow(run, trends.get(run.summary.drill)))}
+      </tbody>
+    </table>
+  </div>`;
 }
 
 function runRow(run: ListedRun, trend: string | undefined): Markup {
@@ -76,13 +111,12 @@ function runRow(run: ListedRun, trend: string | undefined): Markup {
   const { verdict, drill, title, environment, startedAt, tookMs, score, headline } = summary;
   const isRunning = summary.running === true;
   return html`<tr role="row" class="run is-${stateOf(run)}">
-${cell(isRunning ? html`<b>running</b>` : html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
-${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>${trend !== undefined && html`<small><a href="${encodeURIComponent(trend)}">over time</a></small>`}`)}
-${cell(utcOf(startedAt).slice(0, 16), 'num left')}
-${cell(figures(time(tookMs)), 'num left')}
-${cell(figures(backAfter(summary)), 'num left')}
-${cell(isRunning ? nothing : figures(scoreText(score.value)), 'num left')}
-${cell([isRunning ? 'only its beginning is known' : figures(headline), problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
-${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : nothing)}
-</tr>`;
+    ${cell(isRunning ? html`<b>running</b>` : html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
+    ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>${trend !== undefined && html`<small><a href="${encodeURIComponent(trend)}">over time</a></small>`}`)}
+    ${cell(utcOf(startedAt).slice(0, 16), "num left")} ${cell(figures(time(tookMs)), "num left")}
+    ${cell(figures(backAfter(summary)), "num left")}
+    ${cell(isRunning ? nothing : figures(scoreText(score.value)), "num left")}
+    ${cell([isRunning ? "only its beginning is known" : figures(headline), problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
+    ${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : nothing)}
+  </tr>`;
 }

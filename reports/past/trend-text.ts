@@ -1,30 +1,33 @@
-import type { Trend, TrendPoint, TrendSeries } from '../../runner/campaigns/index.ts';
-import { count } from '../../runner/core/counts.ts';
-import { time } from '../../runner/core/durations.ts';
-import { plainStyle, type Style } from '../format.ts';
-import { sentenceLines, tableLines, titleLines } from '../words/columns.ts';
-import { utcOf } from '../words/times.ts';
-import { trendChange, summedTime } from '../words/trends.ts';
-import { visible } from '../words/untrusted.ts';
-import { signs } from '../words/verdicts.ts';
+import type { Trend, TrendPoint, TrendSeries } from "../../runner/campaigns/index.ts";
+import { count } from "../../runner/core/counts.ts";
+import { time } from "../../runner/core/durations.ts";
+import { plainStyle, type Style } from "../format.ts";
+import { sentenceLines, tableLines, titleLines } from "../words/columns.ts";
+import { utcOf } from "../words/times.ts";
+import { trendChange, summedTime } from "../words/trends.ts";
+import { visible } from "../words/untrusted.ts";
+import { signs } from "../words/verdicts.ts";
 
 /** How many characters the longest bar has, where there is room. */
 const usualWidth = 40;
 const leastWidth = 10;
 /** The room needed next to a bar besides its time: when the run began, its sign, and the gaps. */
 const besideBar = 23;
-const eighths = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'] as const;
+const eighths = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"] as const;
 /** Of a long history the newest are shown. */
 const mostRuns = 30;
 
-/** A chart of bars for each time, a run a line, oldest first: all bars of one chart have one scale. Pure, and ends in a newline. */
+/**
+ * A chart of bars for each time, a run a line, oldest first: all bars of one chart have one scale. Pure, and ends in a
+ * newline.
+ */
 export function trendText({ drill, series, leftOut }: Trend, style: Style = plainStyle): string {
   const parts = [
     ...series.map((one) => chart(one, style)),
     ...(series.length === 0 ? [[`no run of ${visible(drill)} has measured a time`]] : []),
-    ...(leftOut > 0 ? [[`${count(leftOut, 'run')} left out: cut short, or nothing broken`]] : []),
+    ...(leftOut > 0 ? [[`${count(leftOut, "run")} left out: cut short, or nothing broken`]] : []),
   ];
-  return `${parts.map((lines) => lines.join('\n')).join('\n\n')}\n`;
+  return `${parts.map((lines) => lines.join("\n")).join("\n\n")}\n`;
 }
 
 function chart({ name, of, points, change }: TrendSeries, style: Style): string[] {
@@ -34,26 +37,38 @@ function chart({ name, of, points, change }: TrendSeries, style: Style): string[
   const times = shown.map(summedTime);
   const room = (columns ?? Infinity) - besideBar - Math.max(0, ...times.map((time) => time.length));
   const width = Math.max(leastWidth, Math.min(usualWidth, room));
-  const rows = tableLines({ rows: shown.map((point, index) => [utcOf(point.startedAt).slice(0, 16), signs[point.verdict], bar(point, longest, width), times[index]!]) }, columns);
+  const rows = tableLines(
+    {
+      rows: shown.map((point, index) => [
+        utcOf(point.startedAt).slice(0, 16),
+        signs[point.verdict],
+        bar(point, longest, width),
+        times[index]!,
+      ]),
+    },
+    columns,
+  );
   const earlier = points.length - shown.length;
   return [
     ...titleLines(visible(name), `(${of}${limitInWords(shown.at(-1)?.limitMs ?? null, longest)})`, style),
     ...rows.flatMap((lines, index) => lines.map(style[shown[index]!.verdict])),
-    ...(earlier > 0 ? [style.faint(`and ${count(earlier, 'run')} before`)] : []),
+    ...(earlier > 0 ? [style.faint(`and ${count(earlier, "run")} before`)] : []),
     ...(change ? sentenceLines(trendChange(change), columns) : []),
   ];
 }
 
 /** The scale is that of the times: beside a limit of minutes, nine times slower would be a small bump. */
 function limitInWords(limitMs: number | null, longest: number): string {
-  if (limitMs === null) return '';
-  return limitMs <= longest ? `; │ is the limit, ${time(limitMs)} now` : `; the limit, ${time(limitMs)} now, is off the chart`;
+  if (limitMs === null) return "";
+  return limitMs <= longest
+    ? `; │ is the limit, ${time(limitMs)} now`
+    : `; the limit, ${time(limitMs)} now, is off the chart`;
 }
 
 /** A bar, with the limit as a line before or after its end. */
 function bar({ ms, limitMs }: TrendPoint, longest: number, width: number): string {
   const whole = Number.isFinite(ms) ? (longest > 0 ? (ms / longest) * width : 0) : width;
-  const full = '█'.repeat(Math.floor(whole));
+  const full = "█".repeat(Math.floor(whole));
   const drawn = `${full}${eighths[Math.floor((whole - Math.floor(whole)) * 8)]!}`.padEnd(width);
   if (limitMs === null || longest === 0 || limitMs > longest) return drawn;
   const at = Math.min(width - 1, Math.max(0, Math.round((limitMs / longest) * width) - 1));

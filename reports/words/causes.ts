@@ -1,37 +1,55 @@
-import { count } from '../../runner/core/counts.ts';
-import { time } from '../../runner/core/durations.ts';
-import { listedInProse } from '../../runner/core/lists.ts';
-import type { Cause } from '../../runner/judging/index.ts';
-import { blameInWords } from './findings.ts';
-import { clauses } from './sentences.ts';
+import { count } from "../../runner/core/counts.ts";
+import { time } from "../../runner/core/durations.ts";
+import { listedInProse } from "../../runner/core/lists.ts";
+import type { Cause } from "../../runner/judging/index.ts";
+import { blameInWords } from "./findings.ts";
+import { clauses } from "./sentences.ts";
 
 /** What was behind a verdict, as a clause; the platform's own words are in quotes. */
 export function causeInWords(cause: Cause): string {
-  const others = 'others' in cause ? cause.others : 0;
-  return clauses(mainCause(cause), others > 0 && `${count(others, 'more target')} had a similar problem`);
+  const others = "others" in cause ? cause.others : 0;
+  return clauses(mainCause(cause), others > 0 && `${count(others, "more target")} had a similar problem`);
 }
 
 function mainCause(cause: Cause): string {
-  const targets = 'targets' in cause ? cause.targets : [];
+  const targets = "targets" in cause ? cause.targets : [];
   const who = listedInProse(targets);
   const by = (one: string, several: string): string => (targets.length === 1 ? one : several);
   switch (cause.code) {
-    case 'wrong-member': return blameInWords(cause);
-    case 'etcd-alarm': {
-      const why = cause.fault !== undefined ? `fault ${cause.fault} raised its ${cause.alarm} alarm` : `${cause.alarm === 'NOSPACE' ? 'it ran out of space' : 'its members hold different data'} (alarm ${cause.alarm})`;
+    case "wrong-member":
+      return blameInWords(cause);
+    case "etcd-alarm": {
+      const why =
+        cause.fault !== undefined
+          ? `fault ${cause.fault} raised its ${cause.alarm} alarm`
+          : `${cause.alarm === "NOSPACE" ? "it ran out of space" : "its members hold different data"} (alarm ${cause.alarm})`;
       return `etcd refused writes because ${why}: “etcdserver: ${cause.message}”`;
     }
-    case 'pod-waits': return `${by('pod', 'pods')} ${who} couldn't start: “${cause.why}”`;
-    case 'pod-kept': return `${by('pod', 'pods')} ${who} couldn't be deleted, held by the finalizer ${cause.finalizers.join(', ')}`;
-    case 'launch-refused': return `no replacement could be launched for ${who}: “${cause.why}”`;
-    case 'machine-gone': return cause.state === 'terminated' ? `no replacement was launched for ${who}` : `EC2 still reports ${who} as “${cause.state}”`;
-    case 'volume-gone': return `the ${by('volume', 'volumes')} of ${who} ${by('is', 'are')} not attached: EC2 reports ${by('it', 'them')} as “${cause.state}”`;
-    case 'still-cut-off': return `fault ${cause.fault} was undone, but ${cause.zone === undefined ? `${who} ${by('is', 'are')} still cut off` : `zone ${cause.zone} is still cut off: no answer from ${who}`}`;
-    case 'member-down': {
-      const why = cause.keepsCrashing ? 'it exits after every start, as it does on an empty disk; see its log' : `“${cause.why}”`;
-      return `etcd does not come up on ${who}, though ${by('the machine is running with its disk', 'the machines are running with their disks')}: ${why}`;
+    case "pod-waits":
+      return `${by("pod", "pods")} ${who} couldn't start: “${cause.why}”`;
+    case "pod-kept":
+      return `${by("pod", "pods")} ${who} couldn't be deleted, held by the finalizer ${cause.finalizers.join(", ")}`;
+    case "launch-refused":
+      return `no replacement could be launched for ${who}: “${cause.why}”`;
+    case "machine-gone":
+      return cause.state === "terminated"
+        ? `no replacement was launched for ${who}`
+        : `EC2 still reports ${who} as “${cause.state}”`;
+    case "volume-gone":
+      return `the ${by("volume", "volumes")} of ${who} ${by("is", "are")} not attached: EC2 reports ${by("it", "them")} as “${cause.state}”`;
+    case "still-cut-off":
+      return `fault ${cause.fault} was undone, but ${cause.zone === undefined ? `${who} ${by("is", "are")} still cut off` : `zone ${cause.zone} is still cut off: no answer from ${who}`}`;
+    case "member-down": {
+      const why = cause.keepsCrashing
+        ? "it exits after every start, as it does on an empty disk; see its log"
+        : `“${cause.why}”`;
+      return `etcd does not come up on ${who}, though ${by("the machine is running with its disk", "the machines are running with their disks")}: ${why}`;
     }
-    case 'stuck': return `the recovery of ${who} ${cause.after === 'fault' ? 'never reached' : `got to “${cause.after}”, but not to`} “${cause.before}”`;
-    case 'too-late': return cause.slowest ? `the slowest step was “${cause.slowest.step}” for ${cause.slowest.target}, at ${time(cause.slowest.tookMs)}` : `the limit is ${time(cause.limitMs)}`;
+    case "stuck":
+      return `the recovery of ${who} ${cause.after === "fault" ? "never reached" : `got to “${cause.after}”, but not to`} “${cause.before}”`;
+    case "too-late":
+      return cause.slowest
+        ? `the slowest step was “${cause.slowest.step}” for ${cause.slowest.target}, at ${time(cause.slowest.tookMs)}`
+        : `the limit is ${time(cause.limitMs)}`;
   }
 }

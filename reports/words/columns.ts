@@ -1,5 +1,5 @@
-import type { Style } from '../format.ts';
-import { nothing } from '../../runner/core/durations.ts';
+import type { Style } from "../format.ts";
+import { nothing } from "../../runner/core/durations.ts";
 
 /**
  * Rows of a table for people, a line each: columns as wide as their widest cell.
@@ -7,8 +7,15 @@ import { nothing } from '../../runner/core/durations.ts';
  * @param widest keeps one long cell from pushing all others away
  */
 export function aligned(rows: readonly (readonly string[])[], widest = Infinity): string[] {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => Math.min(widest, row[column]?.length ?? 0))));
-  return rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ').trimEnd());
+  const widths = (rows[0] ?? []).map((_, column) =>
+    Math.max(...rows.map((row) => Math.min(widest, row[column]?.length ?? 0))),
+  );
+  return rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join("  ")
+      .trimEnd(),
+  );
 }
 
 const gap = 2;
@@ -31,27 +38,44 @@ export interface Table {
 /**
  * The lines of each row of a table, headers first.
  *
- * @param columns how many characters a line of the terminal has; undefined where there is none, and each row is one line
+ * @param columns how many characters a line of the terminal has; undefined where there is none, and each row is one
+ *   line
  * @param widest keeps one long cell from pushing all others away where each row is one line
  */
-export function tableLines({ heads, rows, spare = [] }: Table, columns: number | undefined, widest = Infinity): string[][] {
+export function tableLines(
+  { heads, rows, spare = [] }: Table,
+  columns: number | undefined,
+  widest = Infinity,
+): string[][] {
   const all = heads ? [heads, ...rows] : rows;
   if (columns === undefined) return aligned(all, widest).map((line) => [line]);
-  const cells = (all[0] ?? []).map((_, column) => rows.map((row) => row[column] ?? ''));
+  const cells = (all[0] ?? []).map((_, column) => rows.map((row) => row[column] ?? ""));
   // Headers may wrap: those of comparisons are the names of runs.
-  const words = cells.map((own, column) => Math.max(longestWord(own), heads ? Math.min(leastWide, longestWord([heads[column]!])) : 0));
+  const words = cells.map((own, column) =>
+    Math.max(longestWord(own), heads ? Math.min(leastWide, longestWord([heads[column]!])) : 0),
+  );
   const wanted = cells.map((own, column) => Math.max(words[column]!, Math.min(readable, widthOf(own))));
   const isBeside = wanted.map(() => true);
-  const over = (): boolean => wanted.reduce((sum, one, column) => (isBeside[column] ? sum + one + gap : sum), -gap) > columns;
+  const over = (): boolean =>
+    wanted.reduce((sum, one, column) => (isBeside[column] ? sum + one + gap : sum), -gap) > columns;
   for (const [column] of spare) if (over()) isBeside[column] = false;
-  const beside = wrapped(all.map((row) => row.filter((_, column) => isBeside[column])), columns, words.filter((_, column) => isBeside[column]));
+  const beside = wrapped(
+    all.map((row) => row.filter((_, column) => isBeside[column])),
+    columns,
+    words.filter((_, column) => isBeside[column]),
+  );
   const below = spare.filter(([column]) => !isBeside[column]).toSorted(([a], [b]) => a - b);
-  return beside.map((lines, index) => [...lines, ...(heads && index === 0 ? [] : linesBelow(all[index]!, below, columns))]);
+  return beside.map((lines, index) => [
+    ...lines,
+    ...(heads && index === 0 ? [] : linesBelow(all[index]!, below, columns)),
+  ]);
 }
 
 /** The same below a title, indented by two characters. */
 export function indentedTable(table: Table, columns: number | undefined, widest = Infinity): string[] {
-  return tableLines(table, columns === undefined ? undefined : columns - gap, widest).flat().map((line) => `${' '.repeat(gap)}${line}`.trimEnd());
+  return tableLines(table, columns === undefined ? undefined : columns - gap, widest)
+    .flat()
+    .map((line) => `${" ".repeat(gap)}${line}`.trimEnd());
 }
 
 /** A sentence wrapped to the terminal's width; on one line without a terminal. */
@@ -66,17 +90,17 @@ export function titleLines(title: string, aside: string, { columns, strong, fain
 }
 
 /** `  in lab · exit 0 · run 20261123T102133Z-zone-loss-1a2b`; cells without a value are left out. */
-function linesBelow(row: readonly string[], below: NonNullable<Table['spare']>, columns: number): string[] {
+function linesBelow(row: readonly string[], below: NonNullable<Table["spare"]>, columns: number): string[] {
   const lines: string[] = [];
   for (const [column, called] of below) {
-    const cell = row[column] ?? '';
-    if (cell === '' || cell === nothing) continue;
-    const text = called === '' ? cell : `${called} ${cell}`;
+    const cell = row[column] ?? "";
+    if (cell === "" || cell === nothing) continue;
+    const text = called === "" ? cell : `${called} ${cell}`;
     const longer = `${lines.at(-1)} · ${text}`;
     if (lines.length > 0 && longer.length <= columns - gap) lines[lines.length - 1] = longer;
     else lines.push(...brokenUp(text, columns - gap));
   }
-  return lines.map((line) => `${' '.repeat(gap)}${line}`);
+  return lines.map((line) => `${" ".repeat(gap)}${line}`);
 }
 
 /**
@@ -87,7 +111,7 @@ function linesBelow(row: readonly string[], below: NonNullable<Table['spare']>, 
  * @returns the lines of each row
  */
 export function wrapped(rows: readonly (readonly string[])[], width: number, words?: readonly number[]): string[][] {
-  const columns = (rows[0] ?? []).map((_, column) => rows.map((row) => row[column] ?? ''));
+  const columns = (rows[0] ?? []).map((_, column) => rows.map((row) => row[column] ?? ""));
   const widths = columns.map(widthOf);
   for (const least of [words ?? columns.map(longestWord), columns.map(() => leastWide)]) {
     let over = widths.reduce((sum, one) => sum + one + gap, -gap) - width;
@@ -100,7 +124,12 @@ export function wrapped(rows: readonly (readonly string[])[], width: number, wor
   return rows.map((row) => {
     const cells = row.map((cell, column) => brokenUp(cell, widths[column]!));
     const height = Math.max(...cells.map((lines) => lines.length));
-    return Array.from({ length: height }, (_, line) => cells.map((lines, column) => (lines[line] ?? '').padEnd(widths[column]!)).join(' '.repeat(gap)).trimEnd());
+    return Array.from({ length: height }, (_, line) =>
+      cells
+        .map((lines, column) => (lines[line] ?? "").padEnd(widths[column]!))
+        .join(" ".repeat(gap))
+        .trimEnd(),
+    );
   });
 }
 
@@ -117,15 +146,15 @@ function longestWord(texts: readonly string[]): number {
 
 /** A text in lines, broken between words where there are any, and in a name after a hyphen. At least one line. */
 function brokenUp(text: string, width: number): string[] {
-  const lines = [''];
+  const lines = [""];
   for (const word of text.split(breaks)) {
     const line = lines.at(-1)!;
-    if (line === '') lines[lines.length - 1] = word;
+    if (line === "") lines[lines.length - 1] = word;
     else if (line.length + 1 + word.length <= width) lines[lines.length - 1] = `${line} ${word}`;
     else lines.push(word);
     while (lines.at(-1)!.length > width) {
       const long = lines.at(-1)!;
-      const between = Math.max(long.lastIndexOf('-', width - 1), long.lastIndexOf(' ', width - 1)) + 1;
+      const between = Math.max(long.lastIndexOf("-", width - 1), long.lastIndexOf(" ", width - 1)) + 1;
       const at = between > width / 2 ? between : width;
       lines.splice(-1, 1, long.slice(0, at).trimEnd(), long.slice(at));
     }

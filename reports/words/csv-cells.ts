@@ -1,8 +1,8 @@
-import { visible } from './untrusted.ts';
+import { visible } from "./untrusted.ts";
 
 /** A line of CSV after RFC 4180. Cells with text from outside go through {@link csvText}. */
 export function csvLine(cells: readonly string[]): string {
-  return `${cells.join(',')}\r\n`;
+  return `${cells.join(",")}\r\n`;
 }
 
 /** In quotes where it has to be; what a spreadsheet would take for a formula begins with an apostrophe. */

@@ -1,105 +1,173 @@
-import type { Counterexample, Finding, FindingBasis, NamedOperation, Violation } from '../../runner/consistency/index.ts';
-import { count } from '../../runner/core/counts.ts';
-import { listedInProse } from '../../runner/core/lists.ts';
-import type { JudgedFinding } from '../../runner/judging/index.ts';
-import { aside, because, clauses, was } from './sentences.ts';
+import type {
+  Counterexample,
+  Finding,
+  FindingBasis,
+  NamedOperation,
+  Violation,
+} from "../../runner/consistency/index.ts";
+import { count } from "../../runner/core/counts.ts";
+import { listedInProse } from "../../runner/core/lists.ts";
+import type { JudgedFinding } from "../../runner/judging/index.ts";
+import { aside, because, clauses, was } from "./sentences.ts";
 
 /** What a consistency check found, with its words. */
 export function findingInWords({ counterexample, ...finding }: Finding): JudgedFinding {
-  const worded = counterexample && { says: violationInWords(counterexample.violation), ...(counterexample.blamed && { blames: blameInWords(counterexample.blamed) }), ...counterexample };
+  const worded = counterexample && {
+    says: violationInWords(counterexample.violation),
+    ...(counterexample.blamed && { blames: blameInWords(counterexample.blamed) }),
+    ...counterexample,
+  };
   return { ...finding, says: basisInWords(finding.basis), ...(worded && { counterexample: worded }) };
 }
 
-export function blameInWords({ member, answer }: NonNullable<Counterexample['blamed']>): string {
+export function blameInWords({ member, answer }: NonNullable<Counterexample["blamed"]>): string {
   return `member ${member} answered from the past: ${answer}`;
 }
 
 export function basisInWords(basis: FindingBasis): string {
   switch (basis.code) {
-    case 'linearizable': {
+    case "linearizable": {
       const { operations, keys, ordered, open = 0 } = basis;
-      return `linearizable: ${ordered === undefined ? '' : `${ordered} of `}${count(operations, 'operation')} on ${count(keys, 'key')}${open === 0 ? '' : `, and ${open} more that got no answer and left no trace`}`;
+      return `linearizable: ${ordered === undefined ? "" : `${ordered} of `}${count(operations, "operation")} on ${count(keys, "key")}${open === 0 ? "" : `, and ${open} more that got no answer and left no trace`}`;
     }
-    case 'not-linearizable': return `not linearizable${basis.key === undefined ? '' : `: key ${JSON.stringify(basis.key)}`}`;
-    case 'durable': return `no acknowledged write was lost on ${count(basis.keys, 'key')}`;
-    case 'write-lost': return `an acknowledged write to key ${basis.key} was lost`;
-    case 'not-read': return `${basis.keys === 1 ? `key ${basis.key}` : `${basis.keys} keys, such as ${basis.key},`} ${was(basis.keys)} not read after the last write`;
-    case 'leases-kept': return `no lease expired early (${count(basis.leases, 'lease')}, ${count(basis.reads, 'read')} of keys that were gone)`;
-    case 'lease-expired': return `lease ${basis.lease} expired early`;
-    case 'members-agree': return `the members held the same data at ${count(basis.revisions, 'revision')}`;
-    case 'members-differ': return violationInWords(basis);
-    case 'no-hashes': return 'no two members reported a hash for the same revision';
-    case 'serializable': return `none of ${count(basis.reads, 'serializable read')} went back in time or showed a state that never existed`;
-    case 'went-back': return 'a member went back in time';
-    case 'never-existed': return 'a serializable read showed a state that never existed';
-    case 'not-comparable': return basis.hasOrder ? "the reads can't be compared with the writes" : 'there is no order of the writes to compare the reads with';
-    case 'watches-agree': return `${count(basis.watches, 'watch', 'watches')} reported ${count(basis.revisions, 'revision')}, all matching, in order and without duplicates`;
-    case 'watch-wrong': return "the watches don't match what was written";
-    case 'no-watch': return 'no watch was recorded';
-    case 'nothing-to-check': return 'nothing to check';
-    case 'out-of-budget': return `${basis.of} ran out before ${basis.reading ? 'the history was read' : 'all orders were tried'}${(basis.keys ?? 0) > 1 ? ` (${basis.keys} keys)` : ''}`;
-    case 'unknown-revision': return 'a comparison depends on the revision of a write that got no answer';
-    case 'same-value': return `two writes that got no answer put ${JSON.stringify(basis.value)} to ${JSON.stringify(basis.key)}, so it is unknown which of them was read`;
-    case 'no-history': return `there is no history to check${because(basis.why)}`;
+    case "not-linearizable":
+      return `not linearizable${basis.key === undefined ? "" : `: key ${JSON.stringify(basis.key)}`}`;
+    case "durable":
+      return `no acknowledged write was lost on ${count(basis.keys, "key")}`;
+    case "write-lost":
+      return `an acknowledged write to key ${basis.key} was lost`;
+    case "not-read":
+      return `${basis.keys === 1 ? `key ${basis.key}` : `${basis.keys} keys, such as ${basis.key},`} ${was(basis.keys)} not read after the last write`;
+    case "leases-kept":
+      return `no lease expired early (${count(basis.leases, "lease")}, ${count(basis.reads, "read")} of keys that were gone)`;
+    case "lease-expired":
+      return `lease ${basis.lease} expired early`;
+    case "members-agree":
+      return `the members held the same data at ${count(basis.revisions, "revision")}`;
+    case "members-differ":
+      return violationInWords(basis);
+    case "no-hashes":
+      return "no two members reported a hash for the same revision";
+    case "serializable":
+      return `none of ${count(basis.reads, "serializable read")} went back in time or showed a state that never existed`;
+    case "went-back":
+      return "a member went back in time";
+    case "never-existed":
+      return "a serializable read showed a state that never existed";
+    case "not-comparable":
+      return basis.hasOrder
+        ? "the reads can't be compared with the writes"
+        : "there is no order of the writes to compare the reads with";
+    case "watches-agree":
+      return `${count(basis.watches, "watch", "watches")} reported ${count(basis.revisions, "revision")}, all matching, in order and without duplicates`;
+    case "watch-wrong":
+      return "the watches don't match what was written";
+    case "no-watch":
+      return "no watch was recorded";
+    case "nothing-to-check":
+      return "nothing to check";
+    case "out-of-budget":
+      return `${basis.of} ran out before ${basis.reading ? "the history was read" : "all orders were tried"}${(basis.keys ?? 0) > 1 ? ` (${basis.keys} keys)` : ""}`;
+    case "unknown-revision":
+      return "a comparison depends on the revision of a write that got no answer";
+    case "same-value":
+      return `two writes that got no answer put ${JSON.stringify(basis.value)} to ${JSON.stringify(basis.key)}, so it is unknown which of them was read`;
+    case "no-history":
+      return `there is no history to check${because(basis.why)}`;
   }
 }
 
 /** Seen in Debian 12's 3.4.23, and fixed in these versions. */
-const knownBug = 'etcd before 3.4.34 and 3.5.16 loses a deletion at exactly the revision it was compacted to';
+const knownBug = "etcd before 3.4.34 and 3.5.16 loses a deletion at exactly the revision it was compacted to";
 
 export function violationInWords(found: Violation): string {
   switch (found.code) {
-    case 'revision-order': return `${named(found.earlier)} had returned before ${named(found.later)} was called, yet the later one has ${found.isRead ? 'a lower' : 'no higher'} revision`;
-    case 'same-revision': return `${named(found.first)} and ${named(found.second)} both created revision ${found.revision}, so one of them was lost`;
-    case 'conflict': return clauses(`${named(found.operation)} ${conflictOf(found)}`, found.open > 0 && `the ${count(found.open, 'operation')} on this key that got no answer can't explain it`);
-    case 'write-lost': return `${named(found.write)} was acknowledged, but ${named(found.read)} found ${{ nothing: 'nothing, though nobody can have deleted the key', older: 'an older value', other: 'something else at that revision' }[found.found]}`;
-    case 'lease-expired': return `lease ${found.lease} was valid until at least ${found.untilMs} ms after ${named(found.renewal)}, but its key ${found.key} was gone by ${found.goneMs} ms: ${named(found.read)}`;
-    case 'members-differ': return `${found.first === found.second ? `member ${found.first} held different data at two times` : `members ${listedInProse([found.first, found.second])} hold different data`} at revision ${found.revision}`;
-    case 'went-back': return `member ${found.member} went back in time: ${named(found.earlier)} had returned before ${named(found.later)} was called`;
-    case 'watch-order': return `watch ${found.watch} reported “${found.event}” at revision ${found.revision} ${found.after === undefined ? 'twice' : `after revision ${found.after}`}`;
-    case 'watches-differ': return `at revision ${found.revision}, watch ${found.other} reported “${found.otherEvent}”, but watch ${found.watch} “${found.event}”`;
-    case 'watch-skipped': return clauses(`watch ${found.watch} skipped revision ${found.revision}: ${named(found.skipped)}`, found.isKnown && knownBug);
-    case 'watch-invented': return `watch ${found.watch} reported “${found.event}” at revision ${found.revision}, ${found.write ? `but that revision is ${named(found.write)}` : 'which nobody did'}`;
-    case 'watch-partial': return `the watches reported only part of revision ${found.revision}: “${found.missing}” is missing from ${named(found.write)}`;
-    case 'contradiction': return `${onKey(found.key)}${named(found.answer)} ${contradictionOf(found)}`;
-    case 'no-order': {
-      const wrong = found.operations === 1 ? `nothing explains ${named(found.answer)}` : `no order of these ${found.operations} operations explains their answers: ${named(found.answer)} fits nowhere`;
-      return `${onKey(found.key)}${found.since ? `after ${named(found.since)}, ` : ''}${wrong}`;
+    case "revision-order":
+      return `${named(found.earlier)} had returned before ${named(found.later)} was called, yet the later one has ${found.isRead ? "a lower" : "no higher"} revision`;
+    case "same-revision":
+      return `${named(found.first)} and ${named(found.second)} both created revision ${found.revision}, so one of them was lost`;
+    case "conflict":
+      return clauses(
+        `${named(found.operation)} ${conflictOf(found)}`,
+        found.open > 0 && `the ${count(found.open, "operation")} on this key that got no answer can't explain it`,
+      );
+    case "write-lost":
+      return `${named(found.write)} was acknowledged, but ${named(found.read)} found ${{ nothing: "nothing, though nobody can have deleted the key", older: "an older value", other: "something else at that revision" }[found.found]}`;
+    case "lease-expired":
+      return `lease ${found.lease} was valid until at least ${found.untilMs} ms after ${named(found.renewal)}, but its key ${found.key} was gone by ${found.goneMs} ms: ${named(found.read)}`;
+    case "members-differ":
+      return `${found.first === found.second ? `member ${found.first} held different data at two times` : `members ${listedInProse([found.first, found.second])} hold different data`} at revision ${found.revision}`;
+    case "went-back":
+      return `member ${found.member} went back in time: ${named(found.earlier)} had returned before ${named(found.later)} was called`;
+    case "watch-order":
+      return `watch ${found.watch} reported “${found.event}” at revision ${found.revision} ${found.after === undefined ? "twice" : `after revision ${found.after}`}`;
+    case "watches-differ":
+      return `at revision ${found.revision}, watch ${found.other} reported “${found.otherEvent}”, but watch ${found.watch} “${found.event}”`;
+    case "watch-skipped":
+      return clauses(
+        `watch ${found.watch} skipped revision ${found.revision}: ${named(found.skipped)}`,
+        found.isKnown && knownBug,
+      );
+    case "watch-invented":
+      return `watch ${found.watch} reported “${found.event}” at revision ${found.revision}, ${found.write ? `but that revision is ${named(found.write)}` : "which nobody did"}`;
+    case "watch-partial":
+      return `the watches reported only part of revision ${found.revision}: “${found.missing}” is missing from ${named(found.write)}`;
+    case "contradiction":
+      return `${onKey(found.key)}${named(found.answer)} ${contradictionOf(found)}`;
+    case "no-order": {
+      const wrong =
+        found.operations === 1
+          ? `nothing explains ${named(found.answer)}`
+          : `no order of these ${found.operations} operations explains their answers: ${named(found.answer)} fits nowhere`;
+      return `${onKey(found.key)}${found.since ? `after ${named(found.since)}, ` : ""}${wrong}`;
     }
   }
 }
 
-function conflictOf({ kind, key, shows, neverWritten, lastWrite }: Extract<Violation, { code: 'conflict' }>): string {
+function conflictOf({ kind, key, shows, neverWritten, lastWrite }: Extract<Violation, { code: "conflict" }>): string {
   const expected = lastWrite ? `the last change to ${key} was ${named(lastWrite)}` : `${key} didn't exist`;
   switch (kind) {
-    case 'row': return `shows ${key} = ${shows}${neverWritten ? ', a value that no successful write put there' : ''}, but ${expected}`;
-    case 'absent': return `shows no ${key}, but ${expected}`;
-    case 'outside': return `shows ${key}, which it didn't ask for`;
-    case 'count': return `deleted the wrong number of keys: ${expected}`;
-    case 'compare': return `got the wrong result for “${shows}”: ${expected}`;
-    case 'lease': return `revoked the lease, but ${key} still exists: ${expected}`;
-    case 'no effect': return `was seen to take effect, but changes nothing at that point: ${expected}`;
-    case 'lease ended': return 'used a lease that had already ended';
-    case 'future': return `is about revision ${shows}, which didn't exist yet`;
+    case "row":
+      return `shows ${key} = ${shows}${neverWritten ? ", a value that no successful write put there" : ""}, but ${expected}`;
+    case "absent":
+      return `shows no ${key}, but ${expected}`;
+    case "outside":
+      return `shows ${key}, which it didn't ask for`;
+    case "count":
+      return `deleted the wrong number of keys: ${expected}`;
+    case "compare":
+      return `got the wrong result for “${shows}”: ${expected}`;
+    case "lease":
+      return `revoked the lease, but ${key} still exists: ${expected}`;
+    case "no effect":
+      return `was seen to take effect, but changes nothing at that point: ${expected}`;
+    case "lease ended":
+      return "used a lease that had already ended";
+    case "future":
+      return `is about revision ${shows}, which didn't exist yet`;
   }
 }
 
-function contradictionOf({ rule, other }: Extract<Violation, { code: 'contradiction' }>): string {
-  if (!other) return 'found a value that nobody had written';
+function contradictionOf({ rule, other }: Extract<Violation, { code: "contradiction" }>): string {
+  if (!other) return "found a value that nobody had written";
   switch (rule) {
-    case 'missing': return `lacks the earlier ${named(other)}, and nobody overwrote the value in between`;
-    case 'diverged': return `contradicts ${named(other)}, though only appends came in between`;
-    case 'unchanged': return `found another value, but ${named(other)} had returned before it, and nobody changed the value since`;
-    case 'stale':
-    case 'never written': return `found a stale value: ${named(other)} had returned before it, and nothing restored the old value since`;
+    case "missing":
+      return `lacks the earlier ${named(other)}, and nobody overwrote the value in between`;
+    case "diverged":
+      return `contradicts ${named(other)}, though only appends came in between`;
+    case "unchanged":
+      return `found another value, but ${named(other)} had returned before it, and nobody changed the value since`;
+    case "stale":
+    case "never written":
+      return `found a stale value: ${named(other)} had returned before it, and nothing restored the old value since`;
   }
 }
 
 /** Such as `“put a = x at revision 2” (client 0, line 3)`. */
 function named({ text, client, line }: NamedOperation): string {
-  return `“${text}”${aside([client !== undefined && `client ${client}`, line > 0 && `line ${line}`].filter(Boolean).join(', '))}`;
+  return `“${text}”${aside([client !== undefined && `client ${client}`, line > 0 && `line ${line}`].filter(Boolean).join(", "))}`;
 }
 
 function onKey(key: string): string {
-  return key === '' ? '' : `key ${JSON.stringify(key)}: `;
+  return key === "" ? "" : `key ${JSON.stringify(key)}: `;
 }

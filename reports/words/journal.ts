@@ -1,7 +1,7 @@
-import { time } from '../../runner/core/durations.ts';
-import type { JournalWords } from '../../runner/journal/index.ts';
-import { absenceInWords, endingInWords } from './endings.ts';
-import { noteInWords } from './notes.ts';
+import { time } from "../../runner/core/durations.ts";
+import type { JournalWords } from "../../runner/journal/index.ts";
+import { absenceInWords, endingInWords } from "./endings.ts";
+import { noteInWords } from "./notes.ts";
 
 /** What a run writes into its journal beside its facts. */
 export const journalWords: JournalWords = {

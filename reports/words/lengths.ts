@@ -1,5 +1,5 @@
 // The page's script has these functions too, so nothing here may need more than the language itself.
-import { nothing } from '../../runner/core/durations.ts';
+import { nothing } from "../../runner/core/durations.ts";
 
 /** Seconds with milliseconds, such as `12.345 s`; minus signs are real ones. */
 export function seconds(durationMs: number): string {

@@ -1,21 +1,22 @@
-import type { JudgedRun, RunFacts } from '../../runner/judging/index.ts';
-import { reasonOfEnd } from './endings.ts';
-import { faultInWords } from './faults.ts';
-import { findingInWords } from './findings.ts';
-import { headlineOf } from './headline.ts';
-import { noteInWords } from './notes.ts';
-import { recoveryInWords } from './recoveries.ts';
-import { scoreInWords } from './scores.ts';
-import { sloInWords } from './slos.ts';
+import type { JudgedRun, RunFacts } from "../../runner/judging/index.ts";
+import { reasonOfEnd } from "./endings.ts";
+import { faultInWords } from "./faults.ts";
+import { findingInWords } from "./findings.ts";
+import { headlineOf } from "./headline.ts";
+import { noteInWords } from "./notes.ts";
+import { recoveryInWords } from "./recoveries.ts";
+import { scoreInWords } from "./scores.ts";
+import { sloInWords } from "./slos.ts";
 
 /** The report of a run: what the judge has found, and beside each fact its words. Every format is made from this. */
 export function inWords(facts: RunFacts): JudgedRun {
-  const { schemaVersion, run, verdict, score, slos, faults, responses, waterfall, notes, consistency, ...figures } = facts;
+  const { schemaVersion, run, verdict, score, slos, faults, responses, waterfall, notes, consistency, ...figures } =
+    facts;
   const worded = slos.map(sloInWords);
   const key = worded.find(({ name }) => name === verdict.keySlo);
   return {
     schemaVersion,
-    run: { ...run, outcomeReason: run.outcome === null ? 'the journal stops before the run ended' : reasonOfEnd(run) },
+    run: { ...run, outcomeReason: run.outcome === null ? "the journal stops before the run ended" : reasonOfEnd(run) },
     verdict: { ...verdict, ...headlineOf(facts), ...(key && { figure: { of: key.name, measured: key.measured } }) },
     score: { ...score, says: scoreInWords(score) },
     slos: worded,
@@ -24,6 +25,8 @@ export function inWords(facts: RunFacts): JudgedRun {
     waterfall: waterfall.map(recoveryInWords),
     notes: notes.map((note) => ({ ...note, text: noteInWords(note.fact, facts.calls) })),
     ...figures,
-    ...(consistency && { consistency: consistency.map((one) => ({ ...one, findings: one.findings.map(findingInWords) })) }),
+    ...(consistency && {
+      consistency: consistency.map((one) => ({ ...one, findings: one.findings.map(findingInWords) })),
+    }),
   };
 }

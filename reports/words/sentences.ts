@@ -6,21 +6,21 @@ export function sentence(clause: string): string {
 
 /** A reason after a colon, if there is one. */
 export function because(why: string | undefined): string {
-  return why ? `: ${why}` : '';
+  return why ? `: ${why}` : "";
 }
 
 /** The same in parentheses, for a clause that goes on or has a colon already. */
 export function aside(why: string | undefined): string {
-  return why ? ` (${why})` : '';
+  return why ? ` (${why})` : "";
 }
 
 export function was(n: number): string {
-  return n === 1 ? 'was' : 'were';
+  return n === 1 ? "was" : "were";
 }
 
 /** Clauses in a row, without those that have nothing to say. */
 export function clauses(...all: readonly (string | false | undefined)[]): string {
-  return all.filter(Boolean).join('; ');
+  return all.filter(Boolean).join("; ");
 }
 
 /** The same for what may be many: the first three, and how many more. */

@@ -1,13 +1,13 @@
-import type { Learned } from '../../runner/campaigns/index.ts';
-import { count, percent } from '../../runner/core/counts.ts';
-import { time } from '../../runner/core/durations.ts';
-import { measuredTime } from '../../runner/core/figures.ts';
-import type { Bar, Expectation } from '../../runner/core/index.ts';
-import { listed, listedInProse } from '../../runner/core/lists.ts';
-import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from '../../runner/judging/index.ts';
-import { causeInWords } from './causes.ts';
-import { basisInWords, violationInWords } from './findings.ts';
-import { aside, because, clauses, was } from './sentences.ts';
+import type { Learned } from "../../runner/campaigns/index.ts";
+import { count, percent } from "../../runner/core/counts.ts";
+import { time } from "../../runner/core/durations.ts";
+import { measuredTime } from "../../runner/core/figures.ts";
+import type { Bar, Expectation } from "../../runner/core/index.ts";
+import { listed, listedInProse } from "../../runner/core/lists.ts";
+import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from "../../runner/judging/index.ts";
+import { causeInWords } from "./causes.ts";
+import { basisInWords, violationInWords } from "./findings.ts";
+import { aside, because, clauses, was } from "./sentences.ts";
 
 /** An SLO with the texts of its row in a report. */
 export function sloInWords(slo: SloFacts): JudgedSlo {
@@ -31,198 +31,320 @@ export function trackedName({ name, slo }: JudgedSlo): string {
 
 /** The part of the run that an SLO is about, to end a clause with; empty for the whole run. */
 export function partOf({ slo }: SloFacts): string {
-  return { fault: ' during the fault', recovery: ' during recovery', all: '' }[slo.during ?? 'all'];
+  return { fault: " during the fault", recovery: " during recovery", all: "" }[slo.during ?? "all"];
 }
 
 function objectiveOf({ form, slo, counts }: SloFacts): string {
-  if (counts === 'attempts') return 'nothing gets through';
+  if (counts === "attempts") return "nothing gets through";
   switch (form) {
-    case 'always': return 'always good';
-    case 'never': return 'never good';
-    case 'availability': return `at least ${percent(slo.availability!)} ${counts === 'requests' ? 'of requests succeed' : 'good'}`;
-    case 'longestOutage': return `longest outage at most ${time(slo.longestOutage!)}`;
-    case 'recoversWithin': return `recovers within ${time(slo.recoversWithin!)}${slo.from ? ` of fault ${slo.from}` : ''}`;
-    case 'latency': return (['p50', 'p99', 'p99.9', 'max'] as const).flatMap((part) => (slo.latency![part] === undefined ? [] : [`${part} at most ${time(slo.latency![part])}`])).join(', ');
-    case 'errorBudget': {
+    case "always":
+      return "always good";
+    case "never":
+      return "never good";
+    case "availability":
+      return `at least ${percent(slo.availability!)} ${counts === "requests" ? "of requests succeed" : "good"}`;
+    case "longestOutage":
+      return `longest outage at most ${time(slo.longestOutage!)}`;
+    case "recoversWithin":
+      return `recovers within ${time(slo.recoversWithin!)}${slo.from ? ` of fault ${slo.from}` : ""}`;
+    case "latency":
+      return (["p50", "p99", "p99.9", "max"] as const)
+        .flatMap((part) => (slo.latency![part] === undefined ? [] : [`${part} at most ${time(slo.latency![part])}`]))
+        .join(", ");
+    case "errorBudget": {
       const { slo: target, window, spend } = slo.errorBudget!;
       return `spends at most ${percent(spend)} of the error budget of ${percent(target)} over ${time(window)}: ${time(spend * (1 - target) * window)}`;
     }
-    case 'consistent': return 'consistent';
-    case 'lossless': return 'no acknowledged event is lost';
-    case 'duplicates': return slo.duplicates === 0 ? 'no event arrives twice' : `at most ${count(slo.duplicates!, 'duplicate')}`;
-    case 'ordered': return 'events with the same key stay in order';
+    case "consistent":
+      return "consistent";
+    case "lossless":
+      return "no acknowledged event is lost";
+    case "duplicates":
+      return slo.duplicates === 0 ? "no event arrives twice" : `at most ${count(slo.duplicates!, "duplicate")}`;
+    case "ordered":
+      return "events with the same key stay in order";
   }
 }
 
 export function measuredOf({ measure, form }: SloFacts): string {
   switch (measure.code) {
-    case 'nothing': return 'nothing';
-    case 'answers': return `${measure.of - measure.wrong} of ${count(measure.of, 'answer')} ${form === 'never' ? 'bad' : 'good'}`;
-    case 'attempts': return `${count(measure.of, 'attempt')}, ${measure.through || 'none'} got through`;
-    case 'share': {
+    case "nothing":
+      return "nothing";
+    case "answers":
+      return `${measure.of - measure.wrong} of ${count(measure.of, "answer")} ${form === "never" ? "bad" : "good"}`;
+    case "attempts":
+      return `${count(measure.of, "attempt")}, ${measure.through || "none"} got through`;
+    case "share": {
       const { share, counts, of } = measure;
-      return share.min === share.max ? `${percent(share.min)} of ${counts === 'requests' ? count(of, 'request') : of}` : `between ${percent(share.min)} and ${percent(share.max)}`;
+      return share.min === share.max
+        ? `${percent(share.min)} of ${counts === "requests" ? count(of, "request") : of}`
+        : `between ${percent(share.min)} and ${percent(share.max)}`;
     }
-    case 'outage': return measuredTime(measure.length, measure.bestMs);
-    case 'no-outage': return `none longer than ${time(measure.resolutionMs, 'up')}`;
-    case 'recovery': return measure.length.max === 0 ? 'never went bad' : measuredTime(measure.length, measure.bestMs);
-    case 'no-recovery': return `not recovered after ${time(measure.afterMs)}`;
-    case 'budget': return measure.length.max === 0 ? 'nothing spent' : measuredTime(measure.length, measure.bestMs);
-    case 'latency': return measure.percentiles.map(({ of, length }) => `${of} ${measuredTime(length)}`).join(', ');
-    case 'operations': return `no violation in ${count(measure.of, 'operation')}`;
-    case 'violation': return basisInWords(measure.found);
-    case 'lost': return measure.events === 0 ? `none of ${count(measure.of, 'event')} was lost` : `${measure.events} of ${count(measure.of, 'event')} lost`;
-    case 'duplicates': return `${count(measure.events, 'duplicate')} among ${count(measure.of, 'event')}`;
-    case 'out-of-order': return `${measure.events} of ${count(measure.of, 'event')} out of order`;
+    case "outage":
+      return measuredTime(measure.length, measure.bestMs);
+    case "no-outage":
+      return `none longer than ${time(measure.resolutionMs, "up")}`;
+    case "recovery":
+      return measure.length.max === 0 ? "never went bad" : measuredTime(measure.length, measure.bestMs);
+    case "no-recovery":
+      return `not recovered after ${time(measure.afterMs)}`;
+    case "budget":
+      return measure.length.max === 0 ? "nothing spent" : measuredTime(measure.length, measure.bestMs);
+    case "latency":
+      return measure.percentiles.map(({ of, length }) => `${of} ${measuredTime(length)}`).join(", ");
+    case "operations":
+      return `no violation in ${count(measure.of, "operation")}`;
+    case "violation":
+      return basisInWords(measure.found);
+    case "lost":
+      return measure.events === 0
+        ? `none of ${count(measure.of, "event")} was lost`
+        : `${measure.events} of ${count(measure.of, "event")} lost`;
+    case "duplicates":
+      return `${count(measure.events, "duplicate")} among ${count(measure.of, "event")}`;
+    case "out-of-order":
+      return `${measure.events} of ${count(measure.of, "event")} out of order`;
   }
 }
 
 /** The duration that decides an SLO, and its limit; undefined where no duration does. */
-export function againstLimit({ measure, slo }: SloFacts): { readonly length: Bar; readonly limitMs: number } | undefined {
+export function againstLimit({
+  measure,
+  slo,
+}: SloFacts): { readonly length: Bar; readonly limitMs: number } | undefined {
   switch (measure.code) {
-    case 'outage': return { length: measure.length, limitMs: slo.longestOutage! };
-    case 'no-outage': return { length: { min: 0, max: measure.resolutionMs }, limitMs: slo.longestOutage! };
-    case 'recovery': return { length: measure.length, limitMs: slo.recoversWithin! };
-    case 'no-recovery': return { length: { min: measure.leastMs, max: Infinity }, limitMs: slo.recoversWithin! };
-    case 'budget': return { length: measure.length, limitMs: measure.allowedMs };
-    case 'latency': return measure.percentiles.find(({ of }) => of === measure.worst);
-    default: return undefined;
+    case "outage":
+      return { length: measure.length, limitMs: slo.longestOutage! };
+    case "no-outage":
+      return { length: { min: 0, max: measure.resolutionMs }, limitMs: slo.longestOutage! };
+    case "recovery":
+      return { length: measure.length, limitMs: slo.recoversWithin! };
+    case "no-recovery":
+      return { length: { min: measure.leastMs, max: Infinity }, limitMs: slo.recoversWithin! };
+    case "budget":
+      return { length: measure.length, limitMs: measure.allowedMs };
+    case "latency":
+      return measure.percentiles.find(({ of }) => of === measure.worst);
+    default:
+      return undefined;
   }
 }
 
 function marginOf(slo: SloFacts): string {
   const { verdict, measure, form } = slo;
-  if (verdict === 'inconclusive') return '';
+  if (verdict === "inconclusive") return "";
   const timed = againstLimit(slo);
   if (timed) {
     const { length, limitMs } = timed;
-    if (verdict === 'held') return `${time(limitMs - length.max)} to spare`;
-    return length.min > limitMs ? `over by ${length.max === Infinity ? 'at least ' : ''}${time(length.min - limitMs)}` : '';
+    if (verdict === "held") return `${time(limitMs - length.max)} to spare`;
+    return length.min > limitMs
+      ? `over by ${length.max === Infinity ? "at least " : ""}${time(length.min - limitMs)}`
+      : "";
   }
   switch (measure.code) {
-    case 'answers': return measure.wrong === 0 ? `no ${form === 'never' ? 'good' : 'bad'} answer` : `${count(measure.wrong, 'answer')} too many`;
-    case 'share': return verdict === 'held' ? `${percent(measure.share.min - slo.slo.availability!)} to spare` : `short by ${percent(slo.slo.availability! - measure.share.max)}`;
-    case 'violation': return measure.others.length > 0 ? `also failed: ${listed(measure.others)}` : '';
-    default: return '';
+    case "answers":
+      return measure.wrong === 0
+        ? `no ${form === "never" ? "good" : "bad"} answer`
+        : `${count(measure.wrong, "answer")} too many`;
+    case "share":
+      return verdict === "held"
+        ? `${percent(measure.share.min - slo.slo.availability!)} to spare`
+        : `short by ${percent(slo.slo.availability! - measure.share.max)}`;
+    case "violation":
+      return measure.others.length > 0 ? `also failed: ${listed(measure.others)}` : "";
+    default:
+      return "";
   }
 }
 
 /** Why an SLO has its verdict. */
 export function reasonFor(slo: SloFacts): string {
   const { lag, probe, verdict, basis } = slo;
-  if (!lag || verdict !== 'inconclusive' || basis.code === 'unwatched') return withDetails(slo);
+  if (!lag || verdict !== "inconclusive" || basis.code === "unwatched") return withDetails(slo);
   const lags = `probe ${probe} lags by up to ${time(lag.delayMs)}`;
-  if (lag.doubt === 'ended-too-soon') return `the run ended too soon to tell: ${lags}`;
-  return lag.doubt ? `${withDetails({ ...slo, verdict: 'broken' })}, but that may be about another part of the run: ${lags}` : clauses(withDetails(slo), lags);
+  if (lag.doubt === "ended-too-soon") return `the run ended too soon to tell: ${lags}`;
+  return lag.doubt
+    ? `${withDetails({ ...slo, verdict: "broken" })}, but that may be about another part of the run: ${lags}`
+    : clauses(withDetails(slo), lags);
 }
 
 function withDetails(slo: SloFacts): string {
   const { worstOf, relapse, basis } = slo;
-  if (basis.code === 'unwatched' || basis.code === 'slower-target') return basisOf(slo);
-  const worst = worstOf && `the worst of ${worstOf.faults} was ${worstOf.fault}${worstOf.took ? `, when it hit ${listed(worstOf.took)}` : ''}: `;
-  return clauses(`${worst ?? ''}${basisOf(slo)}`, relapse && `it was good from ${time(relapse.fromMs)} to ${time(relapse.toMs)}, but that didn't last`);
+  if (basis.code === "unwatched" || basis.code === "slower-target") return basisOf(slo);
+  const worst =
+    worstOf &&
+    `the worst of ${worstOf.faults} was ${worstOf.fault}${worstOf.took ? `, when it hit ${listed(worstOf.took)}` : ""}: `;
+  return clauses(
+    `${worst ?? ""}${basisOf(slo)}`,
+    relapse && `it was good from ${time(relapse.fromMs)} to ${time(relapse.toMs)}, but that didn't last`,
+  );
 }
 
 function basisOf(slo: SloFacts): string {
   const { basis, verdict, form } = slo;
-  const whose = 'stream' in basis && basis.stream !== undefined ? `probe ${basis.stream}: ` : '';
+  const whose = "stream" in basis && basis.stream !== undefined ? `probe ${basis.stream}: ` : "";
   switch (basis.code) {
-    case 'measured': return byMeasure(slo);
-    case 'no-fault': return basis.fault === undefined ? 'no fault was injected' : `fault ${basis.fault} was not injected`;
-    case 'no-time-after-fault': return 'the run ended before the fault was seen to be over';
-    case 'down-before': return `probe ${basis.stream} was already failing when the measurement began${because(basis.why)}`;
-    case 'unwatched': return `nobody watched it to the end: ${basis.hasEnded ? 'the run was cut short' : 'the run did not end'}`;
-    case 'no-data': return `no data from probe ${basis.stream}${because(basis.why)}`;
-    case 'no-good-answer': return `no good answer from probe ${basis.stream}`;
-    case 'gap': {
-      if (form !== 'longestOutage') return gapInWords(basis.gap, `, starting at ${time(basis.gap.fromMs)}`);
+    case "measured":
+      return byMeasure(slo);
+    case "no-fault":
+      return basis.fault === undefined ? "no fault was injected" : `fault ${basis.fault} was not injected`;
+    case "no-time-after-fault":
+      return "the run ended before the fault was seen to be over";
+    case "down-before":
+      return `probe ${basis.stream} was already failing when the measurement began${because(basis.why)}`;
+    case "unwatched":
+      return `nobody watched it to the end: ${basis.hasEnded ? "the run was cut short" : "the run did not end"}`;
+    case "no-data":
+      return `no data from probe ${basis.stream}${because(basis.why)}`;
+    case "no-good-answer":
+      return `no good answer from probe ${basis.stream}`;
+    case "gap": {
+      if (form !== "longestOutage") return gapInWords(basis.gap, `, starting at ${time(basis.gap.fromMs)}`);
       const seen = basis.beside ? basis.beside.certain + basis.beside.possible : 0;
-      return clauses(verdict === 'held' ? mayHideOutage(basis.gap) : gapInWords(basis.gap), seen > 0 && `${countOutages(basis.beside!)} ${was(seen)} seen elsewhere`);
+      return clauses(
+        verdict === "held" ? mayHideOutage(basis.gap) : gapInWords(basis.gap),
+        seen > 0 && `${countOutages(basis.beside!)} ${was(seen)} seen elsewhere`,
+      );
     }
-    case 'wrong-answer': return `first ${form === 'never' ? 'good' : 'bad'} answer from probe ${basis.stream} at ${time(basis.atMs)}${basis.outage ? `, in an outage of ${measuredTime(basis.outage.length, basis.outage.bestMs)}` : ''}${because(basis.why)}`;
-    case 'got-through': return `${basis.why}, seen at ${time(basis.atMs)}`;
-    case 'wall-closed': return clauses('nothing got through', basis.unknown > 0 && `${count(basis.unknown, 'more attempt')} had no result${because(basis.why)}`);
-    case 'wall-untested': return `${slo.probe} couldn't be tested ${basis.atEnd ? 'at the end' : 'after the fault'}${because(basis.why)}`;
-    case 'longest-outage': {
+    case "wrong-answer":
+      return `first ${form === "never" ? "good" : "bad"} answer from probe ${basis.stream} at ${time(basis.atMs)}${basis.outage ? `, in an outage of ${measuredTime(basis.outage.length, basis.outage.bestMs)}` : ""}${because(basis.why)}`;
+    case "got-through":
+      return `${basis.why}, seen at ${time(basis.atMs)}`;
+    case "wall-closed":
+      return clauses(
+        "nothing got through",
+        basis.unknown > 0 && `${count(basis.unknown, "more attempt")} had no result${because(basis.why)}`,
+      );
+    case "wall-untested":
+      return `${slo.probe} couldn't be tested ${basis.atEnd ? "at the end" : "after the fault"}${because(basis.why)}`;
+    case "longest-outage": {
       const { length } = againstLimit(slo)!;
-      const which = `${!basis.isCertain ? 'a possible outage' : basis.certain === 1 ? 'the only outage' : `the longest of ${basis.certain} outages`}${basis.stream === undefined ? '' : ` (${basis.stream})`}`;
-      if (verdict === 'held') return `${which} lasted ${time(length.max, 'up')} at most`;
-      return clauses(`${which} lasted at least ${time(length.min, 'down')}${basis.isOpen ? ", and hadn't ended when the run did" : ''}${because(basis.why)}`, basis.gap && mayHideOutage(basis.gap));
+      const which = `${!basis.isCertain ? "a possible outage" : basis.certain === 1 ? "the only outage" : `the longest of ${basis.certain} outages`}${basis.stream === undefined ? "" : ` (${basis.stream})`}`;
+      if (verdict === "held") return `${which} lasted ${time(length.max, "up")} at most`;
+      return clauses(
+        `${which} lasted at least ${time(length.min, "down")}${basis.isOpen ? ", and hadn't ended when the run did" : ""}${because(basis.why)}`,
+        basis.gap && mayHideOutage(basis.gap),
+      );
     }
-    case 'steady': return `checked every ${time(basis.everyMs)}, with no outage seen`;
-    case 'too-coarse': return `outages shorter than ${time(basis.resolutionMs)} ${slo.lag ? 'may not show' : `can't be seen with a check every ${time(basis.everyMs)}; probe more often`}`;
-    case 'partly-unseen': return `firedrill stalled for ${time(basis.unseenMs)} of an outage of ${measuredOf(slo)} (${basis.stream}), so it may have been two shorter ones${because(basis.why)}`;
-    case 'not-over': return `an outage had lasted ${time(basis.afterMs)} and wasn't over when the run ended${because(basis.why)}`;
-    case 'recovered': return verdict === 'inconclusive' ? tooClose(slo, basis.stalledMs) : `${whose}stayed good for ${time(basis.stableForMs)} from then on`;
-    case 'never-bad':
-      if (verdict === 'inconclusive') return tooClose(slo, basis.gap?.stalledMs);
-      return basis.gap ? `no outage was seen, but there is ${gapInWords(basis.gap)}` : 'no outage was seen';
-    case 'not-recovered': {
+    case "steady":
+      return `checked every ${time(basis.everyMs)}, with no outage seen`;
+    case "too-coarse":
+      return `outages shorter than ${time(basis.resolutionMs)} ${slo.lag ? "may not show" : `can't be seen with a check every ${time(basis.everyMs)}; probe more often`}`;
+    case "partly-unseen":
+      return `firedrill stalled for ${time(basis.unseenMs)} of an outage of ${measuredOf(slo)} (${basis.stream}), so it may have been two shorter ones${because(basis.why)}`;
+    case "not-over":
+      return `an outage had lasted ${time(basis.afterMs)} and wasn't over when the run ended${because(basis.why)}`;
+    case "recovered":
+      return verdict === "inconclusive"
+        ? tooClose(slo, basis.stalledMs)
+        : `${whose}stayed good for ${time(basis.stableForMs)} from then on`;
+    case "never-bad":
+      if (verdict === "inconclusive") return tooClose(slo, basis.gap?.stalledMs);
+      return basis.gap ? `no outage was seen, but there is ${gapInWords(basis.gap)}` : "no outage was seen";
+    case "not-recovered": {
       const { last, stableForMs, isLost } = basis;
-      const state = !last ? `not yet good for ${time(stableForMs)} in a row` : `${last.value === 'bad' ? 'still bad' : 'no data'}${aside(last.why)}`;
+      const state = !last
+        ? `not yet good for ${time(stableForMs)} in a row`
+        : `${last.value === "bad" ? "still bad" : "no data"}${aside(last.why)}`;
       return clauses(`${whose}${state} when the run ended`, isLost && "it can't recover, so the run didn't wait");
     }
-    case 'slower-target': return `probe ${slo.probe} measured ${basis.reported.max === 0 ? 'no outage' : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
-    case 'no-history': return `probe ${slo.probe} recorded no history, or it was cut short`;
-    case 'checked': return clauses(...basis.found.flatMap((found) => (found.code === 'nothing-to-check' ? [] : [basisInWords(found)])));
-    case 'counterexample': return violationInWords(basis.violation);
-    case 'unchecked': return `the ${basis.check} check couldn't decide: ${basisInWords(basis.found)}`;
-    case 'no-events': return { published: 'no event was published', acknowledged: 'no event was acknowledged', read: 'no event was read back' }[basis.stage];
-    case 'event': {
+    case "slower-target":
+      return `probe ${slo.probe} measured ${basis.reported.max === 0 ? "no outage" : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
+    case "no-history":
+      return `probe ${slo.probe} recorded no history, or it was cut short`;
+    case "checked":
+      return clauses(
+        ...basis.found.flatMap((found) => (found.code === "nothing-to-check" ? [] : [basisInWords(found)])),
+      );
+    case "counterexample":
+      return violationInWords(basis.violation);
+    case "unchecked":
+      return `the ${basis.check} check couldn't decide: ${basisInWords(basis.found)}`;
+    case "no-events":
+      return {
+        published: "no event was published",
+        acknowledged: "no event was acknowledged",
+        read: "no event was read back",
+      }[basis.stage];
+    case "event": {
       const { n, sentMs, hit } = basis;
-      const fate = form === 'ordered' ? 'arrived after a later one with the same key' : 'was acknowledged and never arrived, though later ones did';
-      return clauses(`event ${n}, sent ${offset(sentMs)} the fault, ${fate}`, hit && `${listedInProse(hit.targets)} ${was(hit.targets.length)} hit ${offset(hit.atMs - sentMs)} it was sent`);
+      const fate =
+        form === "ordered"
+          ? "arrived after a later one with the same key"
+          : "was acknowledged and never arrived, though later ones did";
+      return clauses(
+        `event ${n}, sent ${offset(sentMs)} the fault, ${fate}`,
+        hit && `${listedInProse(hit.targets)} ${was(hit.targets.length)} hit ${offset(hit.atMs - sentMs)} it was sent`,
+      );
     }
-    case 'arrived': return `${basis.events} of ${count(basis.of, 'acknowledged event')} arrived`;
-    case 'still-due': return `${count(basis.events, 'acknowledged event')} had not arrived when the run ended, and may still have come`;
-    case 'no-pairs': return 'no two events with the same key were published one after the other; use fewer keys, or a higher rate';
-    case 'reading-cut': return 'reading was cut short';
+    case "arrived":
+      return `${basis.events} of ${count(basis.of, "acknowledged event")} arrived`;
+    case "still-due":
+      return `${count(basis.events, "acknowledged event")} had not arrived when the run ended, and may still have come`;
+    case "no-pairs":
+      return "no two events with the same key were published one after the other; use fewer keys, or a higher rate";
+    case "reading-cut":
+      return "reading was cut short";
   }
 }
 
 function byMeasure(slo: SloFacts): string {
   const { measure, verdict, form } = slo;
-  const isClose = verdict === 'inconclusive';
+  const isClose = verdict === "inconclusive";
   switch (measure.code) {
-    case 'answers': return `none of ${count(measure.of, 'answer')} was ${form === 'never' ? 'good' : 'bad'}`;
-    case 'share': {
-      const counted = measure.counts === 'requests' ? failedRequests(measure) : `${measure.of - measure.failed} of ${count(measure.of, 'answer')} good${andUnknown(measure)}`;
+    case "answers":
+      return `none of ${count(measure.of, "answer")} was ${form === "never" ? "good" : "bad"}`;
+    case "share": {
+      const counted =
+        measure.counts === "requests"
+          ? failedRequests(measure)
+          : `${measure.of - measure.failed} of ${count(measure.of, "answer")} good${andUnknown(measure)}`;
       return isClose ? `too close to call: ${counted}, against ${percent(slo.slo.availability!)}` : counted;
     }
-    case 'budget': {
+    case "budget": {
       const { by, isSure, length, bestMs } = measure;
-      const from = 'failed' in by ? failedRequests(by) : `${countOutages(by.outages)}${by.singles > 0 ? ` and ${count(by.singles, 'single bad answer')}` : ''}`;
-      return isClose ? `too close to call: ${measuredOf(slo)} against ${time(measure.allowedMs)} (${from})` : `bad for ${isSure || length.max === 0 ? time(bestMs) : measuredOf(slo)} (${from})`;
+      const from =
+        "failed" in by
+          ? failedRequests(by)
+          : `${countOutages(by.outages)}${by.singles > 0 ? ` and ${count(by.singles, "single bad answer")}` : ""}`;
+      return isClose
+        ? `too close to call: ${measuredOf(slo)} against ${time(measure.allowedMs)} (${from})`
+        : `bad for ${isSure || length.max === 0 ? time(bestMs) : measuredOf(slo)} (${from})`;
     }
-    case 'latency': {
+    case "latency": {
       const { length, limitMs } = againstLimit(slo)!;
-      return isClose ? `too close to call: ${measure.worst} ${measuredTime(length)} against ${time(limitMs)}, ${latenciesOf(measure)}` : `${measure.worst} ${latenciesOf(measure)}`;
+      return isClose
+        ? `too close to call: ${measure.worst} ${measuredTime(length)} against ${time(limitMs)}, ${latenciesOf(measure)}`
+        : `${measure.worst} ${latenciesOf(measure)}`;
     }
-    case 'duplicates': return `${count(measure.events, 'event')} arrived again`;
-    default: return tooClose(slo);
+    case "duplicates":
+      return `${count(measure.events, "event")} arrived again`;
+    default:
+      return tooClose(slo);
   }
 }
 
 function tooClose(slo: SloFacts, stalledMs?: number): string {
-  return `too close to call: ${measuredOf(slo)} against ${time(againstLimit(slo)!.limitMs)}${asStalled(stalledMs) || (slo.lag ? '' : '; probe more often')}`;
+  return `too close to call: ${measuredOf(slo)} against ${time(againstLimit(slo)!.limitMs)}${asStalled(stalledMs) || (slo.lag ? "" : "; probe more often")}`;
 }
 
-function latenciesOf(measure: Extract<Measure, { code: 'latency' }>): string {
+function latenciesOf(measure: Extract<Measure, { code: "latency" }>): string {
   const { counts, of, unknown } = measure;
-  if (counts === 'events') return `of ${count(of, 'event')}${unknown > 0 ? `, ${unknown} of which did not arrive` : ''}`;
-  return `of ${count(of, counts === 'requests' ? 'successful request' : 'good answer')}${andUnknown(measure)}`;
+  if (counts === "events")
+    return `of ${count(of, "event")}${unknown > 0 ? `, ${unknown} of which did not arrive` : ""}`;
+  return `of ${count(of, counts === "requests" ? "successful request" : "good answer")}${andUnknown(measure)}`;
 }
 
 function failedRequests(counted: { readonly failed: number; readonly of: number; readonly unknown: number }): string {
-  return `${counted.failed} of ${count(counted.of, 'request')} failed${andUnknown(counted)}`;
+  return `${counted.failed} of ${count(counted.of, "request")} failed${andUnknown(counted)}`;
 }
 
 function andUnknown({ unknown }: { readonly unknown: number }): string {
-  return unknown > 0 ? `, ${unknown} unknown` : '';
+  return unknown > 0 ? `, ${unknown} unknown` : "";
 }
 
-function gapInWords({ stream, fromMs, toMs, isLate, stalledMs }: Gap, starting = ''): string {
-  return `no ${isLate ? 'answer' : 'data'} from probe ${stream} for ${time(toMs - fromMs)}${starting}${asStalled(stalledMs)}`;
+function gapInWords({ stream, fromMs, toMs, isLate, stalledMs }: Gap, starting = ""): string {
+  return `no ${isLate ? "answer" : "data"} from probe ${stream} for ${time(toMs - fromMs)}${starting}${asStalled(stalledMs)}`;
 }
 
 function mayHideOutage(gap: Gap): string {
@@ -230,7 +352,7 @@ function mayHideOutage(gap: Gap): string {
 }
 
 function asStalled(stalledMs: number | undefined): string {
-  return stalledMs === undefined ? '' : `, as firedrill itself stalled for ${time(stalledMs)} of it`;
+  return stalledMs === undefined ? "" : `, as firedrill itself stalled for ${time(stalledMs)} of it`;
 }
 
 function offset(ms: number): string {
@@ -239,28 +361,36 @@ function offset(ms: number): string {
 
 /** Such as `2 outages and 11 possible ones`: late answers on a busy machine look like an outage, too. */
 export function countOutages({ certain, possible }: OutageCount): string {
-  if (possible === 0) return count(certain, 'outage');
-  return certain === 0 ? count(possible, 'possible outage') : `${count(certain, 'outage')} and ${count(possible, 'possible one')}`;
+  if (possible === 0) return count(certain, "outage");
+  return certain === 0
+    ? count(possible, "possible outage")
+    : `${count(certain, "outage")} and ${count(possible, "possible one")}`;
 }
 
 /** An expectation with its reason in words; one that follows from the plan quotes its probe. */
 export function expectationInWords(expected: Expectation | Learned): Expectation {
-  if ('says' in expected) return expected;
+  if ("says" in expected) return expected;
   const { verdict, held, runs } = expected;
-  const all = runs === 1 ? 'the only run' : runs === 2 ? 'both runs' : `all ${runs} runs`;
-  return { ...expected, says: verdict === undefined ? `held in ${held} of ${count(runs, 'run')} here` : `${verdict} in ${all} here` };
+  const all = runs === 1 ? "the only run" : runs === 2 ? "both runs" : `all ${runs} runs`;
+  return {
+    ...expected,
+    says: verdict === undefined ? `held in ${held} of ${count(runs, "run")} here` : `${verdict} in ${all} here`,
+  };
 }
 
 /** Such as `longest outage 0.9 s to 2.1 s; held in all 6 runs here`. */
 export function expectationText({ verdict, times = [], runs, says }: Expectation): string {
-  return clauses(...(runs === 0 ? [] : times.map(expectedTime)), runs === 0 && verdict !== undefined ? `${verdict} (${says})` : says);
+  return clauses(
+    ...(runs === 0 ? [] : times.map(expectedTime)),
+    runs === 0 && verdict !== undefined ? `${verdict} (${says})` : says,
+  );
 }
 
-function surpriseOf(slo: SloFacts, expected: Expectation, how: NonNullable<SloFacts['unexpected']>): string {
-  if (how.code === 'verdict') return `unexpectedly ${slo.verdict}; expected: ${expectationText(expected)}`;
+function surpriseOf(slo: SloFacts, expected: Expectation, how: NonNullable<SloFacts["unexpected"]>): string {
+  if (how.code === "verdict") return `unexpectedly ${slo.verdict}; expected: ${expectationText(expected)}`;
   return `${measuredOf(slo)}, ${how.code} than expected: ${expected.runs === 0 ? expected.says : expectedTime(expected.times!.find(({ of }) => of === how.of)!)}`;
 }
 
-function expectedTime({ of, minMs, maxMs }: NonNullable<Expectation['times']>[number]): string {
+function expectedTime({ of, minMs, maxMs }: NonNullable<Expectation["times"]>[number]): string {
   return `${of} ${time(minMs)} to ${time(maxMs)}`;
 }

@@ -1,13 +1,13 @@
-import { measuredTime } from '../../runner/core/figures.ts';
-import type { Bar } from '../../runner/core/index.ts';
-import type { JudgedRun, Outage } from '../../runner/judging/index.ts';
-import { nothing } from '../../runner/core/durations.ts';
-import { moment, seconds } from './lengths.ts';
+import { measuredTime } from "../../runner/core/figures.ts";
+import type { Bar } from "../../runner/core/index.ts";
+import type { JudgedRun, Outage } from "../../runner/judging/index.ts";
+import { nothing } from "../../runner/core/durations.ts";
+import { moment, seconds } from "./lengths.ts";
 
-export { nothing } from '../../runner/core/durations.ts';
-export { moment, seconds } from './lengths.ts';
+export { nothing } from "../../runner/core/durations.ts";
+export { moment, seconds } from "./lengths.ts";
 
-type Timed = Pick<JudgedRun, 'run'>;
+type Timed = Pick<JudgedRun, "run">;
 
 /** An outage's length, with its error bar. */
 export function outageLength({ length: bar, lengthMs }: Outage): string {
@@ -43,13 +43,18 @@ export function utcOf(iso: string | null): string {
   if (iso === null) return nothing;
   const timeMs = Date.parse(iso);
   if (Number.isNaN(timeMs)) return iso;
-  return `${new Date(timeMs).toISOString().replace('T', ' ').replace('Z', '')} UTC`;
+  return `${new Date(timeMs).toISOString().replace("T", " ").replace("Z", "")} UTC`;
 }
 
 /** What `t` counts from, in a sentence's words. */
 export function zeroOf(run: JudgedRun): string {
   if (run.run.firstFaultAt === null) return `the start of the run, ${utcOf(run.run.startedAt)}`;
-  const what = run.measured === undefined ? 'the first fault' : run.measured.of === 'command' ? 'the start of the command' : 'the start of the measurement';
+  const what =
+    run.measured === undefined
+      ? "the first fault"
+      : run.measured.of === "command"
+        ? "the start of the command"
+        : "the start of the measurement";
   return `${what}, ${utcOf(run.run.firstFaultAt)}`;
 }
 

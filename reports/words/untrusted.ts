@@ -11,16 +11,19 @@ const unseen =
  * could reorder or hide neighbouring text are spelled out (`\u202e`). The format's own escaping comes after.
  */
 export function visible(text: string): string {
-  return text.replaceAll(/\s*[\r\n]+\s*/g, ' ').replaceAll('\t', ' ').replaceAll(unseen, spelled);
+  return text
+    .replaceAll(/\s*[\r\n]+\s*/g, " ")
+    .replaceAll("\t", " ")
+    .replaceAll(unseen, spelled);
 }
 
 /** The same, for a whole JSON text: there too a reversed name must not deceive the reader of the file. */
 export function visibleJson(json: string): string {
-  return json.replaceAll(unseen, (character) => (character === '\n' ? character : spelled(character)));
+  return json.replaceAll(unseen, (character) => (character === "\n" ? character : spelled(character)));
 }
 
 function spelled(character: string): string {
   return [...Array(character.length).keys()]
-    .map((index) => `\\u${character.charCodeAt(index).toString(16).padStart(4, '0')}`)
-    .join('');
+    .map((index) => `\\u${character.charCodeAt(index).toString(16).padStart(4, "0")}`)
+    .join("");
 }

@@ -1,24 +1,41 @@
-import type { JudgedFault, JudgedRun, JudgedSlo, JudgedStream, Outage, VerdictValue } from '../../runner/judging/index.ts';
-import { quoted } from '../../scenarios/shell.ts';
-import { countOutages } from './slos.ts';
-import { outageLength } from './times.ts';
+import type {
+  JudgedFault,
+  JudgedRun,
+  JudgedSlo,
+  JudgedStream,
+  Outage,
+  VerdictValue,
+} from "../../runner/judging/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { countOutages } from "./slos.ts";
+import { outageLength } from "./times.ts";
 
 /** A sign beside each verdict, as colour alone is not seen by everyone. */
-export const signs: Readonly<Record<VerdictValue, string>> = { held: '✓', broken: '✗', inconclusive: '?' };
+export const signs: Readonly<Record<VerdictValue, string>> = { held: "✓", broken: "✗", inconclusive: "?" };
 
 /** What the exit code means, as the README's table says it. */
 export function exitMeaning(code: number): string {
   switch (code) {
-    case 0: return 'every SLO held';
-    case 1: return 'an SLO was broken';
-    case 2: return 'bad input; nothing was touched';
-    case 3: return 'refused by the guard; nothing was touched';
-    case 4: return 'inconclusive';
-    case 5: return 'aborted; all faults were restored';
-    case 6: return 'something could not be undone';
-    case 7: return 'every SLO held, and the command failed';
-    case 130: return 'interrupted; all faults were restored';
-    default: return 'unknown';
+    case 0:
+      return "every SLO held";
+    case 1:
+      return "an SLO was broken";
+    case 2:
+      return "bad input; nothing was touched";
+    case 3:
+      return "refused by the guard; nothing was touched";
+    case 4:
+      return "inconclusive";
+    case 5:
+      return "aborted; all faults were restored";
+    case 6:
+      return "something could not be undone";
+    case 7:
+      return "every SLO held, and the command failed";
+    case 130:
+      return "interrupted; all faults were restored";
+    default:
+      return "unknown";
   }
 }
 
@@ -27,13 +44,20 @@ export function openFaults(run: JudgedRun): readonly JudgedFault[] {
   return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);
 }
 
-/** Whether a fault took effect, and for as long as it was to, where that is in doubt; null when it was seen to, or nothing is recorded of that. */
+/**
+ * Whether a fault took effect, and for as long as it was to, where that is in doubt; null when it was seen to, or
+ * nothing is recorded of that.
+ */
 export function effectInWords({ effect }: JudgedFault): string | null {
   switch (effect?.value) {
-    case 'hit-nothing': return `HIT NOTHING: ${effect.says}`;
-    case 'not-seen': return `NO EFFECT SEEN: ${effect.says}`;
-    case 'unobservable': return `whether it took effect can't be seen: ${effect.says}`;
-    default: return effect?.over ? effect.over.says : null;
+    case "hit-nothing":
+      return `HIT NOTHING: ${effect.says}`;
+    case "not-seen":
+      return `NO EFFECT SEEN: ${effect.says}`;
+    case "unobservable":
+      return `whether it took effect can't be seen: ${effect.says}`;
+    default:
+      return effect?.over ? effect.over.says : null;
   }
 }
 
@@ -44,16 +68,16 @@ export function recoverCommand(run: JudgedRun): string {
 
 /** Why an SLO has its verdict, and what was behind it where that is known. */
 export function reasonOf({ reason, cause }: JudgedSlo): string {
-  return [reason, cause ?? ''].filter((text) => text !== '').join('; ');
+  return [reason, cause ?? ""].filter((text) => text !== "").join("; ");
 }
 
 /** How many of each verdict, such as `3 held, 1 broken`. */
 export function tally(run: JudgedRun): string {
-  const parts = (['held', 'broken', 'inconclusive'] as const)
+  const parts = (["held", "broken", "inconclusive"] as const)
     .map((value) => ({ value, count: run.slos.filter((slo) => slo.verdict === value).length }))
     .filter(({ count }) => count > 0)
     .map(({ value, count }) => `${count} ${value}`);
-  return parts.length === 0 ? 'no SLO judged' : parts.join(', ');
+  return parts.length === 0 ? "no SLO judged" : parts.join(", ");
 }
 
 /** The outage of a stream that may have been longest, as an SLO on the longest outage tells it. */
@@ -78,8 +102,6 @@ export function outagesInWords(outages: readonly Outage[]): string {
 export function streamInWords(stream: JudgedStream): string {
   const longest = longestOutage(stream.outages);
   const outages =
-    longest === null
-      ? 'no outage'
-      : `${outagesInWords(stream.outages)}, the longest ${outageLength(longest)}`;
+    longest === null ? "no outage" : `${outagesInWords(stream.outages)}, the longest ${outageLength(longest)}`;
   return `${stream.good} good, ${stream.bad} bad, ${stream.unknown} unknown; ${outages}`;
 }

@@ -1,6 +1,6 @@
-import { shortName, type Inventory } from '../core/index.ts';
-import { isHealthy } from '../planning/index.ts';
-import { alarmsOf, membersThere, unitsOf } from '../platform/index.ts';
+import { shortName, type Inventory } from "../core/index.ts";
+import { isHealthy } from "../planning/index.ts";
+import { alarmsOf, membersThere, unitsOf } from "../platform/index.ts";
 
 /** Something that keeps the platform from being healthy. */
 export interface Lack {
@@ -14,8 +14,9 @@ export interface Lack {
 }
 
 /**
- * What a platform lacks to be healthy: each etcd member healthy and following the leader, no alarm in force, each Auto Scaling Group as large as it
- * should be and able to launch, each node ready, each workload with the pods it wants. The same for a lab and for staging.
+ * What a platform lacks to be healthy: each etcd member healthy and following the leader, no alarm in force, each Auto
+ * Scaling Group as large as it should be and able to launch, each node ready, each workload with the pods it wants. The
+ * same for a lab and for staging.
  */
 export function lacksOf(inventory: Inventory): Lack[] {
   return [...lacksOfEtcd(inventory), ...lacksOfGroups(inventory), ...lacksOfCluster(inventory)];
@@ -33,11 +34,19 @@ function lacksOfEtcd(inventory: Inventory): Lack[] {
   return [
     ...sick.map((member) => ({
       what: `etcd member ${member.name || member.id}`,
-      ...(member.learner ? { why: 'is only a learner' } : member.silence === undefined ? { why: 'does not follow the leader' } : { why: member.silence, isError: true as const }),
+      ...(member.learner
+        ? { why: "is only a learner" }
+        : member.silence === undefined
+          ? { why: "does not follow the leader" }
+          : { why: member.silence, isError: true as const }),
       mayBeMeant: false,
     })),
-    ...strangers.flatMap(({ endpoint, why, inPlaceOf }) => (inPlaceOf === undefined ? [{ what: `etcd endpoint ${endpoint}`, why, isError: true as const, mayBeMeant: false }] : [])),
-    ...alarmsOf(inventory).map((why) => ({ what: 'etcd', why, mayBeMeant: false })),
+    ...strangers.flatMap(({ endpoint, why, inPlaceOf }) =>
+      inPlaceOf === undefined
+        ? [{ what: `etcd endpoint ${endpoint}`, why, isError: true as const, mayBeMeant: false }]
+        : [],
+    ),
+    ...alarmsOf(inventory).map((why) => ({ what: "etcd", why, mayBeMeant: false })),
   ];
 }
 
@@ -46,8 +55,12 @@ function lacksOfGroups(inventory: Inventory): Lack[] {
     const what = `group ${shortName(group.name)}`;
     const standing = unitsOf(membersThere(group, inventory));
     return [
-      ...(standing < group.desired ? [{ what, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }] : []),
-      ...(group.suspended.length > 0 ? [{ what, why: `has ${group.suspended.toSorted().join(', ')} suspended`, mayBeMeant: true }] : []),
+      ...(standing < group.desired
+        ? [{ what, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
+        : []),
+      ...(group.suspended.length > 0
+        ? [{ what, why: `has ${group.suspended.toSorted().join(", ")} suspended`, mayBeMeant: true }]
+        : []),
     ];
   });
 }
@@ -56,10 +69,18 @@ function lacksOfCluster({ kubernetes }: Inventory): Lack[] {
   if (!kubernetes) return [];
   const { nodes, workloads } = kubernetes;
   return [
-    ...nodes.filter(({ ready }) => !ready).map(({ name }) => ({ what: `node ${name}`, why: 'is not ready', mayBeMeant: false })),
-    ...nodes.filter(({ unschedulable }) => unschedulable).map(({ name }) => ({ what: `node ${name}`, why: 'is cordoned', mayBeMeant: true })),
+    ...nodes
+      .filter(({ ready }) => !ready)
+      .map(({ name }) => ({ what: `node ${name}`, why: "is not ready", mayBeMeant: false })),
+    ...nodes
+      .filter(({ unschedulable }) => unschedulable)
+      .map(({ name }) => ({ what: `node ${name}`, why: "is cordoned", mayBeMeant: true })),
     ...workloads
       .filter(({ ready, desired }) => ready < desired)
-      .map(({ namespace, ref, ready, desired }) => ({ what: `${ref} in ${namespace}`, why: `has ${ready} of ${desired} pods ready`, mayBeMeant: true })),
+      .map(({ namespace, ref, ready, desired }) => ({
+        what: `${ref} in ${namespace}`,
+        why: `has ${ready} of ${desired} pods ready`,
+        mayBeMeant: true,
+      })),
   ];
 }

@@ -64,8 +64,8 @@ export class Names {
 }
 
 /**
- * The order of `chosen` by two keys: `major`, whole numbers, then `minor`, 0 or 1. Those that are equal stay in their order.
- * Both are asked by the element.
+ * The order of `chosen` by two keys: `major`, whole numbers, then `minor`, 0 or 1. Those that are equal stay in their
+ * order. Both are asked by the element.
  */
 export function orderBy(chosen: Int32Array, major: Float64Array, minor: Uint8Array): Int32Array {
   const count = chosen.length;
@@ -77,7 +77,8 @@ export function orderBy(chosen: Int32Array, major: Float64Array, minor: Uint8Arr
     if (key < least) least = key;
     if (key > most) most = key;
   }
-  // One number holds both keys and the position, so that the engine's native numeric sort can be used: it is ten times as fast.
+  // One number holds both keys and the position, so that the engine's native numeric sort can be used: it is ten times
+  // as fast.
   const places = 2 ** Math.ceil(Math.log2(count + 1));
   if ((most - least + 1) * 2 * places < 2 ** 53) {
     const packed = new Float64Array(count);

@@ -1,5 +1,5 @@
-import { ascending, quantile, type LatencySummary } from '../core/index.ts';
-import { kindOf, outcomes, type EtcdHistory } from './etcd-history.ts';
+import { ascending, quantile, type LatencySummary } from "../core/index.ts";
+import { kindOf, outcomes, type EtcdHistory } from "./etcd-history.ts";
 
 /** What the recorded clients asked of the cluster. */
 export interface WorkloadCost {
@@ -14,7 +14,10 @@ export interface WorkloadCost {
   readonly writesPerSecond: number;
   /** Of those that were answered; null when none was. */
   readonly latency: LatencySummary | null;
-  /** What a write took before the workload began, and beside it until the first fault, each the median; null where either isn't known. */
+  /**
+   * What a write took before the workload began, and beside it until the first fault, each the median; null where
+   * either isn't known.
+   */
   readonly writes: { readonly aloneMs: number; readonly besideMs: number } | null;
 }
 
@@ -22,7 +25,7 @@ export interface WorkloadCost {
 export function costOf(history: EtcdHistory, firstFaultAt: string | null): WorkloadCost {
   const counts = { ok: 0, failed: 0, ambiguous: 0 };
   const took: number[] = [];
-  const calmMs = firstFaultAt === null ? Infinity : Date.parse(firstFaultAt) - Date.parse(history.head.startedAt ?? '');
+  const calmMs = firstFaultAt === null ? Infinity : Date.parse(firstFaultAt) - Date.parse(history.head.startedAt ?? "");
   const tookWhileCalm: number[] = [];
   let writes = 0;
   let fromMs = Infinity;
@@ -45,7 +48,18 @@ export function costOf(history: EtcdHistory, firstFaultAt: string | null): Workl
   const forMs = history.length === 0 ? 0 : toMs - fromMs;
   const perSecond = (count: number): number => (forMs > 0 ? Math.round((count * 10_000) / forMs) / 10 : 0);
   took.sort(ascending);
-  const [aloneMs, besideMs] = [[...(history.head.alone ?? [])], tookWhileCalm].map((all) => quantile(all.sort(ascending), 0.5));
-  const latency = took.length === 0 ? null : { p50: quantile(took, 0.5)!, p99: quantile(took, 0.99)!, max: took.at(-1)! };
-  return { operations: history.length, ...counts, forMs, operationsPerSecond: perSecond(history.length), writesPerSecond: perSecond(writes), latency, writes: aloneMs === undefined || besideMs === undefined ? null : { aloneMs, besideMs } };
+  const [aloneMs, besideMs] = [[...(history.head.alone ?? [])], tookWhileCalm].map((all) =>
+    quantile(all.sort(ascending), 0.5),
+  );
+  const latency =
+    took.length === 0 ? null : { p50: quantile(took, 0.5)!, p99: quantile(took, 0.99)!, max: took.at(-1)! };
+  return {
+    operations: history.length,
+    ...counts,
+    forMs,
+    operationsPerSecond: perSecond(history.length),
+    writesPerSecond: perSecond(writes),
+    latency,
+    writes: aloneMs === undefined || besideMs === undefined ? null : { aloneMs, besideMs },
+  };
 }

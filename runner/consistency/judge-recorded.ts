@@ -1,7 +1,7 @@
-import { checkEtcd } from './etcd/check.ts';
-import { costOf, type WorkloadCost } from './cost.ts';
-import type { EtcdHistory } from './etcd-history.ts';
-import type { Budget, Finding } from './verdict.ts';
+import { checkEtcd } from "./etcd/check.ts";
+import { costOf, type WorkloadCost } from "./cost.ts";
+import type { EtcdHistory } from "./etcd-history.ts";
+import type { Budget, Finding } from "./verdict.ts";
 
 /** A history that a probe of a run has recorded, or why there is none that could be judged. */
 export type RecordedHistory = EtcdHistory | { readonly why: string | undefined };
@@ -15,17 +15,30 @@ export interface JudgedConsistency {
   readonly cost: WorkloadCost | null;
 }
 
-/** How often a search may look at its budget, and the memory that it may take: enough for a run that went well many times over. */
+/**
+ * How often a search may look at its budget, and the memory that it may take: enough for a run that went well many
+ * times over.
+ */
 const mostLooks = 20_000;
 const memoryBytes = 256e6;
 
 /**
- * All checks of a recorded history. Bounded by steps and not by time, so that the same history has the same verdict anywhere.
+ * All checks of a recorded history. Bounded by steps and not by time, so that the same history has the same verdict
+ * anywhere.
  *
  * @param firstFaultAt UTC; null when there was none
  */
-export function judgeRecorded(probe: string, recorded: RecordedHistory, firstFaultAt: string | null): JudgedConsistency {
-  if ('why' in recorded) return { probe, findings: [{ check: 'linearizability', verdict: 'unknown', basis: { code: 'no-history', why: recorded.why } }], cost: null };
+export function judgeRecorded(
+  probe: string,
+  recorded: RecordedHistory,
+  firstFaultAt: string | null,
+): JudgedConsistency {
+  if ("why" in recorded)
+    return {
+      probe,
+      findings: [{ check: "linearizability", verdict: "unknown", basis: { code: "no-history", why: recorded.why } }],
+      cost: null,
+    };
   return { probe, findings: checkEtcd(recorded, stepsBudget()), cost: costOf(recorded, firstFaultAt) };
 }
 

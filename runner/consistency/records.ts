@@ -1,12 +1,12 @@
-import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from '../platform/index.ts';
+import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from "../platform/index.ts";
 
 /** The file's format; readers take this and every older one. */
 export const historyVersion = 1;
-export const historyFileName = 'etcd-history.ndjson';
+export const historyFileName = "etcd-history.ndjson";
 
 /** The first line of a file. */
 export interface HistoryHead {
-  readonly firedrill: 'etcd-history';
+  readonly firedrill: "etcd-history";
   readonly version: number;
   /** The member that each client asks, by the client's number. */
   readonly members?: readonly string[];
@@ -19,13 +19,14 @@ export interface HistoryHead {
 }
 
 /**
- * One operation. `c` its client, `t` its call and return in milliseconds on one monotonic clock (null: it never returned),
- * `r` the revision in the answer's header. `is` is left out for a success; `failed` is for what certainly had no effect.
+ * One operation. `c` its client, `t` its call and return in milliseconds on one monotonic clock (null: it never
+ * returned), `r` the revision in the answer's header. `is` is left out for a success; `failed` is for what certainly
+ * had no effect.
  */
 interface Asked {
   readonly c: number;
   readonly t: readonly [callMs: number, returnMs: number | null];
-  readonly is?: 'failed' | 'ambiguous';
+  readonly is?: "failed" | "ambiguous";
   readonly why?: string;
   readonly r?: number;
   /** Where it isn't the client's usual one. */
@@ -33,7 +34,7 @@ interface Asked {
 }
 
 export interface PutRecord extends Asked {
-  readonly op: 'put';
+  readonly op: "put";
   readonly k: string;
   readonly v: string;
   readonly lease?: string;
@@ -41,7 +42,7 @@ export interface PutRecord extends Asked {
   readonly prev?: Kv | null;
 }
 export interface GetRecord extends Asked {
-  readonly op: 'get';
+  readonly op: "get";
   readonly k: string;
   readonly serializable?: true;
   /** The revision that was asked for. */
@@ -49,7 +50,7 @@ export interface GetRecord extends Asked {
   readonly kv?: Kv | null;
 }
 export interface RangeRecord extends Asked {
-  readonly op: 'range';
+  readonly op: "range";
   readonly k: string;
   readonly end: string;
   readonly serializable?: true;
@@ -59,14 +60,14 @@ export interface RangeRecord extends Asked {
   readonly more?: true;
 }
 export interface DeleteRecord extends Asked {
-  readonly op: 'delete';
+  readonly op: "delete";
   readonly k: string;
   readonly end?: string;
   readonly deleted?: number;
   readonly prev?: readonly Row[];
 }
 export interface TxnRecord extends Asked {
-  readonly op: 'txn';
+  readonly op: "txn";
   readonly compare: readonly Compare[];
   readonly success: readonly Step[];
   readonly failure?: readonly Step[];
@@ -77,16 +78,16 @@ export interface TxnRecord extends Asked {
 }
 /** `ttl` in seconds: what was granted by the answer, not what was asked for. */
 export interface LeaseRecord extends Asked {
-  readonly op: 'grant' | 'keepalive' | 'revoke';
+  readonly op: "grant" | "keepalive" | "revoke";
   readonly lease: string;
   readonly ttl?: number;
 }
 export type OperationRecord = PutRecord | GetRecord | RangeRecord | DeleteRecord | TxnRecord | LeaseRecord;
 
 /**
- * What came on a watch. `watch` is the stream: one that is resumed is the same stream. `from`: it was opened, or resumed,
- * from this revision on. `compacted`: it was told that all before this revision is gone. `r`: the header's revision: with
- * no events (a progress notification) all up to it has been sent.
+ * What came on a watch. `watch` is the stream: one that is resumed is the same stream. `from`: it was opened, or
+ * resumed, from this revision on. `compacted`: it was told that all before this revision is gone. `r`: the header's
+ * revision: with no events (a progress notification) all up to it has been sent.
  */
 export interface WatchRecord {
   readonly watch: string;
@@ -98,7 +99,10 @@ export interface WatchRecord {
   readonly events?: readonly WatchEvent[];
 }
 
-/** A member's HashKV at a revision; hashes are comparable only where `compact`, the compaction that they begin at, is the same. */
+/**
+ * A member's HashKV at a revision; hashes are comparable only where `compact`, the compaction that they begin at, is
+ * the same.
+ */
 export interface HashRecord {
   readonly hash: string;
   readonly m: string;
@@ -111,7 +115,7 @@ export type HistoryRecord = OperationRecord | WatchRecord | HashRecord;
 
 /** An invalid record. The file's reader adds the location. */
 export class BadRecord extends Error {
-  override readonly name = 'BadRecord';
+  override readonly name = "BadRecord";
 }
 
 /** A record as its line in the file, with the line's end. */

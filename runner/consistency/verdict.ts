@@ -1,8 +1,8 @@
-import type { Finding } from './facts.ts';
+import type { Finding } from "./facts.ts";
 
-export type { Counterexample, Finding, FindingBasis, NamedOperation, ShownOperation, Violation } from './facts.ts';
-export type Verdict = Finding['verdict'];
-export type CheckName = Finding['check'];
+export type { Counterexample, Finding, FindingBasis, NamedOperation, ShownOperation, Violation } from "./facts.ts";
+export type Verdict = Finding["verdict"];
+export type CheckName = Finding["check"];
 
 /** How much a check may take. */
 export interface Budget {

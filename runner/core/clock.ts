@@ -1,9 +1,11 @@
-import { uptime } from 'node:os';
-import { countSleep } from './machine-sleep.ts';
+import { uptime } from "node:os";
+import { countSleep } from "./machine-sleep.ts";
 
 /** Injected time: the engine never reads the system clock directly. All times are in milliseconds. */
 export interface Clock {
-  /** Monotonic and fractional, from an arbitrary origin. It keeps running while the machine sleeps, and can't be set. */
+  /**
+   * Monotonic and fractional, from an arbitrary origin. It keeps running while the machine sleeps, and can't be set.
+   */
   now(): number;
   /** UTC, milliseconds since 1970. */
   wall(): number;
@@ -19,8 +21,14 @@ export interface Clock {
   schedule(atMs: number, task: () => void): () => void;
 }
 
-const machine = countSleep({ monotonicMs: () => performance.now(), wallMs: () => Date.now(), upMs: () => uptime() * 1_000 });
-/** Node's timers pause while the machine sleeps, so a longer timer checks the time this often, and is at most this late. */
+const machine = countSleep({
+  monotonicMs: () => performance.now(),
+  wallMs: () => Date.now(),
+  upMs: () => uptime() * 1_000,
+});
+/**
+ * Node's timers pause while the machine sleeps, so a longer timer checks the time this often, and is at most this late.
+ */
 const lookEveryMs = 1_000;
 
 function schedule(atMs: number, task: () => void): () => void {
@@ -43,19 +51,20 @@ export const realClock: Clock = {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const onAbort = (): void => reject(signal?.reason);
     const takeBack = schedule(machine.now() + durationMs, resolve);
-    signal?.addEventListener('abort', onAbort, { once: true });
+    signal?.addEventListener("abort", onAbort, { once: true });
     try {
       await promise;
     } finally {
       takeBack();
-      signal?.removeEventListener('abort', onAbort);
+      signal?.removeEventListener("abort", onAbort);
     }
   },
   schedule,
 };
 
 /**
- * Runs `work` with a signal that aborts after `deadlineMs` or when `stop` does, and abandons it then even if it ignores the signal.
+ * Runs `work` with a signal that aborts after `deadlineMs` or when `stop` does, and abandons it then even if it ignores
+ * the signal.
  *
  * @throws DeadlineExceeded on timeout; the reason of `stop`; whatever `work` throws before that
  */
@@ -75,18 +84,18 @@ export async function withDeadline<T>(
   };
   const onStop = (): void => giveUp(stop?.reason);
   const takeBack = clock.schedule(clock.now() + deadlineMs, () => giveUp(new DeadlineExceeded(what, deadlineMs)));
-  stop?.addEventListener('abort', onStop, { once: true });
+  stop?.addEventListener("abort", onStop, { once: true });
   try {
     return await Promise.race([work(controller.signal), givenUp]);
   } finally {
     takeBack();
-    stop?.removeEventListener('abort', onStop);
+    stop?.removeEventListener("abort", onStop);
   }
 }
 
 /** A request that was not answered in time. */
 export class DeadlineExceeded extends Error {
-  override readonly name = 'DeadlineExceeded';
+  override readonly name = "DeadlineExceeded";
   constructor(what: string, deadlineMs: number) {
     super(`${what}: no answer within ${Math.round(deadlineMs)} ms`);
   }

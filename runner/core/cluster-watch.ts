@@ -1,7 +1,15 @@
-import type { PodQuestion } from './cluster.ts';
+import type { PodQuestion } from "./cluster.ts";
 
 /** The collections that can be watched, by their API names. */
-export type CollectionName = 'pods' | 'nodes' | 'deployments' | 'replicasets' | 'statefulsets' | 'daemonsets' | 'endpointslices' | 'leases';
+export type CollectionName =
+  | "pods"
+  | "nodes"
+  | "deployments"
+  | "replicasets"
+  | "statefulsets"
+  | "daemonsets"
+  | "endpointslices"
+  | "leases";
 
 /** What is watched: a whole collection, or the part that matches a selector. */
 export interface WatchScope<C extends CollectionName = CollectionName> {
@@ -23,8 +31,11 @@ export interface WatchedObject {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** The reason in {@link WatchedPod.waits} for a pod that has ended but can't be removed; followed by the names of its finalizers. */
-export const keptByFinalizer = 'Finalizer';
+/**
+ * The reason in {@link WatchedPod.waits} for a pod that has ended but can't be removed; followed by the names of its
+ * finalizers.
+ */
+export const keptByFinalizer = "Finalizer";
 
 export interface WatchedPod extends WatchedObject {
   /** Undefined until it is scheduled. */
@@ -40,7 +51,10 @@ export interface WatchedPod extends WatchedObject {
   readonly terminating: boolean;
   /** It can't stand in for another pod: it is static, or runs to completion like a Job's. */
   readonly apart?: true;
-  /** Why it isn't running, as Kubernetes reports it: `ImagePullBackOff: Back-off pulling image …`. Absent if nothing blocks it. */
+  /**
+   * Why it isn't running, as Kubernetes reports it: `ImagePullBackOff: Back-off pulling image …`. Absent if nothing
+   * blocks it.
+   */
   readonly waits?: string;
   readonly address: string | undefined;
   /** Undefined if it declares neither a port nor a readiness check on one. */
@@ -124,7 +138,10 @@ export interface Change<T> {
   readonly notYetMs: number;
   /** When it arrived. */
   readonly seenMs: number;
-  /** It came from a watch that was known to have no gaps. Otherwise it was found after a gap, possibly with other changes. */
+  /**
+   * It came from a watch that was known to have no gaps. Otherwise it was found after a gap, possibly with other
+   * changes.
+   */
   readonly live: boolean;
 }
 
@@ -145,20 +162,25 @@ export interface WatchedCollection<T extends WatchedObject> {
 }
 
 /** When something happened, and whether it was reported live, as in {@link Change}. */
-export interface Moment extends Pick<Change<unknown>, 'notYetMs' | 'seenMs' | 'live'> {
+export interface Moment extends Pick<Change<unknown>, "notYetMs" | "seenMs" | "live"> {
   /** From when it was certainly true, if that is known to be before it was seen. */
   readonly sureMs?: number;
 }
 
 /** What a watched stream needs from each source that its answer depends on. */
-export interface Followed extends Pick<WatchedCollection<WatchedObject>, 'doubt' | 'settled'> {
+export interface Followed extends Pick<WatchedCollection<WatchedObject>, "doubt" | "settled"> {
   onChange(listener: (moment: Moment) => void): () => void;
 }
 
-/** The nodes' last heartbeats, from their leases: what Kubernetes reports about a node and its pods is only that fresh. Times are clock times. */
+/**
+ * The nodes' last heartbeats, from their leases: what Kubernetes reports about a node and its pods is only that fresh.
+ * Times are clock times.
+ */
 export interface Heartbeats extends Followed {
   /** @returns undefined for a node that has no lease */
-  of(node: string): { readonly heardMs: number; /** Its next heartbeat is overdue. */ readonly isLate: boolean } | undefined;
+  of(
+    node: string,
+  ): { readonly heardMs: number; /** Its next heartbeat is overdue. */ readonly isLate: boolean } | undefined;
   /** @param listener `isTurn`: a heartbeat has become overdue, or no longer is */
   onChange(listener: (moment: Moment & { readonly isTurn: boolean }) => void): () => void;
 }
@@ -169,7 +191,10 @@ export interface PodAnswer {
   readonly askedMs: number;
   /** Undefined until it has been asked. */
   readonly answers: boolean | undefined;
-  /** Real clients would have got an answer too. A bare connection doesn't prove that: the kernel accepts one even for a frozen process. */
+  /**
+   * Real clients would have got an answer too. A bare connection doesn't prove that: the kernel accepts one even for a
+   * frozen process.
+   */
   readonly isProof: boolean;
   /** It may have been asked from its own node, which can get through when others can't. */
   readonly isNear: boolean;

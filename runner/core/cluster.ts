@@ -55,16 +55,24 @@ export interface Pod {
   readonly question?: PodQuestion;
 }
 
-/** How to check whether a pod answers: its readiness check, or a connection to its first port. For a load balancer target, its group's health check. */
+/**
+ * How to check whether a pod answers: its readiness check, or a connection to its first port. For a load balancer
+ * target, its group's health check.
+ */
 export interface PodQuestion {
   readonly port: number;
   /** If absent, a connection is enough. */
-  readonly http?: { readonly isTls: boolean; readonly path: string; /** The Host header. */ readonly host?: string; /** The codes of a good answer, such as `200,301-302`; defaults to all below 400. */ readonly codes?: string };
+  readonly http?: {
+    readonly isTls: boolean;
+    readonly path: string;
+    /** The Host header. */ readonly host?: string;
+    /** The codes of a good answer, such as `200,301-302`; defaults to all below 400. */ readonly codes?: string;
+  };
   readonly timeoutMs: number;
 }
 
 /** How pods are asked: at their own addresses, or through the API server. */
-export type WayToPods = 'direct' | 'proxy';
+export type WayToPods = "direct" | "proxy";
 
 export interface Workload {
   /** `deployment`, `statefulset`, `daemonset`, `replicaset` (one that no Deployment owns). */
@@ -80,7 +88,7 @@ export interface Workload {
   readonly annotations: Labels;
 }
 
-export type WorkloadKind = 'deployment' | 'statefulset' | 'daemonset' | 'replicaset';
+export type WorkloadKind = "deployment" | "statefulset" | "daemonset" | "replicaset";
 
 export interface Namespace {
   readonly name: string;

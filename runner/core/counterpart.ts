@@ -1,14 +1,16 @@
-import { z } from 'zod';
-import { flag, list, number, text } from './shapes.ts';
+import { z } from "zod";
+import { flag, list, number, text } from "./shapes.ts";
 
 export const wellAgainSchema = z
   .object({
     probe: text,
     minMs: number,
     maxMs: number.optional().describe("Left out if it hadn't recovered by the end of the run"),
-    onceUndone: flag.describe('It only recovered after the drill had undone the fault; otherwise the outage would have continued'),
+    onceUndone: flag.describe(
+      "It only recovered after the drill had undone the fault; otherwise the outage would have continued",
+    ),
   })
-  .describe('When a probe recovered for good, in milliseconds after the first fault');
+  .describe("When a probe recovered for good, in milliseconds after the first fault");
 
 export const counterpartSchema = z.object({ run: text, well: list(wellAgainSchema) });
 

@@ -15,7 +15,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
 /** An anticipated failure: its message says what went wrong and what to do, and is printed without a stack. */
 export class ExpectedError extends Error {
-  override readonly name: string = 'ExpectedError';
+  override readonly name: string = "ExpectedError";
   readonly exitCode: ExitCode;
   constructor(message: string, exitCode: ExitCode = exitCodes.badInput, options?: ErrorOptions) {
     super(message, options);
@@ -38,16 +38,16 @@ export class BadSetting extends ExpectedError {
 export class NothingSelected extends ExpectedError {}
 
 /** The systems that grant or deny permissions. */
-export type Grantor = 'aws' | 'kubernetes';
+export type Grantor = "aws" | "kubernetes";
 
 /** The guard said no. Nothing was touched. */
 export class Refused extends ExpectedError {
-  override readonly name = 'Refused';
+  override readonly name = "Refused";
   readonly reasons: readonly string[];
   /** The systems in which permissions are missing, if any. */
   readonly deniedBy: readonly Grantor[];
   constructor(reasons: readonly string[], deniedBy: readonly Grantor[] = []) {
-    super(reasons.map((reason) => `refused: ${reason}`).join('\n'), exitCodes.refused);
+    super(reasons.map((reason) => `refused: ${reason}`).join("\n"), exitCodes.refused);
     this.reasons = reasons;
     this.deniedBy = deniedBy;
   }
@@ -55,7 +55,7 @@ export class Refused extends ExpectedError {
 
 /** The message of anything that was thrown, in one line. */
 export function messageOf(thrown: unknown): string {
-  if (thrown instanceof AggregateError && thrown.errors.length > 0) return thrown.errors.map(messageOf).join('; ');
+  if (thrown instanceof AggregateError && thrown.errors.length > 0) return thrown.errors.map(messageOf).join("; ");
   if (thrown instanceof Error) return thrown.message || thrown.name;
   return String(thrown);
 }

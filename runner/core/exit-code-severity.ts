@@ -1,8 +1,8 @@
-import { exitCodes, type ExitCode } from './errors.ts';
+import { exitCodes, type ExitCode } from "./errors.ts";
 
 /**
- * From worst to best. Needing a human comes first. An interrupted run says nothing about the platform, so it hides earlier results. Broken is
- * certain, and an abort may be; inconclusive, refused and bad input each say less.
+ * From worst to best. Needing a human comes first. An interrupted run says nothing about the platform, so it hides
+ * earlier results. Broken is certain, and an abort may be; inconclusive, refused and bad input each say less.
  */
 const worstFirst: readonly ExitCode[] = [
   exitCodes.notUndone,

@@ -1,4 +1,4 @@
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from "./cluster.ts";
 
 /** The platform as its APIs report it at one moment. */
 export interface Inventory {
@@ -10,8 +10,8 @@ export interface Inventory {
   /** Absent if nothing in the plan needs it, or the environment has no Kubernetes. */
   readonly kubernetes?: Cluster | undefined;
   /**
-   * The machines that commands can run on through the environment's `reach`: those that it lists, with their names as ids, and the instances
-   * above. Absent without `reach`.
+   * The machines that commands can run on through the environment's `reach`: those that it lists, with their names as
+   * ids, and the instances above. Absent without `reach`.
    */
   readonly machines?: readonly Instance[];
 }
@@ -25,7 +25,9 @@ export interface Instance {
   /** `pending`, `running`, `shutting-down`, `terminated`, `stopping`, `stopped`. */
   readonly state: string;
   readonly address: string | undefined;
-  /** Its other addresses: those of all its interfaces, including IPv6, and its private DNS name. Absent if not reported. */
+  /**
+   * Its other addresses: those of all its interfaces, including IPv6, and its private DNS name. Absent if not reported.
+   */
   readonly addresses?: readonly string[];
   /** Its secondary IPv4 addresses and prefixes, which on a Kubernetes node belong to pods. Absent if not reported. */
   readonly secondary?: readonly string[];
@@ -146,11 +148,11 @@ export interface EtcdState {
 }
 
 /** The subnets of all its interfaces. */
-export function subnetsOf({ subnet, otherSubnets = [] }: Pick<Instance, 'subnet' | 'otherSubnets'>): readonly string[] {
+export function subnetsOf({ subnet, otherSubnets = [] }: Pick<Instance, "subnet" | "otherSubnets">): readonly string[] {
   return subnet === undefined ? otherSubnets : [subnet, ...otherSubnets];
 }
 
 /** An instance's volumes other than its root volume. */
-export function dataVolumes({ volumes }: Instance): Instance['volumes'] {
+export function dataVolumes({ volumes }: Instance): Instance["volumes"] {
   return volumes.filter(({ isRoot }) => !isRoot);
 }

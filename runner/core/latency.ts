@@ -70,6 +70,6 @@ export interface LatencySummary {
   readonly p50: number;
   readonly p99: number;
   /** Only for requests: individual checks are too few. */
-  readonly 'p99.9'?: number;
+  readonly "p99.9"?: number;
   readonly max: number;
 }

@@ -14,8 +14,8 @@ const noticedMs = 250;
 const shortestSleepMs = 1_500;
 
 /**
- * Monotonic time that keeps running while the machine sleeps, so that deadlines survive a closed laptop. Setting the wall clock changes
- * nothing: a jump is only the cue to read the uptime, which can't be set.
+ * Monotonic time that keeps running while the machine sleeps, so that deadlines survive a closed laptop. Setting the
+ * wall clock changes nothing: a jump is only the cue to read the uptime, which can't be set.
  */
 export function countSleep({ monotonicMs, wallMs, upMs }: TimeSources): { now(): number; slept(): number } {
   const upAheadMs = upMs() - monotonicMs();

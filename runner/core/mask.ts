@@ -1,14 +1,17 @@
-import { isSecretName, withoutPasswords } from '../../scenarios/passwords.ts';
-import { ExpectedError } from './errors.ts';
+import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
+import { ExpectedError } from "./errors.ts";
 
 /** The replacement for a secret. */
-export const masked = '***';
+export const masked = "***";
 
 /** Shorter values occur in almost any text: masking them would leave nothing readable. */
 const fewestCharacters = 4;
 /** A PEM key has a few thousand characters, as does a session token. */
 const mostCharacters = 32_768;
-/** Secrets of at least this length are also searched for in encoded forms; the base64 of shorter ones matches too many texts. */
+/**
+ * Secrets of at least this length are also searched for in encoded forms; the base64 of shorter ones matches too many
+ * texts.
+ */
 const fewestInDisguise = 8;
 /** Lines of a key of at least this length are searched for individually; shorter ones are `-----END` and the like. */
 const fewestInALine = 16;
@@ -18,10 +21,10 @@ const longestRemembered = 200;
 
 /** Masking part of one of these words would make a journal unreadable, and an undo impossible. */
 const ownWords =
-  'run.started plan phase baseline inject recover undo done fault.intent fault.injected fault.failed fault.undone observations blind ' +
-  'milestone abort note notification delivered calls run.ended finished no-baseline aborted interrupted failed not-undone instance group volume member door ' +
-  'leader endpoint node available running terminated pending ready created scheduled started gone registered etcd-write etcd-members ' +
-  'etcd-quorum kubernetes-api true false null';
+  "run.started plan phase baseline inject recover undo done fault.intent fault.injected fault.failed fault.undone observations blind " +
+  "milestone abort note notification delivered calls run.ended finished no-baseline aborted interrupted failed not-undone instance group volume member door " +
+  "leader endpoint node available running terminated pending ready created scheduled started gone registered etcd-write etcd-members " +
+  "etcd-quorum kubernetes-api true false null";
 
 export interface SecretOptions {
   /** The secret's name, for the error if it can't be masked: `etcd.password`. */
@@ -31,8 +34,9 @@ export interface SecretOptions {
 }
 
 /**
- * The secrets of this process, and how to remove them from its output. Journal, reports, output and errors all use the same mask. It grows as
- * credentials are loaded, and hides a secret wherever it appears, even if the platform echoes it.
+ * The secrets of this process, and how to remove them from its output. Journal, reports, output and errors all use the
+ * same mask. It grows as credentials are loaded, and hides a secret wherever it appears, even if the platform echoes
+ * it.
  */
 export interface Mask {
   /**
@@ -58,7 +62,8 @@ export function createMask(): Mask {
     // Longest first: of two secrets with the same prefix, the longer one must not leave its tail behind.
     longestFirst ??= [...needles].sort(([a], [b]) => b.length - a.length);
     let safe = given;
-    for (const [needle, shownAs] of longestFirst) if (safe.includes(needle)) safe = safe.replaceAll(needle, () => shownAs);
+    for (const [needle, shownAs] of longestFirst)
+      if (safe.includes(needle)) safe = safe.replaceAll(needle, () => shownAs);
     return withoutPasswords(safe);
   };
   const text = (given: string): string => {
@@ -73,22 +78,24 @@ export function createMask(): Mask {
     return safe;
   };
   const data = (value: unknown): unknown => {
-    if (typeof value === 'string') return text(value);
-    if (typeof value !== 'object' || value === null) return value;
+    if (typeof value === "string") return text(value);
+    if (typeof value !== "object" || value === null) return value;
     if (Array.isArray(value)) {
       const items = value.map(data);
       return items.some((item, index) => !Object.is(item, value[index])) ? items : value;
     }
     const entries = Object.entries(value).map(([key, item]) => [text(key), data(item)] as const);
     const before = Object.entries(value);
-    const changed = entries.some(([key, item], index) => key !== before[index]![0] || !Object.is(item, before[index]![1]));
+    const changed = entries.some(
+      ([key, item], index) => key !== before[index]![0] || !Object.is(item, before[index]![1]),
+    );
     return changed ? Object.fromEntries(entries) : value;
   };
   return {
     add(secret, { of, shownAs = masked }) {
       // Files end in a newline that is not part of the secret.
       const value = secret.trim();
-      if (value === '' || needles.has(value)) return;
+      if (value === "" || needles.has(value)) return;
       const why = whyNotMaskable(value);
       if (why !== undefined) throw new ExpectedError(`${of} ${why}`);
       for (const form of formsOf(value)) if (!needles.has(form)) needles.set(form, shownAs);
@@ -96,22 +103,25 @@ export function createMask(): Mask {
       remembered.clear();
     },
     text,
-    data: data as Mask['data'],
+    data: data as Mask["data"],
   };
 }
 
 /**
- * A mask for another program's output, which may echo its input: it hides the values of arguments and variables whose names suggest a secret.
- * That is a guess, so it is not applied to any other text.
+ * A mask for another program's output, which may echo its input: it hides the values of arguments and variables whose
+ * names suggest a secret. That is a guess, so it is not applied to any other text.
  */
 export function maskForProgram(args: readonly string[], variables: Readonly<Record<string, string | undefined>>): Mask {
   const words = args.flatMap((arg) => arg.split(/\s+/));
-  const assigned = args.flatMap((arg) => [...arg.matchAll(/([\w.-]+)=(?=("[^"]*"|'[^']*'|[^\s,]+))/g)].map(([, name, value]) => [name!, value!] as const));
+  const assigned = args.flatMap((arg) =>
+    [...arg.matchAll(/([\w.-]+)=(?=("[^"]*"|'[^']*'|[^\s,]+))/g)].map(([, name, value]) => [name!, value!] as const),
+  );
   const flagged = words.flatMap((word, index) => (/^-[\w.-]+$/.test(word) ? [[word, words[index + 1]] as const] : []));
   const mask = createMask();
-  for (const [name, given = ''] of [...Object.entries(variables), ...assigned, ...flagged]) {
-    const value = given.replaceAll(/^["']|["']$/g, '');
-    if (isSecretName(name) && !value.startsWith('--') && whyNotMaskable(value) === undefined) mask.add(value, { of: name });
+  for (const [name, given = ""] of [...Object.entries(variables), ...assigned, ...flagged]) {
+    const value = given.replaceAll(/^["']|["']$/g, "");
+    if (isSecretName(name) && !value.startsWith("--") && whyNotMaskable(value) === undefined)
+      mask.add(value, { of: name });
   }
   return mask;
 }
@@ -122,8 +132,10 @@ export function whyNotMaskable(secret: string): string | undefined {
   if (value.length < fewestCharacters) {
     return `has fewer than ${fewestCharacters} characters: such a short secret can't be kept out of journals and reports; use a longer one`;
   }
-  if (value.length > mostCharacters) return `has more than ${mostCharacters} characters, so it is probably not a secret but some other file`;
-  if (ownWords.includes(value)) return "is one of firedrill's own words, or part of one: it can't be kept out of journals and reports; use a different one";
+  if (value.length > mostCharacters)
+    return `has more than ${mostCharacters} characters, so it is probably not a secret but some other file`;
+  if (ownWords.includes(value))
+    return "is one of firedrill's own words, or part of one: it can't be kept out of journals and reports; use a different one";
   return undefined;
 }
 
@@ -134,8 +146,8 @@ function formsOf(secret: string): Set<string> {
     if (form.length >= fewestCharacters) forms.add(form);
   };
   // Keys span many lines, and a message may show just one, or replace the line breaks with spaces.
-  const lines = secret.split(/\r?\n/).filter((line) => line.length >= fewestInALine && !line.startsWith('-----'));
-  for (const plain of [secret, ...(secret.includes('\n') ? [secret.replaceAll(/\s*\n\s*/g, ' '), ...lines] : [])]) {
+  const lines = secret.split(/\r?\n/).filter((line) => line.length >= fewestInALine && !line.startsWith("-----"));
+  for (const plain of [secret, ...(secret.includes("\n") ? [secret.replaceAll(/\s*\n\s*/g, " "), ...lines] : [])]) {
     add(plain);
     for (const escaped of escapesOf(plain)) add(escaped);
     if (plain.length >= fewestInDisguise) for (const disguise of disguisesOf(plain)) add(disguise);
@@ -146,28 +158,42 @@ function formsOf(secret: string): Set<string> {
 /** As programs escape it in URLs, JSON (once or nested, by us or by Go) and XML. */
 function escapesOf(text: string): string[] {
   const inJson = (plain: string): string => JSON.stringify(plain).slice(1, -1);
-  const byGo = (json: string): string => json.replaceAll(/[<>&\u2028\u2029]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const byGo = (json: string): string =>
+    json.replaceAll(/[<>&\u2028\u2029]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
   const inUrl = encodeURIComponent(text.toWellFormed());
   const strict = inUrl.replaceAll(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
   const urls = [inUrl, strict, encodeURI(text.toWellFormed())];
   const lowerCase = urls.map((url) => url.replaceAll(/%[0-9A-F]{2}/g, (code) => code.toLowerCase()));
-  const json = [inJson(text), byGo(inJson(text)), inJson(inJson(text)), inJson(byGo(inJson(text))), text.replaceAll(/["'\\]/g, String.raw`\$&`)];
-  const xml = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
-  const quotes = [xml.replaceAll("'", '&apos;'), xml.replaceAll("'", '&#39;'), xml.replaceAll('&quot;', '&#34;').replaceAll("'", '&#39;')];
-  return [...urls, ...lowerCase, ...urls.map((url) => url.replaceAll('%20', '+')), ...json, xml, ...quotes];
+  const json = [
+    inJson(text),
+    byGo(inJson(text)),
+    inJson(inJson(text)),
+    inJson(byGo(inJson(text))),
+    text.replaceAll(/["'\\]/g, String.raw`\$&`),
+  ];
+  const xml = text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;");
+  const quotes = [
+    xml.replaceAll("'", "&apos;"),
+    xml.replaceAll("'", "&#39;"),
+    xml.replaceAll("&quot;", "&#34;").replaceAll("'", "&#39;"),
+  ];
+  return [...urls, ...lowerCase, ...urls.map((url) => url.replaceAll("%20", "+")), ...json, xml, ...quotes];
 }
 
 /**
- * In base64 (both alphabets) and in hex. Inside a longer text, such as `user:password` in basic auth, the secret's base64 depends on its
- * offset: there are three variants, each without the end characters that it shares with its neighbours.
+ * In base64 (both alphabets) and in hex. Inside a longer text, such as `user:password` in basic auth, the secret's
+ * base64 depends on its offset: there are three variants, each without the end characters that it shares with its
+ * neighbours.
  */
 function disguisesOf(text: string): string[] {
   const bytes = Buffer.from(text);
   const base64 = [0, 1, 2].map((before) => {
-    const encoded = Buffer.concat([Buffer.alloc(before), bytes]).toString('base64').replace(/=+$/, '');
+    const encoded = Buffer.concat([Buffer.alloc(before), bytes])
+      .toString("base64")
+      .replace(/=+$/, "");
     const shared = ((before + bytes.length) * 4) % 3 === 0 ? 0 : 1;
     return encoded.slice(Math.ceil((before * 4) / 3), encoded.length - shared);
   });
-  const forUrls = base64.map((encoded) => encoded.replaceAll('+', '-').replaceAll('/', '_'));
-  return [...base64, ...forUrls, bytes.toString('hex'), bytes.toString('hex').toUpperCase()];
+  const forUrls = base64.map((encoded) => encoded.replaceAll("+", "-").replaceAll("/", "_"));
+  return [...base64, ...forUrls, bytes.toString("hex"), bytes.toString("hex").toUpperCase()];
 }

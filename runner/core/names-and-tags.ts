@@ -11,11 +11,11 @@ export function matchesPatterns(tags: Tags, patterns: TagPatterns): boolean {
 }
 
 /**
- * Whether a text matches a pattern in which `*` stands for any text. Each part is searched for once, after the previous one: as a regular
- * expression, a pattern with many stars could take years.
+ * Whether a text matches a pattern in which `*` stands for any text. Each part is searched for once, after the previous
+ * one: as a regular expression, a pattern with many stars could take years.
  */
 export function matchesPattern(value: string, pattern: string): boolean {
-  const [first = '', ...parts] = pattern.split('*');
+  const [first = "", ...parts] = pattern.split("*");
   const last = parts.pop();
   if (last === undefined) return value === pattern;
   if (!value.startsWith(first)) return false;

@@ -1,9 +1,22 @@
-import { randomBytes } from 'node:crypto';
-import { closeSync, constants, existsSync, lstatSync, openSync, renameSync, rmSync, writeFileSync, type Stats } from 'node:fs';
-import { open, type FileHandle } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { randomBytes } from "node:crypto";
+import {
+  closeSync,
+  constants,
+  existsSync,
+  lstatSync,
+  openSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  type Stats,
+} from "node:fs";
+import { open, type FileHandle } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 
-/** A run's files are for their owner only, whatever the umask: pass these whenever creating a file or folder. An existing one keeps its mode. */
+/**
+ * A run's files are for their owner only, whatever the umask: pass these whenever creating a file or folder. An
+ * existing one keeps its mode.
+ */
 export const privateFile = { mode: 0o600 } as const;
 export const privateFolder = { recursive: true, mode: 0o700 } as const;
 
@@ -13,47 +26,57 @@ export const appendHere = constants.O_WRONLY | constants.O_CREAT | constants.O_A
 type Content = string | Iterable<string>;
 
 /**
- * Writes a temporary file next to the target and renames it. Readers never see a partial file, and a symlink is replaced, not followed.
+ * Writes a temporary file next to the target and renames it. Readers never see a partial file, and a symlink is
+ * replaced, not followed.
  *
  * @throws the system's error
  */
 export function replaceFile(path: string, content: Content, { mode }: { readonly mode: number } = privateFile): void {
-  const beside = join(dirname(path), `.${basename(path).slice(0, 100)}.${randomBytes(6).toString('hex')}`);
+  const beside = join(dirname(path), `.${basename(path).slice(0, 100)}.${randomBytes(6).toString("hex")}`);
   try {
-    writeInto(openSync(beside, 'wx', mode), content);
+    writeInto(openSync(beside, "wx", mode), content);
     renameSync(beside, path);
   } catch (error) {
     if (existsSync(beside)) rmSync(beside);
     // The temporary name would mean nothing to the reader.
-    if (error instanceof Error) error.message = error.message.replace(` -> '${path}'`, '').replace(beside, () => path);
+    if (error instanceof Error) error.message = error.message.replace(` -> '${path}'`, "").replace(beside, () => path);
     throw error;
   }
 }
 
 /**
- * The same for a path that the user named. What they or root put there is intentional: a pipe or device, such as `/dev/stdout`, is written to,
- * and a file keeps its mode. Other symlinks are replaced, since those from a checkout also belong to the user.
+ * The same for a path that the user named. What they or root put there is intentional: a pipe or device, such as
+ * `/dev/stdout`, is written to, and a file keeps its mode. Other symlinks are replaced, since those from a checkout
+ * also belong to the user.
  *
  * @throws the system's error
  */
-export function writeNamedFile(path: string, content: Content, { mode }: { readonly mode: number } = privateFile): void {
+export function writeNamedFile(
+  path: string,
+  content: Content,
+  { mode }: { readonly mode: number } = privateFile,
+): void {
   const found = lstatSync(path, { throwIfNoEntry: false });
-  const isMeant = found !== undefined && (!found.isSymbolicLink() || /^\/(?:dev|proc)\//.test(resolve(path))) && (!process.getuid || [0, process.getuid()].includes(found.uid));
-  if (isMeant && !found.isFile()) return writeInto(openSync(path, 'w', mode), content);
+  const isMeant =
+    found !== undefined &&
+    (!found.isSymbolicLink() || /^\/(?:dev|proc)\//.test(resolve(path))) &&
+    (!process.getuid || [0, process.getuid()].includes(found.uid));
+  if (isMeant && !found.isFile()) return writeInto(openSync(path, "w", mode), content);
   // It may have to be written twice.
-  const parts = found && typeof content !== 'string' ? [...content] : content;
+  const parts = found && typeof content !== "string" ? [...content] : content;
   try {
     replaceFile(path, parts, isMeant ? { mode: found.mode & 0o777 } : { mode });
   } catch (error) {
     // The file is bind-mounted, or in a folder that isn't writable.
-    if (!found?.isFile() || !['EBUSY', 'EACCES', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    if (!found?.isFile() || !["EBUSY", "EACCES", "EROFS"].includes((error as NodeJS.ErrnoException).code ?? ""))
+      throw error;
     writeInto(openSync(path, appendHere | constants.O_TRUNC, mode), parts);
   }
 }
 
 function writeInto(file: number, content: Content): void {
   try {
-    for (const part of typeof content === 'string' ? [content] : content) writeFileSync(file, part);
+    for (const part of typeof content === "string" ? [content] : content) writeFileSync(file, part);
   } finally {
     closeSync(file);
   }
@@ -88,17 +111,21 @@ export function readOwn(path: string): Promise<string | undefined> {
 }
 
 /** The same for any owner: undefined if it is missing, a symlink, not a regular file, or not readable. */
-export async function readPlain(path: string, isWanted = (found: Stats) => found.isFile()): Promise<string | undefined> {
+export async function readPlain(
+  path: string,
+  isWanted = (found: Stats) => found.isFile(),
+): Promise<string | undefined> {
   let file: FileHandle;
   try {
     // Don't follow a symlink, or block on a pipe without a writer.
     file = await open(path, constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0));
   } catch (error) {
-    if (['ENOENT', 'ELOOP', 'EACCES', 'EPERM', 'ENXIO'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    if (["ENOENT", "ELOOP", "EACCES", "EPERM", "ENXIO"].includes((error as NodeJS.ErrnoException).code ?? ""))
+      return undefined;
     throw error;
   }
   try {
-    return isWanted(await file.stat()) ? await file.readFile('utf8') : undefined;
+    return isWanted(await file.stat()) ? await file.readFile("utf8") : undefined;
   } finally {
     await file.close();
   }
@@ -107,8 +134,8 @@ export async function readPlain(path: string, isWanted = (found: Stats) => found
 function whyNotOurs(found: Stats): string | undefined {
   // Windows has no uids.
   if (process.getuid && found.uid !== process.getuid()) return `belongs to another user (uid ${found.uid})`;
-  if (found.isSymbolicLink()) return 'is a link, and links are not followed';
-  return found.isFile() ? undefined : 'is not a file';
+  if (found.isSymbolicLink()) return "is a link, and links are not followed";
+  return found.isFile() ? undefined : "is not a file";
 }
 
 /** The root of the branch copy made by `--env-from`, if the path is in one. */

@@ -1,28 +1,35 @@
 // Plain JavaScript: cli/main.js calls it before the compile cache is on, when TypeScript would be slow to load.
-import { lstatSync, mkdirSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, isAbsolute, join } from 'node:path';
+import { lstatSync, mkdirSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, isAbsolute, join } from "node:path";
 
 /**
  * A private folder, mode 0700, for what firedrill keeps on this machine: `runtime` for what lives only as long as the
- * processes that created it, such as locks; `cache` for what can be recreated; `state` for what must survive a reboot. It is created
- * if it is missing.
+ * processes that created it, such as locks; `cache` for what can be recreated; `state` for what must survive a reboot.
+ * It is created if it is missing.
  *
- * A folder that someone else could have planted is skipped, as is one in another user's home, which `sudo` may point to.
+ * A folder that someone else could have planted is skipped, as is one in another user's home, which `sudo` may point
+ * to.
  *
  * @param {'runtime' | 'cache' | 'state'} kind
  * @param {NodeJS.ProcessEnv} variables
  * @returns {string | undefined} undefined when there is none, as on a read-only disk
  */
 export function ownFolder(kind, variables) {
-  const { FIREDRILL_RUNTIME_DIR: named, XDG_RUNTIME_DIR: runtime, XDG_STATE_HOME: state, XDG_CACHE_HOME: cache, HOME: home } = variables;
-  if (kind !== 'runtime') {
-    const found = kind === 'cache' ? below(cache, home, '.cache') : below(state, home, '.local/state');
+  const {
+    FIREDRILL_RUNTIME_DIR: named,
+    XDG_RUNTIME_DIR: runtime,
+    XDG_STATE_HOME: state,
+    XDG_CACHE_HOME: cache,
+    HOME: home,
+  } = variables;
+  if (kind !== "runtime") {
+    const found = kind === "cache" ? below(cache, home, ".cache") : below(state, home, ".local/state");
     if (found !== undefined) return found;
   }
-  const inTemporary = join(temporaryFolder(variables), `firedrill-${process.getuid?.() ?? 'own'}`);
-  const folder = (named && own(named)) || below(runtime) || own(inTemporary) || below(state, home, '.local/state');
-  return kind === 'cache' && folder ? own(join(folder, '.cache')) : folder || undefined;
+  const inTemporary = join(temporaryFolder(variables), `firedrill-${process.getuid?.() ?? "own"}`);
+  const folder = (named && own(named)) || below(runtime) || own(inTemporary) || below(state, home, ".local/state");
+  return kind === "cache" && folder ? own(join(folder, ".cache")) : folder || undefined;
 }
 
 /**
@@ -44,7 +51,7 @@ export function temporaryFolder({ TMPDIR: named }) {
 function below(base, home, usual) {
   const parent = base && isAbsolute(base) ? base : home && usual && isAbsolute(home) ? join(home, usual) : undefined;
   if (parent === undefined) return undefined;
-  const folder = join(parent, 'firedrill');
+  const folder = join(parent, "firedrill");
   return isOwn(folder) || isSafeToMakeIn(parent) ? own(folder) : undefined;
 }
 

@@ -1,4 +1,4 @@
-import type { Target } from './target.ts';
+import type { Target } from "./target.ts";
 
 export type { Target };
 
@@ -19,7 +19,10 @@ export interface FaultPlan {
   readonly draws?: readonly Draw[];
   /** One sentence on what will be done to them, and what is expected to heal it. */
   readonly says: string;
-  /** Everything that `Fault.undo` needs, including the originals, or null for a kill. It is written to disk before the injection, so it is plain data too. */
+  /**
+   * Everything that `Fault.undo` needs, including the originals, or null for a kill. It is written to disk before the
+   * injection, so it is plain data too.
+   */
   readonly undo: UndoRecord | null;
   /** Extra time that the injection may take when it has to wait, for example for a disruption budget. */
   readonly waitsMs?: number;
@@ -31,9 +34,15 @@ export interface FaultPlan {
   readonly groups?: readonly string[];
   /** The fault's own reasons why this must not be done, such as a volume that would be deleted with its instance. */
   readonly objections: readonly string[];
-  /** Why its effect can't be observed from outside; absent if it can. `plan` says so in advance, and the verdict is only *held* if a service noticed the fault. */
+  /**
+   * Why its effect can't be observed from outside; absent if it can. `plan` says so in advance, and the verdict is only
+   * *held* if a service noticed the fault.
+   */
   readonly unobservable?: string;
-  /** The state at planning time, for `Fault.observe` to compare with. It is not part of the approval, since a PID changes with every restart. */
+  /**
+   * The state at planning time, for `Fault.observe` to compare with. It is not part of the approval, since a PID
+   * changes with every restart.
+   */
   readonly before?: Readonly<Record<string, unknown>>;
   /** How long after the injection its effect may take to show, if that is longer than usual. */
   readonly effectWithinMs?: number;

@@ -19,8 +19,8 @@ export function seedFor(seed: number, label: string): number {
 }
 
 /**
- * Mulberry32 (Tommy Ettinger, public domain): 32 bits of state, passes the usual statistical tests at this size, which is
- * ample for drawing targets.
+ * Mulberry32 (Tommy Ettinger, public domain): 32 bits of state, passes the usual statistical tests at this size, which
+ * is ample for drawing targets.
  *
  * @param seed a whole number; its low 32 bits count
  */

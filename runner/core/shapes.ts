@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import { z } from "zod";
 
 // The building blocks of the journal and report schemas.
 
@@ -19,12 +19,22 @@ export function passedOn<T>(keys: z.ZodRawShape): z.ZodType<T> {
 
 /** One kind of fact: a code, what it means, and its figures. */
 export function fact<Code extends string>(code: Code, means: string): z.ZodObject<{ code: z.ZodLiteral<Code> }>;
-export function fact<Code extends string, Figures extends z.ZodRawShape>(code: Code, means: string, figures: Figures): z.ZodObject<{ code: z.ZodLiteral<Code> } & Figures>;
+export function fact<Code extends string, Figures extends z.ZodRawShape>(
+  code: Code,
+  means: string,
+  figures: Figures,
+): z.ZodObject<{ code: z.ZodLiteral<Code> } & Figures>;
 export function fact(code: string, means: string, figures: z.ZodRawShape = {}): z.ZodObject {
   return z.object({ code: z.literal(code), ...figures }).describe(means);
 }
 
 /** @param id what the JSON Schema and the docs call them */
-export function oneOf<Facts extends readonly [z.ZodObject, ...z.ZodObject[]]>(id: string, description: string, facts: Facts): z.ZodType<z.output<Facts[number]>> {
-  return z.discriminatedUnion('code', facts).meta({ id, description }) as z.ZodType as z.ZodType<z.output<Facts[number]>>;
+export function oneOf<Facts extends readonly [z.ZodObject, ...z.ZodObject[]]>(
+  id: string,
+  description: string,
+  facts: Facts,
+): z.ZodType<z.output<Facts[number]>> {
+  return z.discriminatedUnion("code", facts).meta({ id, description }) as z.ZodType as z.ZodType<
+    z.output<Facts[number]>
+  >;
 }

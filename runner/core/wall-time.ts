@@ -12,15 +12,22 @@ const formats = new Map<string, Intl.DateTimeFormat>();
  * @param atMs UTC, milliseconds since 1970
  */
 export function wallTimeAt(timeZone: string, atMs: number): WallTime {
-  const parts = Object.fromEntries(formatOf(timeZone).formatToParts(atMs).map(({ type, value }) => [type, value]));
-  return `${parts['year']}-${parts['month']}-${parts['day']}T${parts['hour']}:${parts['minute']}`;
+  const parts = Object.fromEntries(
+    formatOf(timeZone)
+      .formatToParts(atMs)
+      .map(({ type, value }) => [type, value]),
+  );
+  return `${parts["year"]}-${parts["month"]}-${parts["day"]}T${parts["hour"]}:${parts["minute"]}`;
 }
 
 /** When a local time occurs, and how often it does on that day. */
 export interface Moment {
-  /** Its first occurrence; if it is skipped, the moment when the clocks go forward past it. UTC, milliseconds since 1970. */
+  /**
+   * Its first occurrence; if it is skipped, the moment when the clocks go forward past it. UTC, milliseconds since
+   * 1970.
+   */
   readonly atMs: number;
-  readonly comes: 'once' | 'twice' | 'never';
+  readonly comes: "once" | "twice" | "never";
 }
 
 /** When this local time occurs in a time zone. */
@@ -30,8 +37,8 @@ export function momentOf(timeZone: string, wall: WallTime): Moment {
   const offsets = [-dayMs, dayMs].map((aside) => offsetAt(timeZone, asUtcMs + aside));
   const candidates = [...new Set(offsets.map((offsetMs) => asUtcMs - offsetMs))].sort((a, b) => a - b);
   const shown = candidates.filter((atMs) => wallTimeAt(timeZone, atMs) === wall);
-  if (shown[0] !== undefined) return { atMs: shown[0], comes: shown.length > 1 ? 'twice' : 'once' };
-  return { atMs: firstPast(timeZone, wall, candidates[0]! - minuteMs, candidates.at(-1)! + minuteMs), comes: 'never' };
+  if (shown[0] !== undefined) return { atMs: shown[0], comes: shown.length > 1 ? "twice" : "once" };
+  return { atMs: firstPast(timeZone, wall, candidates[0]! - minuteMs, candidates.at(-1)! + minuteMs), comes: "never" };
 }
 
 /** How far a time zone is ahead of UTC at a given moment, in milliseconds. */
@@ -58,8 +65,14 @@ function firstPast(timeZone: string, wall: WallTime, beforeMs: number, afterMs: 
 function formatOf(timeZone: string): Intl.DateTimeFormat {
   const known = formats.get(timeZone);
   if (known) return known;
-  const format = new Intl.DateTimeFormat('en-US-u-ca-gregory-nu-latn', {
-    timeZone, year: 'numeric', month: '2-digit', day: '2-digit', hour: '2-digit', minute: '2-digit', hourCycle: 'h23',
+  const format = new Intl.DateTimeFormat("en-US-u-ca-gregory-nu-latn", {
+    timeZone,
+    year: "numeric",
+    month: "2-digit",
+    day: "2-digit",
+    hour: "2-digit",
+    minute: "2-digit",
+    hourCycle: "h23",
   });
   formats.set(timeZone, format);
   return format;

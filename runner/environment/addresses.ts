@@ -1,6 +1,6 @@
-import { pathText, type Path } from '../../scenarios/yaml-tree.ts';
-import { eachValue } from './each-value.ts';
-import type { Environment } from './environment.ts';
+import { pathText, type Path } from "../../scenarios/yaml-tree.ts";
+import { eachValue } from "./each-value.ts";
+import type { Environment } from "./environment.ts";
 
 export interface NamedAddress {
   /** Its key, such as `aws.endpoint`; `etcd.endpoints[0]` in a list. */
@@ -13,8 +13,9 @@ export interface NamedAddress {
 export function addressesIn(environment: Environment): NamedAddress[] {
   const found: NamedAddress[] = [];
   eachValue(environment, (value, path) => {
-    const key = path.findLast((one) => typeof one === 'string') ?? '';
-    if (typeof value === 'string' && /^(url|endpoints?)$/.test(key)) found.push({ key: pathText(path), path, text: value });
+    const key = path.findLast((one) => typeof one === "string") ?? "";
+    if (typeof value === "string" && /^(url|endpoints?)$/.test(key))
+      found.push({ key: pathText(path), path, text: value });
   });
   return found;
 }

@@ -1,29 +1,72 @@
-import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { delimiter, dirname, join, resolve } from 'node:path';
-import { isMapping, type Report } from '../../scenarios/parameters.ts';
-import { FileRefused, readText } from '../../scenarios/read-file.ts';
-import { pathText, type Path } from '../../scenarios/yaml-tree.ts';
-import { whyNotMaskable, type Mask } from '../core/index.ts';
-import { inCluster } from './environment.ts';
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { delimiter, dirname, join, resolve } from "node:path";
+import { isMapping, type Report } from "../../scenarios/parameters.ts";
+import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { pathText, type Path } from "../../scenarios/yaml-tree.ts";
+import { whyNotMaskable, type Mask } from "../core/index.ts";
+import { inCluster } from "./environment.ts";
 
 /** Where an environment file may get outside values from, and the mask that hides them. */
 export interface ValueSources {
   /** The environment's variables, which only the command line reads. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly mask: Mask;
-  /** Told of each secret or identity that is taken from a variable or a file: its key, and the reference as it is written. */
+  /**
+   * Told of each secret or identity that is taken from a variable or a file: its key, and the reference as it is
+   * written.
+   */
   readonly onReference?: (key: string, reference: string) => void;
 }
 
 /** Secrets: these are never shown, and may come from a variable or a file. `*` stands for a name chosen in the file. */
-const secrets = new Set(['aws.credentials.secretAccessKey', 'aws.credentials.sessionToken', 'etcd.password', 'events.nats.password', 'events.nats.token', 'events.kafka.sasl.password', 'prometheus.token', 'datadog.apiKey', 'datadog.appKey', 'notify.webhooks.*.secret', 'notify.webhooks.*.token', 'notify.slack.*.token', 'opentelemetry.headers.*']);
+const secrets = new Set([
+  "aws.credentials.secretAccessKey",
+  "aws.credentials.sessionToken",
+  "etcd.password",
+  "events.nats.password",
+  "events.nats.token",
+  "events.kafka.sasl.password",
+  "prometheus.token",
+  "datadog.apiKey",
+  "datadog.appKey",
+  "notify.webhooks.*.secret",
+  "notify.webhooks.*.token",
+  "notify.slack.*.token",
+  "opentelemetry.headers.*",
+]);
 /** Identities: shown if written literally, and may come from a variable or a file. */
-const identities = new Set(['aws.credentials.accessKeyId', 'etcd.username', 'events.nats.username', 'events.kafka.sasl.username']);
+const identities = new Set([
+  "aws.credentials.accessKeyId",
+  "etcd.username",
+  "events.nats.username",
+  "events.kafka.sasl.username",
+]);
 /** Paths, relative to the folder of the environment file; may come from a variable. */
-const paths = new Set(['etcd.tls.ca', 'etcd.tls.cert', 'etcd.tls.key', 'events.nats.tls.ca', 'events.nats.tls.cert', 'events.nats.tls.key', 'events.nats.credentials', 'events.kafka.tls.ca', 'events.kafka.tls.cert', 'events.kafka.tls.key', 'kubernetes.kubeconfig', 'kubernetes.auditLog', 'traffic.ca', 'signingKey', 'reach.ssh.config', 'lock.file', 'requireApproval.signers', 'requireApproval.folder']);
+const paths = new Set([
+  "etcd.tls.ca",
+  "etcd.tls.cert",
+  "etcd.tls.key",
+  "events.nats.tls.ca",
+  "events.nats.tls.cert",
+  "events.nats.tls.key",
+  "events.nats.credentials",
+  "events.kafka.tls.ca",
+  "events.kafka.tls.cert",
+  "events.kafka.tls.key",
+  "kubernetes.kubeconfig",
+  "kubernetes.auditLog",
+  "traffic.ca",
+  "signingKey",
+  "reach.ssh.config",
+  "lock.file",
+  "requireApproval.signers",
+  "requireApproval.folder",
+]);
 /** The approvers and the lock must not depend on the shell. */
-const pathsFromVariables = new Set([...paths].filter((path) => path !== 'lock.file' && !path.startsWith('requireApproval.')));
+const pathsFromVariables = new Set(
+  [...paths].filter((path) => path !== "lock.file" && !path.startsWith("requireApproval.")),
+);
 
 const reference = /^\$\{(env|file):([^{}]*)\}$/;
 /** A secret is one line; anything larger than this is the wrong file. */
@@ -31,7 +74,11 @@ const secretLimitBytes = 64 * 1024;
 
 /** Where a command runs, and programs that are named by a path. */
 function isPath(where: string, value: string): boolean {
-  return paths.has(where) || /^commands\.[^.]+\.folder$/.test(where) || (/^commands\.[^.]+\.\w+\[0\]$/.test(where) && value.includes('/'));
+  return (
+    paths.has(where) ||
+    /^commands\.[^.]+\.folder$/.test(where) ||
+    (/^commands\.[^.]+\.\w+\[0\]$/.test(where) && value.includes("/"))
+  );
 }
 
 /** Whether the value at this place may come from a variable or a file. `*` stands for a name chosen in the file. */
@@ -41,7 +88,9 @@ export function takesReference(place: string): boolean {
 
 /** A place with `*` for the names chosen in the file. */
 function kindOfPlace(where: string): string {
-  return where.replace(/^(notify\.(?:webhooks|slack))\.[^.]+\./, '$1.*.').replace(/^(opentelemetry\.headers)\..+$/, '$1.*');
+  return where
+    .replace(/^(notify\.(?:webhooks|slack))\.[^.]+\./, "$1.*.")
+    .replace(/^(opentelemetry\.headers)\..+$/, "$1.*");
 }
 
 /** Whether the value at this path is a secret. */
@@ -49,59 +98,81 @@ export function isSecret(path: Path): boolean {
   return secrets.has(kindOfPlace(pathText(path)));
 }
 
-/** Whether the value at or below this path may be a secret and must never be shown, even if it is one level off or its key is mistyped. */
+/**
+ * Whether the value at or below this path may be a secret and must never be shown, even if it is one level off or its
+ * key is mistyped.
+ */
 export function isSecretPlace(path: Path): boolean {
   const text = pathText(path);
-  const within = ['aws.credentials', 'opentelemetry.headers', ...secrets].some((secret) => text === secret || text.startsWith(`${secret}.`) || text.startsWith(`${secret}[`));
+  const within = ["aws.credentials", "opentelemetry.headers", ...secrets].some(
+    (secret) => text === secret || text.startsWith(`${secret}.`) || text.startsWith(`${secret}[`),
+  );
   return within || /pass|secret|token|ap[ip][\w-]*key/i.test(text);
 }
 
 /**
- * Substitutes `${env:NAME}` and `${file:path}`, and masks their values along with any literal secrets. A leading `$${` stands for a literal `${`.
- * Messages never contain the value itself.
+ * Substitutes `${env:NAME}` and `${file:path}`, and masks their values along with any literal secrets. A leading `$${`
+ * stands for a literal `${`. Messages never contain the value itself.
  *
  * @param file the environment file: paths are relative to its folder
  * @returns the environment with all values, null where one could not be resolved; paths absolute
  */
-export async function resolveValues(environment: unknown, file: string, { variables, mask, onReference }: ValueSources, report: Report): Promise<unknown> {
+export async function resolveValues(
+  environment: unknown,
+  file: string,
+  { variables, mask, onReference }: ValueSources,
+  report: Report,
+): Promise<unknown> {
   const resolveValue = async (value: unknown, path: Path): Promise<unknown> => {
     if (Array.isArray(value)) return Promise.all(value.map((item, index) => resolveValue(item, [...path, index])));
     if (isMapping(value)) {
-      const children = Object.entries(value).map(async ([key, child]) => [key, await resolveValue(child, [...path, key])] as const);
+      const children = Object.entries(value).map(
+        async ([key, child]) => [key, await resolveValue(child, [...path, key])] as const,
+      );
       return Object.fromEntries(await Promise.all(children));
     }
-    if (typeof value !== 'string') return value;
-    const found: { value: string; from?: string } | undefined = value.startsWith('${') ? await valueOf(value, path) : { value: value.startsWith('$${') ? value.slice(1) : value };
+    if (typeof value !== "string") return value;
+    const found: { value: string; from?: string } | undefined = value.startsWith("${")
+      ? await valueOf(value, path)
+      : { value: value.startsWith("$${") ? value.slice(1) : value };
     if (found === undefined) return null;
     hide(found.value, path, found.from);
     if (!isPath(pathText(path), found.value) || found.value === inCluster) return found.value;
-    return pathText(path) === 'kubernetes.kubeconfig' ? allAbsolute(found.value, file) : absolute(found.value, file);
+    return pathText(path) === "kubernetes.kubeconfig" ? allAbsolute(found.value, file) : absolute(found.value, file);
   };
 
   const valueOf = async (text: string, path: Path): Promise<{ value: string; from: string } | undefined> => {
     const where = pathText(path);
-    const [, source, name = ''] = reference.exec(text) ?? [];
-    const fail = (why: string): undefined => void report(path, 'value', `${where} ${why}`);
+    const [, source, name = ""] = reference.exec(text) ?? [];
+    const fail = (why: string): undefined => void report(path, "value", `${where} ${why}`);
     const fromFiles = takesReference(kindOfPlace(where));
-    if (source === undefined || name === '') {
-      return fail(`begins with \${; give \${env:NAME} or \${file:path} as the whole value, or begin the text with $\${ if you mean it literally`);
+    if (source === undefined || name === "") {
+      return fail(
+        `begins with \${; give \${env:NAME} or \${file:path} as the whole value, or begin the text with $\${ if you mean it literally`,
+      );
     }
-    if (!fromFiles && !(source === 'env' && pathsFromVariables.has(where))) {
-      const what = [...secrets, ...identities, ...(source === 'env' ? pathsFromVariables : [])];
-      return fail(`is ${text}; give a literal value: the identity of the platform must not depend on the shell or a file (\${${source}:…} is for ${what.join(', ')})`);
+    if (!fromFiles && !(source === "env" && pathsFromVariables.has(where))) {
+      const what = [...secrets, ...identities, ...(source === "env" ? pathsFromVariables : [])];
+      return fail(
+        `is ${text}; give a literal value: the identity of the platform must not depend on the shell or a file (\${${source}:…} is for ${what.join(", ")})`,
+      );
     }
     if (fromFiles) onReference?.(where, text);
-    if (source === 'file') return fromFile(name, fail, text);
+    if (source === "file") return fromFile(name, fail, text);
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
     if (value === undefined) return fail(`is ${text}, but the variable ${name} is not set; set it, or use another`);
-    if (value.trim() === '') return fail(`is ${text}, but the variable ${name} is empty`);
+    if (value.trim() === "") return fail(`is ${text}, but the variable ${name} is empty`);
     return { value, from: text };
   };
 
-  const fromFile = async (name: string, fail: (why: string) => undefined, text: string): Promise<{ value: string; from: string } | undefined> => {
+  const fromFile = async (
+    name: string,
+    fail: (why: string) => undefined,
+    text: string,
+  ): Promise<{ value: string; from: string } | undefined> => {
     try {
-      const value = (await readText(absolute(name, file), secretLimitBytes)).replace(/\r?\n$/, '');
-      return value.trim() === '' ? fail(`is ${text}, but that file is empty`) : { value, from: text };
+      const value = (await readText(absolute(name, file), secretLimitBytes)).replace(/\r?\n$/, "");
+      return value.trim() === "" ? fail(`is ${text}, but that file is empty`) : { value, from: text };
     } catch (error) {
       if (error instanceof FileRefused) return fail(`is ${text}, but that file ${error.message}`);
       throw error;
@@ -110,21 +181,23 @@ export async function resolveValues(environment: unknown, file: string, { variab
 
   const hide = (value: string, path: Path, from: string | undefined): void => {
     if (from === undefined && !isSecret(path)) return;
-    const why = value.trim() === '' ? undefined : whyNotMaskable(value);
-    if (why !== undefined) report(path, 'value', `${pathText(path)} ${why}`);
+    const why = value.trim() === "" ? undefined : whyNotMaskable(value);
+    if (why !== undefined) report(path, "value", `${pathText(path)} ${why}`);
     else mask.add(value, { of: pathText(path), ...(from === undefined ? {} : { shownAs: from }) });
   };
   return resolveValue(environment, []);
 }
 
-/** Resolves a path in an environment file: `~/` is the home folder, and other paths are relative to that file's folder. */
+/**
+ * Resolves a path in an environment file: `~/` is the home folder, and other paths are relative to that file's folder.
+ */
 function absolute(path: string, file: string): string {
-  return path.startsWith('~/') ? join(homedir(), path.slice(2)) : resolve(dirname(file), path);
+  return path.startsWith("~/") ? join(homedir(), path.slice(2)) : resolve(dirname(file), path);
 }
 
 /** The same for several, as `KUBECONFIG` lists them; a single file may have a colon in its name. */
 function allAbsolute(list: string, file: string): string {
   const whole = absolute(list, file);
-  const parts = list.split(delimiter).filter((part) => part !== '');
+  const parts = list.split(delimiter).filter((part) => part !== "");
   return parts.length < 2 || existsSync(whole) ? whole : parts.map((part) => absolute(part, file)).join(delimiter);
 }

@@ -1,154 +1,255 @@
-import { z } from 'zod';
-import { calendarShape } from '../../scenarios/calendar.ts';
-import { limitsSchema } from '../../scenarios/schema.ts';
-import { approvalSchema } from './approval-settings.ts';
-import { commandsSchema } from './command-settings.ts';
-import { etcdSchema } from './etcd-settings.ts';
-import { eventsSchema } from './event-settings.ts';
-import { machinesSchema, reachSchema } from './machine-settings.ts';
-import { notifySchema } from './notify-settings.ts';
-import { targetPolicyShape } from './target-policy.ts';
-import { telemetrySchema } from './telemetry-settings.ts';
-import { trafficSchema } from './traffic-settings.ts';
-import { wallsSchema } from './wall-settings.ts';
+import { z } from "zod";
+import { calendarShape } from "../../scenarios/calendar.ts";
+import { limitsSchema } from "../../scenarios/schema.ts";
+import { approvalSchema } from "./approval-settings.ts";
+import { commandsSchema } from "./command-settings.ts";
+import { etcdSchema } from "./etcd-settings.ts";
+import { eventsSchema } from "./event-settings.ts";
+import { machinesSchema, reachSchema } from "./machine-settings.ts";
+import { notifySchema } from "./notify-settings.ts";
+import { targetPolicyShape } from "./target-policy.ts";
+import { telemetrySchema } from "./telemetry-settings.ts";
+import { trafficSchema } from "./traffic-settings.ts";
+import { wallsSchema } from "./wall-settings.ts";
 
 /** In place of a kubeconfig: use the pod's service account. */
-export const inCluster = 'in-cluster';
+export const inCluster = "in-cluster";
 
 const tagPatterns = z.record(z.string(), z.string().min(1));
 
-const datadogKey = z.string().regex(/^[\w-]+$/, { error: 'give the key alone: letters, digits, - and _' });
+const datadogKey = z.string().regex(/^[\w-]+$/, { error: "give the key alone: letters, digits, - and _" });
 
 /** The environment file: which platform this is, and what firedrill may do there. */
-export const environmentSchema = z.strictObject({
-  name: z.string().min(1).describe('Your name for it; you type it to confirm a run'),
-  protected: z.boolean().default(false).describe('Refuses all drills unless you give its name: `--allow-protected <name>`'),
-  requireApproval: approvalSchema.optional().describe('Refuses a drill unless a second person has approved it with `firedrill approve`'),
-  ...calendarShape,
-  ...targetPolicyShape,
-  aws: z
-    .strictObject({
-      region: z.string().min(1).describe('The region, such as `eu-west-1`'),
-      accountId: z
-        .string()
-        .regex(/^\d{12}$/, { error: 'give the twelve digits of the account, in quotes' })
-        .describe('The twelve digits of the account, in quotes; checked before anything is touched'),
-      profile: z.string().min(1).optional().describe('An AWS CLI profile; by default the standard credential chain'),
-      endpoint: z.url().optional().describe("One address for all services, in place of AWS's own"),
-      passRoles: z
-        .array(z.string().regex(/^[\w+=,.@*/-]+$/, { error: 'give the name of a role, with its path if it has one, and not its ARN' }))
-        .min(1)
-        .optional()
-        .describe("The roles of your groups' machines, by name; `*` matches any text. `firedrill permissions` prints `iam:PassRole` for these only"),
-      policy: z
-        .strictObject({
-          vpcs: z.array(z.string().regex(/^vpc-[0-9a-f]+$/, { error: 'give the id of a VPC, such as vpc-0a1b2c3d' })).min(1).optional().describe('The VPCs whose subnets, network ACLs, interfaces and security groups drills may change'),
-          volumeTags: tagPatterns.optional().describe('The tags of the volumes that drills may detach and attach; `*` matches any text'),
-          kmsKeys: z.array(z.string().regex(/^arn:[\w-]+:kms:[\w-]+:\d{12}:key\/[\w-]+$/, { error: 'give the ARN of a key, not an alias' })).min(1).optional().describe('The ARNs of the keys that those volumes are encrypted with'),
-        })
-        .optional()
-        .describe('Narrows the IAM policy that `firedrill permissions` prints; by default it covers the whole account and region'),
-      credentials: z
-        .strictObject({
-          accessKeyId: z.string().min(1).describe('The id of the access key'),
-          secretAccessKey: z.string().min(1).describe('Its secret'),
-          sessionToken: z.string().optional().describe('The token of a temporary session'),
-        })
-        .optional()
-        .describe('An access key, instead of a profile or the credential chain'),
-    })
-    .optional()
-    .describe('How AWS is reached'),
-  etcd: etcdSchema.optional().describe('How etcd is reached'),
-  events: eventsSchema.optional().describe('How the event log is reached, and what drills may publish there'),
-  kubernetes: z
-    .strictObject({
-      kubeconfig: z.string().min(1).describe('A kubeconfig, or several as in `KUBECONFIG`; in a pod, `in-cluster` uses the service account'),
-      context: z.string().min(1).describe("The context to use; never the kubeconfig's current one, which may change at any time"),
-      clusterUid: z.string().min(1).optional().describe('The uid of the namespace `kube-system`; checked before anything is touched'),
-      auditLog: z.string().min(1).optional().describe('The audit log of the API servers: a file, or a folder with one per server; for the `audit-trail` probe'),
-      namespaces: z.array(z.string().min(1)).optional().describe('Where drills may hit pods; by default everywhere'),
-    })
-    .optional()
-    .describe('How Kubernetes is reached'),
-  machines: machinesSchema.optional().describe('Machines that neither AWS nor Kubernetes lists'),
-  reach: reachSchema.optional().describe('How faults get onto machines: those above, and those that AWS lists'),
-  commands: commandsSchema.optional().describe('The commands that the `command` fault may run on this machine, by name. They are recorded in journals, so keep secrets out of them'),
-  roles: z.record(z.string(), tagPatterns).default({}).describe('What `select: { role: … }` means here: for each role the tags of its instances and groups; `*` matches any text'),
-  walls: wallsSchema.optional().describe('What must stay separated whatever a drill breaks: every run watches it, and a connection that gets through is a breach, as with the `separated` probe'),
-  dns: z
-    .strictObject({ server: z.string().min(1).describe('Its address') })
-    .optional()
-    .describe("The resolver that the platform's machines use; by default this machine's"),
-  prometheus: z
-    .strictObject({
-      url: z.url({ protocol: /^https?$/ }).describe('Its address, without `/api/v1`'),
-      token: z
-        .string()
-        .regex(/^[\w.~+/-]+=*$/, { error: 'give a bearer token: letters, digits and -._~+/, optionally followed by =' })
-        .optional()
-        .describe('A bearer token'),
-    })
-    .optional()
-    .describe('The server that `prometheus` probes query'),
-  datadog: z
-    .strictObject({
-      url: z.url({ protocol: /^https?$/ }).describe('The API of your Datadog site, such as `https://api.datadoghq.eu`'),
-      apiKey: datadogKey.describe('An API key'),
-      appKey: datadogKey.describe('An application key with the scopes `monitors_read` and `timeseries_query`'),
-    })
-    .optional()
-    .describe('The Datadog organization that `datadog` probes query'),
-  reportUrl: z.url({ protocol: /^https?$/ }).optional().describe('Where others can read the folder of runs; messages and summaries then link to `<reportUrl>/<run>/report.html`'),
-  notify: notifySchema.optional().describe('Who is notified when a run starts, is aborted, or is judged; by default nobody'),
-  opentelemetry: telemetrySchema.optional().describe('Where each run is sent as a trace and metrics; by default the standard OpenTelemetry variables decide'),
-  traffic: trafficSchema.optional().describe('Where drills may send HTTP requests, and how many; by default nowhere'),
-  limits: limitsSchema
-    .omit({ bystanders: true, namespaces: true })
-    .extend({ quorumLoss: z.literal('never', { error: 'give never, or leave it out' }).optional().describe('`never` forbids every drill that says `limits.quorumLoss: expected`') })
-    .default({})
-    .describe('The largest blast radius allowed here; a drill can only tighten these limits'),
-  maxFaultMinutes: z.number().positive().optional().describe('How long a fault that has an undo may last; a drill that asks for longer is refused'),
-  watchdog: z
-    .strictObject({
-      job: z
-        .strictObject({
-          namespace: z.string().min(1).describe('The namespace of the Job'),
-          image: z.string().min(1).describe('A firedrill image'),
-          serviceAccount: z.string().min(1).describe('A service account with the permissions to undo the faults, and for Leases and Secrets in this namespace'),
-        })
-        .describe('A Job in this cluster. It needs `lock.lease`, which tells it that the run is alive'),
-    })
-    .optional()
-    .describe('Where the watchdog runs; by default in a separate process on this machine'),
-  signingKey: z
-    .string()
-    .min(1)
-    .optional()
-    .describe('An SSH key for signing finished journals: a private key without a passphrase, or a public key whose private key is in `ssh-agent`'),
-  lock: z
-    .strictObject({
-      file: z.string().min(1).optional().describe('A file, such as one on a disk that all machines share'),
-      lease: z
-        .strictObject({ namespace: z.string().min(1).describe('Its namespace'), name: z.string().min(1).default('firedrill').describe('Its name') })
-        .optional()
-        .describe('A Lease in this cluster'),
-    })
-    .refine(({ file, lease }) => (file === undefined) !== (lease === undefined), { error: 'give either file or lease' })
-    .optional()
-    .describe("What keeps a second run out: `file` or `lease`; by default a file on this machine"),
-  // The start time (field 22 of /proc/<pid>/stat) distinguishes this process from a later one with the same pid.
-  enter: z
-    .strictObject({ pid: z.int().min(1).describe('The process id'), startTime: z.int().min(0).describe('When it started') })
-    .optional()
-    .describe('Written by the lab: its addresses exist only inside the namespaces of this process'),
-}).refine(({ timeZone, windows, blackouts }) => timeZone !== undefined || (!windows && !blackouts), {
-  path: ['timeZone'],
-  error: 'windows and blackouts need it: give the name of a time zone, such as Europe/Berlin or UTC',
-}).refine(({ kubernetes, optIn, deny }) => kubernetes !== undefined || (!optIn?.labels && !deny?.labels && !deny?.namespaces), {
-  path: ['kubernetes'],
-  error: 'labels and namespaces in optIn and deny refer to Kubernetes: give its kubeconfig and context',
-});
+export const environmentSchema = z
+  .strictObject({
+    name: z.string().min(1).describe("Your name for it; you type it to confirm a run"),
+    protected: z
+      .boolean()
+      .default(false)
+      .describe("Refuses all drills unless you give its name: `--allow-protected <name>`"),
+    requireApproval: approvalSchema
+      .optional()
+      .describe("Refuses a drill unless a second person has approved it with `firedrill approve`"),
+    ...calendarShape,
+    ...targetPolicyShape,
+    aws: z
+      .strictObject({
+        region: z.string().min(1).describe("The region, such as `eu-west-1`"),
+        accountId: z
+          .string()
+          .regex(/^\d{12}$/, { error: "give the twelve digits of the account, in quotes" })
+          .describe("The twelve digits of the account, in quotes; checked before anything is touched"),
+        profile: z.string().min(1).optional().describe("An AWS CLI profile; by default the standard credential chain"),
+        endpoint: z.url().optional().describe("One address for all services, in place of AWS's own"),
+        passRoles: z
+          .array(
+            z.string().regex(/^[\w+=,.@*/-]+$/, {
+              error: "give the name of a role, with its path if it has one, and not its ARN",
+            }),
+          )
+          .min(1)
+          .optional()
+          .describe(
+            "The roles of your groups' machines, by name; `*` matches any text. `firedrill permissions` prints `iam:PassRole` for these only",
+          ),
+        policy: z
+          .strictObject({
+            vpcs: z
+              .array(z.string().regex(/^vpc-[0-9a-f]+$/, { error: "give the id of a VPC, such as vpc-0a1b2c3d" }))
+              .min(1)
+              .optional()
+              .describe("The VPCs whose subnets, network ACLs, interfaces and security groups drills may change"),
+            volumeTags: tagPatterns
+              .optional()
+              .describe("The tags of the volumes that drills may detach and attach; `*` matches any text"),
+            kmsKeys: z
+              .array(
+                z.string().regex(/^arn:[\w-]+:kms:[\w-]+:\d{12}:key\/[\w-]+$/, {
+                  error: "give the ARN of a key, not an alias",
+                }),
+              )
+              .min(1)
+              .optional()
+              .describe("The ARNs of the keys that those volumes are encrypted with"),
+          })
+          .optional()
+          .describe(
+            "Narrows the IAM policy that `firedrill permissions` prints; by default it covers the whole account and region",
+          ),
+        credentials: z
+          .strictObject({
+            accessKeyId: z.string().min(1).describe("The id of the access key"),
+            secretAccessKey: z.string().min(1).describe("Its secret"),
+            sessionToken: z.string().optional().describe("The token of a temporary session"),
+          })
+          .optional()
+          .describe("An access key, instead of a profile or the credential chain"),
+      })
+      .optional()
+      .describe("How AWS is reached"),
+    etcd: etcdSchema.optional().describe("How etcd is reached"),
+    events: eventsSchema.optional().describe("How the event log is reached, and what drills may publish there"),
+    kubernetes: z
+      .strictObject({
+        kubeconfig: z
+          .string()
+          .min(1)
+          .describe("A kubeconfig, or several as in `KUBECONFIG`; in a pod, `in-cluster` uses the service account"),
+        context: z
+          .string()
+          .min(1)
+          .describe("The context to use; never the kubeconfig's current one, which may change at any time"),
+        clusterUid: z
+          .string()
+          .min(1)
+          .optional()
+          .describe("The uid of the namespace `kube-system`; checked before anything is touched"),
+        auditLog: z
+          .string()
+          .min(1)
+          .optional()
+          .describe(
+            "The audit log of the API servers: a file, or a folder with one per server; for the `audit-trail` probe",
+          ),
+        namespaces: z.array(z.string().min(1)).optional().describe("Where drills may hit pods; by default everywhere"),
+      })
+      .optional()
+      .describe("How Kubernetes is reached"),
+    machines: machinesSchema.optional().describe("Machines that neither AWS nor Kubernetes lists"),
+    reach: reachSchema.optional().describe("How faults get onto machines: those above, and those that AWS lists"),
+    commands: commandsSchema
+      .optional()
+      .describe(
+        "The commands that the `command` fault may run on this machine, by name. They are recorded in journals, so keep secrets out of them",
+      ),
+    roles: z
+      .record(z.string(), tagPatterns)
+      .default({})
+      .describe(
+        "What `select: { role: … }` means here: for each role the tags of its instances and groups; `*` matches any text",
+      ),
+    walls: wallsSchema
+      .optional()
+      .describe(
+        "What must stay separated whatever a drill breaks: every run watches it, and a connection that gets through is a breach, as with the `separated` probe",
+      ),
+    dns: z
+      .strictObject({ server: z.string().min(1).describe("Its address") })
+      .optional()
+      .describe("The resolver that the platform's machines use; by default this machine's"),
+    prometheus: z
+      .strictObject({
+        url: z.url({ protocol: /^https?$/ }).describe("Its address, without `/api/v1`"),
+        token: z
+          .string()
+          .regex(/^[\w.~+/-]+=*$/, {
+            error: "give a bearer token: letters, digits and -._~+/, optionally followed by =",
+          })
+          .optional()
+          .describe("A bearer token"),
+      })
+      .optional()
+      .describe("The server that `prometheus` probes query"),
+    datadog: z
+      .strictObject({
+        url: z
+          .url({ protocol: /^https?$/ })
+          .describe("The API of your Datadog site, such as `https://api.datadoghq.eu`"),
+        apiKey: datadogKey.describe("An API key"),
+        appKey: datadogKey.describe("An application key with the scopes `monitors_read` and `timeseries_query`"),
+      })
+      .optional()
+      .describe("The Datadog organization that `datadog` probes query"),
+    reportUrl: z
+      .url({ protocol: /^https?$/ })
+      .optional()
+      .describe(
+        "Where others can read the folder of runs; messages and summaries then link to `<reportUrl>/<run>/report.html`",
+      ),
+    notify: notifySchema
+      .optional()
+      .describe("Who is notified when a run starts, is aborted, or is judged; by default nobody"),
+    opentelemetry: telemetrySchema
+      .optional()
+      .describe(
+        "Where each run is sent as a trace and metrics; by default the standard OpenTelemetry variables decide",
+      ),
+    traffic: trafficSchema.optional().describe("Where drills may send HTTP requests, and how many; by default nowhere"),
+    limits: limitsSchema
+      .omit({ bystanders: true, namespaces: true })
+      .extend({
+        quorumLoss: z
+          .literal("never", { error: "give never, or leave it out" })
+          .optional()
+          .describe("`never` forbids every drill that says `limits.quorumLoss: expected`"),
+      })
+      .default({})
+      .describe("The largest blast radius allowed here; a drill can only tighten these limits"),
+    maxFaultMinutes: z
+      .number()
+      .positive()
+      .optional()
+      .describe("How long a fault that has an undo may last; a drill that asks for longer is refused"),
+    watchdog: z
+      .strictObject({
+        job: z
+          .strictObject({
+            namespace: z.string().min(1).describe("The namespace of the Job"),
+            image: z.string().min(1).describe("A firedrill image"),
+            serviceAccount: z
+              .string()
+              .min(1)
+              .describe(
+                "A service account with the permissions to undo the faults, and for Leases and Secrets in this namespace",
+              ),
+          })
+          .describe("A Job in this cluster. It needs `lock.lease`, which tells it that the run is alive"),
+      })
+      .optional()
+      .describe("Where the watchdog runs; by default in a separate process on this machine"),
+    signingKey: z
+      .string()
+      .min(1)
+      .optional()
+      .describe(
+        "An SSH key for signing finished journals: a private key without a passphrase, or a public key whose private key is in `ssh-agent`",
+      ),
+    lock: z
+      .strictObject({
+        file: z.string().min(1).optional().describe("A file, such as one on a disk that all machines share"),
+        lease: z
+          .strictObject({
+            namespace: z.string().min(1).describe("Its namespace"),
+            name: z.string().min(1).default("firedrill").describe("Its name"),
+          })
+          .optional()
+          .describe("A Lease in this cluster"),
+      })
+      .refine(({ file, lease }) => (file === undefined) !== (lease === undefined), {
+        error: "give either file or lease",
+      })
+      .optional()
+      .describe("What keeps a second run out: `file` or `lease`; by default a file on this machine"),
+    // The start time (field 22 of /proc/<pid>/stat) distinguishes this process from a later one with the same pid.
+    enter: z
+      .strictObject({
+        pid: z.int().min(1).describe("The process id"),
+        startTime: z.int().min(0).describe("When it started"),
+      })
+      .optional()
+      .describe("Written by the lab: its addresses exist only inside the namespaces of this process"),
+  })
+  .refine(({ timeZone, windows, blackouts }) => timeZone !== undefined || (!windows && !blackouts), {
+    path: ["timeZone"],
+    error: "windows and blackouts need it: give the name of a time zone, such as Europe/Berlin or UTC",
+  })
+  .refine(
+    ({ kubernetes, optIn, deny }) => kubernetes !== undefined || (!optIn?.labels && !deny?.labels && !deny?.namespaces),
+    {
+      path: ["kubernetes"],
+      error: "labels and namespaces in optIn and deny refer to Kubernetes: give its kubeconfig and context",
+    },
+  );
 
 export type Environment = z.output<typeof environmentSchema>;
 

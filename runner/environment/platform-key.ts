@@ -1,22 +1,22 @@
-import { createHash } from 'node:crypto';
-import type { Environment } from './environment.ts';
+import { createHash } from "node:crypto";
+import type { Environment } from "./environment.ts";
 
 /** The values that identify a platform, each with its display name. */
 function identityOf({ name, aws, etcd, kubernetes, enter }: Environment): [what: string, value: unknown][] {
   return [
-    ['name', name],
-    ['aws.accountId', aws?.accountId],
-    ['aws.endpoint', aws?.endpoint],
-    ['etcd.clusterId', etcd?.clusterId],
-    ['enter', enter],
-    ...(kubernetes ? [['kubernetes', kubernetes.clusterUid ?? kubernetes.context] as [string, unknown]] : []),
+    ["name", name],
+    ["aws.accountId", aws?.accountId],
+    ["aws.endpoint", aws?.endpoint],
+    ["etcd.clusterId", etcd?.clusterId],
+    ["enter", enter],
+    ...(kubernetes ? [["kubernetes", kubernetes.clusterUid ?? kubernetes.context] as [string, unknown]] : []),
   ];
 }
 
 /** The same for the same platform, whichever file describes it. */
 export function platformKey(environment: Environment): string {
   const platform = JSON.stringify(identityOf(environment).map(([, value]) => value));
-  return createHash('sha256').update(platform).digest('hex').slice(0, 16);
+  return createHash("sha256").update(platform).digest("hex").slice(0, 16);
 }
 
 /** How two platforms differ, in words: `etcd.clusterId is cafe, not beef`; undefined if they are the same. */
@@ -24,6 +24,7 @@ export function differenceOf(environment: Environment, other: Environment): stri
   const others = new Map(identityOf(other));
   const own = identityOf(environment);
   const [what, value] = own.find(([key, one]) => JSON.stringify(one) !== JSON.stringify(others.get(key))) ?? [];
-  if (what !== undefined) return `${what} is ${JSON.stringify(value) ?? 'not named'}, not ${JSON.stringify(others.get(what)) ?? 'left out'}`;
-  return own.length === others.size ? undefined : 'only one of them names Kubernetes';
+  if (what !== undefined)
+    return `${what} is ${JSON.stringify(value) ?? "not named"}, not ${JSON.stringify(others.get(what)) ?? "left out"}`;
+  return own.length === others.size ? undefined : "only one of them names Kubernetes";
 }

@@ -1,7 +1,7 @@
-import { realClock, type Mask } from '../core/index.ts';
-import { openJournal, type Entry, type Journal } from '../journal/index.ts';
-import type { World } from '../platform/index.ts';
-import { copyTo, startWatchdog, startWatchdogJob } from '../recovery/index.ts';
+import { realClock, type Mask } from "../core/index.ts";
+import { openJournal, type Entry, type Journal } from "../journal/index.ts";
+import type { World } from "../platform/index.ts";
+import { copyTo, startWatchdog, startWatchdogJob } from "../recovery/index.ts";
 
 export interface ArmInput {
   readonly world: World;
@@ -30,7 +30,8 @@ export interface Armed {
 }
 
 /**
- * Opens the journal of a run, and starts its watchdog: as a Job where the environment says so, else as a process beside this one.
+ * Opens the journal of a run, and starts its watchdog: as a Job where the environment says so, else as a process beside
+ * this one.
  *
  * @throws ExpectedError if either fails: no fault may be injected then
  */
@@ -41,10 +42,15 @@ export async function arm({ world, mask, run, folder, watchdog, nodesHit, onEntr
     const copying = copyTo(watching.records);
     const tell = (entry: Entry): void => [onEntry, copying.onEntry].forEach((listen) => listen(entry));
     const journal = await openJournal({ folder, clock: realClock, mask, onEntry: tell });
-    return { journal: copying.committing(journal), lost: watching.lost, end: () => watching.end(), leave: () => watching.leave() };
+    return {
+      journal: copying.committing(journal),
+      lost: watching.lost,
+      end: () => watching.end(),
+      leave: () => watching.leave(),
+    };
   }
   const journal = await openJournal({ folder, clock: realClock, mask, onEntry });
   if (!watchdog) return { journal, lost: new AbortController().signal, end: async () => {}, leave: () => {} };
-  const watched = startWatchdog(watchdog, folder, (text) => journal.append('note', { text }));
+  const watched = startWatchdog(watchdog, folder, (text) => journal.append("note", { text }));
   return { journal, lost: watched.lost, end: async () => watched.end(), leave: () => watched.leave() };
 }

@@ -1,8 +1,20 @@
-import { networkInterfaces } from 'node:os';
-import { messageOf, type AskedTarget, type Clock, type Moment, type PodAnswer, type PodAnswers, type PodQuestion, type Target, type WatchedNode, type WatchedPod, type WayToPods } from '../core/index.ts';
-import type { EntryBodies, RunNote } from '../journal/index.ts';
-import { podsAtRisk, workloadKey } from '../kinds/index.ts';
-import type { PodsClient, PodSays } from '../platform/index.ts';
+import { networkInterfaces } from "node:os";
+import {
+  messageOf,
+  type AskedTarget,
+  type Clock,
+  type Moment,
+  type PodAnswer,
+  type PodAnswers,
+  type PodQuestion,
+  type Target,
+  type WatchedNode,
+  type WatchedPod,
+  type WayToPods,
+} from "../core/index.ts";
+import type { EntryBodies, RunNote } from "../journal/index.ts";
+import { podsAtRisk, workloadKey } from "../kinds/index.ts";
+import type { PodsClient, PodSays } from "../platform/index.ts";
 
 /** Shortest intervals between requests, to one pod and to all of them together; milliseconds. */
 const everyMs = 1_000;
@@ -25,7 +37,7 @@ export interface AskingInput {
 }
 
 /** A target of a load balancer is in no namespace. */
-type Known = Pick<WatchedPod, 'uid' | 'namespace' | 'name' | 'workload' | 'node' | 'question'>;
+type Known = Pick<WatchedPod, "uid" | "namespace" | "name" | "workload" | "node" | "question">;
 type Askable = Known & { readonly address: string; readonly question: PodQuestion };
 
 interface Asked {
@@ -68,14 +80,17 @@ export class PodAsker implements PodAnswers {
     this.#input = input;
   }
 
-  ask: PodAnswers['ask'] = (probe, pods, isMeant) => {
+  ask: PodAnswers["ask"] = (probe, pods, isMeant) => {
     const isAtRisk = podsAtRisk(this.#input.planned, this.#input.nodes, pods.items.values());
     const consider = (pod: WatchedPod): void => {
       if (isAskable(pod) && isMeant(pod) && isAtRisk(pod) && !this.#dropped.has(pod.uid)) this.#add(pod, probe);
       else this.#leave(pod.uid, probe);
     };
     for (const pod of pods.items.values()) consider(pod);
-    this.#probes.push({ probe, pods: () => [...pods.items.values()].filter((pod) => pod.ready && isMeant(pod) && isAtRisk(pod)) });
+    this.#probes.push({
+      probe,
+      pods: () => [...pods.items.values()].filter((pod) => pod.ready && isMeant(pod) && isAtRisk(pod)),
+    });
     this.#ends.push(
       pods.onChange(({ before, after, notYetMs }) => {
         if (!after) {
@@ -88,10 +103,12 @@ export class PodAsker implements PodAnswers {
     );
   };
 
-  askTargets: PodAnswers['askTargets'] = (probe, targets) => {
+  askTargets: PodAnswers["askTargets"] = (probe, targets) => {
     const before = this.#targets.get(probe);
     const groups = before?.groups ?? groupsAtRisk(this.#input.planned, targets);
-    const now = targets.flatMap(({ machine: _machine, ...target }) => (groups.has(target.workload) ? [{ ...target, namespace: '', node: undefined }] : []));
+    const now = targets.flatMap(({ machine: _machine, ...target }) =>
+      groups.has(target.workload) ? [{ ...target, namespace: "", node: undefined }] : [],
+    );
     this.#targets.set(probe, { groups, now });
     if (!before) this.#probes.push({ probe, pods: () => this.#targets.get(probe)!.now });
     const uids = new Set(now.map(({ uid }) => uid));
@@ -115,11 +132,16 @@ export class PodAsker implements PodAnswers {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Ends the baseline: a pod that stops answering from now on is down. Records, for each probe, which pods can be asked and which can't. */
-  begin(): EntryBodies['asked'][] {
+  /**
+   * Ends the baseline: a pod that stops answering from now on is down. Records, for each probe, which pods can be asked
+   * and which can't.
+   */
+  begin(): EntryBodies["asked"][] {
     this.#hasBegun = true;
     return this.#probes.map(({ probe, pods }) => {
-      const groups = [...Map.groupBy(pods(), (pod) => `${workloadKey(pod)} ${this.#answers.has(pod.uid)}`).values()].map(([pod, ...others]) => {
+      const groups = [
+        ...Map.groupBy(pods(), (pod) => `${workloadKey(pod)} ${this.#answers.has(pod.uid)}`).values(),
+      ].map(([pod, ...others]) => {
         const { namespace, workload = `pod/${pod!.name}`, question, uid } = pod!;
         const way = this.#answers.has(uid) ? this.#ways.get(workloadKey(pod!)) : undefined;
         return { namespace, workload, pods: 1 + others.length, ...(question && { question }), ...(way && { way }) };
@@ -166,7 +188,11 @@ export class PodAsker implements PodAnswers {
   #arm(): void {
     this.#takeBack();
     const [first] = this.#queue.values();
-    if (first) this.#takeBack = this.#input.clock.schedule(Math.max(this.#lastMs + spacingMs, this.#urgent.size > 0 ? 0 : first.dueMs), () => this.#next());
+    if (first)
+      this.#takeBack = this.#input.clock.schedule(
+        Math.max(this.#lastMs + spacingMs, this.#urgent.size > 0 ? 0 : first.dueMs),
+        () => this.#next(),
+      );
   }
 
   #next(): void {
@@ -176,7 +202,9 @@ export class PodAsker implements PodAnswers {
     this.#queue.delete(uid);
     if (one) {
       this.#lastMs = this.#input.clock.now();
-      this.#put(one, this.#lastMs).catch((error: unknown) => this.#input.note({ code: 'not-watched', what: 'pod', name: one.pod.name, why: messageOf(error) }));
+      this.#put(one, this.#lastMs).catch((error: unknown) =>
+        this.#input.note({ code: "not-watched", what: "pod", name: one.pod.name, why: messageOf(error) }),
+      );
     }
     this.#arm();
   }
@@ -184,22 +212,22 @@ export class PodAsker implements PodAnswers {
   async #put(one: Asked, startMs: number): Promise<void> {
     const { pod } = one;
     const known = this.#ways.get(workloadKey(pod));
-    let way = known ?? 'direct';
+    let way = known ?? "direct";
     let says = await this.#said(pod, way);
-    if (known === undefined && says !== 'answers' && pod.namespace !== '' && (await this.#hasProxy(pod.namespace))) {
-      way = 'proxy';
+    if (known === undefined && says !== "answers" && pod.namespace !== "" && (await this.#hasProxy(pod.namespace))) {
+      way = "proxy";
       says = await this.#said(pod, way);
     }
     if (this.#asked.get(pod.uid) !== one) return;
     one.dueMs = startMs + everyMs;
     this.#queue.set(pod.uid, one);
-    if (says === 'answers') this.#answered(one, startMs, way);
-    else if (says === 'silent') this.#failed(one, startMs);
+    if (says === "answers") this.#answered(one, startMs, way);
+    else if (says === "silent") this.#failed(one, startMs);
     this.#arm();
   }
 
   #said(pod: Askable, way: WayToPods): Promise<PodSays> {
-    return this.#input.client.ask(pod, way).catch(() => 'unsure');
+    return this.#input.client.ask(pod, way).catch(() => "unsure");
   }
 
   #hasProxy(namespace: string): Promise<boolean> {
@@ -215,7 +243,13 @@ export class PodAsker implements PodAnswers {
     Object.assign(one, { goodMs: askedMs, failures: 0 });
     const isNear = this.#isNear(one.pod, way);
     const restartedMs = this.#restartedMs.get(uid);
-    this.#answers.set(uid, { askedMs, answers: true, isProof: question.http !== undefined && !isNear, isNear, ...(restartedMs !== undefined && { restartedMs }) });
+    this.#answers.set(uid, {
+      askedMs,
+      answers: true,
+      isProof: question.http !== undefined && !isNear,
+      isNear,
+      ...(restartedMs !== undefined && { restartedMs }),
+    });
     this.#tell(uid, before?.answers === false ? before.askedMs : askedMs);
   }
 
@@ -235,15 +269,25 @@ export class PodAsker implements PodAnswers {
   }
 
   #tell(uid: string, notYetMs: number, sureMs?: number): void {
-    for (const listener of this.#listeners) listener({ uid, notYetMs, seenMs: this.#input.clock.now(), live: true, ...(sureMs === undefined ? {} : { sureMs }) });
+    for (const listener of this.#listeners)
+      listener({
+        uid,
+        notYetMs,
+        seenMs: this.#input.clock.now(),
+        live: true,
+        ...(sureMs === undefined ? {} : { sureMs }),
+      });
   }
 
   /** A pod's own node can reach it despite any policy; where the API server runs is unknown. */
   #isNear({ node, address: own }: Askable, way: WayToPods): boolean {
     const { nodes, ownNode } = this.#input;
     const its = nodes.find(({ name }) => name === node);
-    if (way === 'proxy') return !its || nodes.length === 1 || 'node-role.kubernetes.io/control-plane' in its.labels;
-    return (node !== undefined && node === ownNode) || Object.values(networkInterfaces()).some((ours) => ours?.some(({ address }) => address === (its?.address ?? own)));
+    if (way === "proxy") return !its || nodes.length === 1 || "node-role.kubernetes.io/control-plane" in its.labels;
+    return (
+      (node !== undefined && node === ownNode) ||
+      Object.values(networkInterfaces()).some((ours) => ours?.some(({ address }) => address === (its?.address ?? own)))
+    );
   }
 }
 
@@ -254,6 +298,6 @@ function isAskable(pod: WatchedPod): pod is WatchedPod & Askable {
 /** The groups with a target that the drill means to hit; all, where none is known to have one. */
 function groupsAtRisk(planned: readonly Target[], targets: readonly AskedTarget[]): ReadonlySet<string> {
   const hit = new Set(planned.flatMap(({ id, machine = id, addresses = [] }) => [machine, ...addresses]));
-  const atRisk = targets.filter(({ machine = '', address }) => hit.has(machine) || hit.has(address));
+  const atRisk = targets.filter(({ machine = "", address }) => hit.has(machine) || hit.has(address));
   return new Set((atRisk.length > 0 ? atRisk : targets).map(({ workload }) => workload));
 }

@@ -1,5 +1,5 @@
-import { messageOf, timedOut, type Answer, type Clock } from '../core/index.ts';
-import type { ProbeStream } from '../kinds/index.ts';
+import { messageOf, timedOut, type Answer, type Clock } from "../core/index.ts";
+import type { ProbeStream } from "../kinds/index.ts";
 
 export interface StreamOptions {
   readonly stream: ProbeStream;
@@ -26,7 +26,7 @@ interface Question {
   readonly startMs: number;
   readonly controller: AbortController;
   /** What is known about it before the answer arrives. */
-  told: Answer['detail'];
+  told: Answer["detail"];
   /** False when the harness was late for the deadline, until the answer had its chance to be read. */
   overdue: boolean;
   /** The harness noticed its deadline so late that it can't say whether it would have heard an answer in time. */
@@ -35,7 +35,7 @@ interface Question {
 
 /** A deadline that is noticed later than this was missed by the harness, so that an answer may lie unread. */
 const lateDeadlineMs = 5;
-const stalled = { value: 'unknown', why: 'firedrill stalled while it waited' } as const satisfies Answer;
+const stalled = { value: "unknown", why: "firedrill stalled while it waited" } as const satisfies Answer;
 const maxReasonLength = 120;
 
 /**
@@ -43,12 +43,12 @@ const maxReasonLength = 120;
  * question. A question that was not answered by its deadline is bad, whether or not it heeds its signal, or unknown
  * where the stream is indirect.
  *
- * The number under way is bounded by what the deadline allows anyway; should it be reached, questions are unknown. Those
- * that fell due while the process stalled are not made up for: that stretch is reported as blind.
+ * The number under way is bounded by what the deadline allows anyway; should it be reached, questions are unknown.
+ * Those that fell due while the process stalled are not made up for: that stretch is reported as blind.
  */
 export function startStream(options: StreamOptions): RunningStream {
   const { stream, everyMs, timeoutMs, clock, record } = options;
-  const noAnswer: Answer = { value: stream.indirect ? 'unknown' : 'bad', why: timedOut(timeoutMs) };
+  const noAnswer: Answer = { value: stream.indirect ? "unknown" : "bad", why: timedOut(timeoutMs) };
   const { mostInFlight = Math.ceil(timeoutMs / everyMs) + 8 } = options;
   // In the order of asking, which is that of the deadlines too: one timer, for the first of them, serves all.
   const inFlight = new Set<Question>();
@@ -75,7 +75,10 @@ export function startStream(options: StreamOptions): RunningStream {
     const missed = Math.max(0, Math.floor((nowMs - dueMs) / everyMs));
     if (missed > 0) {
       options.blind(dueMs, nowMs);
-      stalledSpans = [...stalledSpans.filter(({ toMs }) => toMs > nowMs - 2 * timeoutMs), { fromMs: dueMs, toMs: nowMs }];
+      stalledSpans = [
+        ...stalledSpans.filter(({ toMs }) => toMs > nowMs - 2 * timeoutMs),
+        { fromMs: dueMs, toMs: nowMs },
+      ];
     }
     tick += missed + 1;
     takeBackTick = clock.schedule(options.startAtMs + tick * everyMs, onTick);
@@ -85,16 +88,18 @@ export function startStream(options: StreamOptions): RunningStream {
   function ask(): void {
     if (inFlight.size >= mostInFlight) {
       const nowMs = clock.now();
-      record(nowMs, nowMs, { value: 'unknown', why: 'too many questions in flight' });
+      record(nowMs, nowMs, { value: "unknown", why: "too many questions in flight" });
       return;
     }
     const controller = new AbortController();
     const question: Question = { startMs: clock.now(), controller, told: undefined, overdue: false, unheard: false };
     inFlight.add(question);
     takeBackDeadline ??= clock.schedule(question.startMs + timeoutMs, onDeadline);
-    const onThrow = (thrown: unknown) => settle(question, { value: 'bad', why: reasonOf(thrown) });
+    const onThrow = (thrown: unknown) => settle(question, { value: "bad", why: reasonOf(thrown) });
     try {
-      stream.ask(controller.signal, (detail) => (question.told = detail)).then((answer) => settle(question, answer), onThrow);
+      stream
+        .ask(controller.signal, (detail) => (question.told = detail))
+        .then((answer) => settle(question, answer), onThrow);
     } catch (thrown) {
       onThrow(thrown);
     }
@@ -111,7 +116,10 @@ export function startStream(options: StreamOptions): RunningStream {
     const isUnread = startMs < unseen.toMs && endMs <= readByMs;
     if (!told && !isUnread) return record(startMs, endMs, answer);
     const detail = { ...told, ...answer.detail };
-    record(startMs, endMs, { ...answer, detail: isUnread ? { ...detail, unreadMs: Math.ceil(endMs - unseen.fromMs) } : detail });
+    record(startMs, endMs, {
+      ...answer,
+      detail: isUnread ? { ...detail, unreadMs: Math.ceil(endMs - unseen.fromMs) } : detail,
+    });
   }
 
   function onDeadline(): void {
@@ -134,7 +142,10 @@ export function startStream(options: StreamOptions): RunningStream {
 
   /** How long the harness stalled during a question: if it was most of the time, the question wasn't a fair one. */
   function stalledMs(startMs: number, deadlineMs: number): number {
-    return stalledSpans.reduce((sum, { fromMs, toMs }) => sum + Math.max(0, Math.min(toMs, deadlineMs) - Math.max(fromMs, startMs)), 0);
+    return stalledSpans.reduce(
+      (sum, { fromMs, toMs }) => sum + Math.max(0, Math.min(toMs, deadlineMs) - Math.max(fromMs, startMs)),
+      0,
+    );
   }
 
   function armDeadline(nowMs: number): void {
@@ -154,8 +165,8 @@ export function startStream(options: StreamOptions): RunningStream {
       takeBackDeadline?.();
       for (const question of inFlight) {
         const overdue = clock.now() >= question.startMs + timeoutMs;
-        settle(question, overdue ? noAnswer : { value: 'unknown', why: 'cut off by the end of the run' });
-        question.controller.abort(new Error('the run ended'));
+        settle(question, overdue ? noAnswer : { value: "unknown", why: "cut off by the end of the run" });
+        question.controller.abort(new Error("the run ended"));
       }
     },
   };
@@ -163,6 +174,6 @@ export function startStream(options: StreamOptions): RunningStream {
 
 /** The message of what a question threw, in one short line that is the same for the same cause. */
 function reasonOf(thrown: unknown): string {
-  const line = messageOf(thrown).replace(/\s+/g, ' ').trim();
+  const line = messageOf(thrown).replace(/\s+/g, " ").trim();
   return line.length <= maxReasonLength ? line : `${line.slice(0, maxReasonLength - 1)}…`;
 }

@@ -1,6 +1,6 @@
-import type { Change, Target, WatchedNode, WatchedPod, WatchedSlice } from '../core/index.ts';
-import { workloadKey } from '../kinds/index.ts';
-import type { Detail, Milestone } from '../journal/index.ts';
+import type { Change, Target, WatchedNode, WatchedPod, WatchedSlice } from "../core/index.ts";
+import { workloadKey } from "../kinds/index.ts";
+import type { Detail, Milestone } from "../journal/index.ts";
 
 export interface ClusterHistoryInput {
   /** What the faults have hit so far, in order. */
@@ -14,7 +14,7 @@ const mostSubjects = 300;
 /** Characters of a reason: a scheduler's message has a part for each kind of node. */
 const longestWhy = 500;
 
-const source = 'kubernetes';
+const source = "kubernetes";
 
 /** When something was known, in milliseconds on the clock. */
 interface Times {
@@ -70,10 +70,13 @@ export class ClusterHistory {
 
   hitNodes(nodes: Iterable<WatchedNode>, seenMs: number): void {
     for (const node of nodes) {
-      const isHit = this.#hits.some(({ kind, id, node: name }) => kind !== 'pod' && (id === node.uid || id === node.instanceId || name === node.name));
+      const isHit = this.#hits.some(
+        ({ kind, id, node: name }) =>
+          kind !== "pod" && (id === node.uid || id === node.instanceId || name === node.name),
+      );
       if (!isHit || this.#nodes.has(node.uid)) continue;
       this.#nodes.add(node.uid);
-      this.#tellNode(node, node.ready ? 'ready' : 'not ready', { notYetMs: null, seenMs });
+      this.#tellNode(node, node.ready ? "ready" : "not ready", { notYetMs: null, seenMs });
     }
   }
 
@@ -85,8 +88,8 @@ export class ClusterHistory {
       this.#pods.set(pod.uid, pod.name);
     }
     const had = before ? factsOf(before) : [];
-    const has = after ? factsOf(after) : ['gone'];
-    const lostReady = after && had.includes('ready') && !has.includes('ready') ? ['not ready'] : [];
+    const has = after ? factsOf(after) : ["gone"];
+    const lostReady = after && had.includes("ready") && !has.includes("ready") ? ["not ready"] : [];
     this.#tellPod(pod, [...has.filter((fact) => !had.includes(fact)), ...lostReady], { notYetMs, seenMs });
     if (after) this.#tellWaiting(after, { notYetMs, seenMs });
   }
@@ -104,9 +107,9 @@ export class ClusterHistory {
     if (after && before?.ready === after.ready) return;
     if (!this.#nodes.has(node.uid) && !this.#mayTell(this.#nodes)) return;
     this.#nodes.add(node.uid);
-    if (!before) this.#tellNode(node, 'registered', times);
-    if (!after) this.#tellNode(node, 'gone', times);
-    else if (after.ready || before) this.#tellNode(node, after.ready ? 'ready' : 'not ready', times);
+    if (!before) this.#tellNode(node, "registered", times);
+    if (!after) this.#tellNode(node, "gone", times);
+    else if (after.ready || before) this.#tellNode(node, after.ready ? "ready" : "not ready", times);
   }
 
   #mayTell(told: { readonly size: number }): boolean {
@@ -119,40 +122,63 @@ export class ClusterHistory {
     for (const uid of concerned) {
       const subject = uid === undefined ? undefined : this.#pods.get(uid);
       if (uid === undefined || subject === undefined) continue;
-      const state = now.get(uid) ? 'ready' : 'not ready';
+      const state = now.get(uid) ? "ready" : "not ready";
       const key = `${slice.service} ${uid}`;
       // An address that isn't ready yet isn't worth recording.
-      if (state === (this.#endpoints.get(key) ?? 'not ready')) continue;
+      if (state === (this.#endpoints.get(key) ?? "not ready")) continue;
       this.#endpoints.set(key, state);
-      this.#tell('endpoint', subject, state, { uid, service: slice.service ?? '' }, times);
+      this.#tell("endpoint", subject, state, { uid, service: slice.service ?? "" }, times);
     }
   }
 
-  #tellPod({ name, uid, namespace, workload, node }: WatchedPod, states: readonly string[], times: Times, more: Detail = {}): void {
-    const detail = { uid, namespace, ...(workload === undefined ? {} : { workload }), ...(node === undefined ? {} : { node }), ...more };
-    for (const state of states) this.#tell('pod', name, state, detail, times);
+  #tellPod(
+    { name, uid, namespace, workload, node }: WatchedPod,
+    states: readonly string[],
+    times: Times,
+    more: Detail = {},
+  ): void {
+    const detail = {
+      uid,
+      namespace,
+      ...(workload === undefined ? {} : { workload }),
+      ...(node === undefined ? {} : { node }),
+      ...more,
+    };
+    for (const state of states) this.#tell("pod", name, state, detail, times);
   }
 
   /** Each reason once: a pod alternates between failing to pull its image and waiting to retry. */
   #tellWaiting(pod: WatchedPod, times: Times): void {
     if (pod.waits === undefined) return;
-    const reason = pod.waits.split(':')[0]!;
+    const reason = pod.waits.split(":")[0]!;
     const key = `${pod.uid} ${reason}`;
     if (this.#waits.has(key)) return;
     this.#waits.add(key);
-    this.#tellPod(pod, ['waiting'], times, { why: pod.waits.slice(0, longestWhy) });
+    this.#tellPod(pod, ["waiting"], times, { why: pod.waits.slice(0, longestWhy) });
   }
 
   #tellNode({ name, uid, instanceId, zone }: WatchedNode, state: string, times: Times): void {
-    this.#tell('node', name, state, { uid, zone, ...(instanceId === undefined ? {} : { instance: instanceId }) }, times);
+    this.#tell(
+      "node",
+      name,
+      state,
+      { uid, zone, ...(instanceId === undefined ? {} : { instance: instanceId }) },
+      times,
+    );
   }
 
-  #tell(facet: Milestone['facet'], subject: string, state: string, detail: Detail, { notYetMs, seenMs }: Times): void {
+  #tell(facet: Milestone["facet"], subject: string, state: string, detail: Detail, { notYetMs, seenMs }: Times): void {
     this.#input.milestone({ facet, subject, state, detail, notYet: notYetMs, seen: seenMs, source });
   }
 }
 
 /** How far a pod has come, and whether it is leaving: each of these has become so at some time. */
 function factsOf({ node, started, ready, terminating }: WatchedPod): string[] {
-  return ['created', ...(node === undefined ? [] : ['scheduled']), ...(started ? ['started'] : []), ...(ready ? ['ready'] : []), ...(terminating ? ['terminating'] : [])];
+  return [
+    "created",
+    ...(node === undefined ? [] : ["scheduled"]),
+    ...(started ? ["started"] : []),
+    ...(ready ? ["ready"] : []),
+    ...(terminating ? ["terminating"] : []),
+  ];
 }

@@ -1,7 +1,7 @@
-import { messageOf, withDeadline, type Clock, type FaultPlan } from '../core/index.ts';
-import type { Journal } from '../journal/index.ts';
-import type { Fault, ObserveContext, Sighting } from '../kinds/index.ts';
-import type { World } from '../platform/index.ts';
+import { messageOf, withDeadline, type Clock, type FaultPlan } from "../core/index.ts";
+import type { Journal } from "../journal/index.ts";
+import type { Fault, ObserveContext, Sighting } from "../kinds/index.ts";
+import type { World } from "../platform/index.ts";
 
 /** The default time for a fault's effect to show, the timeout of one check, and the pause between checks. */
 const usualMs = 60_000;
@@ -20,15 +20,15 @@ const lastLookMs = 1_500;
 export interface EffectWatchInput {
   /** The fault's id in the drill. */
   readonly id: string;
-  readonly fault: Pick<Fault, 'observe' | 'leavesTrace'>;
+  readonly fault: Pick<Fault, "observe" | "leavesTrace">;
   /** Without the targets that were spared. */
   readonly plan: FaultPlan;
   /** When it is to be undone; left out where the drill doesn't say. */
   readonly untilMs?: number | undefined;
   readonly world: World;
   readonly clock: Clock;
-  readonly run: ObserveContext['run'];
-  readonly journal: Pick<Journal, 'append' | 'runTime'>;
+  readonly run: ObserveContext["run"];
+  readonly journal: Pick<Journal, "append" | "runTime">;
 }
 
 /** A fault whose effect is looked for. */
@@ -47,18 +47,39 @@ export interface EffectWatch {
  * Checks from outside that a fault has taken effect on all its targets, and that it stays in force until it is undone.
  * Writes down what was seen and when.
  */
-export function watchEffect({ id: fault, fault: { observe, leavesTrace }, plan, untilMs: endMs = Infinity, world, clock, run, journal }: EffectWatchInput): EffectWatch {
+export function watchEffect({
+  id: fault,
+  fault: { observe, leavesTrace },
+  plan,
+  untilMs: endMs = Infinity,
+  world,
+  clock,
+  run,
+  journal,
+}: EffectWatchInput): EffectWatch {
   const stopping = new AbortController();
   const beganMs = clock.now();
   /** Targets without a visible effect yet, by id: what was seen instead, and when. */
-  const waiting = new Map(plan.targets.map((target) => [target.id, { says: `nothing was seen of ${target.name}`, lastMs: beganMs }]));
+  const waiting = new Map(
+    plan.targets.map((target) => [target.id, { says: `nothing was seen of ${target.name}`, lastMs: beganMs }]),
+  );
   const seen = new Set<string>();
   /** Targets on which the effect is still in force: when that was last seen, and when it first seemed to have ended. */
   const inForce = new Map<string, { lastMs: number; goneMs?: number }>();
 
   const take = ({ id, took, says, partly, mayMiss, exitCode }: Sighting, askedMs: number): void => {
     if (!took) return void waiting.set(id, { says, lastMs: askedMs });
-    journal.append('fault.effect', { fault, id, took, says, ...(partly ? { partly } : {}), ...(mayMiss ? { mayMiss } : {}), ...(exitCode === undefined ? {} : { exitCode }), notYet: journal.runTime(waiting.get(id)?.lastMs ?? beganMs), seen: journal.runTime(clock.now()) });
+    journal.append("fault.effect", {
+      fault,
+      id,
+      took,
+      says,
+      ...(partly ? { partly } : {}),
+      ...(mayMiss ? { mayMiss } : {}),
+      ...(exitCode === undefined ? {} : { exitCode }),
+      notYet: journal.runTime(waiting.get(id)?.lastMs ?? beganMs),
+      seen: journal.runTime(clock.now()),
+    });
     seen.add(id);
     waiting.delete(id);
     inForce.set(id, { lastMs: askedMs });
@@ -72,26 +93,41 @@ export function watchEffect({ id: fault, fault: { observe, leavesTrace }, plan, 
     else if (one.goneMs === undefined) one.goneMs = clock.now();
     else {
       inForce.delete(id);
-      journal.append('fault.over', { fault, id, says, notYet: journal.runTime(one.lastMs), seen: journal.runTime(one.goneMs) });
+      journal.append("fault.over", {
+        fault,
+        id,
+        says,
+        notYet: journal.runTime(one.lastMs),
+        seen: journal.runTime(one.goneMs),
+      });
     }
     return one.goneMs !== undefined && !isInForce;
   };
 
-  const lookOnce = async (longestMs: number, undone: Pick<ObserveContext, 'undoneMs'> = {}): Promise<readonly Sighting[]> =>
-    withDeadline(clock, longestMs, 'a look at its effect', (signal) => observe!(plan, { world, clock, run, signal, ...undone }), stopping.signal);
+  const lookOnce = async (
+    longestMs: number,
+    undone: Pick<ObserveContext, "undoneMs"> = {},
+  ): Promise<readonly Sighting[]> =>
+    withDeadline(
+      clock,
+      longestMs,
+      "a look at its effect",
+      (signal) => observe!(plan, { world, clock, run, signal, ...undone }),
+      stopping.signal,
+    );
   // The reason why it stops is the caller's.
   const pause = (ms: number): Promise<void> => clock.sleep(ms, stopping.signal).catch(() => undefined);
 
   let untilMs = beganMs + (plan.effectWithinMs ?? usualMs);
-  let undone: Pick<ObserveContext, 'undoneMs'> = {};
+  let undone: Pick<ObserveContext, "undoneMs"> = {};
   const look = async (): Promise<void> => {
-    let failure = '';
+    let failure = "";
     let pauseMs = lookAgainMs.first;
     while (clock.now() < untilMs && !stopping.signal.aborted) {
       const askedMs = clock.now();
       try {
         const sightings = await lookOnce(Math.min(lookDeadlineMs, untilMs - askedMs), undone);
-        failure = '';
+        failure = "";
         for (const sighting of sightings) if (!seen.has(sighting.id)) take(sighting, askedMs);
         if (waiting.size === 0 && seen.size > 0) return;
       } catch (error) {
@@ -101,10 +137,17 @@ export function watchEffect({ id: fault, fault: { observe, leavesTrace }, plan, 
       await pause(pauseMs);
       pauseMs = Math.min(lookAgainMs.last, pauseMs * lookAgainMs.growth);
     }
-    if (waiting.size === 0 && seen.size === 0) waiting.set('', { says: 'nothing was seen of it', lastMs: beganMs });
+    if (waiting.size === 0 && seen.size === 0) waiting.set("", { says: "nothing was seen of it", lastMs: beganMs });
     for (const [id, { says, lastMs }] of waiting) {
-      const told = failure === '' ? says : `${says}, and then it could not be checked: ${failure}`;
-      journal.append('fault.effect', { fault, id, took: false, says: told, notYet: journal.runTime(lastMs), seen: journal.runTime(clock.now()) });
+      const told = failure === "" ? says : `${says}, and then it could not be checked: ${failure}`;
+      journal.append("fault.effect", {
+        fault,
+        id,
+        took: false,
+        says: told,
+        notYet: journal.runTime(lastMs),
+        seen: journal.runTime(clock.now()),
+      });
     }
   };
 
@@ -132,7 +175,7 @@ export function watchEffect({ id: fault, fault: { observe, leavesTrace }, plan, 
     .finally(() => (looking = false))
     .then(() => (plan.undo && !leavesTrace && waiting.size === 0 ? lookOn() : undefined));
   const stop = async (): Promise<void> => {
-    stopping.abort(new Error('the fault is undone'));
+    stopping.abort(new Error("the fault is undone"));
     await ended;
   };
   return {

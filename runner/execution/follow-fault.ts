@@ -1,9 +1,9 @@
-import { messageOf, type Clock, type UndoRecord } from '../core/index.ts';
-import type { Fault } from '../kinds/index.ts';
-import type { World } from '../platform/index.ts';
+import { messageOf, type Clock, type UndoRecord } from "../core/index.ts";
+import type { Fault } from "../kinds/index.ts";
+import type { World } from "../platform/index.ts";
 
 export interface FollowInput {
-  readonly fault: Pick<Fault, 'follow'>;
+  readonly fault: Pick<Fault, "follow">;
   readonly record: UndoRecord;
   readonly world: World;
   readonly clock: Clock;
@@ -20,11 +20,13 @@ export interface FollowInput {
 export function followFault({ fault, record, world, clock, note, lost }: FollowInput): () => Promise<void> {
   const over = new AbortController();
   const { signal } = over;
-  const following = fault.follow?.(record, { world, clock, signal, note: (text) => void (signal.aborted || note(text)) }).catch((error: unknown) => {
-    if (!signal.aborted) lost(messageOf(error));
-  });
+  const following = fault
+    .follow?.(record, { world, clock, signal, note: (text) => void (signal.aborted || note(text)) })
+    .catch((error: unknown) => {
+      if (!signal.aborted) lost(messageOf(error));
+    });
   return async () => {
-    over.abort(new Error('the fault is undone'));
+    over.abort(new Error("the fault is undone"));
     await following;
   };
 }

@@ -1,5 +1,5 @@
-import type { Clock, ClusterWatch, Heartbeats, Moment } from '../core/index.ts';
-import { leasesOfNodes } from '../kinds/index.ts';
+import type { Clock, ClusterWatch, Heartbeats, Moment } from "../core/index.ts";
+import { leasesOfNodes } from "../kinds/index.ts";
 
 /** Kubelets renew theirs when a quarter of its time is over. */
 const renewedAfter = 0.25;
@@ -19,20 +19,26 @@ interface Beat {
  * @throws ExpectedError when they can't be read
  */
 export async function followHeartbeats(cluster: ClusterWatch, clock: Clock): Promise<Heartbeats & { close(): void }> {
-  const leases = await cluster.open({ collection: 'leases', namespace: leasesOfNodes });
+  const leases = await cluster.open({ collection: "leases", namespace: leasesOfNodes });
   const beats = new Map<string, Beat>();
-  const listeners = new Set<Parameters<Heartbeats['onChange']>[0]>();
-  const tell = (moment: Moment & { readonly isTurn: boolean }): void => listeners.forEach((listener) => listener(moment));
+  const listeners = new Set<Parameters<Heartbeats["onChange"]>[0]>();
+  const tell = (moment: Moment & { readonly isTurn: boolean }): void =>
+    listeners.forEach((listener) => listener(moment));
   const lateMs = ({ heardMs, usualMs }: Beat): number => heardMs + late * usualMs;
   // How old each was then, only the node's own clock could tell.
-  for (const { name, lastsMs } of leases.items.values()) beats.set(name, { heardMs: clock.now(), usualMs: renewedAfter * lastsMs, isLate: false });
+  for (const { name, lastsMs } of leases.items.values())
+    beats.set(name, { heardMs: clock.now(), usualMs: renewedAfter * lastsMs, isLate: false });
   const end = leases.onChange(({ after, before, ...moment }) => {
     const { name, lastsMs } = (after ?? before)!;
     const last = beats.get(name);
     if (!after) return void beats.delete(name);
     const { seenMs, live } = moment;
     const tookMs = last && live && !last.isLate ? seenMs - last.heardMs : 0;
-    beats.set(name, { heardMs: seenMs, usualMs: Math.max(tookMs, last?.usualMs ?? renewedAfter * lastsMs), isLate: false });
+    beats.set(name, {
+      heardMs: seenMs,
+      usualMs: Math.max(tookMs, last?.usualMs ?? renewedAfter * lastsMs),
+      isLate: false,
+    });
     tell({ ...moment, isTurn: last?.isLate === true });
     look();
   });

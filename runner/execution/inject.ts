@@ -1,21 +1,46 @@
-import { actsOf } from '../../scenarios/acts.ts';
-import type { FaultSpec, Scenario } from '../../scenarios/schema.ts';
-import { DeadlineExceeded, messageOf, Refused, type Clock, type Inventory, type Plan, type PlannedFault, type Target, type UndoRecord } from '../core/index.ts';
-import { maxFaultDurationMs } from '../environment/index.ts';
-import type { Journal, JournalWords } from '../journal/index.ts';
-import { needsOf, Strikes, type Kinds } from '../kinds/index.ts';
-import { describeSum, discover, longestFaultMs, namespacesHit, planFault, quorumSum, refusalsFor, responseRefusals, takenAtOnce, without, type GivenApproval } from '../planning/index.ts';
-import { actFor, type UnverifiedLink, type World } from '../platform/index.ts';
-import { markedIn, undoFault } from '../recovery/index.ts';
-import { watchEffect, type EffectWatch } from './effect-watch.ts';
-import { followFault } from './follow-fault.ts';
-import { withInjectionDeadline } from './injection-deadline.ts';
-import { noteFact, Stop } from './record.ts';
-import { watchForStalls, type Stalls } from './stalls.ts';
+import { actsOf } from "../../scenarios/acts.ts";
+import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import {
+  DeadlineExceeded,
+  messageOf,
+  Refused,
+  type Clock,
+  type Inventory,
+  type Plan,
+  type PlannedFault,
+  type Target,
+  type UndoRecord,
+} from "../core/index.ts";
+import { maxFaultDurationMs } from "../environment/index.ts";
+import type { Journal, JournalWords } from "../journal/index.ts";
+import { needsOf, Strikes, type Kinds } from "../kinds/index.ts";
+import {
+  describeSum,
+  discover,
+  longestFaultMs,
+  namespacesHit,
+  planFault,
+  quorumSum,
+  refusalsFor,
+  responseRefusals,
+  takenAtOnce,
+  without,
+  type GivenApproval,
+} from "../planning/index.ts";
+import { actFor, type UnverifiedLink, type World } from "../platform/index.ts";
+import { markedIn, undoFault } from "../recovery/index.ts";
+import { watchEffect, type EffectWatch } from "./effect-watch.ts";
+import { followFault } from "./follow-fault.ts";
+import { withInjectionDeadline } from "./injection-deadline.ts";
+import { noteFact, Stop } from "./record.ts";
+import { watchForStalls, type Stalls } from "./stalls.ts";
 
 const lookEveryMs = 50;
-const stalled = 'firedrill itself stalled after it had looked at the platform, and what it was about to hit may have changed; run it again';
-/** A refusal may be a passing state (members that change leader at different moments): look again before believing it. */
+const stalled =
+  "firedrill itself stalled after it had looked at the platform, and what it was about to hit may have changed; run it again";
+/**
+ * A refusal may be a passing state (members that change leader at different moments): look again before believing it.
+ */
 const settle = { tries: 6, everyMs: 300 };
 
 export interface InjectorInput {
@@ -82,9 +107,14 @@ export class Injector {
   readonly #leftBroken: LeftBroken[] = [];
   /** By fault: cancels its scheduled undo. */
   readonly #takeBack = new Map<string, () => void>();
-  /** Settles with the last queued injection. They run one at a time, so that the guard's totals can't change during one. */
+  /**
+   * Settles with the last queued injection. They run one at a time, so that the guard's totals can't change during one.
+   */
   #turn: Promise<unknown> = Promise.resolve();
-  /** Ends once the injection under way has marked all that it changes: an undo before that could change what it takes for the original. */
+  /**
+   * Ends once the injection under way has marked all that it changes: an undo before that could change what it takes
+   * for the original.
+   */
   #marking: Promise<unknown> = Promise.resolve();
   readonly #undoing = new Set<Promise<unknown>>();
   /** Undefined while nothing is injected. */
@@ -109,7 +139,15 @@ export class Injector {
   async missing(signal: AbortSignal): Promise<readonly string[]> {
     const { kinds, world, clock, run } = this.#input;
     const over = this.#hit.filter(({ fault }) => !this.#open.some(({ spec }) => spec.id === fault.id));
-    const all = await Promise.all(over.map(async ({ fault, strikes }) => (await kinds.faults[fault.kind]!.missing?.({ ...fault, targets: strikes.hit() }, { world, clock, run, signal })) ?? []));
+    const all = await Promise.all(
+      over.map(
+        async ({ fault, strikes }) =>
+          (await kinds.faults[fault.kind]!.missing?.(
+            { ...fault, targets: strikes.hit() },
+            { world, clock, run, signal },
+          )) ?? [],
+      ),
+    );
     return all.flat();
   }
 
@@ -137,13 +175,16 @@ export class Injector {
     const start = (spec: FaultSpec): Promise<void> => {
       const known = started.get(spec.id);
       if (known) return known;
-      const before = spec.after === undefined ? undefined : start(scenario.faults.find((other) => other.id === spec.after)!);
+      const before =
+        spec.after === undefined ? undefined : start(scenario.faults.find((other) => other.id === spec.after)!);
       const signal = AbortSignal.any([this.#input.stopping, failed.signal]);
       const begun = (async () => {
         await before;
         const fromMs = before ? clock.now() : startMs;
         await clock.sleep(fromMs + (spec.at ?? 0) - clock.now(), signal);
-        await (spec.rolling ? this.#injectOneByOne(spec, signal) : this.#inTurn((allMarked) => this.#inject(spec, signal, allMarked)));
+        await (spec.rolling
+          ? this.#injectOneByOne(spec, signal)
+          : this.#inTurn((allMarked) => this.#inject(spec, signal, allMarked)));
       })();
       started.set(spec.id, begun);
       return begun;
@@ -181,17 +222,19 @@ export class Injector {
   }
 
   /**
-   * Undoes all that is still open, last first; responses once the faults are undone, as they keep customers away from what is broken.
-   * Never throws: see {@link leftBroken}.
+   * Undoes all that is still open, last first; responses once the faults are undone, as they keep customers away from
+   * what is broken. Never throws: see {@link leftBroken}.
    */
   async undoAll(): Promise<void> {
     await this.#turn;
-    const [faults, responses] = [false, true].map((responds) => this.#open.flatMap(({ spec }) => (this.#responds(spec) === responds ? [spec.id] : [])).reverse()) as [string[], string[]];
+    const [faults, responses] = [false, true].map((responds) =>
+      this.#open.flatMap(({ spec }) => (this.#responds(spec) === responds ? [spec.id] : [])).reverse(),
+    ) as [string[], string[]];
     await Promise.all([...this.#undoing, ...faults.map((id) => this.#undo(id))]);
     await Promise.all([...this.#undoing, ...responses.map((id) => this.#undo(id))]);
   }
 
-  #responds({ kind }: Pick<FaultSpec, 'kind'>): boolean {
+  #responds({ kind }: Pick<FaultSpec, "kind">): boolean {
     return this.#input.kinds.faults[kind]?.responds === true;
   }
 
@@ -208,7 +251,10 @@ export class Injector {
     return mine;
   }
 
-  /** At once, unless an injection is just about to change something. Undos don't wait for each other: what one can't reach, another may have cut off. */
+  /**
+   * At once, unless an injection is just about to change something. Undos don't wait for each other: what one can't
+   * reach, another may have cut off.
+   */
   async #undo(id: string): Promise<void> {
     const undone = this.#marking.then(() => this.#putBack(id));
     const under = undone.then(nothing, nothing);
@@ -230,7 +276,16 @@ export class Injector {
     const sum = responds ? null : quorumSum(takenAtOnce(fault), inventory);
     const { says, targets, undo, unobservable } = fault;
     const observed = unobservable ?? (kind.observe ? true : undefined);
-    journal.append('fault.intent', { fault: spec.id, kind: spec.kind, says, sum: sum ? describeSum(sum) : '', targets, undo, ...(observed === undefined ? {} : { observed }), ...(responds && { respondsTo: spec.after! }) });
+    journal.append("fault.intent", {
+      fault: spec.id,
+      kind: spec.kind,
+      says,
+      sum: sum ? describeSum(sum) : "",
+      targets,
+      undo,
+      ...(observed === undefined ? {} : { observed }),
+      ...(responds && { respondsTo: spec.after! }),
+    });
     try {
       await journal.commit();
       signal.throwIfAborted();
@@ -238,7 +293,12 @@ export class Injector {
       this.#requireAwake(spec.id, lookedMs);
     } catch (error) {
       // The record is written, but nothing has been touched: it must not be undone.
-      if (undo) journal.append('fault.undone', { fault: spec.id, verified: true, said: 'nothing to undo: it was not injected' });
+      if (undo)
+        journal.append("fault.undone", {
+          fault: spec.id,
+          verified: true,
+          said: "nothing to undo: it was not injected",
+        });
       throw error;
     }
     const strikes = new Strikes(targets, () => clock.now());
@@ -246,49 +306,74 @@ export class Injector {
     const open: OpenFault = { spec, record: undo ?? {}, beganMs: clock.now() };
     if (undo) this.#open.push(open);
     try {
-      await withInjectionDeadline({ clock, what: `injection of ${spec.id}`, waitsMs: fault.waitsMs, stopping: this.#input.stopping }, (deadline) =>
-        actFor({ fault: spec.id, during: 'inject' }, () =>
-          kind.inject(fault, {
-            world,
-            clock,
-            run,
-            kind: spec.kind,
-            signal: deadline,
-            stopping: this.#input.stopping,
-            allMarked,
-            amend: async (record) => {
-              deadline.throwIfAborted();
-              this.#requireUnmarked(spec.id, record);
-              open.record = record;
-              journal.append('fault.amended', { fault: spec.id, undo: record });
-              await journal.commit();
-            },
-            note: (text) => journal.append('note', { text }),
-            output: (text) => noteFact(this.#input, { code: 'output', text }),
-            spare: (ids, why) => strikes.spare(ids, why),
-            strike: async (ids, call) => {
-              this.#requireAwake(spec.id, lookedMs);
-              return strikes.strike(ids, call);
-            },
-          }),
-        ),
+      await withInjectionDeadline(
+        { clock, what: `injection of ${spec.id}`, waitsMs: fault.waitsMs, stopping: this.#input.stopping },
+        (deadline) =>
+          actFor({ fault: spec.id, during: "inject" }, () =>
+            kind.inject(fault, {
+              world,
+              clock,
+              run,
+              kind: spec.kind,
+              signal: deadline,
+              stopping: this.#input.stopping,
+              allMarked,
+              amend: async (record) => {
+                deadline.throwIfAborted();
+                this.#requireUnmarked(spec.id, record);
+                open.record = record;
+                journal.append("fault.amended", { fault: spec.id, undo: record });
+                await journal.commit();
+              },
+              note: (text) => journal.append("note", { text }),
+              output: (text) => noteFact(this.#input, { code: "output", text }),
+              spare: (ids, why) => strikes.spare(ids, why),
+              strike: async (ids, call) => {
+                this.#requireAwake(spec.id, lookedMs);
+                return strikes.strike(ids, call);
+              },
+            }),
+          ),
       );
     } catch (error) {
-      strikes.end('failed');
+      strikes.end("failed");
       if (error instanceof DeadlineExceeded) open.cutShortMs = clock.now();
-      journal.append('fault.failed', { fault: spec.id, error: messageOf(error) });
-      throw new Stop('failed', { code: 'not-injected', fault: spec.id, why: messageOf(error) }, this.#input.words);
+      journal.append("fault.failed", { fault: spec.id, error: messageOf(error) });
+      throw new Stop("failed", { code: "not-injected", fault: spec.id, why: messageOf(error) }, this.#input.words);
     }
-    strikes.end('injected');
+    strikes.end("injected");
     if (!undo) strikes.restored();
     this.#inForce.set(spec.id, { kind: spec.kind, fromMs: clock.now(), toMs: Infinity });
-    journal.append('fault.injected', { fault: spec.id, ...strikes.recorded((ms) => journal.runTime(ms)) });
+    journal.append("fault.injected", { fault: spec.id, ...strikes.recorded((ms) => journal.runTime(ms)) });
     if (observed === true && (targets.length === 0 || strikes.hit().length > 0)) {
       const plan = { ...fault, targets: strikes.hit() };
-      this.#effects.set(spec.id, watchEffect({ id: spec.id, fault: kind, plan, untilMs: spec.for === undefined ? undefined : clock.now() + spec.for, world, clock, run, journal }));
+      this.#effects.set(
+        spec.id,
+        watchEffect({
+          id: spec.id,
+          fault: kind,
+          plan,
+          untilMs: spec.for === undefined ? undefined : clock.now() + spec.for,
+          world,
+          clock,
+          run,
+          journal,
+        }),
+      );
     }
-    const lost = (why: string): void => noteFact(this.#input, { code: 'not-watched', what: 'fault', name: spec.id, why });
-    this.#following.set(spec.id, followFault({ fault: kind, record: open.record, world, clock, note: (text) => journal.append('note', { text }), lost }));
+    const lost = (why: string): void =>
+      noteFact(this.#input, { code: "not-watched", what: "fault", name: spec.id, why });
+    this.#following.set(
+      spec.id,
+      followFault({
+        fault: kind,
+        record: open.record,
+        world,
+        clock,
+        note: (text) => journal.append("note", { text }),
+        lost,
+      }),
+    );
     if (undo) this.#undoInTime(spec);
   }
 
@@ -298,14 +383,21 @@ export class Injector {
   }
 
   /**
-   * AWS reports ownership tags late, so the plan may have missed those of another fault in this run: neither could be undone then.
+   * AWS reports ownership tags late, so the plan may have missed those of another fault in this run: neither could be
+   * undone then.
    *
    * @throws Refused if that fault has tagged something that this one is about to tag
    */
   #requireUnmarked(id: string, record: UndoRecord): void {
     const marks = new Set(markedIn(record));
     const refusals = this.#open.flatMap(({ spec, record: other }) =>
-      markedIn(other).flatMap((thing) => (spec.id !== id && marks.has(thing) ? [`fault ${spec.id} has changed ${thing} and is not undone yet; let ${id} begin after that, or select something else`] : [])),
+      markedIn(other).flatMap((thing) =>
+        spec.id !== id && marks.has(thing)
+          ? [
+              `fault ${spec.id} has changed ${thing} and is not undone yet; let ${id} begin after that, or select something else`,
+            ]
+          : [],
+      ),
     );
     if (refusals.length > 0) throw new Refused(refusals);
   }
@@ -317,8 +409,10 @@ export class Injector {
     const lastsMs = maxFaultDurationMs(spec, scenario, world.environment);
     const undo = (): void => {
       if (!this.#open.some((open) => open.spec.id === spec.id)) return;
-      noteFact(this.#input, { code: 'time-limit', fault: spec.id, lastedMs: lastsMs });
-      this.#undo(spec.id).catch((error: unknown) => noteFact(this.#input, { code: 'undo-error', fault: spec.id, why: messageOf(error) }));
+      noteFact(this.#input, { code: "time-limit", fault: spec.id, lastedMs: lastsMs });
+      this.#undo(spec.id).catch((error: unknown) =>
+        noteFact(this.#input, { code: "undo-error", fault: spec.id, why: messageOf(error) }),
+      );
     };
     this.#takeBack.set(spec.id, clock.schedule(clock.now() + lastsMs, undo));
   }
@@ -329,21 +423,47 @@ export class Injector {
     const { rolling: _rolling, ...once } = spec;
     for (const [index, { id, name }] of fault.targets.entries()) {
       if (index > 0) await this.#input.whole(signal);
-      await this.#inTurn((allMarked) => this.#inject({ ...once, id: `${spec.id}/${name}`, select: { names: [id] } }, signal, allMarked));
+      await this.#inTurn((allMarked) =>
+        this.#inject({ ...once, id: `${spec.id}/${name}`, select: { names: [id] } }, signal, allMarked),
+      );
     }
   }
 
   /** Plans on the platform as it is now, and asks the guard about that. */
   async #planLive(spec: FaultSpec, signal: AbortSignal): Promise<LivePlan> {
     if (this.#responds(spec)) return this.#planResponse(spec);
-    const { scenario, world, clock, kinds, seed, plan, planHash, approved, allowProtected, approval, unverified, inventory: before } = this.#input;
+    const {
+      scenario,
+      world,
+      clock,
+      kinds,
+      seed,
+      plan,
+      planHash,
+      approved,
+      allowProtected,
+      approval,
+      unverified,
+      inventory: before,
+    } = this.#input;
     for (let attempt = 1; ; attempt += 1) {
       // All that the drill hits is in the sums, also what earlier faults have hit elsewhere.
-      const needs = { ...needsOf({ faults: [spec] }, kinds), namespaces: namespacesHit(scenario, kinds, world.environment) };
+      const needs = {
+        ...needsOf({ faults: [spec] }, kinds),
+        namespaces: namespacesHit(scenario, kinds, world.environment),
+      };
       const lookedMs = clock.now();
       const { identity, inventory } = await discover(world, clock, needs, signal);
       const left = spec.overlaps ? inventory : without(inventory, this.hit());
-      const fault = await planFault({ spec, zones: plan.zones, world, kinds, inventory: left, seed, lastsMs: maxFaultDurationMs(spec, scenario, world.environment) });
+      const fault = await planFault({
+        spec,
+        zones: plan.zones,
+        world,
+        kinds,
+        inventory: left,
+        seed,
+        lastsMs: maxFaultDurationMs(spec, scenario, world.environment),
+      });
       const refusals = refusalsFor({
         scenario,
         environment: world.environment,
@@ -375,7 +495,15 @@ export class Injector {
     const { scenario, world, clock, kinds, seed, plan, approved, inventory } = this.#input;
     const lookedMs = clock.now();
     const { environment } = world;
-    const fault = await planFault({ spec, zones: plan.zones, world, kinds, inventory, seed, lastsMs: maxFaultDurationMs(spec, scenario, environment) });
+    const fault = await planFault({
+      spec,
+      zones: plan.zones,
+      world,
+      kinds,
+      inventory,
+      seed,
+      lastsMs: maxFaultDurationMs(spec, scenario, environment),
+    });
     const refusals = responseRefusals({ scenario, environment, responses: [fault], inventory, approved });
     if (refusals.length > 0) throw new Refused(refusals);
     return { fault, inventory, lookedMs };
@@ -391,16 +519,29 @@ export class Injector {
     const isSeen = this.#effects.get(id)?.isSeen();
     await this.#effects.get(id)?.undo();
     // A response that took effect after this point would have nothing to respond to.
-    for (const response of this.#input.scenario.respond ?? []) if (response.after === id) await this.#effects.get(response.id)?.stop();
+    for (const response of this.#input.scenario.respond ?? [])
+      if (response.after === id) await this.#effects.get(response.id)?.stop();
     const { journal, scenario, kinds, world, clock, run } = this.#input;
     const timeoutMs = scenario.recovery.undoTimeout;
-    const note = (text: string): void => journal.append('note', { text });
+    const note = (text: string): void => journal.append("note", { text });
     const strikes = this.#hit.find(({ fault }) => fault.id === id)?.strikes;
     const lives = (ids: readonly string[]): void => strikes?.lives(ids);
     strikes?.undoing();
-    const undone = await undoFault({ id, fault: kinds.faults[spec.kind]!, record, world, clock, run, timeoutMs, ...(lasted && { injection: { beganMs, isSeen } }), cutShortMs, note, lives });
+    const undone = await undoFault({
+      id,
+      fault: kinds.faults[spec.kind]!,
+      record,
+      world,
+      clock,
+      run,
+      timeoutMs,
+      ...(lasted && { injection: { beganMs, isSeen } }),
+      cutShortMs,
+      note,
+      lives,
+    });
     await this.#following.get(id)?.();
-    journal.append('fault.undone', { fault: id, ...undone });
+    journal.append("fault.undone", { fault: id, ...undone });
     if (undone.verified) return void strikes?.restored();
     this.#leftBroken.push({ fault: id, why: undone.said });
     this.#input.notUndone();

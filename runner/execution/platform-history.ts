@@ -1,6 +1,6 @@
-import { shortName, type Target, type Volume } from '../core/index.ts';
-import type { Detail, Milestone } from '../journal/index.ts';
-import type { Activity, PlatformView } from '../platform/index.ts';
+import { shortName, type Target, type Volume } from "../core/index.ts";
+import type { Detail, Milestone } from "../journal/index.ts";
+import type { Activity, PlatformView } from "../platform/index.ts";
 
 /** When a poll started and when its answer arrived, in milliseconds on the clock. */
 export interface Look {
@@ -25,8 +25,8 @@ interface Seen {
  * Turns polls into state changes. A change lies between the start of the last poll that showed the old state and
  * the arrival of the first that shows the new one.
  *
- * Recorded at once: instances with a role. Recorded once their target is hit, starting with their previous state: groups,
- * volumes, names.
+ * Recorded at once: instances with a role. Recorded once their target is hit, starting with their previous state:
+ * groups, volumes, names.
  */
 export class PlatformHistory {
   readonly #input: PlatformHistoryInput;
@@ -46,8 +46,22 @@ export class PlatformHistory {
     this.#learn(view);
     for (const { id, name, state, roles, zone, group } of view.instances) {
       const subject = shortName(name);
-      const wanted = roles.length > 0 || this.#isHit((target) => target.id === id || (group !== undefined && target.group === group));
-      this.#saw({ facet: 'instance', subject, state, detail: { id, zone, ...(group === undefined ? {} : { group }) }, source: 'ec2' }, id, 'machines', view, wanted);
+      const wanted =
+        roles.length > 0 ||
+        this.#isHit((target) => target.id === id || (group !== undefined && target.group === group));
+      this.#saw(
+        {
+          facet: "instance",
+          subject,
+          state,
+          detail: { id, zone, ...(group === undefined ? {} : { group }) },
+          source: "ec2",
+        },
+        id,
+        "machines",
+        view,
+        wanted,
+      );
     }
     const members = new Set<string>();
     for (const group of view.groups) {
@@ -58,16 +72,28 @@ export class PlatformHistory {
         this.#groupMembers.set(instanceId, { group: group.name, subject });
         const detail = { id: instanceId, healthy, group: group.name };
         const state = healthy ? lifecycle : `${lifecycle} unhealthy`;
-        this.#saw({ facet: 'group', subject, state, detail, source: 'autoscaling' }, instanceId, 'machines', view, wanted);
+        this.#saw(
+          { facet: "group", subject, state, detail, source: "autoscaling" },
+          instanceId,
+          "machines",
+          view,
+          wanted,
+        );
       }
     }
     for (const [instanceId, { group, subject }] of this.#groupMembers) {
       if (members.has(instanceId)) continue;
       const wanted = this.#isHit((target) => target.group === group);
       const detail = { id: instanceId, group };
-      this.#saw({ facet: 'group', subject, state: 'Removed', detail, source: 'autoscaling' }, instanceId, 'machines', view, wanted);
+      this.#saw(
+        { facet: "group", subject, state: "Removed", detail, source: "autoscaling" },
+        instanceId,
+        "machines",
+        view,
+        wanted,
+      );
     }
-    this.#previous.set('machines', view);
+    this.#previous.set("machines", view);
   }
 
   sawVolumes(volumes: readonly Volume[], look: Look): void {
@@ -78,13 +104,13 @@ export class PlatformHistory {
       const detail = { id, ...(attachment ? { instance: attachment.instanceId } : {}) };
       const wanted = this.#isHit((target) => holders.has(target.id));
       const now = attachment?.state ?? state;
-      this.#saw({ facet: 'volume', subject, state: now, detail, source: 'ec2' }, id, 'volumes', look, wanted);
+      this.#saw({ facet: "volume", subject, state: now, detail, source: "ec2" }, id, "volumes", look, wanted);
     }
-    this.#previous.set('volumes', look);
+    this.#previous.set("volumes", look);
   }
 
   sawActivities(activities: readonly Activity[], look: Look): void {
-    const first = !this.#previous.has('activities');
+    const first = !this.#previous.has("activities");
     for (const { id, group, status, description, cause, statusMessage, startedAtMs, endedAtMs } of activities) {
       if (first) this.#old.add(id);
       if (this.#old.has(id)) continue;
@@ -98,20 +124,36 @@ export class PlatformHistory {
         ...(statusMessage === undefined ? {} : { message: statusMessage }),
       };
       const wanted = this.#isHit((target) => target.group === group);
-      const news = { facet: 'group', subject: shortName(group), state: `activity: ${status}`, detail, source: 'autoscaling' } as const;
-      this.#saw(news, `activity ${id}`, 'activities', look, wanted);
+      const news = {
+        facet: "group",
+        subject: shortName(group),
+        state: `activity: ${status}`,
+        detail,
+        source: "autoscaling",
+      } as const;
+      this.#saw(news, `activity ${id}`, "activities", look, wanted);
     }
-    this.#previous.set('activities', look);
+    this.#previous.set("activities", look);
   }
 
   /** The names whose addresses matter: those of what was hit. */
   hostNames(): string[] {
-    return [...new Set(this.#input.hit().flatMap(({ host, roles }) => (host !== undefined && roles.length > 0 ? [host] : [])))];
+    return [
+      ...new Set(
+        this.#input.hit().flatMap(({ host, roles }) => (host !== undefined && roles.length > 0 ? [host] : [])),
+      ),
+    ];
   }
 
   sawAddresses(name: string, addresses: readonly string[], look: Look): void {
-    const state = addresses.join(', ') || 'none';
-    this.#saw({ facet: 'dns', subject: shortName(name), state, detail: { name }, source: 'dns' }, name, `dns ${name}`, look, true);
+    const state = addresses.join(", ") || "none";
+    this.#saw(
+      { facet: "dns", subject: shortName(name), state, detail: { name }, source: "dns" },
+      name,
+      `dns ${name}`,
+      look,
+      true,
+    );
     this.#previous.set(`dns ${name}`, look);
   }
 
@@ -130,7 +172,7 @@ export class PlatformHistory {
     return this.#input.hit().some(concerns);
   }
 
-  #saw(news: Omit<Milestone, 'notYet' | 'seen'>, thing: string, kind: string, look: Look, wanted: boolean): void {
+  #saw(news: Omit<Milestone, "notYet" | "seen">, thing: string, kind: string, look: Look, wanted: boolean): void {
     const key = `${news.facet} ${thing}`;
     let seen = this.#seen.get(key);
     if (seen && isSame(seen.milestone, news)) {
@@ -147,6 +189,6 @@ export class PlatformHistory {
 }
 
 /** An activity's end and cause change without its status: only the state, and for volumes the holder, make news. */
-function isSame(before: Milestone, { state, detail }: Pick<Milestone, 'state' | 'detail'>): boolean {
-  return before.state === state && before.detail?.['instance'] === detail?.['instance'];
+function isSame(before: Milestone, { state, detail }: Pick<Milestone, "state" | "detail">): boolean {
+  return before.state === state && before.detail?.["instance"] === detail?.["instance"];
 }

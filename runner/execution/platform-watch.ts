@@ -1,8 +1,8 @@
-import { messageOf, withDeadline, type Clock, type Target, type Volume } from '../core/index.ts';
-import type { Milestone, RunNote } from '../journal/index.ts';
-import { withRoles, type Activity, type PlatformView, type PlatformWatch, type World } from '../platform/index.ts';
-import { PlatformHistory } from './platform-history.ts';
-import { scalingActivities } from './scaling-activities.ts';
+import { messageOf, withDeadline, type Clock, type Target, type Volume } from "../core/index.ts";
+import type { Milestone, RunNote } from "../journal/index.ts";
+import { withRoles, type Activity, type PlatformView, type PlatformWatch, type World } from "../platform/index.ts";
+import { PlatformHistory } from "./platform-history.ts";
+import { scalingActivities } from "./scaling-activities.ts";
 
 export interface PlatformWatchInput {
   readonly world: World;
@@ -24,12 +24,18 @@ const napMs = 100;
 const timeoutMs = 5000;
 
 /**
- * Begins to watch instances, groups, volumes, scaling activities and names, at most eight API calls a second. Milestones
- * are recorded for instances that have a role, and for everything related to what was hit.
+ * Begins to watch instances, groups, volumes, scaling activities and names, at most eight API calls a second.
+ * Milestones are recorded for instances that have a role, and for everything related to what was hit.
  *
  * @throws ExpectedError when the first look fails
  */
-export async function watchPlatform({ world, clock, hit, milestone, note }: PlatformWatchInput): Promise<PlatformWatch> {
+export async function watchPlatform({
+  world,
+  clock,
+  hit,
+  milestone,
+  note,
+}: PlatformWatchInput): Promise<PlatformWatch> {
   const [ec2, autoScaling, dns] = await Promise.all([world.ec2(), world.autoScaling(), world.dns()]);
   const closed = new AbortController();
   let stirred = { hits: 0, atMs: -Infinity };
@@ -88,14 +94,18 @@ export async function watchPlatform({ world, clock, hit, milestone, note }: Plat
   };
 
   const told = new Set<string>();
-  const repeat = async (what: string, look: (signal: AbortSignal) => Promise<void>, pace: () => number): Promise<void> => {
+  const repeat = async (
+    what: string,
+    look: (signal: AbortSignal) => Promise<void>,
+    pace: () => number,
+  ): Promise<void> => {
     while (!closed.signal.aborted) {
       const startMs = clock.now();
       try {
         await withDeadline(clock, timeoutMs, what, look);
       } catch (error) {
         const why = messageOf(error);
-        if (!told.has(what + why) && !closed.signal.aborted) note({ code: 'unreadable', what, why });
+        if (!told.has(what + why) && !closed.signal.aborted) note({ code: "unreadable", what, why });
         told.add(what + why);
       }
       // Short sleeps, so that the pace changes as soon as something is hit.
@@ -109,14 +119,14 @@ export async function watchPlatform({ world, clock, hit, milestone, note }: Plat
     return clock.now() < stirred.atMs + settledAfterMs ? pace.busy : pace.calm;
   };
 
-  await withDeadline(clock, timeoutMs * 2, 'the platform', async (signal) => {
+  await withDeadline(clock, timeoutMs * 2, "the platform", async (signal) => {
     await Promise.all([lookAtMachines(signal), lookAtVolumes(signal), lookAtActivities(signal)]);
   });
   const loops = Promise.all([
-    repeat('instances and groups', lookAtMachines, byPace(everyMs)),
-    repeat('volumes', lookAtVolumes, byPace(everyMs)),
-    repeat('scaling activities', lookAtActivities, byPace(activitiesEveryMs)),
-    repeat('names', lookAtNames, byPace(dnsEveryMs)),
+    repeat("instances and groups", lookAtMachines, byPace(everyMs)),
+    repeat("volumes", lookAtVolumes, byPace(everyMs)),
+    repeat("scaling activities", lookAtActivities, byPace(activitiesEveryMs)),
+    repeat("names", lookAtNames, byPace(dnsEveryMs)),
   ]);
   return {
     latest: () => newest,
@@ -124,8 +134,8 @@ export async function watchPlatform({ world, clock, hit, milestone, note }: Plat
     nextVolumes: (signal) => volumeLists.next(signal),
     activities: () => newestActivities,
     async close() {
-      closed.abort(new Error('the run ended'));
-      for (const room of [views, volumeLists]) room.call().reject(new Error('the run ended'));
+      closed.abort(new Error("the run ended"));
+      for (const room of [views, volumeLists]) room.call().reject(new Error("the run ended"));
       // A look under way ends by itself, within its deadline; nobody waits for what it sees.
       loops.catch(ignore);
     },
@@ -148,11 +158,11 @@ function waitingRoom<T>() {
       signal.throwIfAborted();
       const aborted = Promise.withResolvers<never>();
       const abort = (): void => aborted.reject(signal.reason as Error);
-      signal.addEventListener('abort', abort, { once: true });
+      signal.addEventListener("abort", abort, { once: true });
       try {
         return await Promise.race([waiting.promise, aborted.promise]);
       } finally {
-        signal.removeEventListener('abort', abort);
+        signal.removeEventListener("abort", abort);
       }
     },
   };

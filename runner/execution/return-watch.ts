@@ -1,12 +1,12 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import { messageOf, type Clock, type Inventory, type Target } from '../core/index.ts';
-import type { Absence, EntryBodies, RunNote } from '../journal/index.ts';
-import { needsOf, type Kinds } from '../kinds/index.ts';
-import { discover, namespacesHit } from '../planning/index.ts';
-import type { World } from '../platform/index.ts';
-import { failedJobs, failedRefreshes } from './given-up.ts';
-import { noteFact, type Recording } from './record.ts';
-import { stillMissing } from './still-missing.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import { messageOf, type Clock, type Inventory, type Target } from "../core/index.ts";
+import type { Absence, EntryBodies, RunNote } from "../journal/index.ts";
+import { needsOf, type Kinds } from "../kinds/index.ts";
+import { discover, namespacesHit } from "../planning/index.ts";
+import type { World } from "../platform/index.ts";
+import { failedJobs, failedRefreshes } from "./given-up.ts";
+import { noteFact, type Recording } from "./record.ts";
+import { stillMissing } from "./still-missing.ts";
 
 /** Between two looks, in milliseconds: each lists the platform, which may be large. */
 const lookAgainMs = { first: 1_000, most: 10_000 };
@@ -29,16 +29,21 @@ export class ReturnWatch {
   readonly #input: ReturnWatchInput;
   readonly #sinceMs: number;
   readonly #noted = new Set<string>();
-  #last: { readonly hits: number; readonly isBack: boolean; readonly againMs: number; readonly pauseMs: number } | undefined;
+  #last:
+    | { readonly hits: number; readonly isBack: boolean; readonly againMs: number; readonly pauseMs: number }
+    | undefined;
   /** What the last look found; undefined while there was none. */
-  found: EntryBodies['returned'] | undefined;
+  found: EntryBodies["returned"] | undefined;
 
   constructor(input: ReturnWatchInput) {
     this.#input = input;
     this.#sinceMs = input.clock.wall();
   }
 
-  /** Whether everything is back, by a new check or a very recent one that found something missing. Throws the signal's reason. */
+  /**
+   * Whether everything is back, by a new check or a very recent one that found something missing. Throws the signal's
+   * reason.
+   */
   async isBack(signal: AbortSignal): Promise<boolean> {
     const { clock, hit } = this.#input;
     const targets = hit();
@@ -47,7 +52,7 @@ export class ReturnWatch {
     if (before && clock.now() < before.againMs) return false;
     this.found = await this.#look(targets, signal);
     const isBack = this.absent().length === 0;
-    if (!isBack && !before) noteFact(this.#input, { code: 'waiting', absent: this.absent() });
+    if (!isBack && !before) noteFact(this.#input, { code: "waiting", absent: this.absent() });
     const pauseMs = before ? Math.min(lookAgainMs.most, 1.5 * before.pauseMs) : lookAgainMs.first;
     this.#last = { hits: targets.length, isBack, againMs: clock.now() + pauseMs, pauseMs };
     return isBack;
@@ -62,7 +67,7 @@ export class ReturnWatch {
   /** What the last look found missing, or why it failed. */
   absent(): readonly Absence[] {
     const { absent = [], unknown } = this.found ?? {};
-    return unknown === undefined ? absent : [{ code: 'unchecked', why: unknown }];
+    return unknown === undefined ? absent : [{ code: "unchecked", why: unknown }];
   }
 
   #noteOnce(fact: RunNote): void {
@@ -71,15 +76,27 @@ export class ReturnWatch {
     this.#noted.add(key);
   }
 
-  async #look(targets: readonly Target[], signal: AbortSignal): Promise<EntryBodies['returned']> {
+  async #look(targets: readonly Target[], signal: AbortSignal): Promise<EntryBodies["returned"]> {
     const { scenario, kinds, world, clock, inventory, missing, words } = this.#input;
-    const needs = { kubernetes: inventory.kubernetes !== undefined || needsOf(scenario, kinds).kubernetes, namespaces: namespacesHit(scenario, kinds, world.environment) };
+    const needs = {
+      kubernetes: inventory.kubernetes !== undefined || needsOf(scenario, kinds).kubernetes,
+      namespaces: namespacesHit(scenario, kinds, world.environment),
+    };
     try {
       const note = (fact: RunNote): void => this.#noteOnce(fact);
       const jobs = inventory.kubernetes ? failedJobs(targets, inventory.kubernetes, world, signal, note) : [];
       const refreshes = inventory.groups.length > 0 ? failedRefreshes(targets, this.#sinceMs, world, signal, note) : [];
-      const [now, ofFaults, ...others] = await Promise.all([discover(world, clock, needs, signal), missing(signal), jobs, refreshes]);
-      const absent = [...stillMissing(targets, inventory, now.inventory), ...ofFaults.map((text): Absence => ({ code: 'recorded', text })), ...others.flat()];
+      const [now, ofFaults, ...others] = await Promise.all([
+        discover(world, clock, needs, signal),
+        missing(signal),
+        jobs,
+        refreshes,
+      ]);
+      const absent = [
+        ...stillMissing(targets, inventory, now.inventory),
+        ...ofFaults.map((text): Absence => ({ code: "recorded", text })),
+        ...others.flat(),
+      ];
       return { missing: absent.map(words.absence), ...(absent.length > 0 && { absent }) };
     } catch (error) {
       signal.throwIfAborted();

@@ -1,17 +1,50 @@
-import { resolve } from 'node:path';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { quoted } from '../../scenarios/shell.ts';
-import { ExpectedError, keepHeapSmall, realClock, Refused, type Counterpart, type Expectation, type Mask } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import { keepReceipt, previousReceipt, requireSigning, signEnd, type DrillOrigin, type Entry, type Journal, type JournalWords, type RunBy } from '../journal/index.ts';
-import { breaksNothing, judgeRun, withNotifications, type JudgedRun, type RunFacts } from '../judging/index.ts';
-import type { Kinds } from '../kinds/index.ts';
-import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from '../notifying/index.ts';
-import { notGranted, openLimits, prepare, requireVerifiedTls, type GivenApproval, type InstancesFor, type Prepared } from '../planning/index.ts';
-import { askWhoWeAre, connect, whichPlatform, type OwnPlace, type UnverifiedLink, type World } from '../platform/index.ts';
-import { heartbeatMs, howToRecover, leftRuns, lockStore, nodesHitBy, takeLock, type Lock } from '../recovery/index.ts';
-import { arm } from './arm.ts';
-import { run } from './run.ts';
+import { resolve } from "node:path";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import {
+  ExpectedError,
+  keepHeapSmall,
+  realClock,
+  Refused,
+  type Counterpart,
+  type Expectation,
+  type Mask,
+} from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import {
+  keepReceipt,
+  previousReceipt,
+  requireSigning,
+  signEnd,
+  type DrillOrigin,
+  type Entry,
+  type Journal,
+  type JournalWords,
+  type RunBy,
+} from "../journal/index.ts";
+import { breaksNothing, judgeRun, withNotifications, type JudgedRun, type RunFacts } from "../judging/index.ts";
+import type { Kinds } from "../kinds/index.ts";
+import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from "../notifying/index.ts";
+import {
+  notGranted,
+  openLimits,
+  prepare,
+  requireVerifiedTls,
+  type GivenApproval,
+  type InstancesFor,
+  type Prepared,
+} from "../planning/index.ts";
+import {
+  askWhoWeAre,
+  connect,
+  whichPlatform,
+  type OwnPlace,
+  type UnverifiedLink,
+  type World,
+} from "../platform/index.ts";
+import { heartbeatMs, howToRecover, leftRuns, lockStore, nodesHitBy, takeLock, type Lock } from "../recovery/index.ts";
+import { arm } from "./arm.ts";
+import { run } from "./run.ts";
 
 /** A drill, where it runs, and what its caller has decided. */
 export interface DrillInput {
@@ -43,9 +76,15 @@ export interface DrillInput {
   readonly interrupt: AbortSignal;
   /** What the drill's SLOs should come to, by this plan and by earlier runs; left out: nothing is expected. */
   expect?(prepared: Prepared): Promise<readonly Expectation[]>;
-  /** Earlier runs without the drill's responses, or with them where they are left out now; left out: nothing is compared. */
+  /**
+   * Earlier runs without the drill's responses, or with them where they are left out now; left out: nothing is
+   * compared.
+   */
   compareWith?(prepared: Prepared): Promise<readonly Counterpart[]>;
-  /** Everything is known and nothing was touched: the last moment to say no, by throwing. `stop` aborts when the run is to end. */
+  /**
+   * Everything is known and nothing was touched: the last moment to say no, by throwing. `stop` aborts when the run is
+   * to end.
+   */
   confirm(prepared: Prepared, stop: AbortSignal): Promise<void>;
   /** Called with each event as it happens. */
   onEntry(entry: Entry): void;
@@ -70,16 +109,20 @@ export interface Host {
 }
 
 /**
- * Runs a whole drill: takes the environment's lock, plans, asks the guard, breaks, watches, undoes, judges, and tells those whom the
- * environment names. Its journal is in `<out>/<id>`; reports are for the caller to write.
+ * Runs a whole drill: takes the environment's lock, plans, asks the guard, breaks, watches, undoes, judges, and tells
+ * those whom the environment names. Its journal is in `<out>/<id>`; reports are for the caller to write.
  *
- * @throws Refused when it must not run; ExpectedError for bad input, and what `confirm` throws. Nothing was touched then
+ * @throws Refused when it must not run; ExpectedError for bad input, and what `confirm` throws. Nothing was touched
+ *   then
  */
 export async function runDrill(input: DrillInput): Promise<JudgedRun> {
   const { environment, id, host } = input;
   keepHeapSmall();
   // It is in the lock, in the name of a folder and in the platform's logs, where nothing can be masked.
-  if (host.mask.text(id) !== id) throw new ExpectedError(`the name of this run, ${host.mask.text(id)}, has a secret of the environment in it; rename the drill, or change the secret`);
+  if (host.mask.text(id) !== id)
+    throw new ExpectedError(
+      `the name of this run, ${host.mask.text(id)}, has a secret of the environment in it; rename the drill, or change the secret`,
+    );
   const world = connect(environment, { run: id, clock: realClock, ...host });
   try {
     const unverified = await requireVerifiedTls(world, host.variables);
@@ -87,8 +130,24 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
     const folder = resolve(input.out, id);
     // Taken before the first look: what another run breaks meanwhile must not be planned around.
     const heard = environment.watchdog ? { renewEveryMs: heartbeatMs } : {};
-    const lock = await takeLock({ environment, store: lockStore(environment, world, realClock), run: id, folder, clock: realClock, note: (text) => note(text), ...heard });
-    const holding: Holding = { world, unverified, lock, folder, isArmed: false, leave: () => {}, noteIn: (journal) => (note = journal ? (text) => journal.append('note', { text }) : () => {}) };
+    const lock = await takeLock({
+      environment,
+      store: lockStore(environment, world, realClock),
+      run: id,
+      folder,
+      clock: realClock,
+      note: (text) => note(text),
+      ...heard,
+    });
+    const holding: Holding = {
+      world,
+      unverified,
+      lock,
+      folder,
+      isArmed: false,
+      leave: () => {},
+      noteIn: (journal) => (note = journal ? (text) => journal.append("note", { text }) : () => {}),
+    };
     try {
       return await runLocked(input, holding);
     } finally {
@@ -119,12 +178,19 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const { scenario, environment, id, say, host } = input;
   const { world, lock, folder } = holding;
   const seen = await prepareSafely(input, holding);
-  const prepared = { ...seen, ...(input.expect && { expects: await input.expect(seen) }), ...(input.compareWith && { counterparts: await input.compareWith(seen) }) };
+  const prepared = {
+    ...seen,
+    ...(input.expect && { expects: await input.expect(seen) }),
+    ...(input.compareWith && { counterparts: await input.compareWith(seen) }),
+  };
   // Limits don't apply to what others do.
   const open = breaksNothing(scenario) ? undefined : openLimits(environment);
   if (open !== undefined) say(`warning: ${open}`);
   await input.confirm(prepared, AbortSignal.any([input.interrupt, lock.ended]));
-  const [knownAs, platform] = await Promise.all([askWhoWeAre(world, prepared.inventory, realClock), whichPlatform(world, prepared, host.version, realClock)]);
+  const [knownAs, platform] = await Promise.all([
+    askWhoWeAre(world, prepared.inventory, realClock),
+    whichPlatform(world, prepared, host.version, realClock),
+  ]);
   const previous = await previousReceipt(id, environment, input.out, host.variables);
 
   // Whether anything would have to be restored if this process died.
@@ -132,20 +198,29 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const mayLeave = toUndo.length > 0;
   const untagged = toUndo.flatMap(({ id: fault, kind, undo }) => {
     const { isUntagged, byHand } = input.kinds.faults[kind]!;
-    return isUntagged ? [{ fault, byHand: byHand!(undo!, environment, { id, drill: scenario.name }).join('; ') }] : [];
+    return isUntagged ? [{ fault, byHand: byHand!(undo!, environment, { id, drill: scenario.name }).join("; ") }] : [];
   });
   if (mayLeave) await lock.mayBreak(untagged);
   // With nothing to restore, a local watchdog still releases the lock and deletes what probes have written.
   const watchdog = mayLeave || !environment.watchdog?.job ? input.watchdog : undefined;
   const nodesHit = watchdog && environment.watchdog ? await nodesHitBy(prepared, world, say) : [];
-  const notifier = await notifierFor(environment, { ...host, record: (body) => journal.append('notification', body) });
+  const notifier = await notifierFor(environment, { ...host, record: (body) => journal.append("notification", body) });
   const told: Entry[] = [];
   const onEntry = (entry: Entry): void => {
-    if (entry.type === 'run.started' || entry.type === 'notification') told.push(entry);
+    if (entry.type === "run.started" || entry.type === "notification") told.push(entry);
     input.onEntry(entry);
     notifier?.onEntry(entry);
   };
-  const { journal, lost, end, leave } = await arm({ world, mask: host.mask, run: { id, drill: scenario.name }, folder, watchdog, nodesHit, onEntry, say });
+  const { journal, lost, end, leave } = await arm({
+    world,
+    mask: host.mask,
+    run: { id, drill: scenario.name },
+    folder,
+    watchdog,
+    nodesHit,
+    onEntry,
+    say,
+  });
   holding.isArmed = true;
   holding.leave = leave;
   holding.noteIn(journal);
@@ -153,11 +228,27 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const approved = input.approved === undefined ? undefined : prepared.plan;
   const warnings = [...(prepared.warnings ?? []), ...(open === undefined ? [] : [open])];
   const by = { ...input.by, ...knownAs };
-  const outcome = await run({ ...input, ...prepared, warnings, platform, previous, by, world, journal, words: host.journalWords, clock: realClock, versions, approved, interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]) });
+  const outcome = await run({
+    ...input,
+    ...prepared,
+    warnings,
+    platform,
+    previous,
+    by,
+    world,
+    journal,
+    words: host.journalWords,
+    clock: realClock,
+    versions,
+    approved,
+    interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]),
+  });
   // Dismiss the watchdog only if everything was verified as restored; otherwise it takes over when this run ends.
-  holding.isArmed = outcome === 'not-undone' && watchdog !== undefined;
-  if (holding.isArmed && lost.aborted) say(`the watchdog is gone, so nothing is trying to undo what is left: firedrill recover ${quoted(folder)}`);
-  else if (holding.isArmed) say('the watchdog goes on trying to undo what is left, until it succeeds or firedrill recover takes over');
+  holding.isArmed = outcome === "not-undone" && watchdog !== undefined;
+  if (holding.isArmed && lost.aborted)
+    say(`the watchdog is gone, so nothing is trying to undo what is left: firedrill recover ${quoted(folder)}`);
+  else if (holding.isArmed)
+    say("the watchdog goes on trying to undo what is left, until it succeeds or firedrill recover takes over");
   else await end();
   holding.noteIn(undefined);
   return conclude(input, journal, notifier, told);
@@ -169,8 +260,19 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Holding):
   await requireSigning(environment);
   const left = await leftRuns(out, environment);
   if (left.length > 0) throw new Refused(left.map(howToRecover));
-  const lacking = (instancesFor: InstancesFor) => notGranted({ scenario, kinds, hasWatchdog: input.watchdog !== undefined }, world, instancesFor);
-  const prepared = await prepare({ scenario, world, kinds, seed, clock: realClock, shortcomings: lacking, allowProtected, approval, unverified });
+  const lacking = (instancesFor: InstancesFor) =>
+    notGranted({ scenario, kinds, hasWatchdog: input.watchdog !== undefined }, world, instancesFor);
+  const prepared = await prepare({
+    scenario,
+    world,
+    kinds,
+    seed,
+    clock: realClock,
+    shortcomings: lacking,
+    allowProtected,
+    approval,
+    unverified,
+  });
   const refusals = [...prepared.refusals, ...otherThanApproved(input, prepared)];
   if (refusals.length > 0) throw new Refused(refusals, prepared.deniedBy);
   return prepared;
@@ -179,17 +281,24 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Holding):
 /** Plans again: the result matches the approved plan only if none of its inputs has changed. */
 function otherThanApproved({ approved, source, seed }: DrillInput, { planHash }: Prepared): string[] {
   if (approved === undefined || approved === planHash) return [];
-  return [`plan ${approved} was approved, and it is ${planHash} now: the drill, its settings, the environment file or the platform have changed since; look again: firedrill plan ${quoted(source)} --seed ${seed}`];
+  return [
+    `plan ${approved} was approved, and it is ${planHash} now: the drill, its settings, the environment file or the platform have changed since; look again: firedrill plan ${quoted(source)} --seed ${seed}`,
+  ];
 }
 
 /** Judges the run once, from what is on disk, and sends notifications. */
-async function conclude({ environment, host, say }: DrillInput, journal: Journal, notifier: Notifier | undefined, told: readonly Entry[]): Promise<JudgedRun> {
+async function conclude(
+  { environment, host, say }: DrillInput,
+  journal: Journal,
+  notifier: Notifier | undefined,
+  told: readonly Entry[],
+): Promise<JudgedRun> {
   await journal.written();
   const { run: facts } = await judgeRun(journal.folder, { unwritten: journal.unwritten });
   const judged = host.inWords(facts);
   const receipt = await keepReceipt(journal.folder, host.variables, say, environment);
   const [, sent] = await Promise.all([notifier?.conclude(judged, receipt), exportTelemetry(environment, judged, host)]);
-  if (sent !== undefined) journal.append('notification', { to: 'OpenTelemetry', about: 'verdict', outcome: sent });
+  if (sent !== undefined) journal.append("notification", { to: "OpenTelemetry", about: "verdict", outcome: sent });
   await journal.close();
   await signEnd(journal.folder, environment, say);
   return host.inWords(withNotifications(facts, told));

@@ -1,23 +1,53 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import { messageOf, type Answer, type Clock, type ClusterWatch, type Heartbeats, type Plan, type Target } from '../core/index.ts';
-import { wallsOf } from '../environment/index.ts';
-import { letterOf, type Journal, type JournalWords, type Milestone, type RawObservation, type RawRequests, type RunNote } from '../journal/index.ts';
-import { rawWindow } from '../judging/index.ts';
-import { leasesOfNodes, type Kinds, type OpenProbe, type ProbeContext, type ProbeStream, type Turn } from '../kinds/index.ts';
-import { rightsOf, withZones } from '../planning/index.ts';
-import { mayWe, watchCluster, type Change, type PlatformWatch, type RequestWindow, type World } from '../platform/index.ts';
-import { startStream, type RunningStream } from './ask-repeatedly.ts';
-import { PodAsker } from './ask-pods.ts';
-import { followCluster } from './follow-cluster.ts';
-import { followHeartbeats } from './heartbeats.ts';
-import { noteSilence } from './note-silence.ts';
-import { watchPlatform } from './platform-watch.ts';
-import { noteFact } from './record.ts';
-import { StreamState } from './stream-state.ts';
-import type { TakenByOthers } from './taken-by-others.ts';
-import { arrivalsAt } from './traffic/arrivals.ts';
-import { startLoads } from './traffic/load.ts';
-import { startOpenLoop } from './traffic/open-loop.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import {
+  messageOf,
+  type Answer,
+  type Clock,
+  type ClusterWatch,
+  type Heartbeats,
+  type Plan,
+  type Target,
+} from "../core/index.ts";
+import { wallsOf } from "../environment/index.ts";
+import {
+  letterOf,
+  type Journal,
+  type JournalWords,
+  type Milestone,
+  type RawObservation,
+  type RawRequests,
+  type RunNote,
+} from "../journal/index.ts";
+import { rawWindow } from "../judging/index.ts";
+import {
+  leasesOfNodes,
+  type Kinds,
+  type OpenProbe,
+  type ProbeContext,
+  type ProbeStream,
+  type Turn,
+} from "../kinds/index.ts";
+import { rightsOf, withZones } from "../planning/index.ts";
+import {
+  mayWe,
+  watchCluster,
+  type Change,
+  type PlatformWatch,
+  type RequestWindow,
+  type World,
+} from "../platform/index.ts";
+import { startStream, type RunningStream } from "./ask-repeatedly.ts";
+import { PodAsker } from "./ask-pods.ts";
+import { followCluster } from "./follow-cluster.ts";
+import { followHeartbeats } from "./heartbeats.ts";
+import { noteSilence } from "./note-silence.ts";
+import { watchPlatform } from "./platform-watch.ts";
+import { noteFact } from "./record.ts";
+import { StreamState } from "./stream-state.ts";
+import type { TakenByOthers } from "./taken-by-others.ts";
+import { arrivalsAt } from "./traffic/arrivals.ts";
+import { startLoads } from "./traffic/load.ts";
+import { startOpenLoop } from "./traffic/open-loop.ts";
 
 /** How often observations are handed to the journal, in milliseconds. */
 const flushEveryMs = 250;
@@ -39,7 +69,7 @@ export interface WatchingInput {
   /** The calls so far that changed something. */
   changes(): readonly Change[];
   /** As {@link ProbeContext.inForce}. */
-  readonly inForce: ProbeContext['inForce'];
+  readonly inForce: ProbeContext["inForce"];
 }
 
 /** The running probes of a run. */
@@ -64,10 +94,10 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
   const streams: StreamState[] = [];
   const milestone = ({ notYet, seen, ...rest }: Milestone): void => {
     const told = { ...rest, notYet: notYet === null ? null : journal.runTime(notYet), seen: journal.runTime(seen) };
-    journal.append('milestone', told);
+    journal.append("milestone", told);
     others?.saw(told);
   };
-  const note = (text: string): void => journal.append('note', { text });
+  const note = (text: string): void => journal.append("note", { text });
   const tell = (fact: RunNote): void => noteFact(input, fact);
   const stop = async (): Promise<void> => {
     for (const stopper of stoppers.splice(0).reverse()) await stopper();
@@ -75,17 +105,23 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
   try {
     // A drill that has nothing to do with AWS asks it nothing, and needs no right there.
     const asksAws = rightsOf([input.scenario], input.kinds, { environment: world.environment }).iam.length > 0;
-    const platform: PlatformWatch | undefined = !world.environment.aws || !(asksAws || others)
-      ? undefined
-      : await watchPlatform({ world, clock, hit, milestone, note: tell }).catch((error: unknown) => {
-          if (asksAws) throw error;
-          // Nothing that was asked for depends on it.
-          tell({ code: 'not-watched', what: 'machines', why: messageOf(error) });
-          return undefined;
-        });
+    const platform: PlatformWatch | undefined =
+      !world.environment.aws || !(asksAws || others)
+        ? undefined
+        : await watchPlatform({ world, clock, hit, milestone, note: tell }).catch((error: unknown) => {
+            if (asksAws) throw error;
+            // Nothing that was asked for depends on it.
+            tell({ code: "not-watched", what: "machines", why: messageOf(error) });
+            return undefined;
+          });
     if (platform) stoppers.push(() => platform.close());
     const kubernetes: ClusterWatch | undefined = world.environment.kubernetes
-      ? watchCluster({ api: async () => (await world.kubernetes()).connection, namespaces: world.environment.kubernetes.namespaces, clock, note })
+      ? watchCluster({
+          api: async () => (await world.kubernetes()).connection,
+          namespaces: world.environment.kubernetes.namespaces,
+          clock,
+          note,
+        })
       : undefined;
     if (kubernetes) {
       stoppers.push(() => kubernetes.close());
@@ -102,13 +138,23 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     for (const { name, kind, probe, everyMs, timeoutMs, isWall } of opened) {
       for (const stream of probe.streams) {
         const state = new StreamState(name, stream.name, { kind, everyMs, timeoutMs, isWall, delayMs: stream.delayMs });
-        if (stream.delayMs) tell({ code: 'lagging', stream: stream.name, delayMs: stream.delayMs });
+        if (stream.delayMs) tell({ code: "lagging", stream: stream.name, delayMs: stream.delayMs });
         streams.push(state);
         const recorder = recordTo(journal, clock, name, state, stream);
         // Streams of one pace would all ask in the same instant and wait for each other: spread them over the interval.
         const startAtMs = clock.now() + (isWall ? 0 : everyMs * ((phase++ * 0.381_966) % 1));
-        // Nobody asked for a wall to be watched in this drill, so a slow platform must not get more and more connections.
-        const running: RunningStream = startStream({ stream, everyMs, timeoutMs, clock, startAtMs, blind, ...(isWall && { mostInFlight: 1 }), ...recorder });
+        // Nobody asked for a wall to be watched in this drill, so a slow platform must not get more and more
+        // connections.
+        const running: RunningStream = startStream({
+          stream,
+          everyMs,
+          timeoutMs,
+          clock,
+          startAtMs,
+          blind,
+          ...(isWall && { mostInFlight: 1 }),
+          ...recorder,
+        });
         const unfollow = stream.follow?.((turn) => recorder.turned(turn));
         stoppers.push(async () => {
           unfollow?.();
@@ -126,7 +172,16 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
           state.restart();
           blind(fromMs, toMs);
         };
-        const running = startOpenLoop({ sender, arrivals: arrivalsAt(perSecond), startAtMs: clock.now(), windowMs: everyMs, timeoutMs, clock, record, blind: missed });
+        const running = startOpenLoop({
+          sender,
+          arrivals: arrivalsAt(perSecond),
+          startAtMs: clock.now(),
+          windowMs: everyMs,
+          timeoutMs,
+          clock,
+          record,
+          blind: missed,
+        });
         stoppers.push(async () => {
           await running.stop();
           recorder.finish();
@@ -135,7 +190,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     }
     const begin = (): void => {
       if (!asked.answers) return;
-      for (const one of asked.answers.begin()) journal.append('asked', one);
+      for (const one of asked.answers.begin()) journal.append("asked", one);
       const unfollow = noteSilence(asked.answers, journal);
       stoppers.push(async () => unfollow());
     };
@@ -146,20 +201,44 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
   }
 }
 
-/** Sources beyond Kubernetes' status: how old its reports are, and what pods answer themselves. Each is skipped where unavailable. */
+/**
+ * Sources beyond Kubernetes' status: how old its reports are, and what pods answer themselves. Each is skipped where
+ * unavailable.
+ */
 async function askServices(
-  { plan, scenario, kinds, world, clock, others, kubernetes, note }: WatchingInput & { readonly kubernetes: ClusterWatch | undefined; note(fact: RunNote): void },
+  {
+    plan,
+    scenario,
+    kinds,
+    world,
+    clock,
+    others,
+    kubernetes,
+    note,
+  }: WatchingInput & { readonly kubernetes: ClusterWatch | undefined; note(fact: RunNote): void },
   stoppers: (() => Promise<void>)[],
 ): Promise<{ heartbeats?: Heartbeats; answers?: PodAsker }> {
   const used = Object.values(scenario.probes).map(({ kind }) => kinds.probes[kind]);
   const cluster = used.some((kind) => kind?.asksPods) ? kubernetes : undefined;
   if (!cluster && !used.some((kind) => kind?.asksTargets)) return {};
-  const mayListen = cluster && (await mayWe({ apiGroup: 'coordination.k8s.io', resource: 'leases', verb: 'watch', namespace: leasesOfNodes }, (await world.kubernetes()).connection));
-  if (mayListen === false) note({ code: 'leases-denied', namespace: leasesOfNodes });
+  const mayListen =
+    cluster &&
+    (await mayWe(
+      { apiGroup: "coordination.k8s.io", resource: "leases", verb: "watch", namespace: leasesOfNodes },
+      (await world.kubernetes()).connection,
+    ));
+  if (mayListen === false) note({ code: "leases-denied", namespace: leasesOfNodes });
   const heartbeats = cluster && mayListen ? await followHeartbeats(cluster, clock) : undefined;
   if (heartbeats) stoppers.push(async () => heartbeats.close());
   const planned = others ? [] : plan.faults.flatMap(({ targets }) => targets);
-  const answers = new PodAsker({ client: await world.pods(), clock, nodes: (await cluster?.list({ collection: 'nodes' })) ?? [], ownNode: world.ownPlace?.node, planned, note });
+  const answers = new PodAsker({
+    client: await world.pods(),
+    clock,
+    nodes: (await cluster?.list({ collection: "nodes" })) ?? [],
+    ownNode: world.ownPlace?.node,
+    planned,
+    note,
+  });
   stoppers.push(async () => answers.close());
   return { ...(heartbeats && { heartbeats }), answers };
 }
@@ -175,7 +254,12 @@ interface OpenedProbe {
 }
 
 async function openAll(
-  { scenario, plan, kinds, ...context }: WatchingInput & Pick<ProbeContext, 'platform' | 'kubernetes' | 'heartbeats' | 'answers' | 'milestone' | 'note'>,
+  {
+    scenario,
+    plan,
+    kinds,
+    ...context
+  }: WatchingInput & Pick<ProbeContext, "platform" | "kubernetes" | "heartbeats" | "answers" | "milestone" | "note">,
   stoppers: (() => Promise<void>)[],
 ): Promise<OpenedProbe[]> {
   const opened: OpenedProbe[] = [];
@@ -184,8 +268,25 @@ async function openAll(
     const kind = kinds.probes[spec.kind];
     if (!kind) throw new Error(`there is no probe kind ${spec.kind}`);
     const { every: everyMs = kind.defaults.everyMs, timeout: timeoutMs = kind.defaults.timeoutMs } = spec;
-    const { world, clock, run, hit, changes, inForce, platform, kubernetes, heartbeats, answers, milestone, note } = context;
-    const own = { world, clock, run, name, timeoutMs, hit, changes, inForce, platform, kubernetes, heartbeats, answers, milestone, note, ...traces(context.journal, name, spec.kind) };
+    const { world, clock, run, hit, changes, inForce, platform, kubernetes, heartbeats, answers, milestone, note } =
+      context;
+    const own = {
+      world,
+      clock,
+      run,
+      name,
+      timeoutMs,
+      hit,
+      changes,
+      inForce,
+      platform,
+      kubernetes,
+      heartbeats,
+      answers,
+      milestone,
+      note,
+      ...traces(context.journal, name, spec.kind),
+    };
     const probe = await kind.open({ ...spec, ...withZones(spec, plan.zones) }, own);
     stoppers.push(() => probe.close());
     opened.push({ name, kind: spec.kind, probe, everyMs, timeoutMs, isWall: name in walls });
@@ -194,21 +295,38 @@ async function openAll(
 }
 
 /** What a probe leaves behind: in the run's folder, and, until it is removed, on the platform. */
-function traces(journal: Journal, probe: string, kind: string): Pick<ProbeContext, 'openFile' | 'leaves' | 'recorded' | 'events'> {
+function traces(
+  journal: Journal,
+  probe: string,
+  kind: string,
+): Pick<ProbeContext, "openFile" | "leaves" | "recorded" | "events"> {
   return {
     openFile: (name) => journal.openBeside(name),
     async leaves(says, undo) {
-      journal.append('probe.leaves', { probe, kind, says, undo });
+      journal.append("probe.leaves", { probe, kind, says, undo });
       await journal.commit();
-      return (verified, said) => journal.append('probe.cleaned', { probe, verified, said });
+      return (verified, said) => journal.append("probe.cleaned", { probe, verified, said });
     },
-    recorded: (file, whole) => journal.append('history', { probe, file, ...whole }),
+    recorded: (file, whole) => journal.append("history", { probe, file, ...whole }),
     events({ keys, published, arrived, ended }) {
       const fates = {
         published: published.map((value, index) => (index % 3 === 1 ? journal.runTime(value) : hundredths(value))),
         arrived: arrived.map((value, index) => (index % 2 === 1 ? journal.runTime(value) : value)),
       };
-      journal.append('events', { probe, keys, ...fates, ...(ended ? { ended: { readUntil: journal.runTime(ended.readUntilMs), lostMs: ended.lostMs, ...(ended.inHand === undefined ? {} : { inHand: ended.inHand }) } } : {}) });
+      journal.append("events", {
+        probe,
+        keys,
+        ...fates,
+        ...(ended
+          ? {
+              ended: {
+                readUntil: journal.runTime(ended.readUntilMs),
+                lostMs: ended.lostMs,
+                ...(ended.inHand === undefined ? {} : { inHand: ended.inHand }),
+              },
+            }
+          : {}),
+      });
     },
   };
 }
@@ -218,18 +336,36 @@ function hundredths(value: number): number {
 }
 
 /** Gathers a stream's observations and gives them to the journal by the quarter second. */
-function recordTo(journal: Journal, clock: Clock, probe: string, state: StreamState, { indirect, delayMs }: Pick<ProbeStream, 'indirect' | 'delayMs'> = {}) {
+function recordTo(
+  journal: Journal,
+  clock: Clock,
+  probe: string,
+  state: StreamState,
+  { indirect, delayMs }: Pick<ProbeStream, "indirect" | "delayMs"> = {},
+) {
   let raw: RawObservation[] = [];
   let takeBack: (() => void) | undefined;
   const flush = (): void => {
     takeBack = undefined;
-    if (raw.length > 0) journal.append('observations', { probe, stream: state.name, ...(indirect ? { indirect } : {}), ...(delayMs ? { delayMs } : {}), raw });
+    if (raw.length > 0)
+      journal.append("observations", {
+        probe,
+        stream: state.name,
+        ...(indirect ? { indirect } : {}),
+        ...(delayMs ? { delayMs } : {}),
+        raw,
+      });
     raw = [];
   };
-  const write = (startMs: number, endMs: number, { value, why, detail: told, forGood }: Answer, requests?: RawRequests): void => {
+  const write = (
+    startMs: number,
+    endMs: number,
+    { value, why, detail: told, forGood }: Answer,
+    requests?: RawRequests,
+  ): void => {
     const detail = forGood ? { ...told, forGood } : told;
     const observation: RawObservation = [journal.runTime(startMs), journal.runTime(endMs), letterOf[value]];
-    if (why !== undefined || detail !== undefined || requests) observation.push(why ?? '');
+    if (why !== undefined || detail !== undefined || requests) observation.push(why ?? "");
     if (detail !== undefined || requests) observation.push(detail ?? {});
     if (requests) observation.push(requests);
     raw.push(observation);
@@ -240,24 +376,43 @@ function recordTo(journal: Journal, clock: Clock, probe: string, state: StreamSt
   let turns = 0;
   return {
     record(startMs: number, endMs: number, answer: Answer): void {
-      state.observe(startMs, endMs, answer.value, answer.why ?? '', answer.forGood);
+      state.observe(startMs, endMs, answer.value, answer.why ?? "", answer.forGood);
       askedMs = Math.max(askedMs, startMs);
       write(startMs, endMs, answer);
     },
     counted(window: RequestWindow, answer: Answer): void {
-      state.observe(window.bad && answer.value === 'bad' ? window.bad.firstMs : window.fromMs, window.endMs, answer.value, answer.why ?? '');
-      write(window.fromMs, window.endMs, answer, rawWindow(window, (ms) => journal.runTime(ms)));
+      state.observe(
+        window.bad && answer.value === "bad" ? window.bad.firstMs : window.fromMs,
+        window.endMs,
+        answer.value,
+        answer.why ?? "",
+      );
+      write(
+        window.fromMs,
+        window.endMs,
+        answer,
+        rawWindow(window, (ms) => journal.runTime(ms)),
+      );
     },
     /** As two observations, at the edges of the interval in which it happened. */
     turned({ was, notYetMs, is, seenMs, sureMs = seenMs }: Turn): void {
-      state.observe(seenMs, seenMs, is.value, is.why ?? '');
+      state.observe(seenMs, seenMs, is.value, is.why ?? "");
       if (seenMs >= turnsUntilMs) [turnsUntilMs, turns] = [seenMs + 1_000, 0];
       turns += 1;
       // Flapping already shows in the answers: the journal must not grow with it.
       if (turns > mostTurnsASecond) return;
       write(notYetMs, notYetMs, was);
       // What was answered in between was as old as that.
-      write(seenMs, seenMs, askedMs > notYetMs ? { ...is, detail: { ...is.detail, sinceMs: hundredths(seenMs - notYetMs), surelyMs: hundredths(seenMs - sureMs) } } : is);
+      write(
+        seenMs,
+        seenMs,
+        askedMs > notYetMs
+          ? {
+              ...is,
+              detail: { ...is.detail, sinceMs: hundredths(seenMs - notYetMs), surelyMs: hundredths(seenMs - sureMs) },
+            }
+          : is,
+      );
     },
     finish(): void {
       takeBack?.();
@@ -272,7 +427,7 @@ function recordBlindness(journal: Journal, stalled: (ms: number) => void): (from
   return (fromMs, toMs) => {
     if (toMs <= toldUntilMs) return;
     const sinceMs = Math.max(fromMs, toldUntilMs);
-    journal.append('blind', { from: journal.runTime(sinceMs), to: journal.runTime(toMs) });
+    journal.append("blind", { from: journal.runTime(sinceMs), to: journal.runTime(toMs) });
     stalled(toMs - sinceMs);
     toldUntilMs = toMs;
   };

@@ -1,18 +1,32 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import { messageOf, type Clock, type Plan } from '../core/index.ts';
-import { maskHeaders, maskSecrets } from '../environment/index.ts';
-import { journalVersion, judgingRules, recordChanges, type Absence, type Approval, type DrillOrigin, type Ending, type Journal, type JournalWords, type Outcome, type PhaseName, type RunBy, type Trouble } from '../journal/index.ts';
-import type { Kinds } from '../kinds/index.ts';
-import type { Prepared } from '../planning/index.ts';
-import type { World } from '../platform/index.ts';
-import { Injector } from './inject.ts';
-import { noteSleep } from './note-sleep.ts';
-import { observeOthers } from './observe-others.ts';
-import { noteFact, Stop, type Recording } from './record.ts';
-import { ReturnWatch } from './return-watch.ts';
-import { startWatching, type Watching } from './run-probes.ts';
-import type { StreamState } from './stream-state.ts';
-import { takenByOthers } from './taken-by-others.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import { messageOf, type Clock, type Plan } from "../core/index.ts";
+import { maskHeaders, maskSecrets } from "../environment/index.ts";
+import {
+  journalVersion,
+  judgingRules,
+  recordChanges,
+  type Absence,
+  type Approval,
+  type DrillOrigin,
+  type Ending,
+  type Journal,
+  type JournalWords,
+  type Outcome,
+  type PhaseName,
+  type RunBy,
+  type Trouble,
+} from "../journal/index.ts";
+import type { Kinds } from "../kinds/index.ts";
+import type { Prepared } from "../planning/index.ts";
+import type { World } from "../platform/index.ts";
+import { Injector } from "./inject.ts";
+import { noteSleep } from "./note-sleep.ts";
+import { observeOthers } from "./observe-others.ts";
+import { noteFact, Stop, type Recording } from "./record.ts";
+import { ReturnWatch } from "./return-watch.ts";
+import { startWatching, type Watching } from "./run-probes.ts";
+import type { StreamState } from "./stream-state.ts";
+import { takenByOthers } from "./taken-by-others.ts";
 
 /** How often the engine looks at what the probes say, in milliseconds. */
 const lookEveryMs = 50;
@@ -59,53 +73,68 @@ interface Hit {
 }
 
 /**
- * Runs a drill that the guard has let through: baseline, injection, recovery, undo. All that happens goes to the journal,
- * from which it is judged afterwards. Whatever goes wrong, what was broken is undone before this returns.
+ * Runs a drill that the guard has let through: baseline, injection, recovery, undo. All that happens goes to the
+ * journal, from which it is judged afterwards. Whatever goes wrong, what was broken is undone before this returns.
  *
  * @returns how the run ended
  */
 export async function run(input: RunInput): Promise<Outcome> {
   const { journal, words, scenario, interrupt } = input;
   const stopping = new AbortController();
-  const onInterrupt = (): void => stopping.abort(new Stop('interrupted', quoting(interrupt.reason), words));
-  const onJournalFailed = (): void => stopping.abort(new Stop('failed', quoting(journal.failed.reason), words));
-  interrupt.addEventListener('abort', onInterrupt, { once: true });
-  journal.failed.addEventListener('abort', onJournalFailed, { once: true });
+  const onInterrupt = (): void => stopping.abort(new Stop("interrupted", quoting(interrupt.reason), words));
+  const onJournalFailed = (): void => stopping.abort(new Stop("failed", quoting(journal.failed.reason), words));
+  interrupt.addEventListener("abort", onInterrupt, { once: true });
+  journal.failed.addEventListener("abort", onJournalFailed, { once: true });
   if (interrupt.aborted) onInterrupt();
 
   recordStart(input);
-  if (input.world.environment.aws || input.world.environment.traffic) input.world.onNote((text) => journal.append('note', { text }));
+  if (input.world.environment.aws || input.world.environment.traffic)
+    input.world.onNote((text) => journal.append("note", { text }));
   const changes = recordChanges(input.world, journal);
   const names = { id: input.id, drill: scenario.name };
   let watching: Watching | undefined;
-  const whole = (signal: AbortSignal): Promise<void> => waitUntilHealthy(input, watching?.streams ?? [], { injector, back }, signal);
-  // What can't be undone passes to the watchdog when this run ends: no more faults are injected, and no recovery is awaited.
-  const notUndone = (): void => stopping.abort(new Stop('not-undone', { code: 'not-undone', faults: injector.leftBroken() }, words));
+  const whole = (signal: AbortSignal): Promise<void> =>
+    waitUntilHealthy(input, watching?.streams ?? [], { injector, back }, signal);
+  // What can't be undone passes to the watchdog when this run ends: no more faults are injected, and no recovery is
+  // awaited.
+  const notUndone = (): void =>
+    stopping.abort(new Stop("not-undone", { code: "not-undone", faults: injector.leftBroken() }, words));
   const injector: Injector = new Injector({ ...input, run: names, stopping: stopping.signal, whole, notUndone });
   const others = takenByOthers({ ...input, environment: input.world.environment });
-  const back: ReturnWatch = new ReturnWatch({ ...input, hit: () => others?.taken() ?? injector.hit(), missing: (signal) => injector.missing(signal) });
+  const back: ReturnWatch = new ReturnWatch({
+    ...input,
+    hit: () => others?.taken() ?? injector.hit(),
+    missing: (signal) => injector.missing(signal),
+  });
   const endNotes = noteSleep(input);
   let end: End;
   try {
-    watching = await startWatching({ ...input, others, run: names, hit: () => injector.hit(), changes: () => changes, inForce: (kind) => injector.inForce(kind) });
+    watching = await startWatching({
+      ...input,
+      others,
+      run: names,
+      hit: () => injector.hit(),
+      changes: () => changes,
+      inForce: (kind) => injector.inForce(kind),
+    });
     end = await goThroughPhases(input, watching, { injector, back }, stopping);
   } catch (error) {
     end = endOf(stopping.signal.aborted ? stopping.signal.reason : error);
   }
   if (injector.hasOpen()) {
-    enter(journal, 'undo');
+    enter(journal, "undo");
     await injector.undoAll();
   }
   await injector.stopLooking();
-  enter(journal, 'done');
+  enter(journal, "done");
   await stopWatching(watching, input);
   endNotes();
   const left = injector.leftBroken();
-  if (left.length > 0) end = { outcome: 'not-undone', because: { code: 'not-undone', faults: left } };
-  interrupt.removeEventListener('abort', onInterrupt);
-  journal.failed.removeEventListener('abort', onJournalFailed);
+  if (left.length > 0) end = { outcome: "not-undone", because: { code: "not-undone", faults: left } };
+  interrupt.removeEventListener("abort", onInterrupt);
+  journal.failed.removeEventListener("abort", onJournalFailed);
   recordCalls(input);
-  journal.append('run.ended', { outcome: end.outcome, reason: words.ending(end.because), because: end.because });
+  journal.append("run.ended", { outcome: end.outcome, reason: words.ending(end.because), because: end.because });
   return end.outcome;
 }
 
@@ -119,7 +148,7 @@ async function goThroughPhases(
   const { injector, back } = hit;
   const onlyMeasures = scenario.faults.length === 0;
   let streams = all;
-  enter(journal, 'baseline');
+  enter(journal, "baseline");
   const { baseline, recovery } = scenario;
   const fromMs = clock.now();
   while (!streams.every((stream) => stream.isSteady(baseline.for, clock.now()))) {
@@ -129,8 +158,8 @@ async function goThroughPhases(
       const unsteady = { forMs: baseline.for, withinMs: baseline.within, troubles: troublesOf(streams), ...stalled };
       // If nothing is to be broken, something that is already down doesn't prevent measuring the rest.
       const steady = onlyMeasures ? streams.filter((stream) => stream.isSteady(baseline.for, clock.now())) : [];
-      if (steady.length === 0) return { outcome: 'no-baseline', because: { code: 'no-baseline', ...unsteady } };
-      noteFact(input, { code: 'partial-baseline', ...unsteady });
+      if (steady.length === 0) return { outcome: "no-baseline", because: { code: "no-baseline", ...unsteady } };
+      noteFact(input, { code: "partial-baseline", ...unsteady });
       streams = steady;
       break;
     }
@@ -138,7 +167,7 @@ async function goThroughPhases(
   }
 
   begin();
-  enter(journal, 'inject');
+  enter(journal, "inject");
   const endConditions = watchStopConditions(input, streams, stopping);
   try {
     if (onlyMeasures) await observeOthers(input, stopping.signal);
@@ -146,29 +175,46 @@ async function goThroughPhases(
     // What is undone before it took effect has shown nothing.
     if (injector.hasOpen()) await injector.effectsSeen(stopping.signal);
     await injector.undoAll();
-    enter(journal, 'recover');
+    enter(journal, "recover");
     const isWhole = await becomesHealthy({ scenario, clock }, streams, hit, stopping.signal);
     if (!isWhole) await back.lastLook(stopping.signal);
-    if (back.found) journal.append('returned', back.found);
-    if (isWhole) return { outcome: 'finished', because: { code: 'recovered', lost: troublesOf(streams.filter(({ isLost }) => isLost)) } };
-    return { outcome: 'finished', because: { code: 'recovery-timeout', timeoutMs: recovery.timeout, troubles: troublesOf(streams), absent: back.absent() } };
+    if (back.found) journal.append("returned", back.found);
+    if (isWhole)
+      return {
+        outcome: "finished",
+        because: { code: "recovered", lost: troublesOf(streams.filter(({ isLost }) => isLost)) },
+      };
+    return {
+      outcome: "finished",
+      because: {
+        code: "recovery-timeout",
+        timeoutMs: recovery.timeout,
+        troubles: troublesOf(streams),
+        absent: back.absent(),
+      },
+    };
   } catch (error) {
-    const byHand = onlyMeasures && stopping.signal.reason instanceof Stop && stopping.signal.reason.outcome === 'interrupted';
+    const byHand =
+      onlyMeasures && stopping.signal.reason instanceof Stop && stopping.signal.reason.outcome === "interrupted";
     if (!byHand) throw error;
     // What was seen until then is judged as it is.
-    return { outcome: 'finished', because: { code: 'ended-by-hand', why: messageOf(interrupt.reason), troubles: troublesOf(streams) } };
+    return {
+      outcome: "finished",
+      because: { code: "ended-by-hand", why: messageOf(interrupt.reason), troubles: troublesOf(streams) },
+    };
   } finally {
     endConditions();
   }
 }
 
 /**
- * Whether every probe becomes good for `stableFor`, counted from now, and all that was hit is back, within the recovery timeout. What was good
- * before the faults had taken effect is no recovery. The environment's walls must have been checked since all was good again: a
- * replacement machine may come up before its wall does. A wall found open is settled, and waiting won't change that.
+ * Whether every probe becomes good for `stableFor`, counted from now, and all that was hit is back, within the recovery
+ * timeout. What was good before the faults had taken effect is no recovery. The environment's walls must have been
+ * checked since all was good again: a replacement machine may come up before its wall does. A wall found open is
+ * settled, and waiting won't change that.
  */
 async function becomesHealthy(
-  { scenario, clock }: Pick<RunInput, 'scenario' | 'clock'>,
+  { scenario, clock }: Pick<RunInput, "scenario" | "clock">,
   streams: readonly StreamState[],
   { injector, back }: Hit,
   signal: AbortSignal,
@@ -183,7 +229,8 @@ async function becomesHealthy(
   };
   restart();
   const isSteady = (): boolean => {
-    if (!own.every((stream) => stream.isLost || stream.isSteady(recovery.stableFor + stream.delayMs, clock.now()))) return false;
+    if (!own.every((stream) => stream.isLost || stream.isSteady(recovery.stableFor + stream.delayMs, clock.now())))
+      return false;
     const wholeMs = Math.max(sinceMs, ...own.map(({ goodSince = sinceMs }) => goodSince));
     return walls.every((wall) => wall.isKnownSince(wholeMs));
   };
@@ -203,15 +250,28 @@ async function becomesHealthy(
 }
 
 /** Between two targets of a rolling fault. */
-async function waitUntilHealthy(input: RunInput, streams: readonly StreamState[], hit: Hit, signal: AbortSignal): Promise<void> {
+async function waitUntilHealthy(
+  input: RunInput,
+  streams: readonly StreamState[],
+  hit: Hit,
+  signal: AbortSignal,
+): Promise<void> {
   const isWhole = await becomesHealthy(input, streams, hit, signal);
-  const halt = (at: 'timeout' | 'loss' | 'open-wall', troubled: readonly StreamState[], absent: readonly Absence[] = []): Stop =>
-    new Stop('failed', { code: 'halted', at, timeoutMs: input.scenario.recovery.timeout, troubles: troublesOf(troubled), absent }, input.words);
+  const halt = (
+    at: "timeout" | "loss" | "open-wall",
+    troubled: readonly StreamState[],
+    absent: readonly Absence[] = [],
+  ): Stop =>
+    new Stop(
+      "failed",
+      { code: "halted", at, timeoutMs: input.scenario.recovery.timeout, troubles: troublesOf(troubled), absent },
+      input.words,
+    );
   const lost = streams.filter(({ isLost }) => isLost);
-  if (lost.length > 0) throw halt('loss', lost);
-  const open = streams.filter(({ isWall, value }) => isWall && value === 'bad');
-  if (open.length > 0) throw halt('open-wall', open);
-  if (!isWhole) throw halt('timeout', streams, hit.back.absent());
+  if (lost.length > 0) throw halt("loss", lost);
+  const open = streams.filter(({ isWall, value }) => isWall && value === "bad");
+  if (open.length > 0) throw halt("open-wall", open);
+  if (!isWhole) throw halt("timeout", streams, hit.back.absent());
 }
 
 /**
@@ -227,12 +287,18 @@ function watchStopConditions(
   let takeBack = (): void => {};
   const look = (): void => {
     for (const { probe, badFor } of scenario.abort) {
-      const bad = streams.find((stream) => stream.probe === probe && clock.now() - (stream.badSince ?? Infinity) >= badFor);
+      const bad = streams.find(
+        (stream) => stream.probe === probe && clock.now() - (stream.badSince ?? Infinity) >= badFor,
+      );
       if (!bad || stopping.signal.aborted) continue;
       // Its last answer may be unknown: that doesn't end a bad streak.
-      const because: Ending = { code: 'stop-condition', trouble: { ...bad.trouble()!, value: 'bad' }, badForMs: badFor };
-      journal.append('abort', { reason: words.ending(because), because });
-      stopping.abort(new Stop('aborted', because, words));
+      const because: Ending = {
+        code: "stop-condition",
+        trouble: { ...bad.trouble()!, value: "bad" },
+        badForMs: badFor,
+      };
+      journal.append("abort", { reason: words.ending(because), because });
+      stopping.abort(new Stop("aborted", because, words));
     }
     if (!stopping.signal.aborted) takeBack = clock.schedule(clock.now() + lookEveryMs, look);
   };
@@ -245,20 +311,42 @@ async function stopWatching(watching: Watching | undefined, recording: Recording
   try {
     await watching?.stop();
   } catch (error) {
-    noteFact(recording, { code: 'close-error', why: messageOf(error) });
+    noteFact(recording, { code: "close-error", why: messageOf(error) });
   }
 }
 
 function endOf(error: unknown): End {
-  return error instanceof Stop ? error : { outcome: 'failed', because: quoting(error) };
+  return error instanceof Stop ? error : { outcome: "failed", because: quoting(error) };
 }
 
 function quoting(error: unknown): Ending {
-  return { code: 'recorded', text: messageOf(error) };
+  return { code: "recorded", text: messageOf(error) };
 }
 
-function recordStart({ journal, words, scenario, source, world, seed, id, versions, command, platform, by, drillFile, previous, plan, planHash, expects = [], counterparts = [], approval, warnings = [], unverified = [], allowProtected }: RunInput): void {
-  journal.append('run.started', {
+function recordStart({
+  journal,
+  words,
+  scenario,
+  source,
+  world,
+  seed,
+  id,
+  versions,
+  command,
+  platform,
+  by,
+  drillFile,
+  previous,
+  plan,
+  planHash,
+  expects = [],
+  counterparts = [],
+  approval,
+  warnings = [],
+  unverified = [],
+  allowProtected,
+}: RunInput): void {
+  journal.append("run.started", {
     version: journalVersion,
     rules: judgingRules,
     run: id,
@@ -277,24 +365,35 @@ function recordStart({ journal, words, scenario, source, world, seed, id, versio
     planHash,
     ...(approval && { approval: recorded(approval) }),
   });
-  if (allowProtected !== undefined) noteFact({ journal, words }, { code: 'protected', environment: allowProtected });
-  journal.append('plan', { plan, ...(expects.length > 0 && { expects }), ...(counterparts.length > 0 && { counterparts }) });
-  for (const text of warnings) noteFact({ journal, words }, { code: 'warning', text });
+  if (allowProtected !== undefined) noteFact({ journal, words }, { code: "protected", environment: allowProtected });
+  journal.append("plan", {
+    plan,
+    ...(expects.length > 0 && { expects }),
+    ...(counterparts.length > 0 && { counterparts }),
+  });
+  for (const text of warnings) noteFact({ journal, words }, { code: "warning", text });
 }
 
 /** What was found out about it besides has let it pass. */
 function recorded({ by, at, hash, key, verified, cosigner }: Approval): Approval {
-  return { by, at, hash, ...(key === undefined ? {} : { key }), verified, ...(cosigner && { cosigner: { by: cosigner.by, at: cosigner.at, key: cosigner.key } }) };
+  return {
+    by,
+    at,
+    hash,
+    ...(key === undefined ? {} : { key }),
+    verified,
+    ...(cosigner && { cosigner: { by: cosigner.by, at: cosigner.at, key: cosigner.key } }),
+  };
 }
 
 function recordCalls({ journal, world }: RunInput): void {
   if (!world.environment.aws) return;
   const { byAction } = world.calls;
-  journal.append('calls', { byAction: Object.fromEntries(byAction), mostInASecond: world.calls.mostInASecond() });
+  journal.append("calls", { byAction: Object.fromEntries(byAction), mostInASecond: world.calls.mostInASecond() });
 }
 
 function enter(journal: Journal, phase: PhaseName): void {
-  journal.append('phase', { phase });
+  journal.append("phase", { phase });
 }
 
 function troublesOf(streams: readonly StreamState[]): Trouble[] {

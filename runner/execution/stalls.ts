@@ -1,4 +1,4 @@
-import type { Clock } from '../core/index.ts';
+import type { Clock } from "../core/index.ts";
 
 const lookEveryMs = 250;
 /** A busy machine is late by less. */

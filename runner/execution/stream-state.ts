@@ -1,8 +1,11 @@
-import type { Value } from '../core/index.ts';
-import type { Trouble } from '../journal/index.ts';
-import { longestLateMs, toleratedMs } from '../judging/index.ts';
+import type { Value } from "../core/index.ts";
+import type { Trouble } from "../journal/index.ts";
+import { longestLateMs, toleratedMs } from "../judging/index.ts";
 
-/** An answer that is late by more than this share of the judge's limit ends a streak here, so the judge never sees a shorter one. */
+/**
+ * An answer that is late by more than this share of the judge's limit ends a streak here, so the judge never sees a
+ * shorter one.
+ */
 const lateShare = 0.8;
 
 /** What a stream says at this moment, and since when. Times are those of the clock, in milliseconds. */
@@ -10,7 +13,7 @@ export class StreamState {
   readonly probe: string;
   readonly name: string;
   value: Value | undefined;
-  why = '';
+  why = "";
   /** The arrival of the first good answer since the last that wasn't. */
   goodSince: number | undefined;
   /** The arrival of the latest good answer of that streak. */
@@ -25,16 +28,28 @@ export class StreamState {
   readonly isWall: boolean;
   /** How far its answers may lag behind the platform. */
   readonly delayMs: number;
-  /** The longest stretches, without anything known and without a good answer, that break no streak, as for the judge. */
+  /**
+   * The longest stretches, without anything known and without a good answer, that break no streak, as for the judge.
+   */
   readonly #toleratedMs: number;
   readonly #lateMs: number;
   readonly #kind: string;
 
   /** @param pace of the probe, in milliseconds */
-  constructor(probe: string, name: string, pace: { readonly kind?: string; readonly everyMs: number; readonly timeoutMs: number; readonly isWall?: boolean; readonly delayMs?: number | undefined }) {
+  constructor(
+    probe: string,
+    name: string,
+    pace: {
+      readonly kind?: string;
+      readonly everyMs: number;
+      readonly timeoutMs: number;
+      readonly isWall?: boolean;
+      readonly delayMs?: number | undefined;
+    },
+  ) {
     this.delayMs = pace.delayMs ?? 0;
     this.isWall = pace.isWall ?? false;
-    this.#kind = pace.kind ?? '';
+    this.#kind = pace.kind ?? "";
     this.probe = probe;
     this.name = name;
     this.#toleratedMs = toleratedMs(pace);
@@ -43,12 +58,12 @@ export class StreamState {
 
   /** Takes an observation, in the order in which answers arrive. */
   observe(startMs: number, endMs: number, value: Value, why: string, forGood = false): void {
-    if (value !== 'unknown') this.isLost = forGood;
+    if (value !== "unknown") this.isLost = forGood;
     this.value = value;
     this.why = why;
     const knewNothing = startMs - this.#knownMs > this.#toleratedMs;
-    if (value !== 'unknown') this.#knownMs = Math.max(this.#knownMs, startMs);
-    if (value === 'good') {
+    if (value !== "unknown") this.#knownMs = Math.max(this.#knownMs, startMs);
+    if (value === "good") {
       const waitedOut = endMs - this.#goodUntil > this.#lateMs;
       if (knewNothing || waitedOut) this.goodSince = undefined;
       this.goodSince ??= endMs;
@@ -57,12 +72,12 @@ export class StreamState {
       return;
     }
     this.goodSince = undefined;
-    if (value === 'bad') this.badSince ??= startMs;
+    if (value === "bad") this.badSince ??= startMs;
   }
 
   /**
-   * Whether everything was known, and good, for `forMs` up to now. A streak is as long as its answers tell: from the arrival of
-   * the first to that of the last. The judge sees no more than that either.
+   * Whether everything was known, and good, for `forMs` up to now. A streak is as long as its answers tell: from the
+   * arrival of the first to that of the last. The judge sees no more than that either.
    */
   isSteady(forMs: number, nowMs: number): boolean {
     if (nowMs - this.#knownMs > this.#toleratedMs) return false;
@@ -81,7 +96,13 @@ export class StreamState {
 
   /** What is wrong; undefined when nothing is. */
   trouble(): Trouble | undefined {
-    if (this.value === 'good') return undefined;
-    return { stream: this.name, kind: this.#kind, ...(this.isWall && { isWall: true }), value: this.value ?? 'unanswered', why: this.why };
+    if (this.value === "good") return undefined;
+    return {
+      stream: this.name,
+      kind: this.#kind,
+      ...(this.isWall && { isWall: true }),
+      value: this.value ?? "unanswered",
+      why: this.why,
+    };
   }
 }

@@ -1,20 +1,23 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import type { Inventory, Target } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import type { EntryBodies, Journal, Milestone } from '../journal/index.ts';
-import { breaksNothing, workOfCommand, workOfOthers } from '../judging/index.ts';
-import { podTarget, targetOf } from '../kinds/index.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import type { Inventory, Target } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import type { EntryBodies, Journal, Milestone } from "../journal/index.ts";
+import { breaksNothing, workOfCommand, workOfOthers } from "../judging/index.ts";
+import { podTarget, targetOf } from "../kinds/index.ts";
 
 /** More would make the journal large, and no report shows them. */
 const mostFollowed = 300;
 
 /** States in which a machine, or a pod, is being removed. */
-const leaving: Readonly<Partial<Record<Milestone['facet'], readonly string[]>>> = {
-  instance: ['stopping', 'stopped', 'shutting-down', 'terminated'],
-  pod: ['terminating', 'gone'],
+const leaving: Readonly<Partial<Record<Milestone["facet"], readonly string[]>>> = {
+  instance: ["stopping", "stopped", "shutting-down", "terminated"],
+  pod: ["terminating", "gone"],
 };
 
-/** What others may remove while firedrill measures: followed like a fault's targets, so that its recovery can be reported. */
+/**
+ * What others may remove while firedrill measures: followed like a fault's targets, so that its recovery can be
+ * reported.
+ */
 export interface TakenByOthers {
   readonly followed: readonly Target[];
   /** Those of them that were taken so far. */
@@ -24,25 +27,39 @@ export interface TakenByOthers {
 }
 
 /** @returns undefined for a drill that breaks something itself */
-export function takenByOthers({ scenario, inventory, environment, journal }: { readonly scenario: Scenario; readonly inventory: Inventory; readonly environment: Environment; readonly journal: Pick<Journal, 'append'> }): TakenByOthers | undefined {
+export function takenByOthers({
+  scenario,
+  inventory,
+  environment,
+  journal,
+}: {
+  readonly scenario: Scenario;
+  readonly inventory: Inventory;
+  readonly environment: Environment;
+  readonly journal: Pick<Journal, "append">;
+}): TakenByOthers | undefined {
   if (!breaksNothing(scenario)) return undefined;
   const work = scenario.faults.length === 0 ? workOfOthers : workOfCommand;
   const namespaces = environment.kubernetes?.namespaces;
-  const machines = inventory.instances.filter(({ roles, state }) => roles.length > 0 && state === 'running').map((instance) => targetOf(instance, inventory));
-  const pods = (inventory.kubernetes?.pods ?? []).filter(({ namespace }) => namespaces?.includes(namespace) ?? true).map(podTarget);
+  const machines = inventory.instances
+    .filter(({ roles, state }) => roles.length > 0 && state === "running")
+    .map((instance) => targetOf(instance, inventory));
+  const pods = (inventory.kubernetes?.pods ?? [])
+    .filter(({ namespace }) => namespaces?.includes(namespace) ?? true)
+    .map(podTarget);
   const followed = [...machines, ...pods].slice(0, mostFollowed);
   const left = new Map(followed.map((target) => [target.id, target]));
   return {
     followed,
     taken: () => followed.filter(({ id }) => !left.has(id)),
     saw({ facet, state, detail, notYet, seen }) {
-      const id = String(detail?.[facet === 'pod' ? 'uid' : 'id']);
+      const id = String(detail?.[facet === "pod" ? "uid" : "id"]);
       const target = left.get(id);
       // Before the first look nobody knows when it was.
       if (!target || notYet === null || !leaving[facet]?.includes(state)) return;
       left.delete(id);
-      const taken: EntryBodies['others.took'] = { fault: work.id, target, notYet, seen };
-      journal.append('others.took', taken);
+      const taken: EntryBodies["others.took"] = { fault: work.id, target, notYet, seen };
+      journal.append("others.took", taken);
     },
   };
 }

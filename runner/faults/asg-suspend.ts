@@ -1,47 +1,60 @@
-import { z } from 'zod';
-import { shortName } from '../core/index.ts';
-import { defineFault, matchGroups, pickFrom, requireTargets } from '../kinds/index.ts';
-import { liveGroups, waitOutStaleTags, undoWithinMs } from '../recovery/index.ts';
-import { noRoomToSuspend, planSuspension, processNames, resume, resumeByHand, seenSuspended, suspend, suspensionFromTags, suspensionPermissions, suspensionRecord } from './shared/suspension.ts';
+import { z } from "zod";
+import { shortName } from "../core/index.ts";
+import { defineFault, matchGroups, pickFrom, requireTargets } from "../kinds/index.ts";
+import { liveGroups, waitOutStaleTags, undoWithinMs } from "../recovery/index.ts";
+import {
+  noRoomToSuspend,
+  planSuspension,
+  processNames,
+  resume,
+  resumeByHand,
+  seenSuspended,
+  suspend,
+  suspensionFromTags,
+  suspensionPermissions,
+  suspensionRecord,
+} from "./shared/suspension.ts";
 
 type Process = (typeof processNames)[number];
 
-const processesOf = (settings: unknown): readonly string[] => z.object({ processes: z.array(z.string()) }).parse(settings).processes;
+const processesOf = (settings: unknown): readonly string[] =>
+  z.object({ processes: z.array(z.string()) }).parse(settings).processes;
 
 /** Stops groups from doing their job: instances lost in the meantime are not replaced. */
 export default defineFault<{ processes: readonly Process[] }>({
-  summary: 'suspends processes of Auto Scaling Groups, such as Launch',
-  undoneBy: 'resuming the processes that it suspended',
+  summary: "suspends processes of Auto Scaling Groups, such as Launch",
+  undoneBy: "resuming the processes that it suspended",
   triesUndo: true,
-  example: { processes: ['Launch', 'ReplaceUnhealthy'], for: '2m', select: { role: 'etcd', zone: 'any' } },
+  example: { processes: ["Launch", "ReplaceUnhealthy"], for: "2m", select: { role: "etcd", zone: "any" } },
   schema: z.strictObject({
-    processes: z
-      .array(z.enum(processNames))
-      .min(1)
-      .default(['Launch'])
-      .describe('The processes to suspend'),
+    processes: z.array(z.enum(processNames)).min(1).default(["Launch"]).describe("The processes to suspend"),
   }),
-  selects: ['role', 'zone', 'notZone', 'tags', 'names', 'pick'],
+  selects: ["role", "zone", "notZone", "tags", "names", "pick"],
   permissions: { iam: suspensionPermissions },
 
   async plan(spec, context) {
     const { inventory, rng, world } = context;
     const select = spec.select ?? {};
-    const candidates = matchGroups(inventory.groups, select).map((group) => ({ group, zone: group.zones[0] ?? '' }));
-    const picked = pickFrom(candidates, select.pick ?? 'all', rng).map(({ group }) => group);
-    requireTargets(picked, spec.select, spec.id, 'Auto Scaling Group', inventory.groups);
-    const { live, marked } = await waitOutStaleTags(context, () => liveGroups(picked.map(({ name }) => name), world));
-    const names = live.map(({ name }) => shortName(name)).join(', ');
+    const candidates = matchGroups(inventory.groups, select).map((group) => ({ group, zone: group.zones[0] ?? "" }));
+    const picked = pickFrom(candidates, select.pick ?? "all", rng).map(({ group }) => group);
+    requireTargets(picked, spec.select, spec.id, "Auto Scaling Group", inventory.groups);
+    const { live, marked } = await waitOutStaleTags(context, () =>
+      liveGroups(
+        picked.map(({ name }) => name),
+        world,
+      ),
+    );
+    const names = live.map(({ name }) => shortName(name)).join(", ");
     const undo = planSuspension(live, spec.processes, { fault: spec.id, lastsMs: spec.for ?? 0 });
     const changes = undo.groups.some(({ suspends }) => suspends.length > 0);
     return {
       targets: [],
       groups: live.map(({ name }) => name),
-      says: `suspend ${spec.processes.join(', ')} of ${names} (SuspendProcesses, undone by ResumeProcesses)`,
+      says: `suspend ${spec.processes.join(", ")} of ${names} (SuspendProcesses, undone by ResumeProcesses)`,
       settings: { processes: spec.processes },
       undo,
       objections: [
-        ...(changes ? [] : [`${spec.processes.join(', ')} of ${names} is already suspended: nothing would change`]),
+        ...(changes ? [] : [`${spec.processes.join(", ")} of ${names} is already suspended: nothing would change`]),
         ...marked,
         ...noRoomToSuspend(live, spec.processes, world.environment),
       ],

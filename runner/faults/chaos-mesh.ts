@@ -1,68 +1,148 @@
-import { z } from 'zod';
-import { selectSchema } from '../../scenarios/select.ts';
-import { time, type Pod, type Target } from '../core/index.ts';
-import { clusterOf, defineFault, inNamespaces, inventoryRules, matchPods, pickFrom, podSelects, podTarget, requireOnCluster, type FaultContext } from '../kinds/index.ts';
+import { z } from "zod";
+import { selectSchema } from "../../scenarios/select.ts";
+import { time, type Pod, type Target } from "../core/index.ts";
 import {
-  chaosKinds, chaosResource, chaosVersion, isAllInjected, isConflict, isForced, isGone, membersByPod, phaseOf, readChaos, resources, stillOpen,
-  type ChaosKind, type ChaosObject, type KubernetesClient, type KubernetesObject, type ObjectRef, type V1Pod,
-} from '../platform/index.ts';
-import { annotationsFor, isOwn, kubectl, lookUntilFound, patiently, readLeft, withoutMarks } from '../recovery/index.ts';
-import { objectName } from './shared/object-name.ts';
-import { podNames } from './shared/pod-killing.ts';
-import { readPod, seenToEnd } from './shared/pod-sightings.ts';
+  clusterOf,
+  defineFault,
+  inNamespaces,
+  inventoryRules,
+  matchPods,
+  pickFrom,
+  podSelects,
+  podTarget,
+  requireOnCluster,
+  type FaultContext,
+} from "../kinds/index.ts";
+import {
+  chaosKinds,
+  chaosResource,
+  chaosVersion,
+  isAllInjected,
+  isConflict,
+  isForced,
+  isGone,
+  membersByPod,
+  phaseOf,
+  readChaos,
+  resources,
+  stillOpen,
+  type ChaosKind,
+  type ChaosObject,
+  type KubernetesClient,
+  type KubernetesObject,
+  type ObjectRef,
+  type V1Pod,
+} from "../platform/index.ts";
+import {
+  annotationsFor,
+  isOwn,
+  kubectl,
+  lookUntilFound,
+  patiently,
+  readLeft,
+  withoutMarks,
+} from "../recovery/index.ts";
+import { objectName } from "./shared/object-name.ts";
+import { podNames } from "./shared/pod-killing.ts";
+import { readPod, seenToEnd } from "./shared/pod-sightings.ts";
 
 const podRefs = z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() }));
 /** Stored on the object. */
 const left = z.strictObject({ chaos: z.enum(chaosKinds) });
-const record = left.extend({ fault: z.string(), lastsMs: z.number(), namespace: z.string(), pods: podRefs, peers: podRefs, spec: z.record(z.string(), z.unknown()) });
+const record = left.extend({
+  fault: z.string(),
+  lastsMs: z.number(),
+  namespace: z.string(),
+  pods: podRefs,
+  peers: podRefs,
+  spec: z.record(z.string(), z.unknown()),
+});
 
 /** Keys that firedrill sets itself, so that the fault hits exactly what the guard counted. */
-const ownKeys = ['selector', 'mode', 'value', 'target', 'duration', 'scheduler', 'remoteCluster'];
+const ownKeys = ["selector", "mode", "value", "target", "duration", "scheduler", "remoteCluster"];
 const peerSchema = selectSchema.pick({ namespace: true, labels: true, owner: true, names: true, pick: true });
 
-/** How long the controller may take to inject everything, and how long after the fault's duration it recovers on its own. */
+/**
+ * How long the controller may take to inject everything, and how long after the fault's duration it recovers on its
+ * own.
+ */
 const injectsWithinMs = 60_000;
 const graceMs = 2 * 60_000;
 const lookAgainMs = 500;
 
 /** Chaos Mesh injects the fault; firedrill gives the verdict. */
 export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; peers?: z.output<typeof peerSchema> }>({
-  summary: 'breaks pods with any kind of Chaos Mesh experiment',
-  description: 'Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after it was due to end.',
-  undoneBy: 'deleting the object and waiting until Chaos Mesh has recovered every pod',
-  example: { chaos: 'NetworkChaos', spec: { action: 'delay', delay: { latency: '200ms' } }, for: '2m', select: { namespace: 'shop', owner: 'deployment/web', pick: 1 } },
+  summary: "breaks pods with any kind of Chaos Mesh experiment",
+  description:
+    "Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after it was due to end.",
+  undoneBy: "deleting the object and waiting until Chaos Mesh has recovered every pod",
+  example: {
+    chaos: "NetworkChaos",
+    spec: { action: "delay", delay: { latency: "200ms" } },
+    for: "2m",
+    select: { namespace: "shop", owner: "deployment/web", pick: 1 },
+  },
   schema: z.strictObject({
-    chaos: z.enum(chaosKinds).describe('The kind of object'),
+    chaos: z.enum(chaosKinds).describe("The kind of object"),
     spec: z
       .record(z.string(), z.unknown())
       // In HTTPChaos, `target` is not a selector but a string: requests or responses.
-      .refine((spec) => ownKeys.every((key) => !(key in spec) || (key === 'target' && typeof spec[key] === 'string')), { error: `leave out ${ownKeys.join(', ')}: use select, peers and for instead` })
-      .describe('Its `spec`, as Chaos Mesh documents it, without the keys that `select`, `peers` and `for` replace'),
-    peers: peerSchema.optional().describe('For `NetworkChaos`: only between the selected pods and these; `target` in Chaos Mesh'),
+      .refine((spec) => ownKeys.every((key) => !(key in spec) || (key === "target" && typeof spec[key] === "string")), {
+        error: `leave out ${ownKeys.join(", ")}: use select, peers and for instead`,
+      })
+      .describe("Its `spec`, as Chaos Mesh documents it, without the keys that `select`, `peers` and `for` replace"),
+    peers: peerSchema
+      .optional()
+      .describe("For `NetworkChaos`: only between the selected pods and these; `target` in Chaos Mesh"),
   }),
   selects: podSelects,
-  needs: ['kubernetes'],
-  permissions: { iam: [], rbac: [...inventoryRules, inNamespaces('', ['pods'], ['get']), inNamespaces('chaos-mesh.org', chaosKinds.map((kind) => chaosResource(kind).name), ['create', 'delete', 'get', 'list'])] },
+  needs: ["kubernetes"],
+  permissions: {
+    iam: [],
+    rbac: [
+      ...inventoryRules,
+      inNamespaces("", ["pods"], ["get"]),
+      inNamespaces(
+        "chaos-mesh.org",
+        chaosKinds.map((kind) => chaosResource(kind).name),
+        ["create", "delete", "get", "list"],
+      ),
+    ],
+  },
 
   async plan(spec, { inventory, rng, world, lastsMs }) {
     const cluster = clusterOf(inventory, spec.id);
     const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(cluster, select), select.pick ?? 'all', rng);
-    requireOnCluster(picked, spec, 'pod', inventory);
+    const picked = pickFrom(matchPods(cluster, select), select.pick ?? "all", rng);
+    requireOnCluster(picked, spec, "pod", inventory);
     const others = spec.peers ? matchPods(cluster, spec.peers).filter((pod) => !picked.includes(pod)) : [];
-    const peers = pickFrom(others, spec.peers?.pick ?? 'all', rng);
-    if (spec.peers) requireOnCluster(peers, { id: spec.id, select: spec.peers }, 'other pod', inventory);
+    const peers = pickFrom(others, spec.peers?.pick ?? "all", rng);
+    if (spec.peers) requireOnCluster(peers, { id: spec.id, select: spec.peers }, "other pod", inventory);
     const { namespace } = picked[0]!;
     const members = membersByPod(inventory);
-    const targetOf = (pod: Pod) => ({ ...podTarget(pod), etcdMember: members.get(pod.uid), ...(kills(spec) ? {} : { survives: true as const, ...silences(spec) }) });
-    const action = typeof spec.spec['action'] === 'string' ? ` (${spec.spec['action']})` : '';
+    const targetOf = (pod: Pod) => ({
+      ...podTarget(pod),
+      etcdMember: members.get(pod.uid),
+      ...(kills(spec) ? {} : { survives: true as const, ...silences(spec) }),
+    });
+    const action = typeof spec.spec["action"] === "string" ? ` (${spec.spec["action"]})` : "";
     return {
       targets: [...picked, ...peers].map(targetOf),
-      says: `have Chaos Mesh inject ${spec.chaos}${action} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ''} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
-      undo: { fault: spec.id, lastsMs, chaos: spec.chaos, namespace, pods: picked.map(refOf), peers: peers.map(refOf), spec: spec.spec },
+      says: `have Chaos Mesh inject ${spec.chaos}${action} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ""} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
+      undo: {
+        fault: spec.id,
+        lastsMs,
+        chaos: spec.chaos,
+        namespace,
+        pods: picked.map(refOf),
+        peers: peers.map(refOf),
+        spec: spec.spec,
+      },
       waitsMs: injectsWithinMs,
       objections: [
-        ...(spec.peers && spec.chaos !== 'NetworkChaos' ? [`peers only works with NetworkChaos, not with ${spec.chaos}`] : []),
+        ...(spec.peers && spec.chaos !== "NetworkChaos"
+          ? [`peers only works with NetworkChaos, not with ${spec.chaos}`]
+          : []),
         ...(await inTheWay(await world.kubernetes(), spec.chaos, [...picked, ...peers])),
       ],
     };
@@ -73,16 +153,28 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     const { fault, lastsMs, chaos, spec } = known;
     const client = await context.world.kubernetes();
     // Chaos Mesh selects pods by name, and a new pod may have taken a name since planning.
-    const [pods, peers] = [await stillThere(known.pods, client, context), await stillThere(known.peers, client, context)];
-    context.spare([...known.pods, ...known.peers].filter((pod) => !pods.includes(pod) && !peers.includes(pod)).map(({ uid }) => uid), 'it is gone');
+    const [pods, peers] = [
+      await stillThere(known.pods, client, context),
+      await stillThere(known.peers, client, context),
+    ];
+    context.spare(
+      [...known.pods, ...known.peers]
+        .filter((pod) => !pods.includes(pod) && !peers.includes(pod))
+        .map(({ uid }) => uid),
+      "it is gone",
+    );
     if (pods.length === 0) return;
     // Without a target, the chaos would apply to all of their traffic.
-    if (known.peers.length > 0 && peers.length === 0) throw new Error('none of the peers exists any more');
+    if (known.peers.length > 0 && peers.length === 0) throw new Error("none of the peers exists any more");
     const ref = refFor(known, context);
     const object = {
       apiVersion: chaosVersion,
       kind: chaos,
-      metadata: { name: ref.name, annotations: annotationsFor(fault, lastsMs, { chaos }, context), labels: { 'app.kubernetes.io/managed-by': 'firedrill' } },
+      metadata: {
+        name: ref.name,
+        annotations: annotationsFor(fault, lastsMs, { chaos }, context),
+        labels: { "app.kubernetes.io/managed-by": "firedrill" },
+      },
       spec: {
         ...spec,
         ...selecting(pods),
@@ -90,17 +182,22 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
         ...(kills(known) ? {} : { duration: `${Math.ceil((lastsMs + graceMs) / 1_000)}s` }),
       },
     };
-    await context.strike([...pods, ...peers].map(({ uid }) => uid), async () => {
-      try {
-        await patiently(context, () => client.create(ref.resource, ref.namespace, object, { signal: context.signal }));
-      } catch (error) {
-        // An earlier attempt may have succeeded.
-        const there = isConflict(error) ? await client.find(ref, { signal: context.signal }) : undefined;
-        if (!there || !isOwn(there, fault, context)) throw error;
-      }
-      context.allMarked?.();
-      await untilInjected(client, ref, context);
-    });
+    await context.strike(
+      [...pods, ...peers].map(({ uid }) => uid),
+      async () => {
+        try {
+          await patiently(context, () =>
+            client.create(ref.resource, ref.namespace, object, { signal: context.signal }),
+          );
+        } catch (error) {
+          // An earlier attempt may have succeeded.
+          const there = isConflict(error) ? await client.find(ref, { signal: context.signal }) : undefined;
+          if (!there || !isOwn(there, fault, context)) throw error;
+        }
+        context.allMarked?.();
+        await untilInjected(client, ref, context);
+      },
+    );
   },
 
   /** What the controller reports for each pod, and whether it is still the same pod. */
@@ -114,7 +211,11 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
         const { id, name } = target;
         if (!(await readPod(target, context))) return { id, took: false, inForce: true, says: `${name} is gone` };
         const phase = chaos && phaseOf(chaos, target);
-        return { id, took: phase?.isInjected ?? false, says: `Chaos Mesh reports for ${name}: ${phase?.says ?? 'nothing'}` };
+        return {
+          id,
+          took: phase?.isInjected ?? false,
+          says: `Chaos Mesh reports for ${name}: ${phase?.says ?? "nothing"}`,
+        };
       }),
     );
   },
@@ -135,14 +236,19 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
       if (!kills(known)) context.hadEnded?.(`${what} was deleted by someone else`);
       return `nothing to delete: this run has no ${known.chaos}`;
     }
-    const uid = own.metadata?.uid ?? '';
+    const uid = own.metadata?.uid ?? "";
     await client.remove(ref, uid, { signal });
     // The object only disappears once the controller has recovered the last pod.
     for (;;) {
       const chaos = await findChaos(client, ref, context);
       if (chaos?.metadata.uid !== uid) return `deleted ${what}, and Chaos Mesh has recovered its pods`;
-      if (isForced(chaos)) throw new Error(`someone forced Chaos Mesh to drop ${what} without recovering: ${stillOpen(chaos, 'Not Injected')}; restart these pods`);
-      context.awaits?.(`${what} is deleted, but Chaos Mesh has not recovered it: ${stillOpen(chaos, 'Not Injected') || 'it reports nothing'}; check that its controller is running`);
+      if (isForced(chaos))
+        throw new Error(
+          `someone forced Chaos Mesh to drop ${what} without recovering: ${stillOpen(chaos, "Not Injected")}; restart these pods`,
+        );
+      context.awaits?.(
+        `${what} is deleted, but Chaos Mesh has not recovered it: ${stillOpen(chaos, "Not Injected") || "it reports nothing"}; check that its controller is running`,
+      );
       await clock.sleep(lookAgainMs, signal);
     }
   },
@@ -151,13 +257,13 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     const thing = things[0]!;
     const { chaos } = left.parse(thing.left);
     readLeft(things, chaosResource(chaos).name, left);
-    return { fault, lastsMs: 0, chaos, namespace: thing.namespace ?? '', pods: [], peers: [], spec: {} };
+    return { fault, lastsMs: 0, chaos, namespace: thing.namespace ?? "", pods: [], peers: [], spec: {} };
   },
 
   byHand(undoRecord, environment, run) {
     const known = record.parse(undoRecord);
     const { resource, namespace, name } = refFor(known, { run });
-    return [kubectl(environment, '-n', namespace, 'delete', resource.name, name)];
+    return [kubectl(environment, "-n", namespace, "delete", resource.name, name)];
   },
 });
 
@@ -168,30 +274,61 @@ function refOf({ namespace, name, uid }: Pod): PodRef {
 }
 
 /** `PodChaos` that kills the pods, leaving nothing to recover. */
-function kills({ chaos, spec }: { readonly chaos: ChaosKind; readonly spec: Readonly<Record<string, unknown>> }): boolean {
-  return chaos === 'PodChaos' && spec['action'] === 'pod-kill';
+function kills({
+  chaos,
+  spec,
+}: {
+  readonly chaos: ChaosKind;
+  readonly spec: Readonly<Record<string, unknown>>;
+}): boolean {
+  return chaos === "PodChaos" && spec["action"] === "pod-kill";
 }
 
-/** Whether the pods stop answering entirely. A partition from specific peers, or in one direction, lets other traffic through. */
-function silences({ chaos, spec, peers }: { readonly chaos: ChaosKind; readonly spec: Readonly<Record<string, unknown>>; readonly peers?: object | undefined }): Pick<Target, 'silenced' | 'isCutOff'> {
-  if (chaos === 'PodChaos' && spec['action'] === 'pod-failure') return { silenced: true };
-  const isFromAll = peers === undefined && spec['target'] === undefined && spec['externalTargets'] === undefined;
-  return chaos === 'NetworkChaos' && spec['action'] === 'partition' && isFromAll ? { silenced: true, isCutOff: true } : {};
+/**
+ * Whether the pods stop answering entirely. A partition from specific peers, or in one direction, lets other traffic
+ * through.
+ */
+function silences({
+  chaos,
+  spec,
+  peers,
+}: {
+  readonly chaos: ChaosKind;
+  readonly spec: Readonly<Record<string, unknown>>;
+  readonly peers?: object | undefined;
+}): Pick<Target, "silenced" | "isCutOff"> {
+  if (chaos === "PodChaos" && spec["action"] === "pod-failure") return { silenced: true };
+  const isFromAll = peers === undefined && spec["target"] === undefined && spec["externalTargets"] === undefined;
+  return chaos === "NetworkChaos" && spec["action"] === "partition" && isFromAll
+    ? { silenced: true, isCutOff: true }
+    : {};
 }
 
-function refFor({ fault, chaos, namespace }: Pick<z.output<typeof record>, 'fault' | 'chaos' | 'namespace'>, context: Pick<FaultContext, 'run'>): ObjectRef & { readonly namespace: string } {
+function refFor(
+  { fault, chaos, namespace }: Pick<z.output<typeof record>, "fault" | "chaos" | "namespace">,
+  context: Pick<FaultContext, "run">,
+): ObjectRef & { readonly namespace: string } {
   return { resource: chaosResource(chaos), namespace, name: objectName(fault, context) };
 }
 
 /** These pods and no others. */
 function selecting(pods: readonly PodRef[]) {
   const names = Map.groupBy(pods, ({ namespace }) => namespace);
-  return { mode: 'all', selector: { pods: Object.fromEntries([...names].map(([namespace, some]) => [namespace, some.map(({ name }) => name)])) } };
+  return {
+    mode: "all",
+    selector: {
+      pods: Object.fromEntries([...names].map(([namespace, some]) => [namespace, some.map(({ name }) => name)])),
+    },
+  };
 }
 
 async function stillThere(pods: readonly PodRef[], client: KubernetesClient, context: FaultContext): Promise<PodRef[]> {
   const { signal } = context;
-  const live = await Promise.all(pods.map(({ namespace, name }) => patiently(context, () => client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal }))));
+  const live = await Promise.all(
+    pods.map(({ namespace, name }) =>
+      patiently(context, () => client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal })),
+    ),
+  );
   return pods.filter(({ uid }, index) => live[index]?.metadata?.uid === uid);
 }
 
@@ -200,20 +337,34 @@ async function tellGone(pods: readonly PodRef[], client: KubernetesClient, conte
   for (const pod of pods) if (!there.includes(pod)) context.notAsBefore?.(`pod ${pod.name} no longer exists`);
 }
 
-async function findChaos(client: KubernetesClient, ref: ObjectRef, { signal }: Pick<FaultContext, 'signal'>): Promise<ChaosObject | undefined> {
+async function findChaos(
+  client: KubernetesClient,
+  ref: ObjectRef,
+  { signal }: Pick<FaultContext, "signal">,
+): Promise<ChaosObject | undefined> {
   const object = await client.find(ref, { signal });
   return object && readChaos(object);
 }
 
-/** Objects if Chaos Mesh is missing, or if another object of this kind is active on these pods: recovering one would recover both. */
+/**
+ * Objects if Chaos Mesh is missing, or if another object of this kind is active on these pods: recovering one would
+ * recover both.
+ */
 async function inTheWay(client: KubernetesClient, chaos: ChaosKind, pods: readonly Pod[]): Promise<string[]> {
   const objections: string[] = [];
   for (const namespace of new Set(pods.map((pod) => pod.namespace))) {
     try {
-      const others = await client.all<KubernetesObject, { name: string; object: ChaosObject }>(chaosResource(chaos), { namespace }, (object) => ({ name: object.metadata?.name ?? '', object: readChaos(object) }));
+      const others = await client.all<KubernetesObject, { name: string; object: ChaosObject }>(
+        chaosResource(chaos),
+        { namespace },
+        (object) => ({ name: object.metadata?.name ?? "", object: readChaos(object) }),
+      );
       for (const { name, object } of others) {
-        const busy = pods.filter((pod) => phaseOf(object, pod)?.says.startsWith('Injected'));
-        if (busy.length > 0) objections.push(`${chaos} ${name} in ${namespace} is already active on ${podNames(busy)}; delete it, or wait until it ends`);
+        const busy = pods.filter((pod) => phaseOf(object, pod)?.says.startsWith("Injected"));
+        if (busy.length > 0)
+          objections.push(
+            `${chaos} ${name} in ${namespace} is already active on ${podNames(busy)}; delete it, or wait until it ends`,
+          );
       }
     } catch (error) {
       if (!isGone(error)) throw error;
@@ -224,14 +375,21 @@ async function inTheWay(client: KubernetesClient, chaos: ChaosKind, pods: readon
 }
 
 /** @throws Error with the controller's status on timeout; the abort reason of either signal */
-async function untilInjected(client: KubernetesClient, ref: ObjectRef, { clock, signal, stopping }: Pick<FaultContext, 'clock' | 'signal' | 'stopping'>): Promise<void> {
+async function untilInjected(
+  client: KubernetesClient,
+  ref: ObjectRef,
+  { clock, signal, stopping }: Pick<FaultContext, "clock" | "signal" | "stopping">,
+): Promise<void> {
   const untilMs = clock.now() + injectsWithinMs;
   for (;;) {
     const chaos = await findChaos(client, ref, { signal });
     if (chaos && isAllInjected(chaos)) return;
     stopping?.throwIfAborted();
     if (clock.now() >= untilMs) {
-      const open = chaos ? stillOpen(chaos, 'Injected') || 'it selected no pods; check that its controller is running and allowed to work in this namespace' : 'the object is gone';
+      const open = chaos
+        ? stillOpen(chaos, "Injected") ||
+          "it selected no pods; check that its controller is running and allowed to work in this namespace"
+        : "the object is gone";
       throw new Error(`Chaos Mesh did not finish injecting within ${time(injectsWithinMs)}: ${open}`);
     }
     await clock.sleep(lookAgainMs, signal);

@@ -1,8 +1,8 @@
-import { z } from 'zod';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { positiveDuration } from '../../scenarios/values.ts';
-import { changesMachines } from './shared/machine-change.ts';
-import { identityLibrary } from './shared/processes.ts';
+import { z } from "zod";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { positiveDuration } from "../../scenarios/values.ts";
+import { changesMachines } from "./shared/machine-change.ts";
+import { identityLibrary } from "./shared/processes.ts";
 
 interface Skew {
   readonly ahead?: number;
@@ -14,8 +14,9 @@ const usualMs = 5 * 60_000;
 const skewMs = ({ ahead = usualMs, behind }: Skew): number => (behind === undefined ? ahead : -behind);
 
 /**
- * Times are in hundredths of a second, as in /proc/uptime. Uptime is unaffected by clock changes, so the clock is measured as its offset from
- * uptime. `offset` stores that in `is`, and `set_clock` sets it. Both retry with a wider tolerance if they were delayed midway.
+ * Times are in hundredths of a second, as in /proc/uptime. Uptime is unaffected by clock changes, so the clock is
+ * measured as its offset from uptime. `offset` stores that in `is`, and `set_clock` sets it. Both retry with a wider
+ * tolerance if they were delayed midway.
  *
  * The `date` of busybox only has whole seconds, so they wait for the next one.
  */
@@ -55,17 +56,18 @@ set_clock() {
 }`;
 
 /** Time daemons, with their names truncated as the kernel does. */
-const keepers = 'systemd-timesyn | chronyd | ntpd | openntpd | ptp4l | phc2sys';
+const keepers = "systemd-timesyn | chronyd | ntpd | openntpd | ptp4l | phc2sys";
 
 /** A machine's clock has drifted, or was set wrong. */
 export default changesMachines<Skew>({
-  summary: 'sets the clock of machines forward or back',
-  description: 'Time synchronisation is stopped during the fault. Scheduled work, such as cron jobs, runs when the clock passes its time.',
-  undoneBy: 'setting the clock back to the correct time',
-  example: { behind: '10m', for: '1m', select: { role: 'etcd', pick: 1 } },
+  summary: "sets the clock of machines forward or back",
+  description:
+    "Time synchronisation is stopped during the fault. Scheduled work, such as cron jobs, runs when the clock passes its time.",
+  undoneBy: "setting the clock back to the correct time",
+  example: { behind: "10m", for: "1m", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({
-    ahead: positiveDuration.optional().describe('How far to set it forward; defaults to `5m`'),
-    behind: positiveDuration.optional().describe('How far to set it back, instead of `ahead`'),
+    ahead: positiveDuration.optional().describe("How far to set it forward; defaults to `5m`"),
+    behind: positiveDuration.optional().describe("How far to set it back, instead of `ahead`"),
   }),
 
   scripts: (skew) => ({
@@ -110,10 +112,13 @@ if [ -e "$d/clock" ]; then offset; off=$((is - $(cat "$d/clock"))); fi
 if [ "\${off#-}" -gt ${Math.round(Math.abs(skewMs(skew)) / 20)} ]; then echo "took the clock is $((off / 100)) s off"; else echo 'not the clock is unchanged'; fi`,
   }),
 
-  says: (skew, names) => `set the clock of ${names} ${formatDuration(Math.abs(skewMs(skew)))} ${skewMs(skew) < 0 ? 'behind' : 'ahead'} (undone by resetting it from the uptime, which the machine does itself if necessary)`,
+  says: (skew, names) =>
+    `set the clock of ${names} ${formatDuration(Math.abs(skewMs(skew)))} ${skewMs(skew) < 0 ? "behind" : "ahead"} (undone by resetting it from the uptime, which the machine does itself if necessary)`,
 
   objections({ ahead, behind }) {
-    if (ahead !== undefined && behind !== undefined) return ['give ahead or behind, not both'];
-    return (ahead ?? behind ?? usualMs) < 1_000 ? ['the clock must be off by at least 1s, the precision with which it is checked'] : [];
+    if (ahead !== undefined && behind !== undefined) return ["give ahead or behind, not both"];
+    return (ahead ?? behind ?? usualMs) < 1_000
+      ? ["the clock must be off by at least 1s, the precision with which it is checked"]
+      : [];
   },
 });

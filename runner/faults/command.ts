@@ -1,12 +1,18 @@
-import { z } from 'zod';
-import { quoted } from '../../scenarios/shell.ts';
-import { ExpectedError, type Target } from '../core/index.ts';
-import { hasChangedScripts, takesTargets, unhashedScripts, withTargets, type CommandSettings } from '../environment/index.ts';
-import { defineFault, inventoryRules, type FaultContext, type PlanContext } from '../kinds/index.ts';
-import { type CommandsClient, type World } from '../platform/index.ts';
-import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from '../recovery/index.ts';
-import { anySelects, chooseAny } from './shared/any-targets.ts';
-import { changeKey } from './shared/machine-change.ts';
+import { z } from "zod";
+import { quoted } from "../../scenarios/shell.ts";
+import { ExpectedError, type Target } from "../core/index.ts";
+import {
+  hasChangedScripts,
+  takesTargets,
+  unhashedScripts,
+  withTargets,
+  type CommandSettings,
+} from "../environment/index.ts";
+import { defineFault, inventoryRules, type FaultContext, type PlanContext } from "../kinds/index.ts";
+import { type CommandsClient, type World } from "../platform/index.ts";
+import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from "../recovery/index.ts";
+import { anySelects, chooseAny } from "./shared/any-targets.ts";
+import { changeKey } from "./shared/machine-change.ts";
 
 /** Stored in the marker of a command that was started. */
 const left = z.strictObject({
@@ -26,41 +32,70 @@ const graceMs = 30_000;
 
 /** Breaks what only the user's own program can: fails over a database, powers off a machine, restores a backup. */
 export default defineFault<{ run: string }>({
-  summary: 'runs a command defined in the environment file',
-  description: 'A drill only names the command. What it runs and how it is undone is defined under `commands` in the environment file.',
-  undoneBy: 'running its undo command from the environment file',
-  example: { run: 'power-off', for: '2m', select: { role: 'etcd', pick: 1 } },
-  schema: z.strictObject({ run: z.string().min(1).describe('Its name under `commands` in the environment file') }),
+  summary: "runs a command defined in the environment file",
+  description:
+    "A drill only names the command. What it runs and how it is undone is defined under `commands` in the environment file.",
+  undoneBy: "running its undo command from the environment file",
+  example: { run: "power-off", for: "2m", select: { role: "etcd", pick: 1 } },
+  schema: z.strictObject({ run: z.string().min(1).describe("Its name under `commands` in the environment file") }),
   selects: anySelects,
-  needs: ['commands'],
+  needs: ["commands"],
   permissions: { iam: [], rbac: inventoryRules, either: true },
 
   async plan(spec, context) {
     const { world } = context;
     const command = commandNamed(spec.run, world, spec.id);
-    const targets = targetsOf(spec, command, context).map((target) => ({ ...target, ...(command.undo ? { survives: true as const } : {}) }));
+    const targets = targetsOf(spec, command, context).map((target) => ({
+      ...target,
+      ...(command.undo ? { survives: true as const } : {}),
+    }));
     const given = targets.map(givenAs);
     const client = await world.commands();
-    const undo = command.undo ? textOf(command.undo, given) : '';
-    const missing = [command.run, command.undo, command.inForce].map(async (words) => (words ? client.missing({ words, folder: command.folder ?? '.' }) : undefined));
+    const undo = command.undo ? textOf(command.undo, given) : "";
+    const missing = [command.run, command.undo, command.inForce].map(async (words) =>
+      words ? client.missing({ words, folder: command.folder ?? "." }) : undefined,
+    );
     const objections = [
       ...unhashedScripts(command),
       ...new Set((await Promise.all(missing)).flatMap((why) => why ?? [])),
-      ...given.flatMap(({ name }) => (name.startsWith('-') && takesTargets(command.run) ? [`${name} starts with a hyphen: the command could mistake it for an option`] : [])),
-      ...(command.undo && world.environment.watchdog?.job ? ['the watchdog of this environment is a Job in the cluster and cannot run the undo command; remove watchdog.job'] : []),
+      ...given.flatMap(({ name }) =>
+        name.startsWith("-") && takesTargets(command.run)
+          ? [`${name} starts with a hyphen: the command could mistake it for an option`]
+          : [],
+      ),
+      ...(command.undo && world.environment.watchdog?.job
+        ? [
+            "the watchdog of this environment is a Job in the cluster and cannot run the undo command; remove watchdog.job",
+          ]
+        : []),
     ];
-    if (objections.length === 0 && (await isInForce(client, command, given))?.took) objections.push(`${spec.run} is already in effect: the drill would prove nothing`);
+    if (objections.length === 0 && (await isInForce(client, command, given))?.took)
+      objections.push(`${spec.run} is already in effect: the drill would prove nothing`);
     return {
       targets,
       says: [
         `run ${spec.run}: ${textOf(command.run, given)}`,
-        ...(targets.length > 0 ? [` on ${targets.map(({ name }) => name).join(', ')}`] : ['; no limit applies to it, because the environment file does not say what it hits (hits)']),
-        undo === '' ? ' (not undone)' : ` (undone: ${undo})`,
-      ].join(''),
-      undo: { fault: spec.id, lastsMs: context.lastsMs, command: spec.run, targets: given, undo, timeoutMs: command.timeout, marks: {} },
+        ...(targets.length > 0
+          ? [` on ${targets.map(({ name }) => name).join(", ")}`]
+          : ["; no limit applies to it, because the environment file does not say what it hits (hits)"]),
+        undo === "" ? " (not undone)" : ` (undone: ${undo})`,
+      ].join(""),
+      undo: {
+        fault: spec.id,
+        lastsMs: context.lastsMs,
+        command: spec.run,
+        targets: given,
+        undo,
+        timeoutMs: command.timeout,
+        marks: {},
+      },
       waitsMs: command.timeout + graceMs,
       objections,
-      ...(command.inForce ? {} : { unobservable: `firedrill cannot tell whether ${spec.run} took effect: the environment file has no inForce check for it` }),
+      ...(command.inForce
+        ? {}
+        : {
+            unobservable: `firedrill cannot tell whether ${spec.run} took effect: the environment file has no inForce check for it`,
+          }),
     };
   },
 
@@ -69,7 +104,10 @@ export default defineFault<{ run: string }>({
     const { fault, lastsMs, marks: _marks, ...about } = known;
     const { world, note, stopping } = context;
     const command = commandNamed(known.command, world, fault);
-    if (await hasChangedScripts(command)) throw new ExpectedError(`a script of ${known.command} changed after planning and was not run; run the drill again`);
+    if (await hasChangedScripts(command))
+      throw new ExpectedError(
+        `a script of ${known.command} changed after planning and was not run; run the drill again`,
+      );
     const tags = ownershipTagsFor(fault, lastsMs, about, context);
     // This journal entry tells a later recovery that the command may have started.
     await context.amend({ ...known, marks: { [`command ${known.command}`]: tags } });
@@ -78,10 +116,17 @@ export default defineFault<{ run: string }>({
     let lines = 0;
     const heard = (line: string): void => void ((lines += 1) <= mostLines && note(`${known.command}: ${line}`));
     const signal = stopping ? AbortSignal.any([context.signal, stopping]) : context.signal;
-    await context.strike(targets.map(({ id }) => id), async () => {
-      const { exitCode, said } = await client.run(asOwn(command, command.run, known.targets), { signal, mark: { key: changeKey(context.run.id, fault), tags }, heard });
-      if (exitCode !== 0) throw new Error(`${known.command} exited with code ${exitCode}${said && `: ${said}`}`);
-    });
+    await context.strike(
+      targets.map(({ id }) => id),
+      async () => {
+        const { exitCode, said } = await client.run(asOwn(command, command.run, known.targets), {
+          signal,
+          mark: { key: changeKey(context.run.id, fault), tags },
+          heard,
+        });
+        if (exitCode !== 0) throw new Error(`${known.command} exited with code ${exitCode}${said && `: ${said}`}`);
+      },
+    );
     if (lines > mostLines) note(`${known.command}: … and ${lines - mostLines} more lines`);
   },
 
@@ -105,48 +150,73 @@ export default defineFault<{ run: string }>({
     context.awaits?.(`${name} is still running and can't be undone until it exits`);
     await client.ended(key, signal);
     context.awaits?.(undefined);
-    const said = command.undo ? await runUndo(command.undo) : `${name} is not undone: the environment file has no undo command for it`;
+    const said = command.undo
+      ? await runUndo(command.undo)
+      : `${name} is not undone: the environment file has no undo command for it`;
     await client.unmark(key);
     return said;
 
     async function runUndo(words: readonly string[]): Promise<string> {
       const text = textOf(words, targets);
       if (text !== undo) note(`the undo command for ${name} has changed in the environment file: ${text}`);
-      const ended = await client.run(asOwn(command, words, targets), { signal, heard: (line) => note(`undo of ${name}: ${line}`) });
-      if (ended.exitCode !== 0) throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
-      if (command.inForce) await waitUntil(context, command.timeout, `${text} has finished, but ${name} is still in effect`, async () => !(await isInForce(client, command, targets, signal))!.took);
+      const ended = await client.run(asOwn(command, words, targets), {
+        signal,
+        heard: (line) => note(`undo of ${name}: ${line}`),
+      });
+      if (ended.exitCode !== 0)
+        throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
+      if (command.inForce)
+        await waitUntil(
+          context,
+          command.timeout,
+          `${text} has finished, but ${name} is still in effect`,
+          async () => !(await isInForce(client, command, targets, signal))!.took,
+        );
       return `ran ${text}`;
     }
   },
 
   isUntagged: true,
   fromTags(fault, things) {
-    const [found] = readLeft(things, 'command', left);
+    const [found] = readLeft(things, "command", left);
     return { fault, lastsMs: 0, ...found!.left };
   },
 
   byHand(undoRecord, environment) {
     const { command, undo } = record.parse(undoRecord);
     const folder = environment.commands?.[command]?.folder;
-    return undo === '' ? [] : [folder === undefined ? undo : `cd ${quoted(folder)} && ${undo}`];
+    return undo === "" ? [] : [folder === undefined ? undo : `cd ${quoted(folder)} && ${undo}`];
   },
 });
 
-type Given = z.output<typeof left>['targets'];
+type Given = z.output<typeof left>["targets"];
 
 /** @throws ExpectedError when the environment file has no such command */
-function commandNamed(name: string, { environment: { commands = {} } }: Pick<World, 'environment'>, fault: string): CommandSettings {
+function commandNamed(
+  name: string,
+  { environment: { commands = {} } }: Pick<World, "environment">,
+  fault: string,
+): CommandSettings {
   if (Object.hasOwn(commands, name)) return commands[name]!;
-  throw new ExpectedError(`fault ${fault}: the environment file has no command ${name}; it has ${Object.keys(commands).join(', ') || 'none'} (commands)`);
+  throw new ExpectedError(
+    `fault ${fault}: the environment file has no command ${name}; it has ${Object.keys(commands).join(", ") || "none"} (commands)`,
+  );
 }
 
 /** What the drill selects, or else what the environment file says the command hits. */
-function targetsOf(spec: Parameters<typeof chooseAny>[0] & { readonly run: string }, { run, hits }: CommandSettings, context: PlanContext): Target[] {
+function targetsOf(
+  spec: Parameters<typeof chooseAny>[0] & { readonly run: string },
+  { run, hits }: CommandSettings,
+  context: PlanContext,
+): Target[] {
   if (takesTargets(run)) {
     if (spec.select) return chooseAny(spec, context);
     throw new ExpectedError(`fault ${spec.id}: command ${spec.run} needs targets; choose them with select`);
   }
-  if (spec.select) throw new ExpectedError(`fault ${spec.id}: command ${spec.run} takes no targets, so a drill can't select any; remove select, or pass the command $names or $ids in the environment file`);
+  if (spec.select)
+    throw new ExpectedError(
+      `fault ${spec.id}: command ${spec.run} takes no targets, so a drill can't select any; remove select, or pass the command $names or $ids in the environment file`,
+    );
   return hits ? chooseAny({ id: spec.id, select: hits }, context) : [];
 }
 
@@ -155,18 +225,24 @@ function givenAs({ name, host = name, id }: Target): Given[number] {
 }
 
 function textOf(words: readonly string[], targets: Given): string {
-  return withTargets(words, targets).map(quoted).join(' ');
+  return withTargets(words, targets).map(quoted).join(" ");
 }
 
-function asOwn({ folder = '.', timeout: timeoutMs }: CommandSettings, words: readonly string[], targets: Given) {
+function asOwn({ folder = ".", timeout: timeoutMs }: CommandSettings, words: readonly string[], targets: Given) {
   return { words: withTargets(words, targets), folder, timeoutMs };
 }
 
 /** Undefined when there is no check. @throws Error when the check answers neither yes nor no */
-async function isInForce(client: CommandsClient, command: CommandSettings, targets: Given, signal?: FaultContext['signal']): Promise<{ took: boolean; says: string } | undefined> {
+async function isInForce(
+  client: CommandsClient,
+  command: CommandSettings,
+  targets: Given,
+  signal?: FaultContext["signal"],
+): Promise<{ took: boolean; says: string } | undefined> {
   if (!command.inForce) return undefined;
   const { exitCode, said } = await client.run(asOwn(command, command.inForce, targets), signal ? { signal } : {});
   const text = textOf(command.inForce, targets);
-  if (exitCode > 1) throw new Error(`${text} exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`);
-  return { took: exitCode === 0, says: `${text} says ${exitCode === 0 ? 'yes' : 'no'}${said && `: ${said}`}` };
+  if (exitCode > 1)
+    throw new Error(`${text} exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`);
+  return { took: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}${said && `: ${said}`}` };
 }

@@ -1,25 +1,25 @@
-import { z } from 'zod';
-import { clusterOf, defineFault, matchPods, pickFrom, podSelects, requireOnCluster } from '../kinds/index.ts';
-import { signalNames, type SignalName } from './shared/container-processes.ts';
-import { planSignals, signalling } from './shared/container-signalling.ts';
+import { z } from "zod";
+import { clusterOf, defineFault, matchPods, pickFrom, podSelects, requireOnCluster } from "../kinds/index.ts";
+import { signalNames, type SignalName } from "./shared/container-processes.ts";
+import { planSignals, signalling } from "./shared/container-signalling.ts";
 
 /** A process hangs (STOP) or receives another signal. The pod stays. */
 export default defineFault<{ signal: SignalName; container?: string }>({
   ...signalling,
-  summary: 'sends a signal to the processes of a container',
-  undoneBy: 'sending `CONT`, if the signal was `STOP`',
-  example: { signal: 'STOP', for: '30s', select: { namespace: 'shop', owner: 'deployment/web', pick: 1 } },
+  summary: "sends a signal to the processes of a container",
+  undoneBy: "sending `CONT`, if the signal was `STOP`",
+  example: { signal: "STOP", for: "30s", select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
   schema: z.strictObject({
-    signal: z.enum(signalNames).default('STOP').describe('The signal to send'),
+    signal: z.enum(signalNames).default("STOP").describe("The signal to send"),
     container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),
   }),
   selects: podSelects,
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? 'all', rng);
-    requireOnCluster(picked, spec, 'pod', inventory);
+    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
+    requireOnCluster(picked, spec, "pod", inventory);
     return planSignals(picked, spec, world);
   },
 });

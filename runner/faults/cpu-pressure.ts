@@ -1,23 +1,25 @@
-import { z } from 'zod';
-import { percentage } from '../../scenarios/values.ts';
-import { changesMachines } from './shared/machine-change.ts';
-import { loadsMachine, lowersLimit, perMille } from './shared/pressure.ts';
+import { z } from "zod";
+import { percentage } from "../../scenarios/values.ts";
+import { changesMachines } from "./shared/machine-change.ts";
+import { loadsMachine, lowersLimit, perMille } from "./shared/pressure.ts";
 
 /** CPU starvation, as with a noisy neighbour or a limit that is too low. */
 export default changesMachines<{ take: number }>({
-  summary: 'takes CPU time from machines, services or containers',
-  description: 'Runs busy loops on a whole machine, or lowers the cgroup limit of a service or container.',
-  undoneBy: 'releasing the CPU',
-  example: { take: '90%', for: '30s', select: { role: 'etcd', pick: 1 } },
-  schema: z.strictObject({ take: percentage.default(0.8).describe('The share to take: of all CPUs, or of what the cgroup may use') }),
-  hits: 'machines or processes',
+  summary: "takes CPU time from machines, services or containers",
+  description: "Runs busy loops on a whole machine, or lowers the cgroup limit of a service or container.",
+  undoneBy: "releasing the CPU",
+  example: { take: "90%", for: "30s", select: { role: "etcd", pick: 1 } },
+  schema: z.strictObject({
+    take: percentage.default(0.8).describe("The share to take: of all CPUs, or of what the cgroup may use"),
+  }),
+  hits: "machines or processes",
 
   scripts({ take }, { key, process }) {
     if (process) {
       return lowersLimit({
         process,
-        controller: 'cpu',
-        limit: 'cpu.max',
+        controller: "cpu",
+        limit: "cpu.max",
         // The kernel's minimum is one millisecond.
         lower: `set -- $was
 if [ "$1" = max ]; then set -- $(($(grep -c ^processor /proc/cpuinfo) * $2)) "$2"; fi
@@ -28,10 +30,11 @@ echo "$left $2"`,
       });
     }
     return loadsMachine(key, {
-      controller: 'cpu',
+      controller: "cpu",
       size: `cores=$(grep -c ^processor /proc/cpuinfo)
 amount=$(((cores * ${perMille(take)} + 999) / 1000))`,
-      // The weight leaves other processes, including the undo, their share even if the hypervisor gives the machine less than its full CPU.
+      // The weight leaves other processes, including the undo, their share even if the hypervisor gives the machine
+      // less than its full CPU.
       bounds: `amount=$cores
   echo "$((cores * 100 * ${perMille(take)})) 100000" > "$grouped/cpu.max"
   echo ${Math.max(1, Math.round((100 * take) / Math.max(0.05, 1 - take)))} > "$grouped/cpu.weight"`,
@@ -48,6 +51,8 @@ done`,
     });
   },
 
-  says: ({ take }, names) => `take ${percentage.encode(take)} of the CPU time from ${names} (the machine undoes this itself if necessary)`,
-  objections: ({ take }) => (take === 0 || take > 0.95 ? ['take must be more than 0% and at most 95%: the undo needs some CPU too'] : []),
+  says: ({ take }, names) =>
+    `take ${percentage.encode(take)} of the CPU time from ${names} (the machine undoes this itself if necessary)`,
+  objections: ({ take }) =>
+    take === 0 || take > 0.95 ? ["take must be more than 0% and at most 95%: the undo needs some CPU too"] : [],
 });

@@ -1,14 +1,42 @@
-import { z } from 'zod';
-import { share } from '../../scenarios/select.ts';
-import { messageOf, type Pod } from '../core/index.ts';
-import { clusterOf, defineFault, inNamespaces, inventoryRules, matchPods, pickFrom, podSelects, podTarget, requireOnCluster } from '../kinds/index.ts';
-import { isConflict, isGone, isNotStarted, isPassing, KubernetesFailure, resources, type V1Pod, type World } from '../platform/index.ts';
-import { alreadyAnnotated, annotationsFor, forgetPods, kubectl, noAnnotations, ownAmong, patiently, readLeft } from '../recovery/index.ts';
-import { containerOf, isSameCpu, limitInForce, lowerCpu } from './shared/container-cpu.ts';
-import { resizeFrom, untilInForce, type Resize } from './shared/container-resizing.ts';
-import { isThrottled } from './shared/container-throttling.ts';
-import { podNames } from './shared/pod-killing.ts';
-import { readPod } from './shared/pod-sightings.ts';
+import { z } from "zod";
+import { share } from "../../scenarios/select.ts";
+import { messageOf, type Pod } from "../core/index.ts";
+import {
+  clusterOf,
+  defineFault,
+  inNamespaces,
+  inventoryRules,
+  matchPods,
+  pickFrom,
+  podSelects,
+  podTarget,
+  requireOnCluster,
+} from "../kinds/index.ts";
+import {
+  isConflict,
+  isGone,
+  isNotStarted,
+  isPassing,
+  KubernetesFailure,
+  resources,
+  type V1Pod,
+  type World,
+} from "../platform/index.ts";
+import {
+  alreadyAnnotated,
+  annotationsFor,
+  forgetPods,
+  kubectl,
+  noAnnotations,
+  ownAmong,
+  patiently,
+  readLeft,
+} from "../recovery/index.ts";
+import { containerOf, isSameCpu, limitInForce, lowerCpu } from "./shared/container-cpu.ts";
+import { resizeFrom, untilInForce, type Resize } from "./shared/container-resizing.ts";
+import { isThrottled } from "./shared/container-throttling.ts";
+import { podNames } from "./shared/pod-killing.ts";
+import { readPod } from "./shared/pod-sightings.ts";
 
 const cpu = z.strictObject({ limit: z.string(), request: z.string().optional() });
 /** Stored on each pod before it is resized. */
@@ -17,7 +45,10 @@ const throttled = left.extend({ namespace: z.string(), name: z.string(), uid: z.
 type Throttled = z.output<typeof throttled>;
 const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(throttled) });
 
-const millicores = z.string().regex(/^[1-9]\d*m$/, { error: 'give millicores such as 100m, or a percentage of the current limit such as 10%', abort: true });
+const millicores = z.string().regex(/^[1-9]\d*m$/, {
+  error: "give millicores such as 100m, or a percentage of the current limit such as 10%",
+  abort: true,
+});
 
 /** How long a kubelet may take to resize a pod and report it. */
 const kubeletMs = 30_000;
@@ -25,34 +56,44 @@ const kubeletMs = 30_000;
 /** A container gets less CPU than it needs. The pod stays and is not restarted. */
 export default defineFault<{ to: string; container?: string }>({
   summary: "lowers a container's CPU limit without a restart",
-  undoneBy: 'restoring the original limit',
+  undoneBy: "restoring the original limit",
   triesUndo: true,
-  example: { to: '10%', for: '2m', select: { namespace: 'shop', owner: 'deployment/web', pick: 2 } },
+  example: { to: "10%", for: "2m", select: { namespace: "shop", owner: "deployment/web", pick: 2 } },
   schema: z.strictObject({
-    to: z.union([millicores, share], { error: 'give millicores such as 100m, or a percentage of the current limit such as 10%' })
-      .default('10%').describe('The new CPU limit, at least `10m`: millicores such as `100m`, or a percentage of the current limit'),
+    to: z
+      .union([millicores, share], {
+        error: "give millicores such as 100m, or a percentage of the current limit such as 10%",
+      })
+      .default("10%")
+      .describe("The new CPU limit, at least `10m`: millicores such as `100m`, or a percentage of the current limit"),
     container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),
   }),
   selects: podSelects,
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   permissions: {
     iam: [],
-    rbac: [...inventoryRules, inNamespaces('', ['pods'], ['get', 'patch']), inNamespaces('', ['pods/resize'], ['patch'])],
-    looks: [inNamespaces('', ['pods/exec'], ['create', 'get'])],
+    rbac: [
+      ...inventoryRules,
+      inNamespaces("", ["pods"], ["get", "patch"]),
+      inNamespaces("", ["pods/resize"], ["patch"]),
+    ],
+    looks: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? 'all', rng);
-    requireOnCluster(picked, spec, 'pod', inventory);
-    const looks = await Promise.all(picked.map((pod) => look(pod, spec.container ?? pod.containers[0] ?? '', spec.to, world)));
-    const to = spec.to.endsWith('%') ? `${spec.to} of the current limit` : spec.to;
+    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
+    requireOnCluster(picked, spec, "pod", inventory);
+    const looks = await Promise.all(
+      picked.map((pod) => look(pod, spec.container ?? pod.containers[0] ?? "", spec.to, world)),
+    );
+    const to = spec.to.endsWith("%") ? `${spec.to} of the current limit` : spec.to;
     return {
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const })),
       says: `lower the CPU limit of ${podNames(picked)} to ${to}, without a restart (undone by restoring the original limit)`,
-      undo: { fault: spec.id, lastsMs: spec.for ?? 0, pods: looks.flatMap((one) => ('refused' in one ? [] : [one])) },
+      undo: { fault: spec.id, lastsMs: spec.for ?? 0, pods: looks.flatMap((one) => ("refused" in one ? [] : [one])) },
       waitsMs: kubeletMs,
-      objections: looks.flatMap((one) => ('refused' in one ? [one.refused] : [])),
+      objections: looks.flatMap((one) => ("refused" in one ? [one.refused] : [])),
     };
   },
 
@@ -64,7 +105,9 @@ export default defineFault<{ to: string; container?: string }>({
     const gone: string[] = [];
     const asked: Resize[] = [];
     for (const { namespace, name, uid, container, to, original } of pods) {
-      const marks = { metadata: { uid, annotations: annotationsFor(fault, lastsMs, { container, to, original }, context) } };
+      const marks = {
+        metadata: { uid, annotations: annotationsFor(fault, lastsMs, { container, to, original }, context) },
+      };
       try {
         await patiently(context, () => client.merge({ resource: resources.pods, namespace, name }, marks, { signal }));
       } catch (error) {
@@ -74,17 +117,25 @@ export default defineFault<{ to: string; container?: string }>({
         context.note(`pod ${name} in ${namespace} disappeared before it could be throttled`);
         continue;
       }
-      const done = await context.strike([uid], () => resizeFrom(client, { namespace, name, uid, container }, original, to, context));
-      if ('gone' in done) context.spare([uid], `${name} is gone`);
-      if ('other' in done) throw new Error(`${name}: the CPU limit of ${container} was set to ${done.other} by someone else; the plan was to lower it from ${original.limit}`);
-      if ('resized' in done) asked.push(done.resized);
+      const done = await context.strike([uid], () =>
+        resizeFrom(client, { namespace, name, uid, container }, original, to, context),
+      );
+      if ("gone" in done) context.spare([uid], `${name} is gone`);
+      if ("other" in done)
+        throw new Error(
+          `${name}: the CPU limit of ${container} was set to ${done.other} by someone else; the plan was to lower it from ${original.limit}`,
+        );
+      if ("resized" in done) asked.push(done.resized);
     }
     await forgetPods(known, gone, context);
     context.allMarked?.();
     for (const one of asked) await untilInForce(client, one, kubeletMs, context);
   },
 
-  /** The kubelet must report the lower limit and, if we can read it, the container must be throttled: an idle one never hits its limit. */
+  /**
+   * The kubelet must report the lower limit and, if we can read it, the container must be throttled: an idle one never
+   * hits its limit.
+   */
   async observe({ targets, undo }, context) {
     const { pods } = record.parse(undo);
     return Promise.all(
@@ -94,14 +145,21 @@ export default defineFault<{ to: string; container?: string }>({
         const pod = await readPod(target, context);
         if (!pod) return { id, took: false, inForce: true, says: `${name} is gone` };
         const limit = limitInForce(pod, container);
-        if (!isSameCpu(limit, to.limit)) return { id, took: false, says: `${container} of ${name} has a CPU limit of ${limit ?? 'nothing'}` };
+        if (!isSameCpu(limit, to.limit))
+          return { id, took: false, says: `${container} of ${name} has a CPU limit of ${limit ?? "nothing"}` };
         const lowered = `${container} of ${name} has a CPU limit of ${to.limit}`;
         const waits = await isThrottled({ namespace, pod: name, container }, context).catch((error: unknown) => {
           if (isNotStarted(error) || (error instanceof KubernetesFailure && error.status === 403)) return undefined;
           throw error;
         });
-        if (waits === undefined) return { id, took: true, partly: true, says: `${lowered}, but its throttling statistics can't be read` };
-        return { id, took: waits, inForce: true, says: `${lowered}, and ${waits ? 'is throttled by it' : 'stays below it'}` };
+        if (waits === undefined)
+          return { id, took: true, partly: true, says: `${lowered}, but its throttling statistics can't be read` };
+        return {
+          id,
+          took: waits,
+          inForce: true,
+          says: `${lowered}, and ${waits ? "is throttled by it" : "stays below it"}`,
+        };
       }),
     );
   },
@@ -110,59 +168,95 @@ export default defineFault<{ to: string; container?: string }>({
     const { fault, pods } = record.parse(undoRecord);
     const { signal } = context;
     const client = await context.world.kubernetes();
-    const own = await ownAmong<V1Pod>(client, pods.map(({ namespace, name, uid }) => ({ resource: resources.pods, namespace, name, uid })), fault, context, (pod, uid) => isLowered(pod, pods.find((one) => one.uid === uid)));
-    if (own.length === 0) return 'nothing to undo: no pod has the annotations of this run';
+    const own = await ownAmong<V1Pod>(
+      client,
+      pods.map(({ namespace, name, uid }) => ({ resource: resources.pods, namespace, name, uid })),
+      fault,
+      context,
+      (pod, uid) =>
+        isLowered(
+          pod,
+          pods.find((one) => one.uid === uid),
+        ),
+    );
+    if (own.length === 0) return "nothing to undo: no pod has the annotations of this run";
     const said: string[] = [];
     for (const { ref, object } of own) {
       const { namespace, name, uid, container, to, original } = pods.find((pod) => pod.uid === ref.uid)!;
-      if (isSameCpu(containerOf(object, container)?.resources?.limits?.['cpu'], original.limit)) context.hadEnded?.(`the CPU limit of ${name} was restored to ${original.limit} by someone else`);
+      if (isSameCpu(containerOf(object, container)?.resources?.limits?.["cpu"], original.limit))
+        context.hadEnded?.(`the CPU limit of ${name} was restored to ${original.limit} by someone else`);
       const done = await resizeFrom(client, { namespace, name, uid, container }, to, original, context);
-      if ('resized' in done) await untilInForce(client, done.resized, kubeletMs, context);
-      if ('gone' in done) said.push(`${name} is gone`);
+      if ("resized" in done) await untilInForce(client, done.resized, kubeletMs, context);
+      if ("gone" in done) said.push(`${name} is gone`);
       else {
         await client.merge(ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
-        if ('other' in done) context.notAsBefore?.(`${name} was given a CPU limit of ${done.other} by someone else`);
-        said.push('other' in done ? `${name} was given a CPU limit of ${done.other} by someone else: left unchanged` : `restored the CPU limit of ${name} to ${original.limit}`);
+        if ("other" in done) context.notAsBefore?.(`${name} was given a CPU limit of ${done.other} by someone else`);
+        said.push(
+          "other" in done
+            ? `${name} was given a CPU limit of ${done.other} by someone else: left unchanged`
+            : `restored the CPU limit of ${name} to ${original.limit}`,
+        );
       }
     }
-    return said.join('; ');
+    return said.join("; ");
   },
 
   fromTags: (fault, things) => ({
     fault,
     lastsMs: 0,
-    pods: readLeft(things, 'pods', left).map(({ namespace = '', name, id: uid, left: found }) => ({ namespace, name, uid, ...found })),
+    pods: readLeft(things, "pods", left).map(({ namespace = "", name, id: uid, left: found }) => ({
+      namespace,
+      name,
+      uid,
+      ...found,
+    })),
   }),
 
   byHand: (undoRecord, environment) =>
     record.parse(undoRecord).pods.map(({ namespace, name, container, original: { limit, request } }) => {
       const amounts = { limits: { cpu: limit }, ...(request === undefined ? {} : { requests: { cpu: request } }) };
       const patch = JSON.stringify({ spec: { containers: [{ name: container, resources: amounts }] } });
-      return kubectl(environment, '-n', namespace, 'patch', 'pod', name, '--subresource', 'resize', '--patch', patch);
+      return kubectl(environment, "-n", namespace, "patch", "pod", name, "--subresource", "resize", "--patch", patch);
     }),
 });
 
 function isLowered(pod: V1Pod, throttled: Throttled | undefined): boolean {
-  return throttled !== undefined && isSameCpu(containerOf(pod, throttled.container)?.resources?.limits?.['cpu'], throttled.to.limit);
+  return (
+    throttled !== undefined &&
+    isSameCpu(containerOf(pod, throttled.container)?.resources?.limits?.["cpu"], throttled.to.limit)
+  );
 }
 
-/** The planned change to the pod, or why it is refused. Checked with a dry run. @throws KubernetesFailure when the API does not answer */
-async function look({ namespace, name, uid, mirror, node }: Pod, container: string, to: string, world: World): Promise<Throttled | { readonly refused: string }> {
-  if (mirror) return { refused: `${name} is a static pod on node ${node}, which Kubernetes cannot resize; change its manifest on the node` };
+/**
+ * The planned change to the pod, or why it is refused. Checked with a dry run. @throws KubernetesFailure when the API
+ * does not answer
+ */
+async function look(
+  { namespace, name, uid, mirror, node }: Pod,
+  container: string,
+  to: string,
+  world: World,
+): Promise<Throttled | { readonly refused: string }> {
+  if (mirror)
+    return {
+      refused: `${name} is a static pod on node ${node}, which Kubernetes cannot resize; change its manifest on the node`,
+    };
   const client = await world.kubernetes();
   const live = await client.find<V1Pod>({ resource: resources.pods, namespace, name });
   if (!live) return { refused: `${name} is gone` };
   const marked = alreadyAnnotated(`pod ${name}`, live.metadata?.annotations);
   if (marked !== undefined) return { refused: marked };
   const lowering = lowerCpu(live, container, to);
-  if ('refused' in lowering) return { refused: `${name} ${lowering.refused}` };
+  if ("refused" in lowering) return { refused: `${name} ${lowering.refused}` };
   try {
     // Check the undo too: a LimitRange or policy may now reject the values that the pod was created with.
-    for (const cpu of [lowering.to, lowering.original]) await client.resizePod({ namespace, name, uid }, container, cpu, { dryRun: true });
+    for (const cpu of [lowering.to, lowering.original])
+      await client.resizePod({ namespace, name, uid }, container, cpu, { dryRun: true });
   } catch (error) {
     if (isPassing(error)) throw error;
     // The pod was there a moment ago.
-    const missing = 'the API has no pods/resize; that needs Kubernetes 1.33, or 1.32 with the feature gate InPlacePodVerticalScaling';
+    const missing =
+      "the API has no pods/resize; that needs Kubernetes 1.33, or 1.32 with the feature gate InPlacePodVerticalScaling";
     return { refused: `${name} can't be resized while it runs: ${isGone(error) ? missing : messageOf(error)}` };
   }
   return { namespace, name, uid, container, ...lowering };

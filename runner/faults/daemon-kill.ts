@@ -1,23 +1,27 @@
-import { z } from 'zod';
-import { defineFault, podTarget } from '../kinds/index.ts';
-import { daemonSelects, pickDaemons } from './shared/daemon-selection.ts';
-import { podKilling } from './shared/pod-killing.ts';
-import { goneWithinMs, seenToEnd } from './shared/pod-sightings.ts';
+import { z } from "zod";
+import { defineFault, podTarget } from "../kinds/index.ts";
+import { daemonSelects, pickDaemons } from "./shared/daemon-selection.ts";
+import { podKilling } from "./shared/pod-killing.ts";
+import { goneWithinMs, seenToEnd } from "./shared/pod-sightings.ts";
 
 /** Kills the daemons of some nodes, which also hits everything on those nodes that depends on them. */
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes a DaemonSet's pods on the selected nodes",
-  example: { graceSeconds: 0, select: { namespace: 'shop', owner: 'daemonset/agent', pick: 'one-per-zone' } },
+  example: { graceSeconds: 0, select: { namespace: "shop", owner: "daemonset/agent", pick: "one-per-zone" } },
   schema: z.strictObject({
-    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod\'s grace period'),
+    graceSeconds: z
+      .int()
+      .min(0)
+      .optional()
+      .describe("Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod's grace period"),
   }),
   selects: daemonSelects,
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   permissions: podKilling.permissions,
 
   async plan(spec, context) {
     const picked = pickDaemons(spec, context);
-    const nodes = picked.map(({ node }) => node).join(', ');
+    const nodes = picked.map(({ node }) => node).join(", ");
     return {
       targets: picked.map(podTarget),
       says: `${podKilling.says(picked, spec.graceSeconds)}, on ${nodes}; a DaemonSet starts the new pod once the old one has terminated`,
@@ -29,5 +33,6 @@ export default defineFault<{ graceSeconds?: number }>({
   },
 
   observe: ({ targets }, context) => seenToEnd(targets, context),
-  inject: ({ targets, settings }, context) => podKilling.inject(targets, settings?.['graceSeconds'] as number | undefined, context),
+  inject: ({ targets, settings }, context) =>
+    podKilling.inject(targets, settings?.["graceSeconds"] as number | undefined, context),
 });

@@ -1,22 +1,30 @@
-import { z } from 'zod';
-import { defineFault } from '../kinds/index.ts';
-import { planSignals, signalling } from './shared/container-signalling.ts';
-import { daemonSelects, pickDaemons } from './shared/daemon-selection.ts';
+import { z } from "zod";
+import { defineFault } from "../kinds/index.ts";
+import { planSignals, signalling } from "./shared/container-signalling.ts";
+import { daemonSelects, pickDaemons } from "./shared/daemon-selection.ts";
 
-/** The daemons of some nodes hang: they accept connections but never answer. That is worse than a crash, since nothing restarts them. */
+/**
+ * The daemons of some nodes hang: they accept connections but never answer. That is worse than a crash, since nothing
+ * restarts them.
+ */
 export default defineFault<{ container?: string }>({
   ...signalling,
   summary: "freezes the processes of a DaemonSet's pods",
-  undoneBy: 'sending `CONT`',
-  example: { for: '30s', select: { namespace: 'shop', owner: 'daemonset/agent', pick: 1 } },
+  undoneBy: "sending `CONT`",
+  example: { for: "30s", select: { namespace: "shop", owner: "daemonset/agent", pick: 1 } },
   schema: z.strictObject({
     container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),
   }),
   selects: daemonSelects,
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
 
   async plan(spec, { inventory, rng, world }) {
     const daemons = pickDaemons(spec, { inventory, rng });
-    return planSignals(daemons, { ...spec, signal: 'STOP' }, world, ` on ${daemons.map(({ node }) => node).join(', ')}`);
+    return planSignals(
+      daemons,
+      { ...spec, signal: "STOP" },
+      world,
+      ` on ${daemons.map(({ node }) => node).join(", ")}`,
+    );
   },
 });

@@ -1,21 +1,25 @@
-import { z } from 'zod';
-import { changesMachines } from './shared/machine-change.ts';
-import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from './shared/traced-calls.ts';
+import { z } from "zod";
+import { changesMachines } from "./shared/machine-change.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "./shared/traced-calls.ts";
 
-const errors = ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'] as const;
+const errors = ["EIO", "ENOSPC", "EDQUOT", "EROFS"] as const;
 
 /** A failing disk, for one process only. */
 export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
-  summary: 'makes disk calls fail for a single process',
-  description: 'Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.',
-  undoneBy: 'detaching `strace`',
-  example: { error: 'EIO', for: '30s', select: { follower: true, pick: 1 } },
+  summary: "makes disk calls fail for a single process",
+  description: "Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.",
+  undoneBy: "detaching `strace`",
+  example: { error: "EIO", for: "30s", select: { follower: true, pick: 1 } },
   schema: z.strictObject({
-    error: z.enum(errors).default('EIO').describe('The error: a broken disk, a full one, a full quota, or one that became read-only'),
+    error: z
+      .enum(errors)
+      .default("EIO")
+      .describe("The error: a broken disk, a full one, a full quota, or one that became read-only"),
     ...callsShape,
   }),
-  hits: 'processes',
+  hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `error=${settings.error}`, place),
-  says: (settings, names) => `make ${callWords(settings)} of ${names} fail with ${settings.error} (using strace; undone by detaching it, which the machine does itself if necessary)`,
+  says: (settings, names) =>
+    `make ${callWords(settings)} of ${names} fail with ${settings.error} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

@@ -1,11 +1,11 @@
-import { z } from 'zod';
-import { percentage } from '../../scenarios/values.ts';
-import { quoted } from '../../scenarios/shell.ts';
-import { changesMachines } from './shared/machine-change.ts';
+import { z } from "zod";
+import { percentage } from "../../scenarios/values.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { changesMachines } from "./shared/machine-change.ts";
 
 /**
- * Sets $size, $used, $mount, $add (how much to allocate) and $left (how much stays free), all in KiB. The blocks reserved for root are used
- * too, except on system file systems, where logins, logs and other services depend on them.
+ * Sets $size, $used, $mount, $add (how much to allocate) and $left (how much stays free), all in KiB. The blocks
+ * reserved for root are used too, except on system file systems, where logins, logs and other services depend on them.
  */
 const measure = (path: string, to: number): string => `
 path=${quoted(path)}
@@ -27,15 +27,22 @@ measure() {
 const holders = `
 holders() { ls -l /proc/[0-9]*/fd 2>/dev/null | awk -F / -v file="/$key (deleted)" '/^\\/proc/ { pid = $3 } index($0, file) && !told[pid]++ { print pid }'; }`;
 
-/** A full file system. A process holds the space through a deleted file, so the kernel frees it when that process exits or the machine reboots. */
+/**
+ * A full file system. A process holds the space through a deleted file, so the kernel frees it when that process exits
+ * or the machine reboots.
+ */
 export default changesMachines<{ path: string; to: number }>({
-  summary: 'fills a file system on machines to a given level',
-  description: 'On a file system that the OS itself uses, 10% stays free, up to 1 GB.',
-  undoneBy: 'freeing the space',
-  example: { path: '/var/lib/etcd', for: '30s', select: { follower: true, pick: 1 } },
+  summary: "fills a file system on machines to a given level",
+  description: "On a file system that the OS itself uses, 10% stays free, up to 1 GB.",
+  undoneBy: "freeing the space",
+  example: { path: "/var/lib/etcd", for: "30s", select: { follower: true, pick: 1 } },
   schema: z.strictObject({
-    path: z.string().regex(/^\/[^\n]*$/, { error: 'give an absolute path, such as /var/lib/etcd' }).default('/var/lib/etcd').describe('A folder on the file system'),
-    to: percentage.default(1).describe('How full it gets'),
+    path: z
+      .string()
+      .regex(/^\/[^\n]*$/, { error: "give an absolute path, such as /var/lib/etcd" })
+      .default("/var/lib/etcd")
+      .describe("A folder on the file system"),
+    to: percentage.default(1).describe("How full it gets"),
   }),
 
   scripts: ({ path, to }) => ({
@@ -79,5 +86,6 @@ full=$(df -kP ${quoted(path)} 2>/dev/null | awk 'NR == 2 { print $6, "is", $5, "
 echo "$took \${full:-there is no such folder}"`,
   }),
 
-  says: ({ path, to }, names) => `fill the file system of ${path} on ${names} to ${Math.round(to * 1000) / 10}% (undone by freeing the space, which the machine does itself if necessary)`,
+  says: ({ path, to }, names) =>
+    `fill the file system of ${path} on ${names} to ${Math.round(to * 1000) / 10}% (undone by freeing the space, which the machine does itself if necessary)`,
 });

@@ -1,21 +1,22 @@
-import { z } from 'zod';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { positiveDuration } from '../../scenarios/values.ts';
-import { changesMachines } from './shared/machine-change.ts';
-import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from './shared/traced-calls.ts';
+import { z } from "zod";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { positiveDuration } from "../../scenarios/values.ts";
+import { changesMachines } from "./shared/machine-change.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "./shared/traced-calls.ts";
 
 /** A slow disk, for one process only. */
 export default changesMachines<HitCalls & { delay: number }>({
-  summary: 'makes disk calls slow for a single process',
-  description: 'Each `fsync`, or whichever calls `calls` lists, takes longer.',
-  undoneBy: 'detaching `strace`',
-  example: { delay: '300ms', for: '30s', select: { leader: true } },
+  summary: "makes disk calls slow for a single process",
+  description: "Each `fsync`, or whichever calls `calls` lists, takes longer.",
+  undoneBy: "detaching `strace`",
+  example: { delay: "300ms", for: "30s", select: { leader: true } },
   schema: z.strictObject({
-    delay: positiveDuration.default(300).describe('How much longer each call takes'),
+    delay: positiveDuration.default(300).describe("How much longer each call takes"),
     ...callsShape,
   }),
-  hits: 'processes',
+  hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `delay_enter=${Math.round(settings.delay * 1000)}`, place),
-  says: (settings, names) => `delay ${callWords(settings)} of ${names} by ${formatDuration(settings.delay)} (using strace; undone by detaching it, which the machine does itself if necessary)`,
+  says: (settings, names) =>
+    `delay ${callWords(settings)} of ${names} by ${formatDuration(settings.delay)} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

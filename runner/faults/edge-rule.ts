@@ -1,12 +1,33 @@
-import { z } from 'zod';
-import { requestSchema, requestShape } from '../../scenarios/traffic.ts';
-import { ExpectedError, listed } from '../core/index.ts';
-import { clusterOf, defineFault, inventoryRules, markHeader, matchWorkloads, pickFrom, requireOnCluster, workloadTarget } from '../kinds/index.ts';
-import { trafficRefusals } from '../planning/index.ts';
-import { codeOf, hostsOfRequest, isDenied, type Sender } from '../platform/index.ts';
-import { alreadyTagged, isTaggedBy, lateMs, lookUntilFound, ownershipTagsFor, readLeft, removeRuleByHand, ruleAt, undoWithinMs, waitUntil, webAclRule } from '../recovery/index.ts';
-import { objectName } from './shared/object-name.ts';
-import { requireWorkloads } from './shared/standing-workloads.ts';
+import { z } from "zod";
+import { requestSchema, requestShape } from "../../scenarios/traffic.ts";
+import { ExpectedError, listed } from "../core/index.ts";
+import {
+  clusterOf,
+  defineFault,
+  inventoryRules,
+  markHeader,
+  matchWorkloads,
+  pickFrom,
+  requireOnCluster,
+  workloadTarget,
+} from "../kinds/index.ts";
+import { trafficRefusals } from "../planning/index.ts";
+import { codeOf, hostsOfRequest, isDenied, type Sender } from "../platform/index.ts";
+import {
+  alreadyTagged,
+  isTaggedBy,
+  lateMs,
+  lookUntilFound,
+  ownershipTagsFor,
+  readLeft,
+  removeRuleByHand,
+  ruleAt,
+  undoWithinMs,
+  waitUntil,
+  webAclRule,
+} from "../recovery/index.ts";
+import { objectName } from "./shared/object-name.ts";
+import { requireWorkloads } from "./shared/standing-workloads.ts";
 
 /** Stored on the rule itself, so the rule never exists without its marks. */
 const left = z.strictObject({ acl: z.string(), id: z.string() });
@@ -28,35 +49,54 @@ const showsWithinMs = 15_000;
 /** A firewall rule added under traffic: what matters is how long it takes to apply everywhere. */
 export default defineFault<{ acl: string; url: string }>({
   summary: "adds a firewall rule against the drill's own requests",
-  description:
-    `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,
-  undoneBy: 'removing the rule',
-  example: { acl: 'shop', url: 'http://shop.example.com/', for: '2m', select: { namespace: 'shop', owner: 'deployment/web' } },
+  description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,
+  undoneBy: "removing the rule",
+  example: {
+    acl: "shop",
+    url: "http://shop.example.com/",
+    for: "2m",
+    select: { namespace: "shop", owner: "deployment/web" },
+  },
   schema: z.strictObject({
-    acl: z.string().min(1).describe('The name of the AWS WAF web ACL that protects the load balancer'),
-    url: requestShape.url.describe('The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment'),
+    acl: z.string().min(1).describe("The name of the AWS WAF web ACL that protects the load balancer"),
+    url: requestShape.url.describe(
+      "The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment",
+    ),
   }),
-  selects: ['namespace', 'labels', 'owner', 'names', 'pick'],
-  needs: ['kubernetes'],
-  permissions: { iam: ['wafv2:GetWebACL', 'wafv2:ListWebACLs', 'wafv2:UpdateWebACL'], rbac: inventoryRules },
+  selects: ["namespace", "labels", "owner", "names", "pick"],
+  needs: ["kubernetes"],
+  permissions: { iam: ["wafv2:GetWebACL", "wafv2:ListWebACLs", "wafv2:UpdateWebACL"], rbac: inventoryRules },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const found = matchWorkloads(clusterOf(inventory, spec.id), select).map((one) => ({ ...one, zone: '' }));
-    const picked = pickFrom(found, select.pick ?? 'all', rng);
-    requireOnCluster(picked, spec, 'workload', inventory);
+    const found = matchWorkloads(clusterOf(inventory, spec.id), select).map((one) => ({ ...one, zone: "" }));
+    const picked = pickFrom(found, select.pick ?? "all", rng);
+    requireOnCluster(picked, spec, "workload", inventory);
     const waf = await world.waf();
     const acls = await waf.acls();
     const acl = acls.find(({ name }) => name === spec.acl);
-    if (!acl) throw new ExpectedError(`fault ${spec.id}: there is no web ACL ${spec.acl}; there are ${listed(acls.map(({ name }) => name), 3)}`);
+    if (!acl)
+      throw new ExpectedError(
+        `fault ${spec.id}: there is no web ACL ${spec.acl}; there are ${listed(
+          acls.map(({ name }) => name),
+          3,
+        )}`,
+      );
     const rules = (await waf.rules(acl)) ?? [];
-    const demand = { who: `fault ${spec.id}`, hosts: hostsOfRequest({ url: spec.url, proxy: undefined, headers: {} }), perSecond };
+    const demand = {
+      who: `fault ${spec.id}`,
+      hosts: hostsOfRequest({ url: spec.url, proxy: undefined, headers: {} }),
+      perSecond,
+    };
     return {
       targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
-      says: `add a rule to web ACL ${acl.name} that blocks the requests of this run to ${picked.map(({ ref }) => ref).join(', ')} (UpdateWebACL, undone by removing the rule)`,
+      says: `add a rule to web ACL ${acl.name} that blocks the requests of this run to ${picked.map(({ ref }) => ref).join(", ")} (UpdateWebACL, undone by removing the rule)`,
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, acl: acl.name, id: acl.id, own: [] },
       settings: { url: spec.url },
-      objections: [...rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${acl.name}`, tags) ?? []), ...trafficRefusals([demand], world.environment, 0)],
+      objections: [
+        ...rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${acl.name}`, tags) ?? []),
+        ...trafficRefusals([demand], world.environment, 0),
+      ],
     };
   },
 
@@ -70,10 +110,13 @@ export default defineFault<{ acl: string; url: string }>({
     const rule = objectName(fault, context);
     const added = { ...planned, own: [rule] };
     try {
-      await context.strike(targets.map((target) => target.id), () => waf.addRule({ name, id }, { name: rule, header: markHeader, value: run.id, tags }, signal));
+      await context.strike(
+        targets.map((target) => target.id),
+        () => waf.addRule({ name, id }, { name: rule, header: markHeader, value: run.id, tags }, signal),
+      );
     } catch (error) {
       // Unless AWS rejected the call, the rule may have been added anyway.
-      if (!isDenied(error) && !codeOf(error).startsWith('WAF')) await context.amend(added);
+      if (!isDenied(error) && !codeOf(error).startsWith("WAF")) await context.amend(added);
       throw error;
     }
     await context.amend(added);
@@ -84,9 +127,13 @@ export default defineFault<{ acl: string; url: string }>({
     const { hostname } = new URL(url);
     const addresses = await (await world.dns()).addresses(hostname, signal);
     const tries = triesForEach * Math.max(1, addresses.length);
-    const sender = (await world.http()).sender(requestSchema.parse({ url, headers: { [markHeader]: run.id }, connection: 'close', expect: { status: 403 } }));
+    const sender = (await world.http()).sender(
+      requestSchema.parse({ url, headers: { [markHeader]: run.id }, connection: "close", expect: { status: 403 } }),
+    );
     try {
-      const refused = (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(Boolean).length;
+      const refused = (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(
+        Boolean,
+      ).length;
       const says = `${refused} of ${tries} marked requests to ${hostname} are refused`;
       return targets.map(({ id }) => ({ id, took: refused === tries, inForce: refused > 0, says }));
     } finally {
@@ -100,20 +147,25 @@ export default defineFault<{ acl: string; url: string }>({
     const { fault, acl: name, id, own } = record.parse(undoRecord);
     const { world, clock, signal } = context;
     const waf = await world.waf();
-    const ours = async (): Promise<string[]> => ((await waf.rules({ name, id }, signal)) ?? []).flatMap((rule) => (isTaggedBy(rule.tags, fault, context) ? [rule.name] : []));
+    const ours = async (): Promise<string[]> =>
+      ((await waf.rules({ name, id }, signal)) ?? []).flatMap((rule) =>
+        isTaggedBy(rule.tags, fault, context) ? [rule.name] : [],
+      );
     // Remove what we added, whether or not it is visible yet.
     const rules = own && own.length > 0 ? own : await lookUntilFound(clock, signal, ours, own ? showsWithinMs : lateMs);
-    if (own && own.length > 0 && (await ours()).length === 0) context.hadEnded?.(`our rule was removed from web ACL ${name} by someone else`, { isToldLate: true });
+    if (own && own.length > 0 && (await ours()).length === 0)
+      context.hadEnded?.(`our rule was removed from web ACL ${name} by someone else`, { isToldLate: true });
     if (rules.length === 0) return `nothing to undo: web ACL ${name} has no rule of this run`;
-    const otherwise = `web ACL ${name} still has our rule ${rules.join(', ')}`;
-    for (const rule of rules) await waitUntil(context, lateMs, otherwise, () => waf.removeRule({ name, id }, rule, signal));
+    const otherwise = `web ACL ${name} still has our rule ${rules.join(", ")}`;
+    for (const rule of rules)
+      await waitUntil(context, lateMs, otherwise, () => waf.removeRule({ name, id }, rule, signal));
     await waitUntil(context, lateMs, otherwise, async () => (await ours()).length === 0);
     return `removed our rule from web ACL ${name}`;
   },
 
   fromTags(fault, things) {
     const [found] = readLeft(things, webAclRule, left);
-    return { fault, lastsMs: 0, ...(found?.left ?? ruleAt('').acl) };
+    return { fault, lastsMs: 0, ...(found?.left ?? ruleAt("").acl) };
   },
 
   byHand(undoRecord, environment, run) {
@@ -130,10 +182,10 @@ function isRefused(sender: Sender, signal: AbortSignal): Promise<boolean> {
       cancel();
       resolve(false);
     };
-    signal.addEventListener('abort', giveUp, { once: true });
+    signal.addEventListener("abort", giveUp, { once: true });
     cancel = sender.send((outcome) => {
-      signal.removeEventListener('abort', giveUp);
-      Promise.resolve(outcome).then((what) => resolve(what === 'ok'), reject);
+      signal.removeEventListener("abort", giveUp);
+      Promise.resolve(outcome).then((what) => resolve(what === "ok"), reject);
     });
   });
 }

@@ -1,7 +1,15 @@
-import { z } from 'zod';
-import { ExpectedError, matchesPattern } from '../core/index.ts';
-import { clusterOf, defineFault, inventoryRules, matchWorkloads, pickFrom, requireOnCluster, workloadTarget } from '../kinds/index.ts';
-import { requireWorkloads } from './shared/standing-workloads.ts';
+import { z } from "zod";
+import { ExpectedError, matchesPattern } from "../core/index.ts";
+import {
+  clusterOf,
+  defineFault,
+  inventoryRules,
+  matchWorkloads,
+  pickFrom,
+  requireOnCluster,
+  workloadTarget,
+} from "../kinds/index.ts";
+import { requireWorkloads } from "./shared/standing-workloads.ts";
 
 interface Settings {
   readonly topic: string;
@@ -10,36 +18,46 @@ interface Settings {
 }
 
 /** An event published by mistake: it can't be withdrawn, and every consumer has to get past it. */
-export default defineFault<Partial<Settings> & Pick<Settings, 'text' | 'count'>>({
+export default defineFault<Partial<Settings> & Pick<Settings, "text" | "count">>({
   summary: "publishes events that their consumers can't process",
-  description: 'They stay in the log. The environment has to list the topic in `events.topics`.',
-  example: { topic: 'orders.placed', select: { namespace: 'shop', owner: 'deployment/web' } },
+  description: "They stay in the log. The environment has to list the topic in `events.topics`.",
+  example: { topic: "orders.placed", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
-    topic: z.string().min(1).optional().describe('The topic to publish to (a subject in NATS); defaults to the first one in `events.topics` without a wildcard'),
-    text: z.string().default('{"this is": "no event').describe('The body of each event'),
-    count: z.int().min(1).max(1_000).default(1).describe('How many to publish'),
+    topic: z
+      .string()
+      .min(1)
+      .optional()
+      .describe(
+        "The topic to publish to (a subject in NATS); defaults to the first one in `events.topics` without a wildcard",
+      ),
+    text: z.string().default('{"this is": "no event').describe("The body of each event"),
+    count: z.int().min(1).max(1_000).default(1).describe("How many to publish"),
   }),
-  selects: ['namespace', 'labels', 'owner', 'names', 'pick'],
-  needs: ['kubernetes', 'events'],
+  selects: ["namespace", "labels", "owner", "names", "pick"],
+  needs: ["kubernetes", "events"],
   permissions: { iam: [], rbac: inventoryRules },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const found = matchWorkloads(clusterOf(inventory, spec.id), select).map((one) => ({ ...one, zone: '' }));
-    const picked = pickFrom(found, select.pick ?? 'all', rng);
-    requireOnCluster(picked, spec, 'workload', inventory);
+    const found = matchWorkloads(clusterOf(inventory, spec.id), select).map((one) => ({ ...one, zone: "" }));
+    const picked = pickFrom(found, select.pick ?? "all", rng);
+    requireOnCluster(picked, spec, "workload", inventory);
     const { environment } = world;
     const topics = environment.events?.topics ?? [];
-    const { topic = topics.find((one) => !one.includes('*')) ?? '', text, count } = spec;
+    const { topic = topics.find((one) => !one.includes("*")) ?? "", text, count } = spec;
     const isAllowed = topics.some((pattern) => matchesPattern(topic, pattern));
-    const what = count === 1 ? 'an event' : `${count} events`;
+    const what = count === 1 ? "an event" : `${count} events`;
     return {
       targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
-      says: `publish ${what} to ${topic} that ${picked.map(({ ref }) => ref).join(', ')} can't process (not undone: events stay in the log)`,
+      says: `publish ${what} to ${topic} that ${picked.map(({ ref }) => ref).join(", ")} can't process (not undone: events stay in the log)`,
       undo: null,
       settings: { topic, text, count } satisfies Settings,
-      unobservable: 'the brokers have the event, but only its consumers know how they handled it',
-      objections: isAllowed ? [] : [`${topic === '' ? 'no topic is given' : `it would publish to ${topic}`}, and environment ${environment.name} lists ${topics.join(', ') || 'none'} in events.topics`],
+      unobservable: "the brokers have the event, but only its consumers know how they handled it",
+      objections: isAllowed
+        ? []
+        : [
+            `${topic === "" ? "no topic is given" : `it would publish to ${topic}`}, and environment ${environment.name} lists ${topics.join(", ") || "none"} in events.topics`,
+          ],
     };
   },
 
@@ -48,11 +66,14 @@ export default defineFault<Partial<Settings> & Pick<Settings, 'text' | 'count'>>
     await requireWorkloads(targets, world, signal);
     const log = await world.events();
     const publish = async (): Promise<void> => {
-      const why = await new Promise<string | undefined>((resolve) => log.publish({ topic, key: '0', text }, resolve));
+      const why = await new Promise<string | undefined>((resolve) => log.publish({ topic, key: "0", text }, resolve));
       if (why !== undefined) throw new ExpectedError(`the event was not published to ${topic}: ${why}`);
     };
-    await strike(targets.map(({ id }) => id), async () => {
-      for (let n = 0; n < count; n += 1) await publish();
-    });
+    await strike(
+      targets.map(({ id }) => id),
+      async () => {
+        for (let n = 0; n < count; n += 1) await publish();
+      },
+    );
   },
 });

@@ -1,29 +1,34 @@
-import { z } from 'zod';
-import { shortName } from '../core/index.ts';
-import { defineFault, matchMachines, pickFrom, requireInstances, targetOf } from '../kinds/index.ts';
-import { planRestarts, seenToRestart } from './shared/restart-sightings.ts';
+import { z } from "zod";
+import { shortName } from "../core/index.ts";
+import { defineFault, matchMachines, pickFrom, requireInstances, targetOf } from "../kinds/index.ts";
+import { planRestarts, seenToRestart } from "./shared/restart-sightings.ts";
 
 /** EC2 gives the OS a few minutes to shut down, then does a hard reset. */
 const hardAfterMs = 5 * 60_000;
 
 /** Reboots machines, as a kernel update does: memory is lost, disks and addresses stay. */
 export default defineFault({
-  summary: 'reboots EC2 instances, as a kernel update does',
-  description: 'Whatever runs on them has to come back up by itself. EC2 reports them as running throughout, so the reboot is detected through an etcd member on them, or on the machines themselves if the environment says how to reach them.',
-  example: { select: { role: 'etcd', pick: 1 } },
+  summary: "reboots EC2 instances, as a kernel update does",
+  description:
+    "Whatever runs on them has to come back up by itself. EC2 reports them as running throughout, so the reboot is detected through an etcd member on them, or on the machines themselves if the environment says how to reach them.",
+  example: { select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({}),
-  selects: ['role', 'zone', 'notZone', 'tags', 'names', 'leader', 'follower', 'pick'],
+  selects: ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"],
   looksFromNodes: true,
-  permissions: { iam: ['ec2:DescribeInstances', 'ec2:RebootInstances'] },
+  permissions: { iam: ["ec2:DescribeInstances", "ec2:RebootInstances"] },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const picked = pickFrom(matchMachines(inventory, select), select.pick ?? 'all', rng);
+    const picked = pickFrom(matchMachines(inventory, select), select.pick ?? "all", rng);
     requireInstances(picked, spec, inventory);
-    const targets = picked.map((instance) => ({ ...targetOf(instance, inventory), survives: true as const, silenced: true as const }));
+    const targets = picked.map((instance) => ({
+      ...targetOf(instance, inventory),
+      survives: true as const,
+      silenced: true as const,
+    }));
     return {
       targets,
-      says: `reboot ${picked.map(({ name }) => shortName(name)).join(', ')} (RebootInstances, not undone: ${picked.length === 1 ? 'it has' : 'they have'} to come back up)`,
+      says: `reboot ${picked.map(({ name }) => shortName(name)).join(", ")} (RebootInstances, not undone: ${picked.length === 1 ? "it has" : "they have"} to come back up)`,
       undo: null,
       objections: [],
       effectWithinMs: hardAfterMs,

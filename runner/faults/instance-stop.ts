@@ -1,42 +1,60 @@
-import { z } from 'zod';
-import { shortName } from '../core/index.ts';
-import { defineFault, matchMachines, pickFrom, requireInstances, targetOf } from '../kinds/index.ts';
-import { alreadyTagged, awsCommand, inTags, waitOutStaleTags, ownershipTagsFor, noRoomFor, notBegun, readLeft, undoWithinMs } from '../recovery/index.ts';
-import { keyPermission, saysOfKeys } from './shared/encrypted-volumes.ts';
-import { isReplaced, lostByStopping, startAgain, stoppedRecord } from './shared/stopped-instances.ts';
-import { observeStates, protectedOnes } from './shared/termination.ts';
+import { z } from "zod";
+import { shortName } from "../core/index.ts";
+import { defineFault, matchMachines, pickFrom, requireInstances, targetOf } from "../kinds/index.ts";
+import {
+  alreadyTagged,
+  awsCommand,
+  inTags,
+  waitOutStaleTags,
+  ownershipTagsFor,
+  noRoomFor,
+  notBegun,
+  readLeft,
+  undoWithinMs,
+} from "../recovery/index.ts";
+import { keyPermission, saysOfKeys } from "./shared/encrypted-volumes.ts";
+import { isReplaced, lostByStopping, startAgain, stoppedRecord } from "./shared/stopped-instances.ts";
+import { observeStates, protectedOnes } from "./shared/termination.ts";
 
 /** Stored on each instance. All get the same tags, in one call. */
 const left = z.strictObject({});
 
 /** Stops machines, as maintenance does: the disk stays, processes and memory don't. */
 export default defineFault({
-  summary: 'stops EC2 instances; their groups may replace them',
-  undoneBy: 'starting them again',
+  summary: "stops EC2 instances; their groups may replace them",
+  undoneBy: "starting them again",
   triesUndo: true,
-  example: { for: '2m', select: { role: 'etcd', pick: 1 } },
+  example: { for: "2m", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({}),
-  selects: ['role', 'zone', 'notZone', 'tags', 'names', 'leader', 'follower', 'pick'],
+  selects: ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"],
   permissions: {
-    iam: ['ec2:DescribeInstances', 'ec2:DescribeInstanceAttribute', 'ec2:StopInstances', 'ec2:StartInstances', 'ec2:CreateTags', 'ec2:DeleteTags', keyPermission],
+    iam: [
+      "ec2:DescribeInstances",
+      "ec2:DescribeInstanceAttribute",
+      "ec2:StopInstances",
+      "ec2:StartInstances",
+      "ec2:CreateTags",
+      "ec2:DeleteTags",
+      keyPermission,
+    ],
   },
 
   async plan(spec, context) {
     const { inventory, rng, world } = context;
     const select = spec.select ?? {};
-    const picked = pickFrom(matchMachines(inventory, select), select.pick ?? 'all', rng);
+    const picked = pickFrom(matchMachines(inventory, select), select.pick ?? "all", rng);
     requireInstances(picked, spec, inventory);
     const ec2 = await world.ec2();
     const { live, marked } = await waitOutStaleTags(context, async () => {
       const now = await ec2.instances({ ids: picked.map(({ id }) => id) });
       return { live: now, marked: now.flatMap(({ name, tags }) => alreadyTagged(shortName(name), tags) ?? []) };
     });
-    const names = picked.map(({ name }) => shortName(name)).join(', ');
+    const names = picked.map(({ name }) => shortName(name)).join(", ");
     const replaced = picked.filter((instance) => isReplaced(instance, inventory));
     const healing =
       replaced.length === 0
-        ? 'started again afterwards'
-        : `started again afterwards if it still exists; Auto Scaling treats a stopped instance as dead and replaces ${replaced.map(({ name }) => shortName(name)).join(', ')}`;
+        ? "started again afterwards"
+        : `started again afterwards if it still exists; Auto Scaling treats a stopped instance as dead and replaces ${replaced.map(({ name }) => shortName(name)).join(", ")}`;
     return {
       targets: picked.map((instance) => ({
         ...targetOf(instance, inventory),
@@ -46,12 +64,18 @@ export default defineFault({
       undo: {
         fault: spec.id,
         lastsMs: spec.for ?? 0,
-        instances: picked.map((instance) => ({ id: instance.id, name: shortName(instance.name), ...(replaced.includes(instance) ? { replaced: true } : {}) })),
+        instances: picked.map((instance) => ({
+          id: instance.id,
+          name: shortName(instance.name),
+          ...(replaced.includes(instance) ? { replaced: true } : {}),
+        })),
         marks: {},
       },
       objections: [
-        ...(await protectedOnes(picked, ['disableApiStop'], world)),
-        ...(marked.length > 0 ? marked : live.flatMap(({ name, tags }) => noRoomFor(shortName(name), tags, {}, world.environment.name))),
+        ...(await protectedOnes(picked, ["disableApiStop"], world)),
+        ...(marked.length > 0
+          ? marked
+          : live.flatMap(({ name, tags }) => noRoomFor(shortName(name), tags, {}, world.environment.name))),
       ],
     };
   },
@@ -73,13 +97,17 @@ export default defineFault({
   async undo(undoRecord, context) {
     const known = stoppedRecord.parse(undoRecord);
     if (known.marks && Object.keys(known.marks).length === 0) return notBegun;
-    return (await startAgain(known, context)).join('; ');
+    return (await startAgain(known, context)).join("; ");
   },
 
-  fromTags: (fault, things) => ({ fault, lastsMs: 0, instances: readLeft(things, 'instance', left).map(({ id }) => ({ id, name: id })) }),
+  fromTags: (fault, things) => ({
+    fault,
+    lastsMs: 0,
+    instances: readLeft(things, "instance", left).map(({ id }) => ({ id, name: id })),
+  }),
 
   byHand(undoRecord, environment) {
     const ids = stoppedRecord.parse(undoRecord).instances.map(({ id }) => id);
-    return [awsCommand(environment, 'ec2', 'start-instances', '--instance-ids', ...ids)];
+    return [awsCommand(environment, "ec2", "start-instances", "--instance-ids", ...ids)];
   },
 });

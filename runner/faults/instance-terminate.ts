@@ -1,34 +1,36 @@
-import { z } from 'zod';
-import { shortName } from '../core/index.ts';
-import { defineFault, matchInstances, pickFrom, requireInstances, targetOf } from '../kinds/index.ts';
-import { termination } from './shared/termination.ts';
+import { z } from "zod";
+import { shortName } from "../core/index.ts";
+import { defineFault, matchInstances, pickFrom, requireInstances, targetOf } from "../kinds/index.ts";
+import { termination } from "./shared/termination.ts";
 
-type How = 'crash' | 'shutdown' | 'orderly';
+type How = "crash" | "shutdown" | "orderly";
 
 const calls: Readonly<Record<How, string | undefined>> = {
   crash: undefined,
-  shutdown: 'TerminateInstances after an OS shutdown',
-  orderly: 'TerminateInstanceInAutoScalingGroup',
+  shutdown: "TerminateInstances after an OS shutdown",
+  orderly: "TerminateInstanceInAutoScalingGroup",
 };
 
 /** Kills machines: their processes, their addresses, and all data that is not on a separate volume. */
 export default defineFault<{ how: How }>({
-  summary: 'terminates EC2 instances, abruptly or gracefully',
-  example: { how: 'shutdown', select: { role: 'etcd', pick: 1 } },
+  summary: "terminates EC2 instances, abruptly or gracefully",
+  example: { how: "shutdown", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({
     how: z
-      .enum(['crash', 'shutdown', 'orderly'])
-      .default('crash')
-      .describe('`crash` kills the machine at once, `shutdown` lets the OS shut down first, `orderly` goes through its Auto Scaling Group, which replaces it sooner'),
+      .enum(["crash", "shutdown", "orderly"])
+      .default("crash")
+      .describe(
+        "`crash` kills the machine at once, `shutdown` lets the OS shut down first, `orderly` goes through its Auto Scaling Group, which replaces it sooner",
+      ),
   }),
-  selects: ['role', 'zone', 'notZone', 'tags', 'names', 'pick'],
-  permissions: { iam: [...termination.permissions.iam, 'autoscaling:TerminateInstanceInAutoScalingGroup'] },
+  selects: ["role", "zone", "notZone", "tags", "names", "pick"],
+  permissions: { iam: [...termination.permissions.iam, "autoscaling:TerminateInstanceInAutoScalingGroup"] },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const picked = pickFrom(matchInstances(inventory, select), select.pick ?? 'all', rng);
+    const picked = pickFrom(matchInstances(inventory, select), select.pick ?? "all", rng);
     requireInstances(picked, spec, inventory);
-    const orderly = spec.how === 'orderly';
+    const orderly = spec.how === "orderly";
     const groupless = orderly ? picked.filter(({ group }) => group === undefined) : [];
     return {
       targets: picked.map((instance) => targetOf(instance, inventory)),
@@ -37,14 +39,18 @@ export default defineFault<{ how: How }>({
       settings: { how: spec.how },
       objections: [
         ...(await termination.objections(picked, world)),
-        ...groupless.map(({ name }) => `${shortName(name)} is not in an Auto Scaling Group, which how: orderly needs; use how: crash`),
+        ...groupless.map(
+          ({ name }) => `${shortName(name)} is not in an Auto Scaling Group, which how: orderly needs; use how: crash`,
+        ),
       ],
     };
   },
 
   inject(plan, context) {
-    const how = plan.settings?.['how'];
-    return how === 'orderly' ? termination.injectInOrder(plan, context) : termination.inject(plan, context, { shutdown: how === 'shutdown' });
+    const how = plan.settings?.["how"];
+    return how === "orderly"
+      ? termination.injectInOrder(plan, context)
+      : termination.inject(plan, context, { shutdown: how === "shutdown" });
   },
 
   observe: termination.observe,

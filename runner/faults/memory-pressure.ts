@@ -1,29 +1,34 @@
-import { z } from 'zod';
-import { percentage } from '../../scenarios/values.ts';
-import { changesMachines } from './shared/machine-change.ts';
-import { loadsMachine, lowersLimit, perMille } from './shared/pressure.ts';
+import { z } from "zod";
+import { percentage } from "../../scenarios/values.ts";
+import { changesMachines } from "./shared/machine-change.ts";
+import { loadsMachine, lowersLimit, perMille } from "./shared/pressure.ts";
 
 /** Low memory: files are reread from disk, and programs stall on allocations. */
 export default changesMachines<{ take: number }>({
-  summary: 'takes memory from machines, services or containers',
-  description: 'On a whole machine, a process holds the memory, and is the first to be killed if memory runs out. For a service or container, `memory.high` of its cgroup is lowered, which slows it down but kills nothing.',
-  undoneBy: 'releasing the memory',
-  example: { take: '70%', for: '30s', select: { role: 'etcd', pick: 1 } },
-  schema: z.strictObject({ take: percentage.default(0.5).describe('The share to take: of the available memory of the machine, or of what the cgroup uses') }),
-  hits: 'machines or processes',
+  summary: "takes memory from machines, services or containers",
+  description:
+    "On a whole machine, a process holds the memory, and is the first to be killed if memory runs out. For a service or container, `memory.high` of its cgroup is lowered, which slows it down but kills nothing.",
+  undoneBy: "releasing the memory",
+  example: { take: "70%", for: "30s", select: { role: "etcd", pick: 1 } },
+  schema: z.strictObject({
+    take: percentage
+      .default(0.5)
+      .describe("The share to take: of the available memory of the machine, or of what the cgroup uses"),
+  }),
+  hits: "machines or processes",
 
   scripts({ take }, { key, process }) {
     if (process) {
       return lowersLimit({
         process,
-        controller: 'memory',
-        limit: 'memory.high',
+        controller: "memory",
+        limit: "memory.high",
         lower: `echo $(($(cat "$group/memory.current") / 1000 * ${perMille(1 - take)}))`,
         heldBack: `sed -n 's/^high //p' "$group/memory.events"`,
       });
     }
     return loadsMachine(key, {
-      controller: 'memory',
+      controller: "memory",
       size: `amount=$(($(sed -n 's/^MemAvailable: *\\([0-9]*\\) kB/\\1/p' /proc/meminfo) / 1024 * ${perMille(take)} / 1000))
 [ "$amount" -gt 0 ] || { echo 'there is no memory to take'; exit 1; }`,
       // Plus room for dd and its shell. Swapped-out memory would create no pressure.
@@ -42,6 +47,7 @@ done`,
     });
   },
 
-  says: ({ take }, names) => `take ${percentage.encode(take)} of the memory from ${names} (the machine undoes this itself if necessary)`,
-  objections: ({ take }) => (take === 0 || take > 0.95 ? ['take must be more than 0% and at most 95%'] : []),
+  says: ({ take }, names) =>
+    `take ${percentage.encode(take)} of the memory from ${names} (the machine undoes this itself if necessary)`,
+  objections: ({ take }) => (take === 0 || take > 0.95 ? ["take must be more than 0% and at most 95%"] : []),
 });

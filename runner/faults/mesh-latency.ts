@@ -1,14 +1,23 @@
-import { z } from 'zod';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { duration } from '../../scenarios/schema.ts';
-import { share } from '../../scenarios/select.ts';
-import { defineFault, inNamespaces, inventoryRules, podTarget } from '../kinds/index.ts';
-import { isConflict, isGone, resources, type V1Pod } from '../platform/index.ts';
-import { alreadyAnnotated, annotationsFor, forgetPods, kubectl, noAnnotations, ownAmong, patiently, readLeft } from '../recovery/index.ts';
-import { daemonSelects, pickDaemons } from './shared/daemon-selection.ts';
-import { asksFor, delayKeys, delayText, untilInForce } from './shared/mesh-delay.ts';
-import { podNames } from './shared/pod-killing.ts';
-import { readPod } from './shared/pod-sightings.ts';
+import { z } from "zod";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { duration } from "../../scenarios/schema.ts";
+import { share } from "../../scenarios/select.ts";
+import { defineFault, inNamespaces, inventoryRules, podTarget } from "../kinds/index.ts";
+import { isConflict, isGone, resources, type V1Pod } from "../platform/index.ts";
+import {
+  alreadyAnnotated,
+  annotationsFor,
+  forgetPods,
+  kubectl,
+  noAnnotations,
+  ownAmong,
+  patiently,
+  readLeft,
+} from "../recovery/index.ts";
+import { daemonSelects, pickDaemons } from "./shared/daemon-selection.ts";
+import { asksFor, delayKeys, delayText, untilInForce } from "./shared/mesh-delay.ts";
+import { podNames } from "./shared/pod-killing.ts";
+import { readPod } from "./shared/pod-sightings.ts";
 
 /** Stored on each pod by the patch that requests the delay. */
 const left = z.strictObject({ delay: z.string() });
@@ -24,33 +33,52 @@ const proxyMs = 30_000;
 
 /** Requests take longer, as over a bad link: nothing fails, but everything that depends on them waits. */
 export default defineFault<{ delay: number; of: string[]; share: string }>({
-  summary: 'makes node-local proxies delay requests',
-  undoneBy: 'telling the proxies to stop',
-  example: { delay: '300ms', of: ['web.shop'], for: '2m', select: { namespace: 'shop', owner: 'daemonset/agent', pick: 1 } },
+  summary: "makes node-local proxies delay requests",
+  undoneBy: "telling the proxies to stop",
+  example: {
+    delay: "300ms",
+    of: ["web.shop"],
+    for: "2m",
+    select: { namespace: "shop", owner: "daemonset/agent", pick: 1 },
+  },
   schema: z.strictObject({
-    delay: duration.default(200).describe('How long each request is delayed'),
-    of: z.array(z.string().regex(/^[a-z0-9-]+\.[a-z0-9-]+$/, { error: 'give a service and its namespace, such as accounts.bank' })).default([])
-      .describe('The services to delay, such as `accounts.bank`; defaults to all'),
-    share: share.default('100%').describe('The share of requests to delay'),
+    delay: duration.default(200).describe("How long each request is delayed"),
+    of: z
+      .array(
+        z
+          .string()
+          .regex(/^[a-z0-9-]+\.[a-z0-9-]+$/, { error: "give a service and its namespace, such as accounts.bank" }),
+      )
+      .default([])
+      .describe("The services to delay, such as `accounts.bank`; defaults to all"),
+    share: share.default("100%").describe("The share of requests to delay"),
   }),
   selects: daemonSelects,
-  needs: ['kubernetes'],
-  permissions: { iam: [], rbac: [...inventoryRules, inNamespaces('', ['pods'], ['get', 'patch'])] },
+  needs: ["kubernetes"],
+  permissions: { iam: [], rbac: [...inventoryRules, inNamespaces("", ["pods"], ["get", "patch"])] },
 
   async plan(spec, { inventory, rng, world }) {
     const picked = pickDaemons(spec, { inventory, rng });
     const client = await world.kubernetes();
-    const live = await Promise.all(picked.map(({ namespace, name }) => client.find<V1Pod>({ resource: resources.pods, namespace, name })));
+    const live = await Promise.all(
+      picked.map(({ namespace, name }) => client.find<V1Pod>({ resource: resources.pods, namespace, name })),
+    );
     const objections = live.map((pod, index): string | undefined => {
       const name = `pod ${picked[index]!.name}`;
       const annotations = pod?.metadata?.annotations ?? {};
-      if (annotations[delayKeys.takes] !== 'true') return `${name} does not support delays: it lacks the annotation ${delayKeys.takes}: "true"`;
-      return alreadyAnnotated(name, annotations) ?? (annotations[delayKeys.delay] === undefined ? undefined : `${name} already has a delay set by someone else: ${annotations[delayKeys.delay]}`);
+      if (annotations[delayKeys.takes] !== "true")
+        return `${name} does not support delays: it lacks the annotation ${delayKeys.takes}: "true"`;
+      return (
+        alreadyAnnotated(name, annotations) ??
+        (annotations[delayKeys.delay] === undefined
+          ? undefined
+          : `${name} already has a delay set by someone else: ${annotations[delayKeys.delay]}`)
+      );
     });
-    const what = `${spec.share === '100%' ? '' : `${spec.share} of `}requests${spec.of.length > 0 ? ` for ${spec.of.join(', ')}` : ''}`;
+    const what = `${spec.share === "100%" ? "" : `${spec.share} of `}requests${spec.of.length > 0 ? ` for ${spec.of.join(", ")}` : ""}`;
     return {
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const })),
-      says: `delay ${what} by ${formatDuration(spec.delay)} in ${podNames(picked)} on ${picked.map(({ node }) => node).join(', ')} (undone by removing the delay)`,
+      says: `delay ${what} by ${formatDuration(spec.delay)} in ${podNames(picked)} on ${picked.map(({ node }) => node).join(", ")} (undone by removing the delay)`,
       undo: {
         fault: spec.id,
         lastsMs: spec.for ?? 0,
@@ -72,7 +100,11 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
       const { namespace, name, uid } = pod;
       const annotations = { ...annotationsFor(fault, lastsMs, { delay }, context), [delayKeys.delay]: delay };
       try {
-        await context.strike([uid], () => patiently(context, () => client.merge({ resource: resources.pods, namespace, name }, { metadata: { uid, annotations } }, { signal })));
+        await context.strike([uid], () =>
+          patiently(context, () =>
+            client.merge({ resource: resources.pods, namespace, name }, { metadata: { uid, annotations } }, { signal }),
+          ),
+        );
         told.push(pod);
       } catch (error) {
         if (!isGone(error) && !isConflict(error)) throw error;
@@ -80,7 +112,11 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
         context.note(`pod ${name} in ${namespace} disappeared before the delay could be set`);
       }
     }
-    await forgetPods(known, pods.filter((pod) => !told.includes(pod)).map(({ uid }) => uid), context);
+    await forgetPods(
+      known,
+      pods.filter((pod) => !told.includes(pod)).map(({ uid }) => uid),
+      context,
+    );
     context.allMarked?.();
     for (const pod of told) await untilInForce(client, pod, delay, proxyMs, context);
   },
@@ -92,7 +128,14 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
       targets.map(async (target) => {
         const pod = await readPod(target, context);
         const took = pod?.metadata?.annotations?.[delayKeys.inForce] === delay;
-        return { id: target.id, took, inForce: took || !pod, says: pod ? `the proxy of ${target.name} reports that it ${took ? 'is delaying requests' : 'is not delaying requests'}` : `${target.name} is gone` };
+        return {
+          id: target.id,
+          took,
+          inForce: took || !pod,
+          says: pod
+            ? `the proxy of ${target.name} reports that it ${took ? "is delaying requests" : "is not delaying requests"}`
+            : `${target.name} is gone`,
+        };
       }),
     );
   },
@@ -101,8 +144,14 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
     const { fault, delay, pods } = record.parse(undoRecord);
     const { signal } = context;
     const client = await context.world.kubernetes();
-    const own = await ownAmong<V1Pod>(client, pods.map((pod) => ({ resource: resources.pods, ...pod })), fault, context, (pod) => asksFor(pod) === delay);
-    if (own.length === 0) return 'nothing to undo: no pod has the annotations of this run';
+    const own = await ownAmong<V1Pod>(
+      client,
+      pods.map((pod) => ({ resource: resources.pods, ...pod })),
+      fault,
+      context,
+      (pod) => asksFor(pod) === delay,
+    );
+    if (own.length === 0) return "nothing to undo: no pod has the annotations of this run";
     const said: string[] = [];
     // Tell all proxies before waiting for any, so that none delays longer than necessary.
     const ours = own.filter(({ object }) => [undefined, delay].includes(asksFor(object)));
@@ -112,7 +161,11 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
         continue;
       }
       const { uid, resourceVersion } = object.metadata!;
-      await client.merge(ref, { metadata: { uid, resourceVersion, annotations: { [delayKeys.delay]: null } } }, { signal });
+      await client.merge(
+        ref,
+        { metadata: { uid, resourceVersion, annotations: { [delayKeys.delay]: null } } },
+        { signal },
+      );
     }
     for (const one of own) {
       const { namespace, name, uid } = pods.find((pod) => pod.uid === one.ref.uid)!;
@@ -122,18 +175,30 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
       if (stillThere) await client.merge(one.ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
       if (stillThere && !isOurs) context.notAsBefore?.(`${name} has a delay set by someone else`);
       if (!stillThere) said.push(`${name} is gone`);
-      else said.push(isOurs ? `removed the delay from ${name}` : `${name} has a delay set by someone else: left unchanged`);
+      else
+        said.push(
+          isOurs ? `removed the delay from ${name}` : `${name} has a delay set by someone else: left unchanged`,
+        );
     }
-    return said.join('; ');
+    return said.join("; ");
   },
 
   fromTags(fault, things) {
-    const found = readLeft(things, 'pods', left);
+    const found = readLeft(things, "pods", left);
     const delays = new Set(found.map(({ left: { delay } }) => delay));
-    if (delays.size > 1) throw new Error(`one fault set conflicting delays: ${[...delays].join(' and ')}`);
-    return { fault, lastsMs: 0, delay: [...delays][0] ?? '', pods: found.map(({ namespace = '', name, id: uid }) => ({ namespace, name, uid })) };
+    if (delays.size > 1) throw new Error(`one fault set conflicting delays: ${[...delays].join(" and ")}`);
+    return {
+      fault,
+      lastsMs: 0,
+      delay: [...delays][0] ?? "",
+      pods: found.map(({ namespace = "", name, id: uid }) => ({ namespace, name, uid })),
+    };
   },
 
   byHand: (undoRecord, environment) =>
-    record.parse(undoRecord).pods.map(({ namespace, name }) => kubectl(environment, '-n', namespace, 'annotate', 'pod', name, `${delayKeys.delay}-`)),
+    record
+      .parse(undoRecord)
+      .pods.map(({ namespace, name }) =>
+        kubectl(environment, "-n", namespace, "annotate", "pod", name, `${delayKeys.delay}-`),
+      ),
 });

@@ -1,18 +1,47 @@
-import { z } from 'zod';
-import type { FaultPlan, Pod, Target } from '../core/index.ts';
-import { clusterOf, defineFault, inNamespaces, inventoryRules, matchPods, pickFrom, podSelects, podTarget, requireOnCluster, type PlanContext, type Sighting } from '../kinds/index.ts';
-import { isConflict, isGone, isPassing, resources, type V1NetworkPolicy, type V1Pod } from '../platform/index.ts';
-import { alreadyAnnotated, annotationsFor, forgetPods, isOwn, kubectl, noAnnotations, ownAmong, patiently, readLeft } from '../recovery/index.ts';
-import { checksSchema, findCheck, neighboursOf, seenCut, type ConnectionCheck } from './shared/connection-check.ts';
-import { whyNothingIsCut, type PolicyType } from './shared/network-policies.ts';
-import { objectName } from './shared/object-name.ts';
-import { podNames } from './shared/pod-killing.ts';
-import { readPod } from './shared/pod-sightings.ts';
+import { z } from "zod";
+import type { FaultPlan, Pod, Target } from "../core/index.ts";
+import {
+  clusterOf,
+  defineFault,
+  inNamespaces,
+  inventoryRules,
+  matchPods,
+  pickFrom,
+  podSelects,
+  podTarget,
+  requireOnCluster,
+  type PlanContext,
+  type Sighting,
+} from "../kinds/index.ts";
+import { isConflict, isGone, isPassing, resources, type V1NetworkPolicy, type V1Pod } from "../platform/index.ts";
+import {
+  alreadyAnnotated,
+  annotationsFor,
+  forgetPods,
+  isOwn,
+  kubectl,
+  noAnnotations,
+  ownAmong,
+  patiently,
+  readLeft,
+} from "../recovery/index.ts";
+import { checksSchema, findCheck, neighboursOf, seenCut, type ConnectionCheck } from "./shared/connection-check.ts";
+import { whyNothingIsCut, type PolicyType } from "./shared/network-policies.ts";
+import { objectName } from "./shared/object-name.ts";
+import { podNames } from "./shared/pod-killing.ts";
+import { readPod } from "./shared/pod-sightings.ts";
 
-type Direction = 'both' | 'ingress' | 'egress';
-const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = { both: ['Ingress', 'Egress'], ingress: ['Ingress'], egress: ['Egress'] };
+type Direction = "both" | "ingress" | "egress";
+const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = {
+  both: ["Ingress", "Egress"],
+  ingress: ["Ingress"],
+  egress: ["Egress"],
+};
 
-/** Stored on each pod, and on each policy created afterwards: a policy is in the namespace of its pods, which may be gone by the undo. */
+/**
+ * Stored on each pod, and on each policy created afterwards: a policy is in the namespace of its pods, which may be
+ * gone by the undo.
+ */
 const left = z.strictObject({
   types: z.array(z.string()),
   pods: z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() })),
@@ -20,43 +49,69 @@ const left = z.strictObject({
 const record = left.extend({ fault: z.string(), lastsMs: z.number() });
 
 /** The label that our policy selects on. The pods' own labels may also match pods that were not picked. */
-const cutOff = 'firedrill.dev/cut-off';
+const cutOff = "firedrill.dev/cut-off";
 
 /** Pods keep running but can neither be reached nor reach anything. */
 export default defineFault<{ direction: Direction }>({
-  summary: 'cuts Kubernetes pods off with a NetworkPolicy',
-  undoneBy: 'deleting the policy',
-  example: { direction: 'ingress', for: '1m', select: { namespace: 'shop', owner: 'deployment/web', pick: 1 } },
+  summary: "cuts Kubernetes pods off with a NetworkPolicy",
+  undoneBy: "deleting the policy",
+  example: { direction: "ingress", for: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
   schema: z.strictObject({
-    direction: z.enum(['both', 'ingress', 'egress']).default('both').describe('`ingress` blocks traffic to the pods, `egress` blocks traffic from them'),
+    direction: z
+      .enum(["both", "ingress", "egress"])
+      .default("both")
+      .describe("`ingress` blocks traffic to the pods, `egress` blocks traffic from them"),
   }),
   selects: podSelects,
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   looksFromNodes: true,
   permissions: {
     iam: [],
-    rbac: [...inventoryRules, inNamespaces('', ['pods'], ['get', 'patch']), inNamespaces('networking.k8s.io', ['networkpolicies'], ['get', 'list', 'create', 'delete'])],
-    looks: [inNamespaces('', ['pods/exec'], ['create', 'get'])],
+    rbac: [
+      ...inventoryRules,
+      inNamespaces("", ["pods"], ["get", "patch"]),
+      inNamespaces("networking.k8s.io", ["networkpolicies"], ["get", "list", "create", "delete"]),
+    ],
+    looks: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? 'all', rng);
-    requireOnCluster(picked, spec, 'pod', inventory);
+    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
+    requireOnCluster(picked, spec, "pod", inventory);
     const client = await world.kubernetes();
-    const live = await Promise.all(picked.map(({ namespace, name }) => client.find<V1Pod>({ resource: resources.pods, namespace, name })));
-    const policies = await Promise.all(namespacesOf(picked).map((namespace) => client.all<V1NetworkPolicy, V1NetworkPolicy>(resources.networkpolicies, { namespace }, (policy) => policy)));
+    const live = await Promise.all(
+      picked.map(({ namespace, name }) => client.find<V1Pod>({ resource: resources.pods, namespace, name })),
+    );
+    const policies = await Promise.all(
+      namespacesOf(picked).map((namespace) =>
+        client.all<V1NetworkPolicy, V1NetworkPolicy>(resources.networkpolicies, { namespace }, (policy) => policy),
+      ),
+    );
     const types = typesOf[spec.direction];
     const objections = [
-      ...picked.filter(({ hostNetwork }) => hostNetwork).map(({ name }) => `${name} uses the host network, which policies don't apply to`),
-      ...picked.filter(({ hostNetwork }) => !hostNetwork).flatMap((pod) => whyNothingIsCut(pod, types, policies.flat()) ?? []),
+      ...picked
+        .filter(({ hostNetwork }) => hostNetwork)
+        .map(({ name }) => `${name} uses the host network, which policies don't apply to`),
+      ...picked
+        .filter(({ hostNetwork }) => !hostNetwork)
+        .flatMap((pod) => whyNothingIsCut(pod, types, policies.flat()) ?? []),
       ...picked.flatMap(({ name }, index) => alreadyAnnotated(`pod ${name}`, live[index]?.metadata?.annotations) ?? []),
     ];
     return {
       // A pod with only its egress blocked still answers.
-      targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const, ...(types.includes('Ingress') && { silenced: true as const, isCutOff: true as const }) })),
-      says: `cut ${podNames(picked)} off (${types.join(' and ')}) with a temporary NetworkPolicy (undone by deleting it); replacement pods are not cut off`,
-      undo: { fault: spec.id, lastsMs: spec.for ?? 0, types, pods: picked.map(({ namespace, name, uid }) => ({ namespace, name, uid })) },
+      targets: picked.map((pod) => ({
+        ...podTarget(pod),
+        survives: true as const,
+        ...(types.includes("Ingress") && { silenced: true as const, isCutOff: true as const }),
+      })),
+      says: `cut ${podNames(picked)} off (${types.join(" and ")}) with a temporary NetworkPolicy (undone by deleting it); replacement pods are not cut off`,
+      undo: {
+        fault: spec.id,
+        lastsMs: spec.for ?? 0,
+        types,
+        pods: picked.map(({ namespace, name, uid }) => ({ namespace, name, uid })),
+      },
       objections,
       ...(objections.length > 0 ? {} : await planLooks(picked, types, { inventory, world })),
     };
@@ -73,7 +128,9 @@ export default defineFault<{ direction: Direction }>({
       try {
         const annotations = annotationsFor(fault, lastsMs, { types, pods: [{ namespace, name: pod, uid }] }, context);
         const patch = { metadata: { uid, annotations, labels: { [cutOff]: name } } };
-        await patiently(context, () => client.merge({ resource: resources.pods, namespace, name: pod }, patch, { signal }));
+        await patiently(context, () =>
+          client.merge({ resource: resources.pods, namespace, name: pod }, patch, { signal }),
+        );
       } catch (error) {
         if (!isGone(error) && !isConflict(error)) throw error;
         gone.push(uid);
@@ -86,36 +143,59 @@ export default defineFault<{ direction: Direction }>({
       const inIt = pods.filter((pod) => pod.namespace === namespace);
       const annotations = annotationsFor(fault, lastsMs, { types, pods: inIt }, context);
       const policy = {
-        apiVersion: 'networking.k8s.io/v1',
-        kind: 'NetworkPolicy',
-        metadata: { name, annotations, labels: { 'app.kubernetes.io/managed-by': 'firedrill' } },
+        apiVersion: "networking.k8s.io/v1",
+        kind: "NetworkPolicy",
+        metadata: { name, annotations, labels: { "app.kubernetes.io/managed-by": "firedrill" } },
         spec: { podSelector: { matchLabels: { [cutOff]: name } }, policyTypes: types },
       };
       try {
-        await context.strike(inIt.map(({ uid }) => uid), () => patiently(context, () => client.create(resources.networkpolicies, namespace, policy, { signal })));
+        await context.strike(
+          inIt.map(({ uid }) => uid),
+          () => patiently(context, () => client.create(resources.networkpolicies, namespace, policy, { signal })),
+        );
       } catch (error) {
         // An earlier attempt may have succeeded.
-        const there = isConflict(error) ? await client.find<V1NetworkPolicy>({ resource: resources.networkpolicies, namespace, name }, { signal }) : undefined;
+        const there = isConflict(error)
+          ? await client.find<V1NetworkPolicy>({ resource: resources.networkpolicies, namespace, name }, { signal })
+          : undefined;
         if (!there || !isOwn(there, fault, context)) throw error;
       }
     }
   },
 
-  /** Connections that worked must now fail. A pod that can't be checked is judged by the others, since the policy is the same. */
+  /**
+   * Connections that worked must now fail. A pod that can't be checked is judged by the others, since the policy is the
+   * same.
+   */
   async observe({ targets, before, undo }, context) {
     const { types } = record.parse(undo);
     const checks = checksSchema.parse(before);
-    const look = async (target: Target, its: ConnectionCheck[]): Promise<Omit<Sighting, 'id'>> => {
+    const look = async (target: Target, its: ConnectionCheck[]): Promise<Omit<Sighting, "id">> => {
       const seen = await seenCut(its, target.name, types, context);
       // A new pod with the same name was never cut off.
-      return seen.took || (await readPod(target, context)) ? seen : { took: false, inForce: true, says: `${target.name} is gone` };
+      return seen.took || (await readPod(target, context))
+        ? seen
+        : { took: false, inForce: true, says: `${target.name} is gone` };
     };
-    const looks = new Map(await Promise.all(targets.flatMap((target) => (checks[target.id] ? [look(target, checks[target.id]!).then((seen) => [target.id, seen] as const)] : []))));
+    const looks = new Map(
+      await Promise.all(
+        targets.flatMap((target) =>
+          checks[target.id] ? [look(target, checks[target.id]!).then((seen) => [target.id, seen] as const)] : [],
+        ),
+      ),
+    );
     const others = [...looks.values()];
     const isInForce = others.every(({ took, inForce = took }) => inForce);
     return targets.map(({ id, name }) => {
       const all = others.length > 0 && others.every(({ took }) => took);
-      return { id, ...(looks.get(id) ?? { took: all, inForce: isInForce, says: `${name} can't be checked; ${all ? 'the others are' : 'not all others are'} cut off` }) };
+      return {
+        id,
+        ...(looks.get(id) ?? {
+          took: all,
+          inForce: isInForce,
+          says: `${name} can't be checked; ${all ? "the others are" : "not all others are"} cut off`,
+        }),
+      };
     });
   },
 
@@ -124,11 +204,21 @@ export default defineFault<{ direction: Direction }>({
     const { signal } = context;
     const client = await context.world.kubernetes();
     const name = objectName(fault, context);
-    const own = await ownAmong<V1Pod>(client, pods.map((pod) => ({ resource: resources.pods, ...pod })), fault, context, ({ metadata }) => metadata?.labels?.[cutOff] === name);
+    const own = await ownAmong<V1Pod>(
+      client,
+      pods.map((pod) => ({ resource: resources.pods, ...pod })),
+      fault,
+      context,
+      ({ metadata }) => metadata?.labels?.[cutOff] === name,
+    );
     const unlabel = async (some: typeof own): Promise<void> => {
       for (const { ref, object } of some) {
         const { uid, resourceVersion } = object.metadata!;
-        await client.merge(ref, { metadata: { uid, resourceVersion, annotations: noAnnotations, labels: { [cutOff]: null } } }, { signal });
+        await client.merge(
+          ref,
+          { metadata: { uid, resourceVersion, annotations: noAnnotations, labels: { [cutOff]: null } } },
+          { signal },
+        );
       }
     };
     const said: string[] = [];
@@ -144,7 +234,7 @@ export default defineFault<{ direction: Direction }>({
         continue;
       }
       try {
-        await client.remove(ref, policy.metadata?.uid ?? '', { signal });
+        await client.remove(ref, policy.metadata?.uid ?? "", { signal });
       } catch (error) {
         // Some clusters forbid deleting policies. Without the label, ours selects no pod.
         if (!isPassing(error) && !signal.aborted) await unlabel(own);
@@ -155,11 +245,13 @@ export default defineFault<{ direction: Direction }>({
     }
     // Remove the labels last: they tell the next undo that there may be a policy.
     await unlabel(own);
-    return said.length > 0 ? said.join('; ') : 'nothing to delete: this run has no network policy';
+    return said.length > 0 ? said.join("; ") : "nothing to delete: this run has no network policy";
   },
 
   fromTags(fault, things) {
-    const found = things.flatMap((thing) => readLeft([thing], thing.type === 'pods' ? 'pods' : 'networkpolicies', left));
+    const found = things.flatMap((thing) =>
+      readLeft([thing], thing.type === "pods" ? "pods" : "networkpolicies", left),
+    );
     const pods = new Map(found.flatMap(({ left: one }) => one.pods).map((pod) => [pod.uid, pod]));
     return { fault, lastsMs: 0, types: found[0]?.left.types ?? [], pods: [...pods.values()] };
   },
@@ -168,19 +260,34 @@ export default defineFault<{ direction: Direction }>({
     const { fault, pods } = record.parse(undoRecord);
     const name = objectName(fault, { run });
     return namespacesOf(pods).flatMap((namespace) => [
-      kubectl(environment, '-n', namespace, 'delete', 'networkpolicy', name),
-      kubectl(environment, '-n', namespace, 'label', 'pods', '-l', `${cutOff}=${name}`, `${cutOff}-`),
+      kubectl(environment, "-n", namespace, "delete", "networkpolicy", name),
+      kubectl(environment, "-n", namespace, "label", "pods", "-l", `${cutOff}=${name}`, `${cutOff}-`),
     ]);
   },
 });
 
 /** How to verify that the pods are cut off, for each direction, or why that is not possible. */
-async function planLooks(picked: readonly Pod[], types: readonly PolicyType[], { inventory, world }: Pick<PlanContext, 'inventory' | 'world'>): Promise<Pick<FaultPlan, 'before' | 'unobservable'>> {
+async function planLooks(
+  picked: readonly Pod[],
+  types: readonly PolicyType[],
+  { inventory, world }: Pick<PlanContext, "inventory" | "world">,
+): Promise<Pick<FaultPlan, "before" | "unobservable">> {
   const others = neighboursOf(picked, inventory);
-  const found = await Promise.all(picked.map((pod) => Promise.all(types.toReversed().map((type) => findCheck(pod, type, { others, inventory, world })))));
-  const checks = found.map((ways) => ways.filter((way) => typeof way !== 'string'));
-  if (checks.some((ways) => ways.length > 0)) return { before: Object.fromEntries(checks.flatMap((ways, index) => (ways.length > 0 ? [[picked[index]!.uid, ways]] : []))) };
-  return { unobservable: `firedrill cannot check whether the network plugin enforces the policy: ${[...new Set(found[0])].join('; ')}` };
+  const found = await Promise.all(
+    picked.map((pod) =>
+      Promise.all(types.toReversed().map((type) => findCheck(pod, type, { others, inventory, world }))),
+    ),
+  );
+  const checks = found.map((ways) => ways.filter((way) => typeof way !== "string"));
+  if (checks.some((ways) => ways.length > 0))
+    return {
+      before: Object.fromEntries(
+        checks.flatMap((ways, index) => (ways.length > 0 ? [[picked[index]!.uid, ways]] : [])),
+      ),
+    };
+  return {
+    unobservable: `firedrill cannot check whether the network plugin enforces the policy: ${[...new Set(found[0])].join("; ")}`,
+  };
 }
 
 function namespacesOf(pods: readonly { readonly namespace: string }[]): string[] {

@@ -1,13 +1,32 @@
-import { z } from 'zod';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { positiveDuration } from '../../scenarios/values.ts';
-import { count, type Pod } from '../core/index.ts';
-import { clusterOf, defineFault, inCluster, matchNodes, matchPods, nodeInventoryRules, nodeTarget, pickFrom, podTarget, requireTargets } from '../kinds/index.ts';
-import { resources, type V1Node, type V1Pod, type World } from '../platform/index.ts';
-import { alreadyAnnotated, annotationsFor, kubectl, noAnnotations, ownAmong, patiently, readLeft } from '../recovery/index.ts';
-import { askBudgets, evict, evictionRules } from './shared/eviction.ts';
-import { podNames } from './shared/pod-killing.ts';
-import { goneWithinMs, seenToEnd } from './shared/pod-sightings.ts';
+import { z } from "zod";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { positiveDuration } from "../../scenarios/values.ts";
+import { count, type Pod } from "../core/index.ts";
+import {
+  clusterOf,
+  defineFault,
+  inCluster,
+  matchNodes,
+  matchPods,
+  nodeInventoryRules,
+  nodeTarget,
+  pickFrom,
+  podTarget,
+  requireTargets,
+} from "../kinds/index.ts";
+import { resources, type V1Node, type V1Pod, type World } from "../platform/index.ts";
+import {
+  alreadyAnnotated,
+  annotationsFor,
+  kubectl,
+  noAnnotations,
+  ownAmong,
+  patiently,
+  readLeft,
+} from "../recovery/index.ts";
+import { askBudgets, evict, evictionRules } from "./shared/eviction.ts";
+import { podNames } from "./shared/pod-killing.ts";
+import { goneWithinMs, seenToEnd } from "./shared/pod-sightings.ts";
 
 /** Stored on each node that was not already cordoned, by the patch that cordons it. */
 const left = z.strictObject({});
@@ -21,27 +40,32 @@ const settings = z.object({ withinMs: z.number() });
 
 /** A node that is emptied for maintenance, as `kubectl drain --ignore-daemonsets` does. */
 export default defineFault<{ within: number; force: boolean; deleteEmptyDirData: boolean }>({
-  summary: 'cordons Kubernetes nodes and evicts their pods',
-  undoneBy: 'uncordoning the nodes that it cordoned',
-  example: { for: '2m', select: { zone: 'any', pick: 1 } },
+  summary: "cordons Kubernetes nodes and evicts their pods",
+  undoneBy: "uncordoning the nodes that it cordoned",
+  example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({
-    within: positiveDuration.default(30_000).describe('How long to retry an eviction that a disruption budget refuses'),
-    force: z.boolean().default(false).describe('Also evicts pods that no controller would recreate'),
-    deleteEmptyDirData: z.boolean().default(true).describe('Evicts pods even though their `emptyDir` volumes are lost; with `false` the drill is refused instead'),
+    within: positiveDuration.default(30_000).describe("How long to retry an eviction that a disruption budget refuses"),
+    force: z.boolean().default(false).describe("Also evicts pods that no controller would recreate"),
+    deleteEmptyDirData: z
+      .boolean()
+      .default(true)
+      .describe("Evicts pods even though their `emptyDir` volumes are lost; with `false` the drill is refused instead"),
   }),
-  selects: ['node', 'labels', 'zone', 'notZone', 'names', 'pick'],
-  needs: ['kubernetes'],
-  permissions: { iam: [], rbac: [...nodeInventoryRules, ...evictionRules, inCluster('', ['nodes'], ['get', 'patch'])] },
+  selects: ["node", "labels", "zone", "notZone", "names", "pick"],
+  needs: ["kubernetes"],
+  permissions: { iam: [], rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])] },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
     const cluster = clusterOf(inventory, spec.id);
-    const movable = matchPods(cluster, {}).filter(({ mirror, workload }) => !mirror && !workload?.startsWith('daemonset/'));
+    const movable = matchPods(cluster, {}).filter(
+      ({ mirror, workload }) => !mirror && !workload?.startsWith("daemonset/"),
+    );
     const evictable = movable.filter(({ workload }) => spec.force || workload !== undefined);
     // Draining an empty node would prove nothing.
     const occupied = matchNodes(cluster, select).filter(({ name }) => evictable.some(({ node }) => node === name));
-    const picked = pickFrom(occupied, select.pick ?? 'all', rng);
-    requireTargets(picked, spec.select, spec.id, 'node with a pod to evict', cluster.nodes);
+    const picked = pickFrom(occupied, select.pick ?? "all", rng);
+    requireTargets(picked, spec.select, spec.id, "node with a pod to evict", cluster.nodes);
     const isThere = ({ node }: Pod): boolean => picked.some(({ name }) => name === node);
     const pods = evictable.filter(isThere);
     const alone = movable.filter((pod) => isThere(pod) && pod.workload === undefined);
@@ -50,17 +74,23 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
     return {
       targets: [...picked.map((node) => ({ ...nodeTarget(node), survives: true as const })), ...pods.map(podTarget)],
       says:
-        `drain ${picked.map(({ name }) => name).join(', ')}: cordon (undone by uncordon) and evict ${count(pods.length, 'pod')} (not undone); DaemonSet and static ` +
+        `drain ${picked.map(({ name }) => name).join(", ")}: cordon (undone by uncordon) and evict ${count(pods.length, "pod")} (not undone); DaemonSet and static ` +
         `pods stay; evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}` +
-        (alone.length === 0 ? '' : spec.force ? `; nothing replaces ${podNames(alone)}` : `; ${podNames(alone)} ${alone.length === 1 ? 'stays' : 'stay'}, as nothing would bring ${alone.length === 1 ? 'it' : 'them'} back (force: true evicts)`) +
-        (losing.length === 0 ? '' : `; the emptyDir volumes of ${podNames(losing)} are lost`),
+        (alone.length === 0
+          ? ""
+          : spec.force
+            ? `; nothing replaces ${podNames(alone)}`
+            : `; ${podNames(alone)} ${alone.length === 1 ? "stays" : "stay"}, as nothing would bring ${alone.length === 1 ? "it" : "them"} back (force: true evicts)`) +
+        (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
       waitsMs: spec.within,
       effectWithinMs: goneWithinMs(pods),
       settings: { withinMs: spec.within },
       objections: [
         ...budgets.objections,
-        ...(spec.deleteEmptyDirData || losing.length === 0 ? [] : [`the emptyDir volumes of ${podNames(losing)} would be lost, which deleteEmptyDirData: false forbids`]),
+        ...(spec.deleteEmptyDirData || losing.length === 0
+          ? []
+          : [`the emptyDir volumes of ${podNames(losing)} would be lost, which deleteEmptyDirData: false forbids`]),
         ...cordons.flatMap(({ name, annotations }) => alreadyAnnotated(`node ${name}`, annotations) ?? []),
       ],
     };
@@ -70,15 +100,20 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
     const { fault, lastsMs, nodes } = record.parse(undo);
     const client = await context.world.kubernetes();
     for (const { name, uid } of nodes) {
-      const patch = { metadata: { uid, annotations: annotationsFor(fault, lastsMs, {}, context) }, spec: { unschedulable: true } };
-      await context.strike([uid], () => patiently(context, () => client.merge({ resource: resources.nodes, name }, patch, { signal: context.signal })));
+      const patch = {
+        metadata: { uid, annotations: annotationsFor(fault, lastsMs, {}, context) },
+        spec: { unschedulable: true },
+      };
+      await context.strike([uid], () =>
+        patiently(context, () => client.merge({ resource: resources.nodes, name }, patch, { signal: context.signal })),
+      );
     }
-    const pods = targets.filter(({ kind }) => kind === 'pod');
+    const pods = targets.filter(({ kind }) => kind === "pod");
     const evicted = await evict(pods, settings.parse(given), context);
-    for (const { id, name } of targets.filter(({ kind }) => kind === 'node')) {
+    for (const { id, name } of targets.filter(({ kind }) => kind === "node")) {
       const itsPods = pods.filter(({ node }) => node === name);
       if (itsPods.some((pod) => evicted.has(pod.id))) continue;
-      const why = `node ${name} was not drained: ${itsPods.length === 1 ? 'its pod' : `all ${itsPods.length} pods`} stayed`;
+      const why = `node ${name} was not drained: ${itsPods.length === 1 ? "its pod" : `all ${itsPods.length} pods`} stayed`;
       context.spare([id], why);
       context.note(why);
     }
@@ -86,39 +121,55 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
 
   async observe({ targets }, context) {
     const client = await context.world.kubernetes();
-    const nodes = targets.filter(({ kind }) => kind === 'node').map(async ({ id, name }) => {
-      const node = await client.find<V1Node>({ resource: resources.nodes, name }, { signal: context.signal });
-      const took = node?.metadata?.uid !== id || node.spec?.unschedulable === true;
-      return { id, took, says: took ? `${name} is cordoned` : `${name} is not cordoned` };
-    });
-    return [...(await Promise.all(nodes)), ...(await seenToEnd(targets.filter(({ kind }) => kind === 'pod'), context))];
+    const nodes = targets
+      .filter(({ kind }) => kind === "node")
+      .map(async ({ id, name }) => {
+        const node = await client.find<V1Node>({ resource: resources.nodes, name }, { signal: context.signal });
+        const took = node?.metadata?.uid !== id || node.spec?.unschedulable === true;
+        return { id, took, says: took ? `${name} is cordoned` : `${name} is not cordoned` };
+      });
+    return [
+      ...(await Promise.all(nodes)),
+      ...(await seenToEnd(
+        targets.filter(({ kind }) => kind === "pod"),
+        context,
+      )),
+    ];
   },
 
   async undo(undoRecord, context) {
     const { fault, nodes } = record.parse(undoRecord);
-    if (nodes.length === 0) return 'nothing to uncordon: all were already cordoned';
+    if (nodes.length === 0) return "nothing to uncordon: all were already cordoned";
     const client = await context.world.kubernetes();
     const refs = nodes.map(({ name, uid }) => ({ resource: resources.nodes, name, uid }));
     const own = await ownAmong<V1Node>(client, refs, fault, context, ({ spec }) => spec?.unschedulable === true);
-    if (own.length === 0) return 'nothing to uncordon: no node has the annotations of this run';
+    if (own.length === 0) return "nothing to uncordon: no node has the annotations of this run";
     const said: string[] = [];
     for (const { ref, object } of own) {
       const cordoned = object.spec?.unschedulable === true;
       const { uid, resourceVersion } = object.metadata!;
       // null removes the key, as uncordon does.
-      const patch = { metadata: { uid, resourceVersion, annotations: noAnnotations }, ...(cordoned ? { spec: { unschedulable: null } } : {}) };
+      const patch = {
+        metadata: { uid, resourceVersion, annotations: noAnnotations },
+        ...(cordoned ? { spec: { unschedulable: null } } : {}),
+      };
       const { spec } = await client.merge<V1Node>(ref, patch, { signal: context.signal });
       if (spec?.unschedulable === true) throw new Error(`node ${ref.name} is still cordoned`);
       const others = `${ref.name} was uncordoned by someone else`;
       if (!cordoned) context.hadEnded?.(others);
       said.push(cordoned ? `uncordoned ${ref.name}` : others);
     }
-    return said.join('; ');
+    return said.join("; ");
   },
 
-  fromTags: (fault, things) => ({ fault, lastsMs: 0, nodes: readLeft(things, 'nodes', left).map(({ name, id: uid }) => ({ name, uid })) }),
+  fromTags: (fault, things) => ({
+    fault,
+    lastsMs: 0,
+    nodes: readLeft(things, "nodes", left).map(({ name, id: uid }) => ({ name, uid })),
+  }),
 
-  byHand: (undoRecord, environment) => record.parse(undoRecord).nodes.map(({ name }) => kubectl(environment, 'uncordon', name)),
+  byHand: (undoRecord, environment) =>
+    record.parse(undoRecord).nodes.map(({ name }) => kubectl(environment, "uncordon", name)),
 });
 
 /** The pods that use an emptyDir. The inventory has no pod volumes, so the pods of their nodes are read again. */
@@ -128,7 +179,9 @@ async function withEmptyDir(pods: readonly Pod[], world: World): Promise<Pod[]> 
   const nodes = [...new Set(pods.flatMap(({ node }) => node ?? []))];
   const having = await Promise.all(
     nodes.map((node) =>
-      client.all<V1Pod, string>({ base, name }, { fieldSelector: `spec.nodeName=${node}` }, ({ metadata, spec }) => (spec?.volumes?.some(({ emptyDir }) => emptyDir) ? metadata?.uid : undefined)),
+      client.all<V1Pod, string>({ base, name }, { fieldSelector: `spec.nodeName=${node}` }, ({ metadata, spec }) =>
+        spec?.volumes?.some(({ emptyDir }) => emptyDir) ? metadata?.uid : undefined,
+      ),
     ),
   );
   const uids = new Set(having.flat());

@@ -1,33 +1,55 @@
-import { z } from 'zod';
-import { count, type Instance } from '../core/index.ts';
-import { clusterOf, defineFault, isOwnPod, matchNodes, nodeInventoryRules, pickFrom, podTarget, requireTargets, targetOf } from '../kinds/index.ts';
-import { termination } from './shared/termination.ts';
+import { z } from "zod";
+import { count, type Instance } from "../core/index.ts";
+import {
+  clusterOf,
+  defineFault,
+  isOwnPod,
+  matchNodes,
+  nodeInventoryRules,
+  pickFrom,
+  podTarget,
+  requireTargets,
+  targetOf,
+} from "../kinds/index.ts";
+import { termination } from "./shared/termination.ts";
 
 /** A node's machine dies, with all its pods. The API is not notified: the node just stops renewing its lease. */
 export default defineFault({
-  summary: 'terminates the EC2 instances of Kubernetes nodes',
-  description: 'All pods on them are lost. Instances are found by the `spec.providerID` of the nodes.',
-  example: { select: { zone: 'any', pick: 1 } },
+  summary: "terminates the EC2 instances of Kubernetes nodes",
+  description: "All pods on them are lost. Instances are found by the `spec.providerID` of the nodes.",
+  example: { select: { zone: "any", pick: 1 } },
   schema: z.strictObject({}),
-  selects: ['node', 'labels', 'zone', 'notZone', 'names', 'pick'],
-  needs: ['kubernetes'],
+  selects: ["node", "labels", "zone", "notZone", "names", "pick"],
+  needs: ["kubernetes"],
   permissions: { iam: termination.permissions.iam, rbac: nodeInventoryRules },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
     const cluster = clusterOf(inventory, spec.id);
-    const picked = pickFrom(matchNodes(cluster, select), select.pick ?? 'all', rng);
-    requireTargets(picked, spec.select, spec.id, 'node', cluster.nodes);
-    const machines = picked.map((node) => ({ node, instance: inventory.instances.find(({ id, state }) => id === node.instanceId && state === 'running') }));
+    const picked = pickFrom(matchNodes(cluster, select), select.pick ?? "all", rng);
+    requireTargets(picked, spec.select, spec.id, "node", cluster.nodes);
+    const machines = picked.map((node) => ({
+      node,
+      instance: inventory.instances.find(({ id, state }) => id === node.instanceId && state === "running"),
+    }));
     const instances = machines.flatMap(({ instance }): Instance[] => (instance ? [instance] : []));
     const lost = new Set(picked.map(({ name }) => name));
-    const pods = cluster.pods.filter((pod) => pod.node !== undefined && lost.has(pod.node) && pod.phase !== 'Succeeded' && pod.phase !== 'Failed' && !isOwnPod(pod));
+    const pods = cluster.pods.filter(
+      (pod) =>
+        pod.node !== undefined &&
+        lost.has(pod.node) &&
+        pod.phase !== "Succeeded" &&
+        pod.phase !== "Failed" &&
+        !isOwnPod(pod),
+    );
     return {
       targets: [
-        ...machines.flatMap(({ node, instance }) => (instance ? [{ ...targetOf(instance, inventory), node: node.name }] : [])),
+        ...machines.flatMap(({ node, instance }) =>
+          instance ? [{ ...targetOf(instance, inventory), node: node.name }] : [],
+        ),
         ...pods.map(podTarget),
       ],
-      says: `${termination.says(instances, inventory)}: node ${picked.map(({ name }) => name).join(', ')} with ${count(pods.length, 'pod')}`,
+      says: `${termination.says(instances, inventory)}: node ${picked.map(({ name }) => name).join(", ")} with ${count(pods.length, "pod")}`,
       undo: null,
       objections: [
         ...machines.filter(({ instance }) => !instance).map(({ node }) => noMachine(node.name, node.instanceId)),
@@ -37,7 +59,7 @@ export default defineFault({
   },
 
   async inject(plan, context) {
-    await termination.inject({ targets: plan.targets.filter(({ kind }) => kind === 'instance') }, context);
+    await termination.inject({ targets: plan.targets.filter(({ kind }) => kind === "instance") }, context);
   },
 
   /** A pod is lost with the machine of its node. */
@@ -45,14 +67,15 @@ export default defineFault({
     const machines = await termination.observe({ targets }, context);
     const nodeOf = new Map(targets.map(({ id, node }) => [id, node]));
     return targets.flatMap(({ kind, id, name, node }) => {
-      const machine = machines.find((seen) => (kind === 'instance' ? seen.id === id : nodeOf.get(seen.id) === node));
+      const machine = machines.find((seen) => (kind === "instance" ? seen.id === id : nodeOf.get(seen.id) === node));
       if (!machine) return [];
-      return [kind === 'instance' ? machine : { id, took: machine.took, says: `${name} was on ${machine.says}` }];
+      return [kind === "instance" ? machine : { id, took: machine.took, says: `${name} was on ${machine.says}` }];
     });
   },
 });
 
 function noMachine(node: string, instanceId: string | undefined): string {
-  if (instanceId === undefined) return `node ${node} has no spec.providerID that names an EC2 instance: its machine can't be found`;
+  if (instanceId === undefined)
+    return `node ${node} has no spec.providerID that names an EC2 instance: its machine can't be found`;
   return `node ${node} is instance ${instanceId}, which EC2 does not list as running here; does this cluster belong to this AWS account?`;
 }

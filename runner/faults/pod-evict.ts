@@ -1,37 +1,56 @@
-import { z } from 'zod';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { positiveDuration } from '../../scenarios/values.ts';
-import { clusterOf, defineFault, inventoryRules, matchPods, pickFrom, podSelects, podTarget, requireOnCluster } from '../kinds/index.ts';
-import { askBudgets, evict, evictionRules } from './shared/eviction.ts';
-import { mirrorObjections, podNames, replacedBy } from './shared/pod-killing.ts';
-import { goneWithinMs, seenToEnd } from './shared/pod-sightings.ts';
+import { z } from "zod";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { positiveDuration } from "../../scenarios/values.ts";
+import {
+  clusterOf,
+  defineFault,
+  inventoryRules,
+  matchPods,
+  pickFrom,
+  podSelects,
+  podTarget,
+  requireOnCluster,
+} from "../kinds/index.ts";
+import { askBudgets, evict, evictionRules } from "./shared/eviction.ts";
+import { mirrorObjections, podNames, replacedBy } from "./shared/pod-killing.ts";
+import { goneWithinMs, seenToEnd } from "./shared/pod-sightings.ts";
 
 const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
 
 /** Pods are evicted, as for maintenance. */
 export default defineFault<{ graceSeconds?: number; within: number }>({
-  summary: 'evicts Kubernetes pods, respecting disruption budgets',
-  example: { within: '1m', select: { namespace: 'shop', owner: 'deployment/web', pick: 2 } },
+  summary: "evicts Kubernetes pods, respecting disruption budgets",
+  example: { within: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 2 } },
   schema: z.strictObject({
-    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL; defaults to the pod\'s grace period'),
-    within: positiveDuration.default(30_000).describe('How long to retry an eviction that a disruption budget refuses'),
+    graceSeconds: z
+      .int()
+      .min(0)
+      .optional()
+      .describe("Seconds between SIGTERM and SIGKILL; defaults to the pod's grace period"),
+    within: positiveDuration.default(30_000).describe("How long to retry an eviction that a disruption budget refuses"),
   }),
   selects: podSelects,
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   permissions: { iam: [], rbac: [...inventoryRules, ...evictionRules] },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? 'all', rng);
-    requireOnCluster(picked, spec, 'pod', inventory);
-    const budgets = await askBudgets(picked.filter(({ mirror }) => !mirror), world);
+    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
+    requireOnCluster(picked, spec, "pod", inventory);
+    const budgets = await askBudgets(
+      picked.filter(({ mirror }) => !mirror),
+      world,
+    );
     return {
       targets: picked.map(podTarget),
       says: `evict ${podNames(picked)} (not undone: ${replacedBy(picked)}); evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`,
       undo: null,
       waitsMs: spec.within,
       effectWithinMs: goneWithinMs(picked, spec.graceSeconds),
-      settings: { withinMs: spec.within, ...(spec.graceSeconds === undefined ? {} : { graceSeconds: spec.graceSeconds }) },
+      settings: {
+        withinMs: spec.within,
+        ...(spec.graceSeconds === undefined ? {} : { graceSeconds: spec.graceSeconds }),
+      },
       objections: [...mirrorObjections(picked), ...budgets.objections],
     };
   },

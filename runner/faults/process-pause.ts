@@ -1,22 +1,27 @@
-import { z } from 'zod';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { positiveDuration } from '../../scenarios/values.ts';
-import { changesMachines } from './shared/machine-change.ts';
-import { findsProcesses, processLibrary } from './shared/processes.ts';
+import { z } from "zod";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { positiveDuration } from "../../scenarios/values.ts";
+import { changesMachines } from "./shared/machine-change.ts";
+import { findsProcesses, processLibrary } from "./shared/processes.ts";
 
 const seconds = (ms: number): string => String(ms / 1000);
 
 /** A process hangs, for the whole fault or repeatedly, as in a long garbage collection. */
 export default changesMachines<{ pause?: number; every?: number }>({
-  summary: 'pauses processes on machines, once or repeatedly',
-  description: 'Connections stay open, but nothing answers. With `pause` and `every`, the process alternates between hanging and running.',
-  undoneBy: 'resuming them',
-  example: { for: '20s', select: { leader: true } },
+  summary: "pauses processes on machines, once or repeatedly",
+  description:
+    "Connections stay open, but nothing answers. With `pause` and `every`, the process alternates between hanging and running.",
+  undoneBy: "resuming them",
+  example: { for: "20s", select: { leader: true } },
   schema: z.strictObject({
-    pause: positiveDuration.optional().describe('With `every`: how long each pause lasts, such as `300ms`; defaults to the whole fault'),
-    every: positiveDuration.optional().describe('With `pause`: the time from the start of one pause to the start of the next, such as `1s`'),
+    pause: positiveDuration
+      .optional()
+      .describe("With `every`: how long each pause lasts, such as `300ms`; defaults to the whole fault"),
+    every: positiveDuration
+      .optional()
+      .describe("With `pause`: the time from the start of one pause to the start of the next, such as `1s`"),
   }),
-  hits: 'processes',
+  hits: "processes",
   silences: ({ pause }) => pause === undefined,
 
   scripts({ pause, every }, { process }) {
@@ -56,8 +61,10 @@ else echo 'idle the stopped processes were killed'; fi`,
   },
 
   says: ({ pause, every }, names) =>
-    `pause ${names}${pause === undefined || every === undefined ? '' : ` for ${formatDuration(pause)} every ${formatDuration(every)}`} (SIGSTOP; undone by SIGCONT, which the machine does itself if necessary)`,
+    `pause ${names}${pause === undefined || every === undefined ? "" : ` for ${formatDuration(pause)} every ${formatDuration(every)}`} (SIGSTOP; undone by SIGCONT, which the machine does itself if necessary)`,
 
   objections: ({ pause, every }) =>
-    (pause === undefined) === (every === undefined) && (pause ?? 0) <= (every ?? 0) ? [] : ['pause and every must be given together, and pause must be the shorter one'],
+    (pause === undefined) === (every === undefined) && (pause ?? 0) <= (every ?? 0)
+      ? []
+      : ["pause and every must be given together, and pause must be the shorter one"],
 });

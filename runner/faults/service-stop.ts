@@ -1,7 +1,7 @@
-import { z } from 'zod';
-import { quoted } from '../../scenarios/shell.ts';
-import { changesMachines } from './shared/machine-change.ts';
-import { findsProcesses } from './shared/processes.ts';
+import { z } from "zod";
+import { quoted } from "../../scenarios/shell.ts";
+import { changesMachines } from "./shared/machine-change.ts";
+import { findsProcesses } from "./shared/processes.ts";
 
 /** Finds the units, those that would restart them, and those that are stopped with them but not started with them. */
 const findsUnits = `
@@ -29,20 +29,23 @@ done
 
 /** A service is stopped gracefully, as by an operator, and nothing restarts it. */
 export default changesMachines<object>({
-  summary: 'gracefully stops systemd services on machines',
-  description: 'Sockets and timers that would restart them are stopped too, as are the units that depend on them.',
-  undoneBy: 'starting them again',
-  example: { for: '30s', select: { leader: true } },
+  summary: "gracefully stops systemd services on machines",
+  description: "Sockets and timers that would restart them are stopped too, as are the units that depend on them.",
+  undoneBy: "starting them again",
+  example: { for: "30s", select: { leader: true } },
   schema: z.strictObject({}),
-  hits: 'processes',
+  hits: "processes",
   silences: () => true,
 
   scripts(_settings, { process, facts }) {
-    const all = (facts['units'] ?? '').split(' ');
+    const all = (facts["units"] ?? "").split(" ");
     // A socket can't be started while its service is running, so sockets go first.
-    const isService = (unit: string): boolean => unit.endsWith('.service');
-    const triggers = all.filter((unit) => !isService(unit)).map(quoted).join(' ');
-    const services = all.filter(isService).map(quoted).join(' ');
+    const isService = (unit: string): boolean => unit.endsWith(".service");
+    const triggers = all
+      .filter((unit) => !isService(unit))
+      .map(quoted)
+      .join(" ");
+    const services = all.filter(isService).map(quoted).join(" ");
     const units = `${triggers} ${services}`.trim();
     return {
       check: `${findsProcesses(process!)}\n${findsUnits}`,
@@ -63,5 +66,6 @@ echo took ${services} is stopped`,
     };
   },
 
-  says: (_settings, names) => `stop the systemd service of ${names} (systemctl stop; undone by starting it again, which the machine does itself if necessary)`,
+  says: (_settings, names) =>
+    `stop the systemd service of ${names} (systemctl stop; undone by starting it again, which the machine does itself if necessary)`,
 });

@@ -1,58 +1,99 @@
-import { BlockList } from 'node:net';
-import { z } from 'zod';
-import type { ZoneChoice } from '../../scenarios/select.ts';
-import { ExpectedError, shortName, subnetsOf, type Inventory, type Node, type Target } from '../core/index.ts';
-import { defineFault, matchInstances, matchMembers, podTarget, requireInstances, targetOf, type Sighting } from '../kinds/index.ts';
-import { codeOf, isDenied, ruleText, type Ec2Client, type Subnet } from '../platform/index.ts';
-import { alreadyTagged, inTags, waitOutStaleTags, ownershipTagsFor, noRoomFor, onceVisible, undoWithinMs } from '../recovery/index.ts';
-import { planDoors, seenPartitioned } from './shared/etcd-sightings.ts';
-import { noRoomForRules, rulesAgainst } from './shared/partition-rules.ts';
-import { describePartition, partitionFromTags, partitionRecord, restoreByHand, restoreSubnets, type PartitionRecord } from './shared/partition.ts';
+import { BlockList } from "node:net";
+import { z } from "zod";
+import type { ZoneChoice } from "../../scenarios/select.ts";
+import { ExpectedError, shortName, subnetsOf, type Inventory, type Node, type Target } from "../core/index.ts";
+import {
+  defineFault,
+  matchInstances,
+  matchMembers,
+  podTarget,
+  requireInstances,
+  targetOf,
+  type Sighting,
+} from "../kinds/index.ts";
+import { codeOf, isDenied, ruleText, type Ec2Client, type Subnet } from "../platform/index.ts";
+import {
+  alreadyTagged,
+  inTags,
+  waitOutStaleTags,
+  ownershipTagsFor,
+  noRoomFor,
+  onceVisible,
+  undoWithinMs,
+} from "../recovery/index.ts";
+import { planDoors, seenPartitioned } from "./shared/etcd-sightings.ts";
+import { noRoomForRules, rulesAgainst } from "./shared/partition-rules.ts";
+import {
+  describePartition,
+  partitionFromTags,
+  partitionRecord,
+  restoreByHand,
+  restoreSubnets,
+  type PartitionRecord,
+} from "./shared/partition.ts";
 
 const cutOff = { survives: true, silenced: true, isCutOff: true } as const;
 
-type Scope = 'zone' | 'all';
+type Scope = "zone" | "all";
 
 /** By machine: where it has an interface that is not cut off. */
 const settingsSchema = z.object({ elsewhere: z.record(z.string(), z.string()) });
 
 /** The subnet's association with the ACL that it had at planning time; undefined while EC2 reports a different ACL. */
-async function tieOf(ec2: Ec2Client, { id, original }: PartitionRecord['subnets'][number], signal: AbortSignal): Promise<string | undefined> {
-  const [acl] = await ec2.networkAcls({ 'association.subnet-id': [id] }, signal);
+async function tieOf(
+  ec2: Ec2Client,
+  { id, original }: PartitionRecord["subnets"][number],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const [acl] = await ec2.networkAcls({ "association.subnet-id": [id] }, signal);
   return acl?.id === original ? acl.associations.find(({ subnet }) => subnet === id)?.id : undefined;
 }
 
 /** The role under which `limits.bystanders` allows pods that are hit without their nodes. */
-const roleOfPods = 'pods';
+const roleOfPods = "pods";
 
-/** Pods with an address in these subnets whose node is not hit: those on Fargate, and those with a network interface of their own. */
-function podsIn(subnets: readonly Subnet[], machines: readonly Target[], { kubernetes, instances }: Inventory): Target[] {
+/**
+ * Pods with an address in these subnets whose node is not hit: those on Fargate, and those with a network interface of
+ * their own.
+ */
+function podsIn(
+  subnets: readonly Subnet[],
+  machines: readonly Target[],
+  { kubernetes, instances }: Inventory,
+): Target[] {
   const ranges = new BlockList();
-  const familyOf = (address: string) => (address.includes(':') ? 'ipv6' : 'ipv4');
-  for (const [address = '', bits] of subnets.flatMap(({ cidrs }) => cidrs.map((cidr) => cidr.split('/')))) ranges.addSubnet(address, Number(bits), familyOf(address));
+  const familyOf = (address: string) => (address.includes(":") ? "ipv6" : "ipv4");
+  for (const [address = "", bits] of subnets.flatMap(({ cidrs }) => cidrs.map((cidr) => cidr.split("/"))))
+    ranges.addSubnet(address, Number(bits), familyOf(address));
   // Pods of a dead node linger with their addresses.
-  const isAlive = ({ ready, instanceId }: Node): boolean => ready && (instances.find(({ id }) => id === instanceId)?.state ?? 'running') === 'running';
-  const isHit = ({ instanceId, name }: Node): boolean => machines.some(({ id, node }) => id === instanceId || node === name);
+  const isAlive = ({ ready, instanceId }: Node): boolean =>
+    ready && (instances.find(({ id }) => id === instanceId)?.state ?? "running") === "running";
+  const isHit = ({ instanceId, name }: Node): boolean =>
+    machines.some(({ id, node }) => id === instanceId || node === name);
   const elsewhere = new Set(kubernetes?.nodes.filter((node) => isAlive(node) && !isHit(node)).map(({ name }) => name));
   return (kubernetes?.pods ?? [])
-    .filter(({ node = '', phase }) => elsewhere.has(node) && phase !== 'Succeeded' && phase !== 'Failed')
-    .filter(({ address, addresses = address === undefined ? [] : [address] }) => addresses.some((one) => ranges.check(one, familyOf(one))))
+    .filter(({ node = "", phase }) => elsewhere.has(node) && phase !== "Succeeded" && phase !== "Failed")
+    .filter(({ address, addresses = address === undefined ? [] : [address] }) =>
+      addresses.some((one) => ranges.check(one, familyOf(one))),
+    )
     .map((pod) => ({ ...podTarget(pod), roles: [roleOfPods], ...cutOff }));
 }
 
 /** What else is in these subnets besides the known machines: NAT gateways, load balancers, databases, … */
 async function othersIn(subnets: readonly string[], { instances }: Inventory, ec2: Ec2Client): Promise<string[]> {
   try {
-    const all = await ec2.networkInterfaces({ 'subnet-id': subnets }, undefined, true).catch((error: unknown) => {
-      if (codeOf(error) !== 'UnknownParameter') throw error;
-      return ec2.networkInterfaces({ 'subnet-id': subnets });
+    const all = await ec2.networkInterfaces({ "subnet-id": subnets }, undefined, true).catch((error: unknown) => {
+      if (codeOf(error) !== "UnknownParameter") throw error;
+      return ec2.networkInterfaces({ "subnet-id": subnets });
     });
     const others = all.filter(({ instance }) => !instances.some(({ id }) => id === instance));
     const names = [...new Set(others.map(({ id, instance, description }) => instance ?? description ?? id))].sort();
-    return names.length === 0 ? [] : [`also in these subnets and cut off: ${names.join(', ')}`];
+    return names.length === 0 ? [] : [`also in these subnets and cut off: ${names.join(", ")}`];
   } catch (error) {
     if (!isDenied(error)) throw error;
-    return ['what else is in these subnets, such as NAT gateways, load balancers and databases, is unknown: ec2:DescribeNetworkInterfaces is not allowed'];
+    return [
+      "what else is in these subnets, such as NAT gateways, load balancers and databases, is unknown: ec2:DescribeNetworkInterfaces is not allowed",
+    ];
   }
 }
 
@@ -64,26 +105,32 @@ function zoneOfLeader(inventory: Inventory, named: ZoneChoice | undefined): stri
 
 /** A zone loses its network. Network ACLs are stateless: open connections break at once, in both directions. */
 export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, string>> }>({
-  summary: 'cuts the subnets of a zone off with a network ACL',
-  undoneBy: 'restoring the original ACL',
+  summary: "cuts the subnets of a zone off with a network ACL",
+  undoneBy: "restoring the original ACL",
   triesUndo: true,
-  example: { scope: 'all', for: '2m', select: { role: 'etcd', zone: 'any' } },
+  example: { scope: "all", for: "2m", select: { role: "etcd", zone: "any" } },
   schema: z.strictObject({
-    scope: z.enum(['zone', 'all']).default('zone').describe('`zone` cuts it off from the other zones of its VPC, `all` from everything'),
-    subnets: z.record(z.string(), z.string().min(1)).optional().describe('Only the subnets with these tags; defaults to all subnets of the selected machines'),
+    scope: z
+      .enum(["zone", "all"])
+      .default("zone")
+      .describe("`zone` cuts it off from the other zones of its VPC, `all` from everything"),
+    subnets: z
+      .record(z.string(), z.string().min(1))
+      .optional()
+      .describe("Only the subnets with these tags; defaults to all subnets of the selected machines"),
   }),
-  selects: ['role', 'zone', 'tags', 'names', 'leader'],
+  selects: ["role", "zone", "tags", "names", "leader"],
   permissions: {
     iam: [
-      'ec2:DescribeInstances',
-      'ec2:DescribeSubnets',
-      'ec2:DescribeNetworkAcls',
-      'ec2:DescribeNetworkInterfaces',
-      'ec2:CreateNetworkAcl',
-      'ec2:CreateNetworkAclEntry',
-      'ec2:CreateTags',
-      'ec2:ReplaceNetworkAclAssociation',
-      'ec2:DeleteNetworkAcl',
+      "ec2:DescribeInstances",
+      "ec2:DescribeSubnets",
+      "ec2:DescribeNetworkAcls",
+      "ec2:DescribeNetworkInterfaces",
+      "ec2:CreateNetworkAcl",
+      "ec2:CreateNetworkAclEntry",
+      "ec2:CreateTags",
+      "ec2:ReplaceNetworkAclAssociation",
+      "ec2:DeleteNetworkAcl",
     ],
   },
 
@@ -91,46 +138,74 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
     const { inventory, world } = context;
     const { leader, ...rest } = spec.select ?? {};
     const zone = leader === true ? zoneOfLeader(inventory, rest.zone) : rest.zone;
-    if (typeof zone !== 'string') {
-      throw new ExpectedError(`fault ${spec.id}: choose the zone to cut off with select.zone, or with select.leader: true for the zone of the etcd leader`);
+    if (typeof zone !== "string") {
+      throw new ExpectedError(
+        `fault ${spec.id}: choose the zone to cut off with select.zone, or with select.leader: true for the zone of the etcd leader`,
+      );
     }
     const found = matchInstances(inventory, { ...rest, zone });
     requireInstances(found, spec, inventory);
     const ec2 = await world.ec2();
     const tagged = Object.entries(spec.subnets ?? {});
     const theirs = [...new Set(found.flatMap(subnetsOf))].sort();
-    const mine = await ec2.subnets({ 'subnet-id': theirs, ...Object.fromEntries(tagged.map(([key, value]) => [`tag:${key}`, [value]])) });
-    if (mine.length === 0 && tagged.length > 0) throw new ExpectedError(`fault ${spec.id}: none of ${theirs.join(', ')} in ${zone} has the tags ${tagged.map((tag) => tag.join('=')).join(', ')}`);
+    const mine = await ec2.subnets({
+      "subnet-id": theirs,
+      ...Object.fromEntries(tagged.map(([key, value]) => [`tag:${key}`, [value]])),
+    });
+    if (mine.length === 0 && tagged.length > 0)
+      throw new ExpectedError(
+        `fault ${spec.id}: none of ${theirs.join(", ")} in ${zone} has the tags ${tagged.map((tag) => tag.join("=")).join(", ")}`,
+      );
     const subnetIds = theirs.filter((subnet) => tagged.length === 0 || mine.some(({ id }) => id === subnet));
-    const isThere = (instance: (typeof found)[number]): boolean => subnetsOf(instance).some((subnet) => subnetIds.includes(subnet));
+    const isThere = (instance: (typeof found)[number]): boolean =>
+      subnetsOf(instance).some((subnet) => subnetIds.includes(subnet));
     const selected = found.filter(isThere);
     const vpcs = [...new Set(mine.map(({ vpc }) => vpc))];
     const vpc = vpcs[0];
-    if (vpc === undefined) throw new ExpectedError(`fault ${spec.id}: EC2 reports no subnet for ${selected.map(({ name }) => shortName(name)).join(', ')}`);
-    const all = await ec2.subnets({ 'vpc-id': [vpc] });
+    if (vpc === undefined)
+      throw new ExpectedError(
+        `fault ${spec.id}: EC2 reports no subnet for ${selected.map(({ name }) => shortName(name)).join(", ")}`,
+      );
+    const all = await ec2.subnets({ "vpc-id": [vpc] });
     const { acls, marked } = await waitOutStaleTags(context, async () => {
-      const now = await ec2.networkAcls({ 'vpc-id': [vpc] });
+      const now = await ec2.networkAcls({ "vpc-id": [vpc] });
       const theirs = now.filter(({ associations }) => associations.some(({ subnet }) => subnetIds.includes(subnet)));
       return { acls: now, marked: theirs.flatMap(({ id, tags }) => alreadyTagged(`network ACL ${id}`, tags) ?? []) };
     });
-    const others = spec.scope === 'zone' ? all.filter((subnet) => subnet.zone !== zone) : [];
-    const subnets = subnetIds.map((id) => ({ id, original: acls.find((acl) => acl.associations.some(({ subnet }) => subnet === id))?.id ?? '' }));
+    const others = spec.scope === "zone" ? all.filter((subnet) => subnet.zone !== zone) : [];
+    const subnets = subnetIds.map((id) => ({
+      id,
+      original: acls.find((acl) => acl.associations.some(({ subnet }) => subnet === id))?.id ?? "",
+    }));
     const denied = others.flatMap(({ cidrs }) => cidrs).sort();
     const originals = acls.filter(({ id }) => subnets.some(({ original }) => original === id));
-    const bystanders = matchInstances(inventory, {}).filter((instance) => isThere(instance) && !selected.some(({ id }) => id === instance.id));
+    const bystanders = matchInstances(inventory, {}).filter(
+      (instance) => isThere(instance) && !selected.some(({ id }) => id === instance.id),
+    );
     const hit = (instance: (typeof selected)[number]) => ({ ...targetOf(instance, inventory), ...cutOff });
     const machines = [...selected, ...bystanders].map(hit);
     const pods = podsIn(mine, machines, inventory);
     const elsewhere = [...selected, ...bystanders].flatMap((instance) => {
       const open = subnetsOf(instance).filter((subnet) => !subnetIds.includes(subnet));
-      return open.length > 0 ? [{ id: instance.id, open: `${shortName(instance.name)} also has an interface in ${open.join(' and ')}, which is not cut off` }] : [];
+      return open.length > 0
+        ? [
+            {
+              id: instance.id,
+              open: `${shortName(instance.name)} also has an interface in ${open.join(" and ")}, which is not cut off`,
+            },
+          ]
+        : [];
     });
     return {
       targets: [...machines, ...pods],
       settings: { elsewhere: Object.fromEntries(elsewhere.map(({ id, open }) => [id, open])) },
       ...(await planDoors(machines, inventory, world)),
       bystanders: [...bystanders.map(hit), ...pods],
-      says: [describePartition(spec.scope, zone, subnetIds), ...elsewhere.map(({ open }) => open), ...(await othersIn(subnetIds, inventory, ec2))].join('; '),
+      says: [
+        describePartition(spec.scope, zone, subnetIds),
+        ...elsewhere.map(({ open }) => open),
+        ...(await othersIn(subnetIds, inventory, ec2)),
+      ].join("; "),
       undo: {
         fault: spec.id,
         lastsMs: spec.for ?? 0,
@@ -142,10 +217,18 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
         own: [],
       },
       objections: [
-        ...(vpcs.length > 1 ? [`the subnets are in ${vpcs.length} VPCs (${vpcs.join(', ')}), but an ACL belongs to a single VPC; use one fault per VPC`] : []),
-        ...(spec.scope === 'zone' ? originals.flatMap((acl) => noRoomForRules(acl, rulesAgainst(denied, acl.rules))) : []),
-        ...noRoomFor('our network ACL', undefined, { vpc, subnets, scope: spec.scope }, world.environment.name),
-        ...subnets.filter(({ original }) => original === '').map(({ id }) => `subnet ${id} has no network ACL according to EC2`),
+        ...(vpcs.length > 1
+          ? [
+              `the subnets are in ${vpcs.length} VPCs (${vpcs.join(", ")}), but an ACL belongs to a single VPC; use one fault per VPC`,
+            ]
+          : []),
+        ...(spec.scope === "zone"
+          ? originals.flatMap((acl) => noRoomForRules(acl, rulesAgainst(denied, acl.rules)))
+          : []),
+        ...noRoomFor("our network ACL", undefined, { vpc, subnets, scope: spec.scope }, world.environment.name),
+        ...subnets
+          .filter(({ original }) => original === "")
+          .map(({ id }) => `subnet ${id} has no network ACL according to EC2`),
         ...marked,
       ],
     };
@@ -156,14 +239,21 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
     const { fault, lastsMs, vpc, subnets, scope, denied = [] } = planned;
     const { world, clock, signal } = context;
     const ec2 = await world.ec2();
-    const now = await ec2.networkAcls({ 'association.subnet-id': subnets.map(({ id }) => id) }, signal);
+    const now = await ec2.networkAcls({ "association.subnet-id": subnets.map(({ id }) => id) }, signal);
     const ties = subnets.map(({ id, original }) => {
       const acl = now.find(({ associations }) => associations.some(({ subnet }) => subnet === id));
       const association = acl?.associations.find(({ subnet }) => subnet === id);
       if (!association || acl?.id !== original) {
-        throw new Error(`subnet ${id} has a different network ACL (${acl?.id ?? 'none'}) than at planning time (${original})`);
+        throw new Error(
+          `subnet ${id} has a different network ACL (${acl?.id ?? "none"}) than at planning time (${original})`,
+        );
       }
-      return { id, association: association.id, rules: scope === 'all' ? [] : rulesAgainst(denied, acl.rules), like: scope === 'all' ? '' : original };
+      return {
+        id,
+        association: association.id,
+        rules: scope === "all" ? [] : rulesAgainst(denied, acl.rules),
+        like: scope === "all" ? "" : original,
+      };
     });
 
     const tags = inTags(ownershipTagsFor(fault, lastsMs, { vpc, subnets, scope }, context));
@@ -175,38 +265,63 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
       await context.amend({ ...planned, own: [...own.values()] });
       for (const rule of rules) await onceVisible(clock, signal, () => ec2.addAclRule(acl, rule, signal));
     }
-    const made = { ...planned, own: [...own.values()], carry: [...new Set(ties.flatMap(({ rules }) => rules.map(ruleText)))] };
+    const made = {
+      ...planned,
+      own: [...own.values()],
+      carry: [...new Set(ties.flatMap(({ rules }) => rules.map(ruleText)))],
+    };
     await context.amend(made);
 
     const tied: Record<string, string> = {};
-    await context.strike(targets.map(({ id }) => id), async () => {
-      for (const { id, association, like } of ties) {
-        let tie = association;
-        tied[id] = await onceVisible(clock, signal, async () => {
-          try {
-            return await ec2.replaceAclAssociation(tie, own.get(like)!, signal);
-          } catch (error) {
-            // The id was stale, from before an earlier run: every replacement changes it.
-            if (codeOf(error) === 'InvalidAssociationID.NotFound') tie = (await tieOf(ec2, subnets.find((one) => one.id === id)!, signal)) ?? tie;
-            throw error;
-          }
-        });
-      }
-    });
+    await context.strike(
+      targets.map(({ id }) => id),
+      async () => {
+        for (const { id, association, like } of ties) {
+          let tie = association;
+          tied[id] = await onceVisible(clock, signal, async () => {
+            try {
+              return await ec2.replaceAclAssociation(tie, own.get(like)!, signal);
+            } catch (error) {
+              // The id was stale, from before an earlier run: every replacement changes it.
+              if (codeOf(error) === "InvalidAssociationID.NotFound")
+                tie =
+                  (await tieOf(
+                    ec2,
+                    subnets.find((one) => one.id === id)!,
+                    signal,
+                  )) ?? tie;
+              throw error;
+            }
+          });
+        }
+      },
+    );
     await context.amend({ ...made, ties: tied });
   },
 
   /** If a machine is still reachable through another interface, only what runs on it can show that it was cut off. */
   async observe(plan, context) {
     const { elsewhere } = settingsSchema.parse(plan.settings);
-    const seen = await seenPartitioned({ ...plan, targets: plan.targets.filter(({ kind }) => kind !== 'pod') }, context);
+    const seen = await seenPartitioned(
+      { ...plan, targets: plan.targets.filter(({ kind }) => kind !== "pod") },
+      context,
+    );
     const isCutOff = seen.some(({ id, took }) => took && !(id in elsewhere));
-    const pods = plan.targets.filter(({ kind }) => kind === 'pod').map(({ id, name }) => ({ id, took: isCutOff, inForce: true, says: `${name} shares a subnet with the machines` }));
+    const pods = plan.targets
+      .filter(({ kind }) => kind === "pod")
+      .map(({ id, name }) => ({
+        id,
+        took: isCutOff,
+        inForce: true,
+        says: `${name} shares a subnet with the machines`,
+      }));
     return [...seen, ...pods].map((one: Sighting) => {
       const open = elsewhere[one.id];
       if (open === undefined) return one;
       // For a bystander, it is enough to see that its subnet is cut off.
-      const took = plan.bystanders?.some(({ id }) => id === one.id) ? one.took || isCutOff : one.took && one.id in (plan.before ?? {});
+      const took = plan.bystanders?.some(({ id }) => id === one.id)
+        ? one.took || isCutOff
+        : one.took && one.id in (plan.before ?? {});
       return { ...one, took, partly: true, says: `${one.says}; ${open}` };
     });
   },

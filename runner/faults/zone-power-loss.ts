@@ -1,44 +1,64 @@
-import { z } from 'zod';
-import { ExpectedError, shortName } from '../core/index.ts';
-import { defineFault, matchGroups, matchInstances, requireInstances, targetOf } from '../kinds/index.ts';
-import { liveGroups, waitOutStaleTags, undoWithinMs } from '../recovery/index.ts';
-import { noRoomToSuspend, planSuspension, resume, resumeByHand, suspend, suspensionFromTags, suspensionPermissions, suspensionRecord } from './shared/suspension.ts';
-import { termination } from './shared/termination.ts';
+import { z } from "zod";
+import { ExpectedError, shortName } from "../core/index.ts";
+import { defineFault, matchGroups, matchInstances, requireInstances, targetOf } from "../kinds/index.ts";
+import { liveGroups, waitOutStaleTags, undoWithinMs } from "../recovery/index.ts";
+import {
+  noRoomToSuspend,
+  planSuspension,
+  resume,
+  resumeByHand,
+  suspend,
+  suspensionFromTags,
+  suspensionPermissions,
+  suspensionRecord,
+} from "./shared/suspension.ts";
+import { termination } from "./shared/termination.ts";
 
 /** A zone without power: its machines are gone, and none can be started there. */
 export default defineFault({
-  summary: 'terminates instances of a zone and blocks launches there',
-  undoneBy: 'allowing their groups to launch there again',
+  summary: "terminates instances of a zone and blocks launches there",
+  undoneBy: "allowing their groups to launch there again",
   triesUndo: true,
-  example: { for: '2m', select: { role: 'etcd', zone: 'any' } },
+  example: { for: "2m", select: { role: "etcd", zone: "any" } },
   schema: z.strictObject({}),
-  selects: ['role', 'zone', 'tags', 'names'],
+  selects: ["role", "zone", "tags", "names"],
   permissions: { iam: [...termination.permissions.iam, ...suspensionPermissions] },
 
   async plan(spec, context) {
     const { inventory, world } = context;
     const select = spec.select ?? {};
     const zone = select.zone;
-    if (typeof zone !== 'string') throw new ExpectedError(`fault ${spec.id}: choose the zone that loses power with select.zone`);
+    if (typeof zone !== "string")
+      throw new ExpectedError(`fault ${spec.id}: choose the zone that loses power with select.zone`);
     const lost = matchInstances(inventory, select);
     requireInstances(lost, spec, inventory);
     // Include groups that currently have no instance: they must not launch one in the dead zone either.
     const { role, tags } = select;
-    const alike = role === undefined && tags === undefined ? [] : matchGroups(inventory.groups, { zone, ...(role === undefined ? {} : { role }), ...(tags === undefined ? {} : { tags }) });
+    const alike =
+      role === undefined && tags === undefined
+        ? []
+        : matchGroups(inventory.groups, {
+            zone,
+            ...(role === undefined ? {} : { role }),
+            ...(tags === undefined ? {} : { tags }),
+          });
     const names = new Set([...lost.flatMap(({ group }) => group ?? []), ...alike.map((group) => group.name)]);
     const { live: groups, marked } = await waitOutStaleTags(context, () => liveGroups([...names], world));
     const elsewhere = groups.filter(({ zones }) => zones.some((other) => other !== zone));
     return {
       targets: lost.map((instance) => targetOf(instance, inventory)),
       says:
-        `cut the power to ${zone}: kill ${lost.map(({ name }) => shortName(name)).join(', ')} (TerminateInstances without an OS shutdown, not undone) and suspend ` +
-        `Launch of ${groups.map(({ name }) => shortName(name)).join(', ') || 'no group'} (undone by ResumeProcesses: then the groups replace them)`,
-      undo: planSuspension(groups, ['Launch'], { fault: spec.id, lastsMs: spec.for ?? 0 }),
+        `cut the power to ${zone}: kill ${lost.map(({ name }) => shortName(name)).join(", ")} (TerminateInstances without an OS shutdown, not undone) and suspend ` +
+        `Launch of ${groups.map(({ name }) => shortName(name)).join(", ") || "no group"} (undone by ResumeProcesses: then the groups replace them)`,
+      undo: planSuspension(groups, ["Launch"], { fault: spec.id, lastsMs: spec.for ?? 0 }),
       objections: [
         ...(await termination.objections(lost, world)),
-        ...elsewhere.map(({ name, zones }) => `group ${shortName(name)} spans ${zones.join(', ')}: with Launch suspended it would launch in none of them`),
+        ...elsewhere.map(
+          ({ name, zones }) =>
+            `group ${shortName(name)} spans ${zones.join(", ")}: with Launch suspended it would launch in none of them`,
+        ),
         ...marked,
-        ...noRoomToSuspend(groups, ['Launch'], world.environment),
+        ...noRoomToSuspend(groups, ["Launch"], world.environment),
       ],
     };
   },

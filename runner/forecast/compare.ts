@@ -1,7 +1,7 @@
-import type { Cell } from './effect.ts';
-import type { ServiceForecast } from './forecast.ts';
-import type { Forecast } from './report.ts';
-import type { Risk } from './risk.ts';
+import type { Cell } from "./effect.ts";
+import type { ServiceForecast } from "./forecast.ts";
+import type { Forecast } from "./report.ts";
+import type { Risk } from "./risk.ts";
 
 /** One difference between two forecasts, as a sentence without a full stop. */
 export interface Difference {
@@ -23,48 +23,79 @@ export interface Comparison {
 export function compareForecasts(before: Forecast, after: Forecast): Comparison {
   const was = new Map(before.services.map((service) => [service.id, service]));
   const [worse, better]: [Difference[], Difference[]] = [[], []];
-  const note = (service: string, change: number, says: string): void => void (change > 0 ? worse : better).push({ service, says });
+  const note = (service: string, change: number, says: string): void =>
+    void (change > 0 ? worse : better).push({ service, says });
   for (const service of after.services) {
     const old = was.get(service.id);
     if (!old || old.unknown !== undefined || service.unknown !== undefined) continue;
     for (const [what, then, now] of cellsOf(old, service, before, after)) {
       const [was, is] = [stateOf(then), stateOf(now)];
       // Losing different replicas than before is not a regression.
-      if (was === 'unknown' || is === 'unknown' || isBad(was) === isBad(is)) continue;
+      if (was === "unknown" || is === "unknown" || isBad(was) === isBad(is)) continue;
       note(service.name, isBad(is) ? 1 : -1, `with ${what} lost it was ${was}, and is now ${is}`);
     }
     const [fewest, least] = [fewestOf(old), fewestOf(service)];
-    if (fewest !== least) note(service.name, fewest - least, `${thingsText(fewest)} had to fail to take it down; now it takes ${thingsText(least)}`);
+    if (fewest !== least)
+      note(
+        service.name,
+        fewest - least,
+        `${thingsText(fewest)} had to fail to take it down; now it takes ${thingsText(least)}`,
+      );
   }
-  return { before: before.seenAt, worse, better, newRisks: missingIn(before, after.risks), goneRisks: missingIn(after, before.risks) };
+  return {
+    before: before.seenAt,
+    worse,
+    better,
+    newRisks: missingIn(before, after.risks),
+    goneRisks: missingIn(after, before.risks),
+  };
 }
 
 /** The risks that a forecast doesn't have, although it read the parts that would show them. */
 function missingIn({ risks, unread, unasked = [] }: Forecast, others: readonly Risk[]): Risk[] {
   const ids = new Set(risks.map(({ id }) => id));
-  return others.filter(({ id, part }) => !ids.has(id) && (part === undefined || (unread[part] === undefined && !unasked.includes(part))));
+  return others.filter(
+    ({ id, part }) => !ids.has(id) && (part === undefined || (unread[part] === undefined && !unasked.includes(part))),
+  );
 }
 
-type Compared = Pick<Cell, 'state'> & { readonly cutOff?: true };
+type Compared = Pick<Cell, "state"> & { readonly cutOff?: true };
 
-function stateOf({ state, cutOff }: Compared): Cell['state'] | 'cut off' {
-  return cutOff ? 'cut off' : state;
+function stateOf({ state, cutOff }: Compared): Cell["state"] | "cut off" {
+  return cutOff ? "cut off" : state;
 }
 
-const isBad = (state: ReturnType<typeof stateOf>): boolean => state === 'down' || state === 'cut off';
+const isBad = (state: ReturnType<typeof stateOf>): boolean => state === "down" || state === "cut off";
 
-function cellsOf(old: ServiceForecast, now: ServiceForecast, before: Forecast, after: Forecast): [string, Compared, Compared][] {
-  const one: [string, Compared, Compared][] = old.worst && now.worst ? [['its worst machine', old.worst, now.worst]] : [];
-  const control: [string, Compared, Compared][] = old.withoutApi && now.withoutApi ? [['a majority of the control plane', old.withoutApi, now.withoutApi]] : [];
-  const inBoth = (names: readonly string[], oldNames: readonly string[], cells: readonly Cell[], oldCells: readonly Cell[], what = (name: string) => name): [string, Compared, Compared][] =>
+function cellsOf(
+  old: ServiceForecast,
+  now: ServiceForecast,
+  before: Forecast,
+  after: Forecast,
+): [string, Compared, Compared][] {
+  const one: [string, Compared, Compared][] =
+    old.worst && now.worst ? [["its worst machine", old.worst, now.worst]] : [];
+  const control: [string, Compared, Compared][] =
+    old.withoutApi && now.withoutApi ? [["a majority of the control plane", old.withoutApi, now.withoutApi]] : [];
+  const inBoth = (
+    names: readonly string[],
+    oldNames: readonly string[],
+    cells: readonly Cell[],
+    oldCells: readonly Cell[],
+    what = (name: string) => name,
+  ): [string, Compared, Compared][] =>
     names.flatMap((name, index) => {
       const then = oldCells[oldNames.indexOf(name)];
       return then ? [[what(name), then, cells[index]!]] : [];
     });
-  // A service that goes down with one machine also does with one of some role, and has all its pods on one node: report that once.
+  // A service that goes down with one machine also does with one of some role, and has all its pods on one node: report
+  // that once.
   const isTold = one.some(([, then, is]) => isBad(then.state) !== isBad(is.state));
-  const mesh: [string, Compared, Compared][] = old.withoutMesh && now.withoutMesh ? [["the mesh daemon on one node", old.withoutMesh, now.withoutMesh]] : [];
-  const finer = isTold ? [] : [...inBoth(after.roles, before.roles, now.roles, old.roles, (role) => `one machine of role ${role}`), ...mesh];
+  const mesh: [string, Compared, Compared][] =
+    old.withoutMesh && now.withoutMesh ? [["the mesh daemon on one node", old.withoutMesh, now.withoutMesh]] : [];
+  const finer = isTold
+    ? []
+    : [...inBoth(after.roles, before.roles, now.roles, old.roles, (role) => `one machine of role ${role}`), ...mesh];
   return [...one, ...control, ...finer, ...inBoth(after.zones, before.zones, now.zones, old.zones)];
 }
 
@@ -74,5 +105,9 @@ function fewestOf({ smallest }: ServiceForecast): number {
 }
 
 function thingsText(count: number): string {
-  return count > 3 ? 'more than three things' : count === 1 ? 'one thing' : `${['none', '', 'two', 'three'][count]} things`;
+  return count > 3
+    ? "more than three things"
+    : count === 1
+      ? "one thing"
+      : `${["none", "", "two", "three"][count]} things`;
 }

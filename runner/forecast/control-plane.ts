@@ -1,5 +1,5 @@
-import type { Place } from './failure.ts';
-import type { Room } from './room.ts';
+import type { Place } from "./failure.ts";
+import type { Room } from "./room.ts";
 
 /** The nodes that the API server and its etcd run on. */
 export interface ControlPlane {
@@ -12,11 +12,19 @@ export interface ControlPlane {
 }
 
 /** The labels of these nodes. If etcd has its own nodes, those need the majority. */
-const roles = ['node-role.kubernetes.io/etcd', 'node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
+const roles = [
+  "node-role.kubernetes.io/etcd",
+  "node-role.kubernetes.io/control-plane",
+  "node-role.kubernetes.io/master",
+];
 
 /** Undefined if the cluster shows none, as with a managed control plane. */
-export function controlPlaneOf({ nodes }: Pick<Room, 'nodes'>): ControlPlane | undefined {
+export function controlPlaneOf({ nodes }: Pick<Room, "nodes">): ControlPlane | undefined {
   const own = roles.map((role) => nodes.filter(({ node }) => role in node.labels)).find((some) => some.length > 0);
   if (!own) return undefined;
-  return { places: own.filter(({ node }) => node.ready).map(({ place }) => place), needs: Math.floor(own.length / 2) + 1, wants: own.length };
+  return {
+    places: own.filter(({ node }) => node.ready).map(({ place }) => place),
+    needs: Math.floor(own.length / 2) + 1,
+    wants: own.length,
+  };
 }

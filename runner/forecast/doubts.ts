@@ -1,33 +1,42 @@
-import { isLost, placeAsThing, type Place, type Thing } from './failure.ts';
-import { lossOf, type Returns } from './effect.ts';
-import { movedBy, surelyFits, type Room } from './room.ts';
-import type { Service } from './services.ts';
-import type { Snapshot } from './snapshot.ts';
+import { isLost, placeAsThing, type Place, type Thing } from "./failure.ts";
+import { lossOf, type Returns } from "./effect.ts";
+import { movedBy, surelyFits, type Room } from "./room.ts";
+import type { Service } from "./services.ts";
+import type { Snapshot } from "./snapshot.ts";
 
 export interface Doubts {
   /** How a failure may harm a service that loses no replicas itself; undefined if there is no sign of that. */
   about(service: Service, things: readonly Thing[]): string | undefined;
-  /** The places whose loss may harm services that have nothing there. A service that the loss of any place harms is harmed by one of these. */
+  /**
+   * The places whose loss may harm services that have nothing there. A service that the loss of any place harms is
+   * harmed by one of these.
+   */
   suspectsAmong(places: readonly Place[]): Place[];
 }
 
 /** The Service of the cluster's DNS. */
-const nameServer = { namespace: 'kube-system', name: 'kube-dns' } as const;
+const nameServer = { namespace: "kube-system", name: "kube-dns" } as const;
 
 /** The workloads behind the cluster's DNS; empty if unknown. */
-export function nameServersAmong(services: readonly Service[], snapshot: Pick<Snapshot, 'services'>): Service[] {
-  const behind = snapshot.services.find(({ namespace, name }) => namespace === nameServer.namespace && name === nameServer.name);
+export function nameServersAmong(services: readonly Service[], snapshot: Pick<Snapshot, "services">): Service[] {
+  const behind = snapshot.services.find(
+    ({ namespace, name }) => namespace === nameServer.namespace && name === nameServer.name,
+  );
   return services.filter(({ id }) => behind?.workloads.some((ref) => id === `${nameServer.namespace}/${ref}`));
 }
 
 export function doubtsOn(snapshot: Snapshot, services: readonly Service[], room: Room, returns: Returns): Doubts {
   const dns = nameServersAmong(services, snapshot);
   const mayEvict = evictions(snapshot, room, returns);
-  const takesNames = (things: readonly Thing[]): boolean => dns.length > 0 && dns.every((one) => lossOf(one, things).state === 'down');
-  const about: Doubts['about'] = (service, things) => {
+  const takesNames = (things: readonly Thing[]): boolean =>
+    dns.length > 0 && dns.every((one) => lossOf(one, things).state === "down");
+  const about: Doubts["about"] = (service, things) => {
     if (!service.pod) return undefined;
-    if (!dns.includes(service) && takesNames(things)) return 'names do not resolve in the meantime: the cluster DNS is down';
-    return snapshot.needs[service.pod.needs]!.priority < mayEvict(things) ? 'pods with a higher priority may preempt it' : undefined;
+    if (!dns.includes(service) && takesNames(things))
+      return "names do not resolve in the meantime: the cluster DNS is down";
+    return snapshot.needs[service.pod.needs]!.priority < mayEvict(things)
+      ? "pods with a higher priority may preempt it"
+      : undefined;
   };
   return {
     about,
@@ -48,7 +57,16 @@ function evictions(snapshot: Snapshot, room: Room, returns: Returns): (things: r
   const priorities = new Set(snapshot.needs.map(({ priority }) => priority));
   const least = Math.min(...priorities);
   const known = new Map<string, number>();
-  const byNode = priorities.size < 2 ? undefined : Map.groupBy(snapshot.pods.filter(({ workload, needs }) => workload !== undefined && !workload.startsWith('daemonset/') && snapshot.needs[needs]!.priority > least), ({ node }) => node);
+  const byNode =
+    priorities.size < 2
+      ? undefined
+      : Map.groupBy(
+          snapshot.pods.filter(
+            ({ workload, needs }) =>
+              workload !== undefined && !workload.startsWith("daemonset/") && snapshot.needs[needs]!.priority > least,
+          ),
+          ({ node }) => node,
+        );
   return (things) => {
     if (!byNode) return -Infinity;
     const key = things.map(({ kind, name }) => `${kind} ${name}`).join();

@@ -1,21 +1,21 @@
-import { controlPlaneOf } from './control-plane.ts';
-import { isLost, type Place, type Thing } from './failure.ts';
-import { candidatesFor, movedBy, surelyFits, type Candidate, type Room } from './room.ts';
-import { unreadOf, type Service } from './services.ts';
-import type { PodNeeds, SeenGroup, SeenPod, Snapshot } from './snapshot.ts';
+import { controlPlaneOf } from "./control-plane.ts";
+import { isLost, type Place, type Thing } from "./failure.ts";
+import { candidatesFor, movedBy, surelyFits, type Candidate, type Room } from "./room.ts";
+import { unreadOf, type Service } from "./services.ts";
+import type { PodNeeds, SeenGroup, SeenPod, Snapshot } from "./snapshot.ts";
 
 /** How a service that is down comes back. */
 export type Back =
   /** It moves to the remaining nodes. */
-  | 'elsewhere'
+  | "elsewhere"
   /** Its machines are replaced by their groups. */
-  | 'replaced'
+  | "replaced"
   /** Not until what failed is back. */
-  | 'stays'
-  | 'unknown';
+  | "stays"
+  | "unknown";
 
 export interface Effect {
-  readonly state: 'fine' | 'weaker' | 'down' | 'unknown';
+  readonly state: "fine" | "weaker" | "down" | "unknown";
   /** How many of its replicas keep working; the minimum if that is uncertain. */
   readonly left: number;
   /** Only set if it is down. */
@@ -32,12 +32,16 @@ export interface Cell extends Effect {
 }
 
 /** What a service loses immediately when these fail together, before anything is replaced. */
-export function lossOf({ replicas, besides, needs, unknown }: Pick<Service, 'replicas' | 'besides' | 'needs' | 'unknown'>, things: readonly Thing[]): Effect {
-  if (unknown !== undefined) return { state: 'unknown', left: 0, why: unknown };
+export function lossOf(
+  { replicas, besides, needs, unknown }: Pick<Service, "replicas" | "besides" | "needs" | "unknown">,
+  things: readonly Thing[],
+): Effect {
+  if (unknown !== undefined) return { state: "unknown", left: 0, why: unknown };
   const own = lossAmong(replicas, needs, things);
   if (!besides) return own;
   const all = [own, ...besides.map((places) => lossAmong(places, needs, things))];
-  const worst = (['down', 'unknown', 'weaker'] as const).flatMap((state) => all.find((one) => one.state === state) ?? [])[0] ?? own;
+  const worst =
+    (["down", "unknown", "weaker"] as const).flatMap((state) => all.find((one) => one.state === state) ?? [])[0] ?? own;
   return { ...worst, left: Math.min(...all.map(({ left }) => left)) };
 }
 
@@ -50,23 +54,26 @@ function lossAmong(replicas: readonly Place[], needs: number, things: readonly T
   }
   const most = replicas.length - lost;
   const left = most - doubtful;
-  if (most < needs) return { state: 'down', left };
-  if (doubtful > 0) return { state: 'unknown', left, why: 'the zones of some of its machines are not known' };
-  return { state: lost === 0 ? 'fine' : 'weaker', left };
+  if (most < needs) return { state: "down", left };
+  if (doubtful > 0) return { state: "unknown", left, why: "the zones of some of its machines are not known" };
+  return { state: lost === 0 ? "fine" : "weaker", left };
 }
 
 /** Predicts how a service comes back after its machines fail. */
 export interface Returns {
   /** The nodes that could take one more pod like this now. */
   candidates(pod: SeenPod): readonly Candidate[];
-  of(service: Service, things: readonly Thing[]): { readonly back: Back; readonly afterMs?: number; readonly why?: string };
+  of(
+    service: Service,
+    things: readonly Thing[],
+  ): { readonly back: Back; readonly afterMs?: number; readonly why?: string };
 }
 
 export function returnsOn(snapshot: Snapshot, room: Room): Returns {
   const volumes = new Map(snapshot.volumes.map((volume) => [`${volume.namespace}/${volume.claim}`, volume]));
   const groups = new Map(snapshot.groups.map((group) => [group.name, group]));
   const known = new Map<string, readonly Candidate[]>();
-  const candidates: Returns['candidates'] = (pod) => {
+  const candidates: Returns["candidates"] = (pod) => {
     // Pods of one workload without their own volumes all have the same needs.
     const key = [pod.needs, ...(pod.claims ?? []).map((claim) => `${pod.namespace}/${claim}`)].join();
     const found = known.get(key) ?? candidatesFor(pod, room, volumes);
@@ -74,20 +81,27 @@ export function returnsOn(snapshot: Snapshot, room: Room): Returns {
     return found;
   };
   const control = controlPlaneOf(room);
-  const backOf: Returns['of'] = (service, things) => {
+  const backOf: Returns["of"] = (service, things) => {
     const { pod } = service;
-    if (pod && pod.workload === undefined) return { back: 'stays', why: 'nothing recreates this pod' };
+    if (pod && pod.workload === undefined) return { back: "stays", why: "nothing recreates this pod" };
     const left = pod ? candidates(pod).filter(({ place }) => isLost(place, things) === false) : [];
     if (!pod || left.length === 0) return withNewMachines(service, things, groups, snapshot);
-    if (control && lossAmong(control.places, control.needs, things).state === 'down') return { back: 'unknown', why: 'the control plane would lose its majority, and may not start new pods' };
+    if (control && lossAmong(control.places, control.needs, things).state === "down")
+      return { back: "unknown", why: "the control plane would lose its majority, and may not start new pods" };
     const doubt = doubtAbout(pod, snapshot);
-    if (doubt !== undefined) return { back: 'unknown', why: doubt };
+    if (doubt !== undefined) return { back: "unknown", why: doubt };
     const needs = snapshot.needs[pod.needs]!;
     const staysMs = staysOnLostNodeMs(needs);
-    if (staysMs === Infinity) return { back: 'unknown', why: 'it tolerates an unreachable node indefinitely, so no new pod is created until that node is removed from the cluster' };
-    return surelyFits(left, needs, movedBy(things, room)) ? { back: 'elsewhere', afterMs: noticedAfterMs + staysMs } : { back: 'unknown', why: 'other pods may use up the remaining capacity' };
+    if (staysMs === Infinity)
+      return {
+        back: "unknown",
+        why: "it tolerates an unreachable node indefinitely, so no new pod is created until that node is removed from the cluster",
+      };
+    return surelyFits(left, needs, movedBy(things, room))
+      ? { back: "elsewhere", afterMs: noticedAfterMs + staysMs }
+      : { back: "unknown", why: "other pods may use up the remaining capacity" };
   };
-  const isLostWith = ({ node = '' }: SeenPod, things: readonly Thing[]): boolean => {
+  const isLostWith = ({ node = "" }: SeenPod, things: readonly Thing[]): boolean => {
     const place = room.byName.get(node)?.place;
     return !place || isLost(place, things) !== false;
   };
@@ -95,29 +109,37 @@ export function returnsOn(snapshot: Snapshot, room: Room): Returns {
     candidates,
     of(service, things) {
       const lost = (service.members ?? []).filter((pod) => isLostWith(pod, things));
-      const answers = lost.length > 0 ? lost.map((pod) => backOf({ ...service, pod }, things)) : [backOf(service, things)];
-      const answer = answers.find(({ back }) => back !== 'stays') ?? answers[0]!;
+      const answers =
+        lost.length > 0 ? lost.map((pod) => backOf({ ...service, pod }, things)) : [backOf(service, things)];
+      const answer = answers.find(({ back }) => back !== "stays") ?? answers[0]!;
       const doubt = doubtAfterReturn[service.kind];
       // New pods are registered by whatever registered the old ones.
-      const isSure = doubt === undefined || answer.back === 'stays' || answer.back === 'unknown' || (service.kind === 'targets' && answer.back === 'elsewhere');
-      return isSure ? answer : { back: 'unknown', why: doubt };
+      const isSure =
+        doubt === undefined ||
+        answer.back === "stays" ||
+        answer.back === "unknown" ||
+        (service.kind === "targets" && answer.back === "elsewhere");
+      return isSure ? answer : { back: "unknown", why: doubt };
     },
   };
 }
 
 /** What else has to happen once the lost machines or pods are replaced. */
-const doubtAfterReturn: Readonly<Partial<Record<Service['kind'], string>>> = {
-  targets: 'a new machine has to be registered as a target first',
-  topic: 'a new broker has to replicate the data of the lost one first',
+const doubtAfterReturn: Readonly<Partial<Record<Service["kind"], string>>> = {
+  targets: "a new machine has to be registered as a target first",
+  topic: "a new broker has to replicate the data of the lost one first",
 };
 
 /** With default settings, a node counts as lost 40 s after its last heartbeat, or 50 s in newer versions. */
 const noticedAfterMs = 45_000;
-const unreachable = 'node.kubernetes.io/unreachable';
+const unreachable = "node.kubernetes.io/unreachable";
 
 /** How long a pod stays on an unreachable node before it is replaced. */
 function staysOnLostNodeMs({ tolerations }: PodNeeds): number {
-  const own = tolerations.filter(({ key, operator, effect }) => (key === unreachable || (!key && operator === 'Exists')) && (!effect || effect === 'NoExecute'));
+  const own = tolerations.filter(
+    ({ key, operator, effect }) =>
+      (key === unreachable || (!key && operator === "Exists")) && (!effect || effect === "NoExecute"),
+  );
   return own.length === 0 ? 0 : 1_000 * Math.min(...own.map(({ seconds = Infinity }) => seconds));
 }
 
@@ -125,40 +147,48 @@ function staysOnLostNodeMs({ tolerations }: PodNeeds): number {
 function doubtAbout(pod: SeenPod, snapshot: Snapshot): string | undefined {
   const unclear = snapshot.needs[pod.needs]!.unclear;
   if (unclear !== undefined) return `its ${unclear} may keep it off the remaining nodes`;
-  if (pod.workload?.startsWith('statefulset/')) return 'a StatefulSet creates no new pod until the lost node is removed from the cluster';
-  if (pod.claims !== undefined && snapshot.unread.volumes !== undefined) return unreadOf(snapshot, 'volumes');
-  return snapshot.namespaces === undefined ? undefined : 'pods in other namespaces were not read, and they need capacity too';
+  if (pod.workload?.startsWith("statefulset/"))
+    return "a StatefulSet creates no new pod until the lost node is removed from the cluster";
+  if (pod.claims !== undefined && snapshot.unread.volumes !== undefined) return unreadOf(snapshot, "volumes");
+  return snapshot.namespaces === undefined
+    ? undefined
+    : "pods in other namespaces were not read, and they need capacity too";
 }
 
 /** No remaining node can run it: it needs the machines back, or replacements. */
-function withNewMachines({ replicas, needs, kind }: Service, things: readonly Thing[], groups: ReadonlyMap<string, SeenGroup>, snapshot: Snapshot): ReturnType<Returns['of']> {
-  const unread = unreadOf(snapshot, 'groups', 'templates');
-  if (unread !== undefined) return { back: 'unknown', why: unread };
-  if (groups.size === 0) return { back: 'unknown', why: 'it is not known whether anything replaces its machines' };
-  const lostZones = things.flatMap((thing) => (thing.kind === 'zone' ? [thing.name] : []));
+function withNewMachines(
+  { replicas, needs, kind }: Service,
+  things: readonly Thing[],
+  groups: ReadonlyMap<string, SeenGroup>,
+  snapshot: Snapshot,
+): ReturnType<Returns["of"]> {
+  const unread = unreadOf(snapshot, "groups", "templates");
+  if (unread !== undefined) return { back: "unknown", why: unread };
+  if (groups.size === 0) return { back: "unknown", why: "it is not known whether anything replaces its machines" };
+  const lostZones = things.flatMap((thing) => (thing.kind === "zone" ? [thing.name] : []));
   let [there, elsewhere] = [0, 0];
   let why: string | undefined;
   for (const place of replicas) {
-    const group = groups.get(place.group ?? '');
+    const group = groups.get(place.group ?? "");
     const blocked = group && whyNoLaunch(group);
     why ??= blocked;
     if (isLost(place, things) === false) there += 1;
     else if (!group || blocked !== undefined) continue;
-    else if (!lostZones.includes(place.zone ?? '')) there += 1;
+    else if (!lostZones.includes(place.zone ?? "")) there += 1;
     // A member's data is tied to its zone.
-    else if (kind !== 'etcd' && group.zones.some((zone) => !lostZones.includes(zone))) elsewhere += 1;
+    else if (kind !== "etcd" && group.zones.some((zone) => !lostZones.includes(zone))) elsewhere += 1;
   }
-  if (there >= needs) return { back: 'replaced' };
-  if (there + elsewhere >= needs) return { back: 'unknown', why: 'its group may launch machines in other zones' };
-  return { back: 'stays', ...(why === undefined ? {} : { why }) };
+  if (there >= needs) return { back: "replaced" };
+  if (there + elsewhere >= needs) return { back: "unknown", why: "its group may launch machines in other zones" };
+  return { back: "stays", ...(why === undefined ? {} : { why }) };
 }
 
 /** The processes without which a group doesn't replace a machine that has failed. */
-const replacing = ['Launch', 'Terminate', 'HealthCheck', 'ReplaceUnhealthy'];
+const replacing = ["Launch", "Terminate", "HealthCheck", "ReplaceUnhealthy"];
 
 /** Why a group would not replace a machine; undefined when it would. */
 export function whyNoLaunch({ name, suspended, lostTemplate }: SeenGroup): string | undefined {
   const paused = suspended.filter((process) => replacing.includes(process));
-  if (paused.length > 0) return `group ${name} has ${paused.join(', ')} suspended`;
+  if (paused.length > 0) return `group ${name} has ${paused.join(", ")} suspended`;
   return lostTemplate === undefined ? undefined : `the launch template ${lostTemplate} of group ${name} is gone`;
 }

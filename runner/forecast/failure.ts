@@ -1,6 +1,6 @@
 /** Where something runs: a Kubernetes node or another machine. It fails as a whole. */
 export interface Place {
-  readonly kind: 'node' | 'machine';
+  readonly kind: "node" | "machine";
   readonly name: string;
   /** Undefined if unknown; `''` if the platform has no zones. */
   readonly zone: string | undefined;
@@ -12,7 +12,7 @@ export interface Place {
 
 /** One thing that may fail, with everything in it. */
 export interface Thing {
-  readonly kind: 'zone' | Place['kind'];
+  readonly kind: "zone" | Place["kind"];
   readonly name: string;
 }
 
@@ -20,7 +20,7 @@ export interface Thing {
 export function isLost(place: Place, things: readonly Thing[]): boolean | undefined {
   let isKnown = true;
   for (const { kind, name } of things) {
-    if (kind !== 'zone') {
+    if (kind !== "zone") {
       if (name === place.name) return true;
     } else if (place.zone === undefined) isKnown = false;
     else if (name === place.zone) return true;
@@ -28,8 +28,8 @@ export function isLost(place: Place, things: readonly Thing[]): boolean | undefi
   return isKnown ? false : undefined;
 }
 
-export function zoneOf({ zone = '' }: Pick<Place, 'zone'>): Thing[] {
-  return zone === '' ? [] : [{ kind: 'zone', name: zone }];
+export function zoneOf({ zone = "" }: Pick<Place, "zone">): Thing[] {
+  return zone === "" ? [] : [{ kind: "zone", name: zone }];
 }
 
 export function placeAsThing({ kind, name }: Place): Thing {

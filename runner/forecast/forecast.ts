@@ -1,15 +1,15 @@
-import { controlPlaneOf, type ControlPlane } from './control-plane.ts';
-import { doubtsOn, nameServersAmong, type Doubts } from './doubts.ts';
-import { lossOf, returnsOn, type Back, type Cell, type Effect, type Returns } from './effect.ts';
-import { isLost, placeAsThing, type Place, type Thing } from './failure.ts';
-import { lossWithoutMesh, meshOf, type Mesh, type WithoutMesh } from './mesh.ts';
-import { placesOf, type Places } from './places.ts';
-import { lossesByRole, type RoleCells } from './roles.ts';
-import { roomOf, type Room } from './room.ts';
-import { servicesOf, type Service } from './services.ts';
-import { smallestOfAny } from './smallest.ts';
-import type { Snapshot } from './snapshot.ts';
-import { lossWithoutApi, type WithoutApi } from './without-api.ts';
+import { controlPlaneOf, type ControlPlane } from "./control-plane.ts";
+import { doubtsOn, nameServersAmong, type Doubts } from "./doubts.ts";
+import { lossOf, returnsOn, type Back, type Cell, type Effect, type Returns } from "./effect.ts";
+import { isLost, placeAsThing, type Place, type Thing } from "./failure.ts";
+import { lossWithoutMesh, meshOf, type Mesh, type WithoutMesh } from "./mesh.ts";
+import { placesOf, type Places } from "./places.ts";
+import { lossesByRole, type RoleCells } from "./roles.ts";
+import { roomOf, type Room } from "./room.ts";
+import { servicesOf, type Service } from "./services.ts";
+import { smallestOfAny } from "./smallest.ts";
+import type { Snapshot } from "./snapshot.ts";
+import { lossWithoutApi, type WithoutApi } from "./without-api.ts";
 
 /** A failure that takes a service down, and how it comes back. */
 export interface Downfall {
@@ -22,7 +22,7 @@ export interface Downfall {
 export interface ServiceForecast {
   readonly id: string;
   readonly name: string;
-  readonly kind: Service['kind'];
+  readonly kind: Service["kind"];
   readonly wants: number;
   readonly needs: number;
   /** How many replicas are working now. */
@@ -68,51 +68,89 @@ export function outlookOf(snapshot: Snapshot): Outlook {
   const room = roomOf(snapshot, places.byKey);
   const returns = returnsOn(snapshot, room);
   const doubts = doubtsOn(snapshot, services, room, returns);
-  const effectOn: Outlook['effectOn'] = (service, things) => effectOf(service, things, returns, doubts);
+  const effectOn: Outlook["effectOn"] = (service, things) => effectOf(service, things, returns, doubts);
   const control = controlPlaneOf(room);
   const mesh = meshOf(snapshot);
   const withoutApi = control && lossWithoutApi(control, nameServersAmong(services, snapshot), returns);
   const withoutMesh = mesh && lossWithoutMesh(mesh, snapshot);
-  const byRole = lossesByRole(places, services, doubts, worstAmong, (service, things) => ({ things, ...effectOn(service, things) }));
+  const byRole = lossesByRole(places, services, doubts, worstAmong, (service, things) => ({
+    things,
+    ...effectOn(service, things),
+  }));
   const forecasts = services.map((service): ServiceForecast => ({
     ...forecastOf(service, places, returns, effectOn, byRole),
-    ...(withoutMesh ? { withoutMesh: withoutMesh(service) } : {}), ...(withoutApi ? { withoutApi: withoutApi(service) } : {}),
+    ...(withoutMesh ? { withoutMesh: withoutMesh(service) } : {}),
+    ...(withoutApi ? { withoutApi: withoutApi(service) } : {}),
   }));
   return { places, services, room, control, mesh, effectOn, forecasts };
 }
 
 function effectOf(service: Service, things: readonly Thing[], returns: Returns, doubts: Doubts): Effect {
   const loss = lossOf(service, things);
-  if (loss.state === 'down') return { ...loss, ...returns.of(service, things) };
-  const alone = loss.state === 'weaker' ? zonesLeftAlone(service, things) : [];
-  if (alone.length > 0) return { ...loss, why: `nothing answers in ${alone.join(', ')} until DNS drops that zone: its load balancer does not send across zones` };
-  const why = loss.state === 'unknown' ? undefined : doubts.about(service, things);
-  return why === undefined ? loss : { ...loss, state: 'unknown', why };
+  if (loss.state === "down") return { ...loss, ...returns.of(service, things) };
+  const alone = loss.state === "weaker" ? zonesLeftAlone(service, things) : [];
+  if (alone.length > 0)
+    return {
+      ...loss,
+      why: `nothing answers in ${alone.join(", ")} until DNS drops that zone: its load balancer does not send across zones`,
+    };
+  const why = loss.state === "unknown" ? undefined : doubts.about(service, things);
+  return why === undefined ? loss : { ...loss, state: "unknown", why };
 }
 
 /** The surviving zones that have lost all their targets. */
 function zonesLeftAlone({ apart = [], replicas }: Service, things: readonly Thing[]): string[] {
   return apart.filter((zone) => {
     const own = replicas.filter((place) => place.zone === zone);
-    return own.length > 0 && !things.some(({ name }) => name === zone) && own.every((place) => isLost(place, things) === true);
+    return (
+      own.length > 0 &&
+      !things.some(({ name }) => name === zone) &&
+      own.every((place) => isLost(place, things) === true)
+    );
   });
 }
 
-function forecastOf(service: Service, places: Places, returns: Returns, effectOn: Outlook['effectOn'], byRole: RoleCells): ServiceForecast {
+function forecastOf(
+  service: Service,
+  places: Places,
+  returns: Returns,
+  effectOn: Outlook["effectOn"],
+  byRole: RoleCells,
+): ServiceForecast {
   const { id, name, kind, wants, needs, replicas, besides, vague, unknown } = service;
   const cellFor = (things: readonly Thing[]): Cell => ({ things, ...effectOn(service, things) });
   const worst = worstAmong(service);
   const worstCell = worst && cellFor([placeAsThing(worst)]);
-  const incomplete = [replicas, ...(besides ?? [])].some((some) => some.some(({ zone }) => zone === undefined)) ? 'the zones of some of its machines are not known' : vague;
+  const incomplete = [replicas, ...(besides ?? [])].some((some) => some.some(({ zone }) => zone === undefined))
+    ? "the zones of some of its machines are not known"
+    : vague;
   return {
-    id, name, kind, wants, needs, works: replicas.length,
+    id,
+    name,
+    kind,
+    wants,
+    needs,
+    works: replicas.length,
     at: replicas.map((place) => place.name),
     ...(besides ? { besides: besides.map((copies) => copies.map((place) => place.name)) } : {}),
     ...(unknown === undefined ? {} : { unknown }),
-    zones: places.zones.map((zone) => cellFor([{ kind: 'zone', name: zone }])),
-    ...(worstCell ? { worst: vague === undefined || worstCell.state === 'down' ? worstCell : { ...worstCell, state: 'unknown', why: vague } } : {}),
+    zones: places.zones.map((zone) => cellFor([{ kind: "zone", name: zone }])),
+    ...(worstCell
+      ? {
+          worst:
+            vague === undefined || worstCell.state === "down"
+              ? worstCell
+              : { ...worstCell, state: "unknown", why: vague },
+        }
+      : {}),
     roles: byRole(service),
-    smallest: unknown === undefined ? smallestOfAny([replicas, ...(besides ?? [])], needs).map((things) => ({ things, ...returns.of(service, things) })) : [],
+    smallest:
+      unknown === undefined
+        ? smallestOfAny([replicas, ...(besides ?? [])], needs).map((things) => ({
+            things,
+            ...returns.of(service, things),
+          }))
+        : [],
     ...(incomplete === undefined ? {} : { incomplete }),
   };
 }
@@ -120,15 +158,17 @@ function forecastOf(service: Service, places: Places, returns: Returns, effectOn
 /** The place, among these or all, whose loss takes down most of a service; undefined if it has nothing there. */
 function worstAmong(service: Service, among?: ReadonlySet<Place>): Place | undefined {
   const { replicas, besides } = service;
-  const own = (places: readonly Place[]): readonly Place[] => (among ? places.filter((place) => among.has(place)) : places);
+  const own = (places: readonly Place[]): readonly Place[] =>
+    among ? places.filter((place) => among.has(place)) : places;
   return besides ? worstOfAll(own([replicas, ...besides].flat()), service) : worstPlace(own(replicas));
 }
 
 /** Among the places with a replica of any partition, the one whose loss leaves the fewest. */
 function worstOfAll(places: readonly Place[], service: Service): Place | undefined {
   const losses = [...new Set(places)].map((place) => ({ place, ...lossOf(service, [placeAsThing(place)]) }));
-  const isDown = ({ state }: Pick<Effect, 'state'>): number => (state === 'down' ? 0 : 1);
-  return losses.sort((a, b) => isDown(a) - isDown(b) || a.left - b.left || (a.place.name < b.place.name ? -1 : 1))[0]?.place;
+  const isDown = ({ state }: Pick<Effect, "state">): number => (state === "down" ? 0 : 1);
+  return losses.sort((a, b) => isDown(a) - isDown(b) || a.left - b.left || (a.place.name < b.place.name ? -1 : 1))[0]
+    ?.place;
 }
 
 /** The place with the most replicas; ties are broken by name. */

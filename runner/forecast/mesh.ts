@@ -1,8 +1,8 @@
-import { lossOf, type Effect } from './effect.ts';
-import type { Service } from './services.ts';
-import type { Snapshot } from './snapshot.ts';
+import { lossOf, type Effect } from "./effect.ts";
+import type { Service } from "./services.ts";
+import type { Snapshot } from "./snapshot.ts";
 
-type SeenWorkload = Snapshot['workloads'][number];
+type SeenWorkload = Snapshot["workloads"][number];
 
 /** The port that linkerd listens on at each node, and that `via: node-local` uses. */
 export const usualProxyPort = 4140;
@@ -26,34 +26,55 @@ export interface WithoutMesh extends Effect {
 }
 
 const keyOf = ({ namespace }: { readonly namespace: string }, ref: string | undefined): string => `${namespace}/${ref}`;
-const isDaemon = ({ ref }: SeenWorkload): boolean => ref.startsWith('daemonset/');
+const isDaemon = ({ ref }: SeenWorkload): boolean => ref.startsWith("daemonset/");
 
 /** Undefined if no pods are seen to send through a daemon on their node. */
-export function meshOf({ workloads, pods, nodes }: Pick<Snapshot, 'workloads' | 'pods' | 'nodes'>): Mesh | undefined {
-  const senders = Map.groupBy(workloads.filter((one) => !isDaemon(one) && one.wants > 0), ({ proxyPort }) => proxyPort);
+export function meshOf({ workloads, pods, nodes }: Pick<Snapshot, "workloads" | "pods" | "nodes">): Mesh | undefined {
+  const senders = Map.groupBy(
+    workloads.filter((one) => !isDaemon(one) && one.wants > 0),
+    ({ proxyPort }) => proxyPort,
+  );
   const mayAsk = workloads.some((one) => !isDaemon(one) && one.asksItsNode);
-  const found = workloads.flatMap(({ namespace, ref, hostPorts = [] }) => hostPorts.map((port) => ({ namespace, daemon: ref, port, users: senders.get(port)?.length ?? 0 })))
-    .filter(({ port, users }) => users > 0 || (port === usualProxyPort && mayAsk)).sort((a, b) => b.users - a.users)[0];
+  const found = workloads
+    .flatMap(({ namespace, ref, hostPorts = [] }) =>
+      hostPorts.map((port) => ({ namespace, daemon: ref, port, users: senders.get(port)?.length ?? 0 })),
+    )
+    .filter(({ port, users }) => users > 0 || (port === usualProxyPort && mayAsk))
+    .sort((a, b) => b.users - a.users)[0];
   if (!found) return undefined;
   const { namespace, daemon, port } = found;
-  const ready = Map.groupBy(pods.filter((pod) => pod.ready), (pod) => keyOf(pod, pod.workload));
+  const ready = Map.groupBy(
+    pods.filter((pod) => pod.ready),
+    (pod) => keyOf(pod, pod.workload),
+  );
   const nodesOf = (key: string): (string | undefined)[] => (ready.get(key) ?? []).map(({ node }) => node);
   const works = new Set(nodesOf(keyOf({ namespace }, daemon)));
   const needed = new Set((senders.get(port) ?? []).flatMap((one) => nodesOf(keyOf(one, one.ref))));
-  return { namespace, daemon, port, missingOn: nodes.flatMap(({ name }) => (needed.has(name) && !works.has(name) ? [name] : [])) };
+  return {
+    namespace,
+    daemon,
+    port,
+    missingOn: nodes.flatMap(({ name }) => (needed.has(name) && !works.has(name) ? [name] : [])),
+  };
 }
 
 /** Predicts what each service loses when the daemon on one node is gone. */
-export function lossWithoutMesh(mesh: Mesh, { workloads }: Pick<Snapshot, 'workloads'>): (service: Service) => WithoutMesh {
+export function lossWithoutMesh(
+  mesh: Mesh,
+  { workloads }: Pick<Snapshot, "workloads">,
+): (service: Service) => WithoutMesh {
   const byKey = new Map(workloads.map((one) => [keyOf(one, one.ref), one]));
   const bringsIn = byKey.get(keyOf(mesh, mesh.daemon))?.bringsIn === true;
   const isTold = workloads.some(({ proxyPort }) => proxyPort === mesh.port);
   const missing = new Set(mesh.missingOn);
-  const name = mesh.daemon.slice(mesh.daemon.indexOf('/') + 1);
+  const name = mesh.daemon.slice(mesh.daemon.indexOf("/") + 1);
 
   /** Whether a service sends through it, or why that is unknown. */
   const sends = ({ pod, kind, replicas }: Service): boolean | string => {
-    if (!pod) return kind === 'etcd' || replicas.every((place) => place.kind === 'machine') ? false : `it is not known whether it needs ${name}`;
+    if (!pod)
+      return kind === "etcd" || replicas.every((place) => place.kind === "machine")
+        ? false
+        : `it is not known whether it needs ${name}`;
     const workload = byKey.get(keyOf(pod, pod.workload));
     if (!workload) return `it is not known whether it sends through ${name}`;
     if (workload.proxyPort === mesh.port) return true;
@@ -66,17 +87,24 @@ export function lossWithoutMesh(mesh: Mesh, { workloads }: Pick<Snapshot, 'workl
   return (service) => {
     const { replicas, needs } = service;
     const now = lossOf(service, []);
-    if (now.state !== 'fine') return now;
+    if (now.state !== "fine") return now;
     const answer = sends(service);
-    if (typeof answer === 'string') return { state: 'unknown', left: 0, why: answer };
+    if (typeof answer === "string") return { state: "unknown", left: 0, why: answer };
     if (!answer) return now;
     const counts = new Map<string, number>();
-    for (const place of replicas) if (!missing.has(place.name)) counts.set(place.name, (counts.get(place.name) ?? 0) + 1);
+    for (const place of replicas)
+      if (!missing.has(place.name)) counts.set(place.name, (counts.get(place.name) ?? 0) + 1);
     const [worst] = [...counts].sort(([a, many], [b, few]) => few - many || (a < b ? -1 : 1));
     const left = [...counts.values()].reduce((sum, count) => sum + count, 0) - (worst?.[1] ?? 0);
     const on = worst ? { on: worst[0] } : {};
-    if (service.vague !== undefined) return { state: 'unknown', left: 0, ...on, why: service.vague };
-    if (left >= needs) return { state: 'weaker', left, ...on };
-    return { state: 'unknown', left, ...on, cutOff: true, why: 'none of its pods could reach other services; it is not known whether it works without them' };
+    if (service.vague !== undefined) return { state: "unknown", left: 0, ...on, why: service.vague };
+    if (left >= needs) return { state: "weaker", left, ...on };
+    return {
+      state: "unknown",
+      left,
+      ...on,
+      cutOff: true,
+      why: "none of its pods could reach other services; it is not known whether it works without them",
+    };
   };
 }

@@ -1,5 +1,5 @@
-import type { Place } from './failure.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { Place } from "./failure.ts";
+import type { Snapshot } from "./snapshot.ts";
 
 /** All places of a platform: nodes, and machines that aren't nodes. */
 export interface Places {
@@ -13,36 +13,59 @@ export interface Places {
 }
 
 export function placesOf({ nodes, machines, etcd, targetGroups = [], brokers = [], unread }: Snapshot): Places {
-  const told = [...nodes, ...machines].flatMap(({ zone }) => (zone === '' ? [] : [zone]));
+  const told = [...nodes, ...machines].flatMap(({ zone }) => (zone === "" ? [] : [zone]));
   const zones = [...new Set(told)].sort();
   // If other places have zones, one that reports none is in an unknown zone.
-  const none = zones.length === 0 && unread.machines === undefined && unread.nodes === undefined ? '' : undefined;
+  const none = zones.length === 0 && unread.machines === undefined && unread.nodes === undefined ? "" : undefined;
   const byKey = new Map<string, Place>();
   // The machines of a group may all share its name.
   const called = Map.groupBy([...nodes.map(({ name }) => name), ...machines.map(({ name }) => name)], (name) => name);
-  const add = (kind: Place['kind'], name: string, zone: string, { group, roles }: { readonly group?: string | undefined; readonly roles?: readonly string[] | undefined } = {}): Place =>
-    ({ kind, name, zone: zone === '' ? none : zone, ...(group === undefined ? {} : { group }), ...(roles === undefined ? {} : { roles }) });
+  const add = (
+    kind: Place["kind"],
+    name: string,
+    zone: string,
+    { group, roles }: { readonly group?: string | undefined; readonly roles?: readonly string[] | undefined } = {},
+  ): Place => ({
+    kind,
+    name,
+    zone: zone === "" ? none : zone,
+    ...(group === undefined ? {} : { group }),
+    ...(roles === undefined ? {} : { roles }),
+  });
   const machineOf = new Map(machines.map((machine) => [machine.id, machine]));
   for (const { name, zone, machine } of nodes) {
-    const under = machineOf.get(machine ?? '');
+    const under = machineOf.get(machine ?? "");
     // A node that matches no known machine has no roles.
-    const place = add('node', name, zone || (under?.zone ?? ''), under ?? (machine === undefined && unread.machines === undefined ? { roles: [] } : {}));
+    const place = add(
+      "node",
+      name,
+      zone || (under?.zone ?? ""),
+      under ?? (machine === undefined && unread.machines === undefined ? { roles: [] } : {}),
+    );
     byKey.set(name, place);
     if (machine !== undefined) byKey.set(machine, place);
   }
   for (const machine of machines) {
     const { id, name, zone } = machine;
-    if (!byKey.has(id)) byKey.set(id, add('machine', called.get(name)!.length > 1 ? `${name} (${id})` : name, zone, machine));
+    if (!byKey.has(id))
+      byKey.set(id, add("machine", called.get(name)!.length > 1 ? `${name} (${id})` : name, zone, machine));
   }
   // Hosts that only etcd reports.
-  for (const { on } of etcd?.members ?? []) if (!byKey.has(on)) byKey.set(on, add('machine', on, ''));
+  for (const { on } of etcd?.members ?? []) if (!byKey.has(on)) byKey.set(on, add("machine", on, ""));
   // And those that only load balancers or brokers report. A broker's rack may not be a real zone.
-  for (const { id, on = id, zone = '' } of targetGroups.flatMap(({ targets = [] }) => targets)) if (!byKey.has(on)) byKey.set(on, add('machine', on, zone));
-  for (const { name, on = name, zone = '' } of brokers) if (!byKey.has(on)) byKey.set(on, add('machine', on, zones.includes(zone) ? zone : ''));
-  return { all: [...new Set(byKey.values())], byKey, zones, roles: [...new Set(machines.flatMap((machine) => machine.roles))].sort() };
+  for (const { id, on = id, zone = "" } of targetGroups.flatMap(({ targets = [] }) => targets))
+    if (!byKey.has(on)) byKey.set(on, add("machine", on, zone));
+  for (const { name, on = name, zone = "" } of brokers)
+    if (!byKey.has(on)) byKey.set(on, add("machine", on, zones.includes(zone) ? zone : ""));
+  return {
+    all: [...new Set(byKey.values())],
+    byKey,
+    zones,
+    roles: [...new Set(machines.flatMap((machine) => machine.roles))].sort(),
+  };
 }
 
 /** A placeholder for a place that was not read. */
 export function unknownPlace(name: string): Place {
-  return { kind: 'node', name, zone: undefined };
+  return { kind: "node", name, zone: undefined };
 }

@@ -1,10 +1,10 @@
-import { claimsOf, settle, type Claim, type ProvingRun } from './claims.ts';
-import { outlookOf, type ServiceForecast } from './forecast.ts';
-import type { Place } from './failure.ts';
-import type { Mesh } from './mesh.ts';
-import type { Risk } from './risk.ts';
-import { risksOf } from './risks.ts';
-import type { Part, Snapshot } from './snapshot.ts';
+import { claimsOf, settle, type Claim, type ProvingRun } from "./claims.ts";
+import { outlookOf, type ServiceForecast } from "./forecast.ts";
+import type { Place } from "./failure.ts";
+import type { Mesh } from "./mesh.ts";
+import type { Risk } from "./risk.ts";
+import { risksOf } from "./risks.ts";
+import type { Part, Snapshot } from "./snapshot.ts";
 
 /** What would break on a platform, in the form that reports and programs get. */
 export interface Forecast {
@@ -12,7 +12,7 @@ export interface Forecast {
   /** UTC. */
   readonly seenAt: string;
   /** The parts of the platform that could not be read, each with the reason. */
-  readonly unread: Snapshot['unread'];
+  readonly unread: Snapshot["unread"];
   /** Parts that were never read, because the snapshot was saved by an older version. */
   readonly unasked?: readonly Part[];
   readonly zones: readonly string[];
@@ -34,21 +34,43 @@ export function forecast(snapshot: Snapshot): Forecast {
   const { places, forecasts, control, mesh } = outlook;
   const { environment, seenAt, unread } = snapshot;
   const risks = risksOf(snapshot, outlook);
-  const claims = claimsOf(snapshot, outlook.services.map((service, index) => ({ service, forecast: forecasts[index]! })), risks);
+  const claims = claimsOf(
+    snapshot,
+    outlook.services.map((service, index) => ({ service, forecast: forecasts[index]! })),
+    risks,
+  );
   const unasked = (Object.keys(since) as (keyof typeof since)[]).filter((part) => snapshot[since[part]] === undefined);
   return {
-    environment, seenAt, unread, ...(unasked.length > 0 ? { unasked } : {}), zones: places.zones, roles: places.roles, ...(mesh ? { mesh } : {}),
+    environment,
+    seenAt,
+    unread,
+    ...(unasked.length > 0 ? { unasked } : {}),
+    zones: places.zones,
+    roles: places.roles,
+    ...(mesh ? { mesh } : {}),
     ...(control ? { controlPlane: { nodes: control.places.map(({ name }) => name), needs: control.needs } } : {}),
-    places: places.all, services: forecasts, risks, claims,
+    places: places.all,
+    services: forecasts,
+    risks,
+    claims,
   };
 }
 
 /** The keys that older files lack, by part. */
-const since = { balancers: 'targetGroups', topics: 'topics', subnets: 'subnets', certificates: 'certificates' } as const satisfies Partial<Record<Part, keyof Snapshot>>;
+const since = {
+  balancers: "targetGroups",
+  topics: "topics",
+  subnets: "subnets",
+  certificates: "certificates",
+} as const satisfies Partial<Record<Part, keyof Snapshot>>;
 
 /** Adds what drills have shown. @param runs the newest first */
 export function withProofs(made: Forecast, runs: readonly ProvingRun[]): Forecast {
   const claims = settle(made.claims, runs, made.environment);
   const proven = new Map(claims.flatMap((claim) => (claim.proven ? [[claim.id, claim.proven]] : [])));
-  return { ...made, claims, risks: made.risks.map((risk) => (proven.has(risk.id) ? { ...risk, proven: proven.get(risk.id)! } : risk)) };
+  return {
+    ...made,
+    claims,
+    risks: made.risks.map((risk) => (proven.has(risk.id) ? { ...risk, proven: proven.get(risk.id)! } : risk)),
+  };
 }

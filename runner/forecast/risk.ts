@@ -1,9 +1,9 @@
-import type { Outlook, ServiceForecast } from './forecast.ts';
-import type { Service } from './services.ts';
-import type { Part, Snapshot } from './snapshot.ts';
+import type { Outlook, ServiceForecast } from "./forecast.ts";
+import type { Service } from "./services.ts";
+import type { Part, Snapshot } from "./snapshot.ts";
 
 /** High: a service is down, or one failure away. Medium: it makes a failure worse. Low: worth fixing eventually. */
-export const severities = ['high', 'medium', 'low'] as const;
+export const severities = ["high", "medium", "low"] as const;
 export type Severity = (typeof severities)[number];
 
 export interface Evidence {
@@ -47,7 +47,7 @@ export interface Risk extends Finding {
   readonly open: boolean;
   readonly accepted?: { readonly why: string; readonly until: string; readonly isOver: boolean };
   /** The result of the newest run of its proof; absent if it is unproven. */
-  readonly proven?: { readonly as: 'confirmed' | 'refuted'; readonly run: string };
+  readonly proven?: { readonly as: "confirmed" | "refuted"; readonly run: string };
 }
 
 /** The input of the rules. */

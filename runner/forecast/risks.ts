@@ -1,24 +1,53 @@
-import type { Outlook } from './forecast.ts';
-import { severities, type Risk, type Rule } from './risk.ts';
-import { certificatesThatExpire } from './risks/certificates.ts';
-import { controlPlaneMajority } from './risks/control-plane.ts';
-import { etcdMajority, etcdUpkeep } from './risks/etcd.ts';
-import { disksThatDie, groupsThatCannotGrow, groupsThatCannotReplace, subnetsWithoutAddresses } from './risks/machines.ts';
-import { budgets, daemonsAllAtOnce, daemonsThatOthersNeed, servicesWithoutAddresses, withoutReadinessCheck } from './risks/settings.ts';
-import { targetGroupsThatFall, zonesWithFewTargets } from './risks/target-groups.ts';
-import { topicsThatFall } from './risks/topics.ts';
-import { workloadsThatFall, zonesWithoutRoom } from './risks/workloads.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { Outlook } from "./forecast.ts";
+import { severities, type Risk, type Rule } from "./risk.ts";
+import { certificatesThatExpire } from "./risks/certificates.ts";
+import { controlPlaneMajority } from "./risks/control-plane.ts";
+import { etcdMajority, etcdUpkeep } from "./risks/etcd.ts";
+import {
+  disksThatDie,
+  groupsThatCannotGrow,
+  groupsThatCannotReplace,
+  subnetsWithoutAddresses,
+} from "./risks/machines.ts";
+import {
+  budgets,
+  daemonsAllAtOnce,
+  daemonsThatOthersNeed,
+  servicesWithoutAddresses,
+  withoutReadinessCheck,
+} from "./risks/settings.ts";
+import { targetGroupsThatFall, zonesWithFewTargets } from "./risks/target-groups.ts";
+import { topicsThatFall } from "./risks/topics.ts";
+import { workloadsThatFall, zonesWithoutRoom } from "./risks/workloads.ts";
+import type { Snapshot } from "./snapshot.ts";
 
 /** All rules. Risks of equal severity are listed in this order. */
 const rules: readonly Rule[] = [
-  etcdMajority, workloadsThatFall, targetGroupsThatFall, topicsThatFall, certificatesThatExpire, disksThatDie, groupsThatCannotReplace, controlPlaneMajority, etcdUpkeep,
-  subnetsWithoutAddresses, zonesWithoutRoom, zonesWithFewTargets, budgets, daemonsAllAtOnce, daemonsThatOthersNeed, withoutReadinessCheck, groupsThatCannotGrow, servicesWithoutAddresses,
+  etcdMajority,
+  workloadsThatFall,
+  targetGroupsThatFall,
+  topicsThatFall,
+  certificatesThatExpire,
+  disksThatDie,
+  groupsThatCannotReplace,
+  controlPlaneMajority,
+  etcdUpkeep,
+  subnetsWithoutAddresses,
+  zonesWithoutRoom,
+  zonesWithFewTargets,
+  budgets,
+  daemonsAllAtOnce,
+  daemonsThatOthersNeed,
+  withoutReadinessCheck,
+  groupsThatCannotGrow,
+  servicesWithoutAddresses,
 ];
 
 /** The weaknesses of this platform, worst first. */
 export function risksOf(snapshot: Snapshot, outlook: Outlook): Risk[] {
   const forecasts = outlook.services.map((service, index) => ({ service, forecast: outlook.forecasts[index]! }));
-  const found = rules.flatMap((rule) => rule({ snapshot, outlook, forecasts })).map((finding): Risk => ({ ...finding, open: true }));
+  const found = rules
+    .flatMap((rule) => rule({ snapshot, outlook, forecasts }))
+    .map((finding): Risk => ({ ...finding, open: true }));
   return severities.flatMap((severity) => found.filter((risk) => risk.severity === severity));
 }

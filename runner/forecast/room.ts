@@ -1,9 +1,9 @@
-import type { Place, Thing } from './failure.ts';
-import { matchesAny, mayRunOn } from './node-fit.ts';
-import type { PodNeeds, SeenNode, SeenPod, Snapshot } from './snapshot.ts';
+import type { Place, Thing } from "./failure.ts";
+import { matchesAny, mayRunOn } from "./node-fit.ts";
+import type { PodNeeds, SeenNode, SeenPod, Snapshot } from "./snapshot.ts";
 
 /** The node resources that limit how many pods can run there. */
-const resources = ['cpuMilli', 'memoryBytes', 'pods'] as const;
+const resources = ["cpuMilli", "memoryBytes", "pods"] as const;
 type Amounts = Record<(typeof resources)[number], number>;
 
 interface NodeRoom {
@@ -30,7 +30,10 @@ export interface Room {
 const nothing = (): Amounts => ({ cpuMilli: 0, memoryBytes: 0, pods: 0 });
 
 /** Without a `pods` count, it is one pod. */
-function add(to: Amounts, { cpuMilli, memoryBytes, pods = 1 }: Pick<PodNeeds, 'cpuMilli' | 'memoryBytes'> & { readonly pods?: number }): void {
+function add(
+  to: Amounts,
+  { cpuMilli, memoryBytes, pods = 1 }: Pick<PodNeeds, "cpuMilli" | "memoryBytes"> & { readonly pods?: number },
+): void {
   to.cpuMilli += cpuMilli;
   to.memoryBytes += memoryBytes;
   to.pods += pods;
@@ -39,7 +42,13 @@ function add(to: Amounts, { cpuMilli, memoryBytes, pods = 1 }: Pick<PodNeeds, 'c
 /** @param places by node name */
 export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): Room {
   const waits = nothing();
-  const nodes = snapshot.nodes.map((node): NodeRoom => ({ node, place: places.get(node.name)!, free: { cpuMilli: node.cpuMilli, memoryBytes: node.memoryBytes, pods: node.pods }, moves: nothing(), held: new Map() }));
+  const nodes = snapshot.nodes.map((node): NodeRoom => ({
+    node,
+    place: places.get(node.name)!,
+    free: { cpuMilli: node.cpuMilli, memoryBytes: node.memoryBytes, pods: node.pods },
+    moves: nothing(),
+    held: new Map(),
+  }));
   const byName = new Map(nodes.map((room) => [room.node.name, room]));
   for (const pod of snapshot.pods) {
     const needs = snapshot.needs[pod.needs]!;
@@ -58,7 +67,10 @@ export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): 
     add(held, needs);
   }
   const movesOf = new Map<string | undefined, Amounts>();
-  for (const { place: { zone }, moves } of nodes) {
+  for (const {
+    place: { zone },
+    moves,
+  } of nodes) {
     const sum = movesOf.get(zone) ?? nothing();
     movesOf.set(zone, sum);
     add(sum, moves);
@@ -68,7 +80,7 @@ export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): 
 
 /** DaemonSet pods belong to their node, and bare pods are not recreated. */
 function isMadeAgainElsewhere({ workload }: SeenPod): boolean {
-  return workload !== undefined && !workload.startsWith('daemonset/');
+  return workload !== undefined && !workload.startsWith("daemonset/");
 }
 
 /** A node on which a pod could run now, if it were the only one moving. */
@@ -79,13 +91,28 @@ export interface Candidate {
 }
 
 /** The nodes that could take one more pod like this. */
-export function candidatesFor(pod: SeenPod, { nodes, snapshot }: Room, volumes: ReadonlyMap<string, Snapshot['volumes'][number]>): Candidate[] {
+export function candidatesFor(
+  pod: SeenPod,
+  { nodes, snapshot }: Room,
+  volumes: ReadonlyMap<string, Snapshot["volumes"][number]>,
+): Candidate[] {
   const needs = snapshot.needs[pod.needs]!;
   const disks = (pod.claims ?? []).map((claim) => volumes.get(`${pod.namespace}/${claim}`)?.nodeTerms);
   const asked: Amounts = { cpuMilli: needs.cpuMilli, memoryBytes: needs.memoryBytes, pods: 1 };
   return nodes.flatMap(({ node, place, free, held }) => {
     if (!mayRunOn(needs, node) || !disks.every((terms) => matchesAny(terms, node))) return [];
-    return fits(asked, free) || fits(asked, withoutLess(free, held, needs.priority)) ? [{ place, left: { cpuMilli: free.cpuMilli - asked.cpuMilli, memoryBytes: free.memoryBytes - asked.memoryBytes, pods: free.pods - 1 } }] : [];
+    return fits(asked, free) || fits(asked, withoutLess(free, held, needs.priority))
+      ? [
+          {
+            place,
+            left: {
+              cpuMilli: free.cpuMilli - asked.cpuMilli,
+              memoryBytes: free.memoryBytes - asked.memoryBytes,
+              pods: free.pods - 1,
+            },
+          },
+        ]
+      : [];
   });
 }
 
@@ -94,7 +121,7 @@ function fits(asked: Amounts, free: Amounts): boolean {
 }
 
 /** What would be free without the lower-priority pods. */
-function withoutLess(free: Amounts, held: NodeRoom['held'], priority: number): Amounts {
+function withoutLess(free: Amounts, held: NodeRoom["held"], priority: number): Amounts {
   const sum = { ...free };
   for (const [own, amounts] of held) if (own < priority) add(sum, amounts);
   return sum;
@@ -103,11 +130,11 @@ function withoutLess(free: Amounts, held: NodeRoom['held'], priority: number): A
 /** What needs a new node once these have failed, including the pods of nodes that may or may not be affected. */
 export function movedBy(things: readonly Thing[], { byName, movesOf, waits }: Room): Amounts {
   const sum = { ...waits };
-  const zones = new Set<string | undefined>(things.flatMap(({ kind, name }) => (kind === 'zone' ? [name] : [])));
+  const zones = new Set<string | undefined>(things.flatMap(({ kind, name }) => (kind === "zone" ? [name] : [])));
   if (zones.size > 0) zones.add(undefined);
   for (const zone of zones) add(sum, movesOf.get(zone) ?? nothing());
   for (const { kind, name } of things) {
-    const lost = kind === 'zone' ? undefined : byName.get(name);
+    const lost = kind === "zone" ? undefined : byName.get(name);
     if (lost && !zones.has(lost.place.zone)) add(sum, lost.moves);
   }
   return sum;
@@ -116,13 +143,22 @@ export function movedBy(things: readonly Thing[], { byName, movesOf, waits }: Ro
 /**
  * Whether a pod fits on one of these nodes, whichever of the other moved pods are scheduled first.
  *
- * To keep it off a node, the others must exhaust one resource there, and what they request can only be spent once. So if the shares that the
- * nodes would absorb add up to more than the number of resources that can run out, some node has room.
+ * To keep it off a node, the others must exhaust one resource there, and what they request can only be spent once. So
+ * if the shares that the nodes would absorb add up to more than the number of resources that can run out, some node has
+ * room.
  *
  * @param moved including the pod itself
  */
-export function surelyFits(candidates: readonly Candidate[], { cpuMilli, memoryBytes }: PodNeeds, moved: Amounts): boolean {
-  const others: Amounts = { cpuMilli: moved.cpuMilli - cpuMilli, memoryBytes: moved.memoryBytes - memoryBytes, pods: moved.pods - 1 };
+export function surelyFits(
+  candidates: readonly Candidate[],
+  { cpuMilli, memoryBytes }: PodNeeds,
+  moved: Amounts,
+): boolean {
+  const others: Amounts = {
+    cpuMilli: moved.cpuMilli - cpuMilli,
+    memoryBytes: moved.memoryBytes - memoryBytes,
+    pods: moved.pods - 1,
+  };
   const free = candidates.filter(({ left }) => resources.every((resource) => left[resource] >= 0));
   const scarce = resources.filter((resource) => free.some(({ left }) => left[resource] < others[resource]));
   let shares = 0;

@@ -1,13 +1,14 @@
-import { isLost, placeAsThing, zoneOf, type Place, type Thing } from './failure.ts';
+import { isLost, placeAsThing, zoneOf, type Place, type Thing } from "./failure.ts";
 
 /** Failures of more things at once are beyond a forecast. */
 export const mostAtOnce = 3;
 
 /**
- * The minimal failures that leave fewer than `needs` of these places: every set of up to three things that does, and has no subset that would.
+ * The minimal failures that leave fewer than `needs` of these places: every set of up to three things that does, and
+ * has no subset that would.
  *
- * Each place is either lost, alone or with its zone, or spared, and at most `needs - 1` can be spared. So the search has few branches, however
- * many places there are.
+ * Each place is either lost, alone or with its zone, or spared, and at most `needs - 1` can be spared. So the search
+ * has few branches, however many places there are.
  *
  * @param places one per replica; several may be the same
  * @returns a single empty set if there are already too few
@@ -26,7 +27,8 @@ export function smallestFailures(places: readonly Place[], needs: number): Thing
       found.push([...things]);
       return;
     }
-    if (things.length < mostAtOnce) for (const thing of [...zoneOf(place), placeAsThing(place)]) search(next + 1, [...things, thing], maySpare);
+    if (things.length < mostAtOnce)
+      for (const thing of [...zoneOf(place), placeAsThing(place)]) search(next + 1, [...things, thing], maySpare);
     search(next + 1, things, maySpare - 1);
   }
 }

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import { z } from "zod";
 
 const labels = z.record(z.string(), z.string());
 const requirement = z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) });
@@ -7,7 +7,22 @@ const requirement = z.object({ key: z.string(), operator: z.string(), values: z.
 const nodeTerm = z.object({ labels: z.array(requirement), fields: z.array(requirement) });
 
 /** The parts that are read independently: each may fail on its own. */
-export const parts = ['machines', 'groups', 'templates', 'etcd', 'nodes', 'pods', 'workloads', 'services', 'budgets', 'volumes', 'balancers', 'topics', 'subnets', 'certificates'] as const;
+export const parts = [
+  "machines",
+  "groups",
+  "templates",
+  "etcd",
+  "nodes",
+  "pods",
+  "workloads",
+  "services",
+  "budgets",
+  "volumes",
+  "balancers",
+  "topics",
+  "subnets",
+  "certificates",
+] as const;
 export type Part = (typeof parts)[number];
 
 const machine = z.object({
@@ -62,7 +77,7 @@ const node = z.object({
   /** The id of its machine. */
   machine: z.string().optional(),
   labels,
-  taints: z.array(z.object({ key: z.string(), value: z.string().default(''), effect: z.string() })),
+  taints: z.array(z.object({ key: z.string(), value: z.string().default(""), effect: z.string() })),
   /** Its allocatable resources. */
   cpuMilli: z.number(),
   memoryBytes: z.number(),
@@ -77,7 +92,15 @@ const needs = z.object({
   selector: labels,
   /** One of them must match; if absent, any node does. */
   nodeTerms: z.array(nodeTerm).optional(),
-  tolerations: z.array(z.object({ key: z.string().optional(), operator: z.string().optional(), value: z.string().optional(), effect: z.string().optional(), seconds: z.number().optional() })),
+  tolerations: z.array(
+    z.object({
+      key: z.string().optional(),
+      operator: z.string().optional(),
+      value: z.string().optional(),
+      effect: z.string().optional(),
+      seconds: z.number().optional(),
+    }),
+  ),
   /** Another scheduling constraint that a forecast doesn't evaluate: `required pod affinity`. */
   unclear: z.string().optional(),
 });
@@ -172,7 +195,7 @@ const targetGroup = z.object({
 });
 
 const topic = z.object({
-  kind: z.enum(['topic', 'stream']),
+  kind: z.enum(["topic", "stream"]),
   name: z.string(),
   /** How many brokers should have a copy, and how many of them must be up to date. */
   copies: z.number(),
@@ -186,16 +209,26 @@ const topic = z.object({
 
 const broker = z.object({
   name: z.string(),
-  /** Its machine's id, its node's name or its host; absent if several brokers share that host and may be anywhere behind it. */
+  /**
+   * Its machine's id, its node's name or its host; absent if several brokers share that host and may be anywhere behind
+   * it.
+   */
   on: z.string().optional(),
   zone: z.string().optional(),
   /** Its pod: `events/nats-0`. */
   pod: z.string().optional(),
 });
 
-const certificate = z.object({ of: z.enum(['api-server', 'kubeconfig', 'etcd', 'etcd-client']), at: z.string(), from: z.string(), until: z.string() });
+const certificate = z.object({
+  of: z.enum(["api-server", "kubeconfig", "etcd", "etcd-client"]),
+  at: z.string(),
+  from: z.string(),
+  until: z.string(),
+});
 
-/** A platform as read at one moment. It is a forecast's only input, and plain data, so a forecast can be made anywhere. */
+/**
+ * A platform as read at one moment. It is a forecast's only input, and plain data, so a forecast can be made anywhere.
+ */
 export const snapshotSchema = z.object({
   schemaVersion: z.literal(1),
   environment: z.string(),
@@ -225,15 +258,27 @@ export const snapshotSchema = z.object({
 });
 
 export type Snapshot = z.output<typeof snapshotSchema>;
-export type SeenNode = Snapshot['nodes'][number];
-export type SeenPod = Snapshot['pods'][number];
-export type PodNeeds = Snapshot['needs'][number];
+export type SeenNode = Snapshot["nodes"][number];
+export type SeenPod = Snapshot["pods"][number];
+export type PodNeeds = Snapshot["needs"][number];
 export type NodeTerm = z.output<typeof nodeTerm>;
-export type SeenTargetGroup = NonNullable<Snapshot['targetGroups']>[number];
-export type SeenTopic = NonNullable<Snapshot['topics']>[number];
-export type SeenGroup = Snapshot['groups'][number];
+export type SeenTargetGroup = NonNullable<Snapshot["targetGroups"]>[number];
+export type SeenTopic = NonNullable<Snapshot["topics"]>[number];
+export type SeenGroup = Snapshot["groups"][number];
 
 /** A platform with nothing on it. */
 export const emptySnapshot: Snapshot = {
-  schemaVersion: 1, environment: '', seenAt: '1970-01-01T00:00:00.000Z', unread: {}, machines: [], groups: [], nodes: [], needs: [], pods: [], workloads: [], services: [], budgets: [], volumes: [],
+  schemaVersion: 1,
+  environment: "",
+  seenAt: "1970-01-01T00:00:00.000Z",
+  unread: {},
+  machines: [],
+  groups: [],
+  nodes: [],
+  needs: [],
+  pods: [],
+  workloads: [],
+  services: [],
+  budgets: [],
+  volumes: [],
 };

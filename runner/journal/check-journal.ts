@@ -1,11 +1,11 @@
-import { createHash, type Hash } from 'node:crypto';
-import { createReadStream, lstatSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { ExpectedError } from '../core/index.ts';
-import type { Entry } from './journal.ts';
-import { lineHash, splitHash } from './line-hash.ts';
-import { journalPath, linesOf, parseEntry } from './read-journal.ts';
+import { createHash, type Hash } from "node:crypto";
+import { createReadStream, lstatSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { ExpectedError } from "../core/index.ts";
+import type { Entry } from "./journal.ts";
+import { lineHash, splitHash } from "./line-hash.ts";
+import { journalPath, linesOf, parseEntry } from "./read-journal.ts";
 
 /** What the hashes in a journal say of it, and of the files that it names. */
 export interface JournalCheck {
@@ -46,10 +46,11 @@ export interface NamedFile {
  */
 export async function checkJournal(folder: string): Promise<JournalCheck> {
   const path = journalPath(folder);
-  const before = createHash('sha256');
-  const named: Extract<Entry, { type: 'history' }>[] = [];
-  let [run, lines, entries, hashedFrom, torn, ended]: [string | null, number, number, number | null, boolean, boolean] = [null, 0, 0, null, false, false];
-  let misfit: JournalCheck['misfit'] = null;
+  const before = createHash("sha256");
+  const named: Extract<Entry, { type: "history" }>[] = [];
+  let [run, lines, entries, hashedFrom, torn, ended]: [string | null, number, number, number | null, boolean, boolean] =
+    [null, 0, 0, null, false, false];
+  let misfit: JournalCheck["misfit"] = null;
   let last: Entry | undefined;
   for (const { line, torn: open } of linesOf(path)) {
     const entry = parseEntry(line);
@@ -66,46 +67,55 @@ export async function checkJournal(folder: string): Promise<JournalCheck> {
     last = entry;
     run = nameIn(entry) ?? run;
     ended = ends.get(entry.type) ?? ended;
-    if (entry.type === 'history') named.push(entry);
+    if (entry.type === "history") named.push(entry);
   }
-  if (entries === 0 || (run === null && hashedFrom === null)) throw new ExpectedError(`${path} is not a journal of a run; give the folder of a run, or of a game day`);
+  if (entries === 0 || (run === null && hashedFrom === null))
+    throw new ExpectedError(`${path} is not a journal of a run; give the folder of a run, or of a game day`);
   const files = await Promise.all(named.map((entry) => checkFile(dirname(path), entry)));
-  return { run, lines, hashedFrom, misfit, torn, ended, lastAt: last?.at ?? null, sha256: before.digest('hex'), files };
+  return { run, lines, hashedFrom, misfit, torn, ended, lastAt: last?.at ?? null, sha256: before.digest("hex"), files };
 }
 
 /** Whether an entry of this type shows that a run or game day has ended; undefined for types that don't say. */
-const ends: ReadonlyMap<string, boolean> = new Map([['run.ended', true], ['day.ended', true], ['day.resumed', false]]);
+const ends: ReadonlyMap<string, boolean> = new Map([
+  ["run.ended", true],
+  ["day.ended", true],
+  ["day.resumed", false],
+]);
 
 /** What an entry calls the run, or the game day, that begins with it. */
 function nameIn(entry: { readonly type: string; readonly run?: string; readonly day?: string }): string | undefined {
-  return { 'run.started': entry.run, 'day.started': entry.day }[entry.type];
+  return { "run.started": entry.run, "day.started": entry.day }[entry.type];
 }
 
-/** All earlier lines are intact, so either this one was edited, or something was removed or inserted right before it. */
+/**
+ * All earlier lines are intact, so either this one was edited, or something was removed or inserted right before it.
+ */
 function whyMisfit(line: string, entry: Entry | undefined, last: Entry | undefined, before: Hash): string | undefined {
-  if (!entry) return 'is not an entry: it was changed or added';
+  if (!entry) return "is not an entry: it was changed or added";
   const split = splitHash(line);
-  if (!split) return 'has no hash: it was changed or added, or an early version of firedrill wrote it';
+  if (!split) return "has no hash: it was changed or added, or an early version of firedrill wrote it";
   if (lineHash(before, split.text) === split.hash) return undefined;
   const expected = (last?.seq ?? -1) + 1;
-  if (entry.seq > expected) return `is entry ${entry.seq}, and entry ${expected} should be there: something was cut out before it`;
-  if (entry.seq < expected) return `is entry ${entry.seq}, and entry ${expected} should be there: it was added or moved`;
-  return 'was changed or added';
+  if (entry.seq > expected)
+    return `is entry ${entry.seq}, and entry ${expected} should be there: something was cut out before it`;
+  if (entry.seq < expected)
+    return `is entry ${entry.seq}, and entry ${expected} should be there: it was added or moved`;
+  return "was changed or added";
 }
 
-async function checkFile(folder: string, { file, sha256 }: Extract<Entry, { type: 'history' }>): Promise<NamedFile> {
+async function checkFile(folder: string, { file, sha256 }: Extract<Entry, { type: "history" }>): Promise<NamedFile> {
   const hashed = sha256 !== undefined;
   // A journal may come from anybody: paths outside its folder aren't treated as its files.
-  if (basename(file) !== file) return { file, hashed, why: 'is not beside the journal' };
+  if (basename(file) !== file) return { file, hashed, why: "is not beside the journal" };
   const path = join(folder, file);
   const found = lstatSync(path, { throwIfNoEntry: false });
-  if (!found?.isFile()) return { file, hashed, why: found ? 'is a link, or no file' : 'is gone' };
-  return { file, hashed, why: hashed && (await fileHash(path)) !== sha256 ? 'was changed' : null };
+  if (!found?.isFile()) return { file, hashed, why: found ? "is a link, or no file" : "is gone" };
+  return { file, hashed, why: hashed && (await fileHash(path)) !== sha256 ? "was changed" : null };
 }
 
 /** SHA-256 of a file, in hexadecimal. */
 export async function fileHash(path: string): Promise<string> {
-  const hash = createHash('sha256');
+  const hash = createHash("sha256");
   await pipeline(createReadStream(path), hash);
-  return hash.digest('hex');
+  return hash.digest("hex");
 }

@@ -22,7 +22,10 @@ export function entryOrder(): (seq: number) => { readonly isRepeated: boolean; r
     }
     const gap = missing.find(({ from, to }) => seq >= from && seq <= to);
     if (!gap) return { isRepeated: true };
-    const left = [{ from: gap.from, to: seq - 1 }, { from: seq + 1, to: gap.to }].filter(({ from, to }) => from <= to);
+    const left = [
+      { from: gap.from, to: seq - 1 },
+      { from: seq + 1, to: gap.to },
+    ].filter(({ from, to }) => from <= to);
     missing = [...missing.filter((one) => one !== gap), ...left];
     return { isRepeated: false };
   };

@@ -12,7 +12,8 @@ interface Timed {
 /**
  * When an entry was written, in UTC. The wall clock may be changed during a run; elapsed time can't.
  *
- * @param wasSet whether the run has noticed that: otherwise a clock that is ahead means that the journal was taken up again later
+ * @param wasSet whether the run has noticed that: otherwise a clock that is ahead means that the journal was taken up
+ *   again later
  */
 export function timeOf({ at, t }: Timed, first: Timed, wasSet = false): string {
   const leastMs = Date.parse(first.at) + t - first.t;

@@ -1,7 +1,7 @@
-import { open, type FileHandle } from 'node:fs/promises';
-import type { Clock } from '../core/index.ts';
-import type { Entry } from './journal.ts';
-import { parseEntry } from './read-journal.ts';
+import { open, type FileHandle } from "node:fs/promises";
+import type { Clock } from "../core/index.ts";
+import type { Entry } from "./journal.ts";
+import { parseEntry } from "./read-journal.ts";
 
 /** What was added to a journal. */
 export interface Followed {
@@ -26,7 +26,10 @@ export interface FollowOptions {
  *
  * @throws the system's error when the file is there and can't be read
  */
-export async function* followJournal(path: string, { clock, signal, everyMs = 100 }: FollowOptions): AsyncGenerator<Followed> {
+export async function* followJournal(
+  path: string,
+  { clock, signal, everyMs = 100 }: FollowOptions,
+): AsyncGenerator<Followed> {
   let seen = 0;
   let inode: number | undefined;
   let rest = Buffer.alloc(0);
@@ -47,7 +50,11 @@ export async function* followJournal(path: string, { clock, signal, everyMs = 10
           // Bytes, not characters: a character may be cut as well.
           const end = text.lastIndexOf(0x0a) + 1;
           rest = text.subarray(end);
-          const entries = text.subarray(0, end).toString('utf8').split('\n').flatMap((line) => (line === '' ? [] : (parseEntry(line) ?? [])));
+          const entries = text
+            .subarray(0, end)
+            .toString("utf8")
+            .split("\n")
+            .flatMap((line) => (line === "" ? [] : (parseEntry(line) ?? [])));
           if (entries.length > 0 || again) yield { entries, again };
           again = false;
         }
@@ -64,9 +71,9 @@ export async function* followJournal(path: string, { clock, signal, everyMs = 10
 
 async function openIfThere(path: string): Promise<FileHandle | undefined> {
   try {
-    return await open(path, 'r');
+    return await open(path, "r");
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
 }

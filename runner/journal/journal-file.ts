@@ -1,14 +1,23 @@
-import { createHash, type Hash } from 'node:crypto';
-import { mkdir, open, readFile, type FileHandle } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { appendHere, exitCodes, ExpectedError, messageOf, privateFile, privateFolder, type Clock, type Mask } from '../core/index.ts';
-import type { Entry, EntryBodies, EntryType } from './journal.ts';
-import { hashedLines } from './line-hash.ts';
-import { journalFileName, parseEntry } from './read-journal.ts';
+import { createHash, type Hash } from "node:crypto";
+import { mkdir, open, readFile, type FileHandle } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import {
+  appendHere,
+  exitCodes,
+  ExpectedError,
+  messageOf,
+  privateFile,
+  privateFolder,
+  type Clock,
+  type Mask,
+} from "../core/index.ts";
+import type { Entry, EntryBodies, EntryType } from "./journal.ts";
+import { hashedLines } from "./line-hash.ts";
+import { journalFileName, parseEntry } from "./read-journal.ts";
 
 /** The journal can no longer be written (a full disk, a folder that went away). Nothing may be broken any more. */
 export class JournalFailed extends ExpectedError {
-  override readonly name = 'JournalFailed';
+  override readonly name = "JournalFailed";
   constructor(path: string, cause: unknown) {
     super(`${path} can't be written: ${messageOf(cause)}`, exitCodes.inconclusive, { cause });
   }
@@ -61,11 +70,18 @@ export interface JournalOptions {
   readonly onEntry?: ((entry: Entry) => void) | undefined;
   readonly openSink?: (path: string) => Promise<JournalSink>;
   /** To continue an existing journal: its last entry. */
-  readonly after?: Pick<Entry, 'seq' | 't'>;
+  readonly after?: Pick<Entry, "seq" | "t">;
 }
 
 /** @throws ExpectedError when the folder or the file can't be made */
-export async function openJournal({ folder, clock, mask, onEntry, after, openSink: given }: JournalOptions): Promise<Journal> {
+export async function openJournal({
+  folder,
+  clock,
+  mask,
+  onEntry,
+  after,
+  openSink: given,
+}: JournalOptions): Promise<Journal> {
   const openSink = given ?? (after ? openAgain : openFile);
   const path = join(folder, journalFileName);
   let sink: JournalSink;
@@ -89,7 +105,7 @@ export async function openJournal({ folder, clock, mask, onEntry, after, openSin
     if (batch.length === 0) return;
     if (!failure.signal.aborted) {
       try {
-        await sink.write(batch.map(lineOf).join(''));
+        await sink.write(batch.map(lineOf).join(""));
         return;
       } catch (error) {
         failure.abort(new JournalFailed(path, error));
@@ -107,8 +123,14 @@ export async function openJournal({ folder, clock, mask, onEntry, after, openSin
     append(type, body) {
       const at = new Date(clock.wall()).toISOString();
       const entry = { seq: seq++, at, t: runTime(clock.now()), type, ...mask.data(body) } as unknown as Entry;
-      const holder = entry.type === 'fault.intent' || entry.type === 'fault.amended' ? `fault ${entry.fault}` : entry.type === 'probe.leaves' ? `probe ${entry.probe}` : undefined;
-      if (holder !== undefined && 'undo' in entry && entry.undo !== (body as EntryBodies['fault.intent']).undo) failure.abort(new JournalFailed(path, cannotBeUndone(holder)));
+      const holder =
+        entry.type === "fault.intent" || entry.type === "fault.amended"
+          ? `fault ${entry.fault}`
+          : entry.type === "probe.leaves"
+            ? `probe ${entry.probe}`
+            : undefined;
+      if (holder !== undefined && "undo" in entry && entry.undo !== (body as EntryBodies["fault.intent"]).undo)
+        failure.abort(new JournalFailed(path, cannotBeUndone(holder)));
       queued.push(entry);
       writing = writing.then(drain);
       onEntry?.(entry);
@@ -138,13 +160,15 @@ export async function openJournal({ folder, clock, mask, onEntry, after, openSin
 
 /** Masked, it would restore three asterisks; as it is, it would give the secret away. */
 function cannotBeUndone(holder: string): Error {
-  return new Error(`the undo record of ${holder} holds a secret of this environment, or a name that has it in it; nothing is broken without its undo on disk`);
+  return new Error(
+    `the undo record of ${holder} holds a secret of this environment, or a name that has it in it; nothing is broken without its undo on disk`,
+  );
 }
 
 /** A new file. @throws when there is one, or it can't be made */
 export async function openFile(path: string): Promise<JournalSink> {
   await mkdir(dirname(path), privateFolder);
-  return sinkOn(await open(path, 'wx', privateFile.mode));
+  return sinkOn(await open(path, "wx", privateFile.mode));
 }
 
 /** Opens an existing file, to append after its last complete line. */
@@ -153,20 +177,20 @@ export async function openAgain(path: string): Promise<JournalSink> {
   const { keptBytes, text } = continued(bytes);
   const file = await open(path, appendHere, privateFile.mode);
   if (keptBytes < bytes.length) await file.truncate(keptBytes);
-  if (text !== '') await file.appendFile(text);
-  return { ...sinkOn(file), before: createHash('sha256').update(bytes.subarray(0, keptBytes)).update(text) };
+  if (text !== "") await file.appendFile(text);
+  return { ...sinkOn(file), before: createHash("sha256").update(bytes.subarray(0, keptBytes)).update(text) };
 }
 
 /**
- * Where to continue the journal of a dead run: after its last complete line. A truncated line is not an entry, and must not
- * spoil the next.
+ * Where to continue the journal of a dead run: after its last complete line. A truncated line is not an entry, and must
+ * not spoil the next.
  *
  * @returns how many of its bytes stay, and what is written behind them before the next entry
  */
 export function continued(bytes: Buffer): { readonly keptBytes: number; readonly text: string } {
-  const end = bytes.lastIndexOf('\n') + 1;
-  const isWhole = parseEntry(bytes.subarray(end).toString('utf8')) !== undefined;
-  return isWhole ? { keptBytes: bytes.length, text: '\n' } : { keptBytes: end, text: '' };
+  const end = bytes.lastIndexOf("\n") + 1;
+  const isWhole = parseEntry(bytes.subarray(end).toString("utf8")) !== undefined;
+  return isWhole ? { keptBytes: bytes.length, text: "\n" } : { keptBytes: end, text: "" };
 }
 
 function sinkOn(file: FileHandle): JournalSink {

@@ -1,8 +1,8 @@
-import { createHash, randomBytes } from 'node:crypto';
-import { readdirSync, statSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
-import { readOwn, replaceFile } from '../core/index.ts';
+import { createHash, randomBytes } from "node:crypto";
+import { readdirSync, statSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { readOwn, replaceFile } from "../core/index.ts";
 
 /** A cache of results for the runs in a folder, so that each is read once. */
 export interface ReadOnce<T> {
@@ -13,7 +13,7 @@ export interface ReadOnce<T> {
 }
 
 /** Stands for what JSON has no number for. */
-const endless = '\uFDD0';
+const endless = "\uFDD0";
 
 /**
  * @param out the folder of runs; `.firedrill-<what>` in it may be deleted at any time
@@ -22,13 +22,14 @@ const endless = '\uFDD0';
 export async function readOnce<T>(out: string, what: string): Promise<ReadOnce<T>> {
   const runs = resolve(out);
   const path = join(runs, `.firedrill-${what}`);
-  // Another version may read the same run differently, texts name the folder, and a power failure may leave half a file.
+  // Another version may read the same run differently, texts name the folder, and a power failure may leave half a
+  // file.
   const maker = `${programNow()}\n${runs}\n`;
-  const sealOf = (text: string): string => createHash('sha256').update(maker).update(text).digest('hex');
-  const before = (await readOwn(path).catch(() => undefined)) ?? '';
-  const text = before.slice(0, before.lastIndexOf('\n') + 1);
-  const lines = before.slice(text.length) === sealOf(text) ? text.split('\n').filter(Boolean) : [];
-  const kept = new Map(lines.map((line) => [line.slice(0, line.indexOf('\t')), line]));
+  const sealOf = (text: string): string => createHash("sha256").update(maker).update(text).digest("hex");
+  const before = (await readOwn(path).catch(() => undefined)) ?? "";
+  const text = before.slice(0, before.lastIndexOf("\n") + 1);
+  const lines = before.slice(text.length) === sealOf(text) ? text.split("\n").filter(Boolean) : [];
+  const kept = new Map(lines.map((line) => [line.slice(0, line.indexOf("\t")), line]));
   let hasNews = false;
   return {
     async of(run, read) {
@@ -40,7 +41,10 @@ export async function readOnce<T>(out: string, what: string): Promise<ReadOnce<T
       const line = kept.get(name);
       if (line?.startsWith(start)) return JSON.parse(line.slice(start.length)) as T;
       const made = await read(folder);
-      const value = JSON.stringify(made, (_, one: unknown) => (one === Infinity ? endless : one)).replaceAll(`"${endless}"`, '1e999');
+      const value = JSON.stringify(made, (_, one: unknown) => (one === Infinity ? endless : one)).replaceAll(
+        `"${endless}"`,
+        "1e999",
+      );
       kept.set(name, start + inAscii(value));
       hasNews = true;
       return made;
@@ -49,7 +53,9 @@ export async function readOnce<T>(out: string, what: string): Promise<ReadOnce<T
       if (!hasNews) return;
       try {
         const there = new Set(await readdir(runs));
-        const all = [...kept].flatMap(([name, line]) => (there.has(JSON.parse(name) as string) ? [`${line}\n`] : [])).join('');
+        const all = [...kept]
+          .flatMap(([name, line]) => (there.has(JSON.parse(name) as string) ? [`${line}\n`] : []))
+          .join("");
         replaceFile(path, all + sealOf(all));
       } catch {
         // Read-only, full, or somebody else's: what is not kept is read again.
@@ -61,16 +67,18 @@ export async function readOnce<T>(out: string, what: string): Promise<ReadOnce<T
 
 /** The same JSON: a long text without other characters takes half the room, and a fraction of the time to read. */
 function inAscii(json: string): string {
-  return json.replaceAll(/[\u0080-\uffff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return json.replaceAll(/[\u0080-\uffff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
 /** Changes with the journal of a run and the histories beside it; undefined where there is none. */
 function stateOf(folder: string): string | undefined {
   try {
-    const files = readdirSync(folder).filter((file) => file.endsWith('.ndjson')).map((file) => {
-      const { size, mtimeMs, ctimeMs } = statSync(join(folder, file));
-      return [file, size, mtimeMs, ctimeMs];
-    });
+    const files = readdirSync(folder)
+      .filter((file) => file.endsWith(".ndjson"))
+      .map((file) => {
+        const { size, mtimeMs, ctimeMs } = statSync(join(folder, file));
+        return [file, size, mtimeMs, ctimeMs];
+      });
     return files.length === 0 ? undefined : JSON.stringify(files);
   } catch {
     // Whoever reads it says what is wrong with it.
@@ -80,15 +88,19 @@ function stateOf(folder: string): string | undefined {
 
 /** Identifies this build: the package's files are named by their content, while those of a checkout may be edited. */
 function programNow(): string {
-  const top = join(import.meta.dirname, '../..');
-  const folders = import.meta.filename.endsWith('.ts') ? ['cli', 'runner', 'scenarios'] : ['shared'];
+  const top = join(import.meta.dirname, "../..");
+  const folders = import.meta.filename.endsWith(".ts") ? ["cli", "runner", "scenarios"] : ["shared"];
   try {
-    return JSON.stringify(folders.flatMap((folder) => readdirSync(join(top, folder), { recursive: true, encoding: 'utf8' }).map((file) => {
-      const { size, mtimeMs } = statSync(join(top, folder, file));
-      return [file, size, mtimeMs];
-    })));
+    return JSON.stringify(
+      folders.flatMap((folder) =>
+        readdirSync(join(top, folder), { recursive: true, encoding: "utf8" }).map((file) => {
+          const { size, mtimeMs } = statSync(join(top, folder, file));
+          return [file, size, mtimeMs];
+        }),
+      ),
+    );
   } catch {
     // Bundled into some other program, which can't be identified: nothing is reused.
-    return randomBytes(16).toString('hex');
+    return randomBytes(16).toString("hex");
   }
 }

@@ -1,13 +1,13 @@
-import { createHash } from 'node:crypto';
-import { pipeline } from 'node:stream/promises';
-import { ExpectedError } from '../core/index.ts';
-import type { Entry } from './journal.ts';
-import { journalPath, linesOf, parseEntry } from './read-journal.ts';
-import { extentOf, firstBytes } from './signatures.ts';
+import { createHash } from "node:crypto";
+import { pipeline } from "node:stream/promises";
+import { ExpectedError } from "../core/index.ts";
+import type { Entry } from "./journal.ts";
+import { journalPath, linesOf, parseEntry } from "./read-journal.ts";
+import { extentOf, firstBytes } from "./signatures.ts";
 
 /**
- * A journal's state at some time, as one token that can be stored elsewhere: `<run>.<lines>.<SHA-256 of those lines>`. Appending
- * to the journal doesn't invalidate it.
+ * A journal's state at some time, as one token that can be stored elsewhere: `<run>.<lines>.<SHA-256 of those lines>`.
+ * Appending to the journal doesn't invalidate it.
  */
 export interface Receipt {
   readonly run: string;
@@ -21,7 +21,14 @@ export interface Receipt {
 /** All receipts in any text, such as a webhook's log or the export of a chat. */
 export function receiptsIn(text: string, from: string): Receipt[] {
   const found = text.matchAll(/(\d{8}T\d{6}Z-[a-z0-9-]{1,250})\.([1-9]\d{0,11})\.([0-9a-f]{64})/g);
-  return [...new Map([...found].map(([word, run, lines, sha256]) => [word, { run: run!, lines: Number(lines), sha256: sha256!, from }])).values()];
+  return [
+    ...new Map(
+      [...found].map(([word, run, lines, sha256]) => [
+        word,
+        { run: run!, lines: Number(lines), sha256: sha256!, from },
+      ]),
+    ).values(),
+  ];
 }
 
 /**
@@ -30,9 +37,11 @@ export function receiptsIn(text: string, from: string): Receipt[] {
  * @param folder of a run, or the path of a journal
  */
 export async function receiptOf(folder: string): Promise<string | undefined> {
-  const first: { readonly run?: unknown; readonly day?: unknown } | undefined = firstEntry(folder) as object | undefined;
+  const first: { readonly run?: unknown; readonly day?: unknown } | undefined = firstEntry(folder) as
+    | object
+    | undefined;
   const name = first?.run ?? first?.day;
-  if (typeof name !== 'string') return undefined;
+  if (typeof name !== "string") return undefined;
   const { lines, sha256 } = await hashOfLines(journalPath(folder));
   return `${name}.${lines}.${sha256}`;
 }
@@ -40,8 +49,11 @@ export async function receiptOf(folder: string): Promise<string | undefined> {
 /** Why a journal is not what a receipt says it was; undefined when it is. */
 export async function whyNotAsIn(receipt: Receipt, folder: string): Promise<string | undefined> {
   const { lines, sha256 } = await hashOfLines(journalPath(folder), receipt.lines);
-  if (lines < receipt.lines) return `it has ${lines} lines, and the receipt ${receipt.from} is for ${receipt.lines}: it was cut`;
-  return sha256 === receipt.sha256 ? undefined : `its first ${lines} lines are not those of the receipt ${receipt.from}: they were changed`;
+  if (lines < receipt.lines)
+    return `it has ${lines} lines, and the receipt ${receipt.from} is for ${receipt.lines}: it was cut`;
+  return sha256 === receipt.sha256
+    ? undefined
+    : `its first ${lines} lines are not those of the receipt ${receipt.from}: they were changed`;
 }
 
 /** The first entry of a journal; undefined where there is none, or it can't be read. */
@@ -57,7 +69,7 @@ export function firstEntry(folder: string): Entry | undefined {
 
 async function hashOfLines(path: string, most?: number): Promise<{ lines: number; sha256: string }> {
   const { lines, bytes } = await extentOf(path, most);
-  const hash = createHash('sha256');
+  const hash = createHash("sha256");
   if (bytes > 0) await pipeline(firstBytes(path, bytes), hash);
-  return { lines, sha256: hash.digest('hex') };
+  return { lines, sha256: hash.digest("hex") };
 }

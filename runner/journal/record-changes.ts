@@ -1,8 +1,9 @@
-import type { Change, World } from '../platform/index.ts';
-import type { Journal } from './journal-file.ts';
+import type { Change, World } from "../platform/index.ts";
+import type { Journal } from "./journal-file.ts";
 
 /**
- * From now on, each call that changes something is an entry of the journal; those made while the run was planned come first.
+ * From now on, each call that changes something is an entry of the journal; those made while the run was planned come
+ * first.
  *
  * @returns what was recorded, which grows
  */
@@ -13,7 +14,7 @@ export function recordChanges(world: World, journal: Journal): readonly Change[]
   world.onChange((change) => {
     recorded.push(change);
     const { sentMs, endedMs: _, act, ...body } = change;
-    journal.append('change', { ...body, from: journal.runTime(sentMs), ...act });
+    journal.append("change", { ...body, from: journal.runTime(sentMs), ...act });
   });
   return recorded;
 }

@@ -1,63 +1,95 @@
-import { z } from 'zod';
-import { fact, flag, list, number, oneOf, text } from '../core/index.ts';
+import { z } from "zod";
+import { fact, flag, list, number, oneOf, text } from "../core/index.ts";
 
 // What a run records about itself, as codes and figures. `why` quotes a probe, a fault or the platform.
 
 const trouble = z
-  .object({ stream: text, kind: text, isWall: flag, value: z.enum(['bad', 'unknown', 'unanswered']), why: text })
-  .meta({ id: 'trouble', description: "A stream that wasn't good, the kind of its probe, and its last answer" });
+  .object({ stream: text, kind: text, isWall: flag, value: z.enum(["bad", "unknown", "unanswered"]), why: text })
+  .meta({ id: "trouble", description: "A stream that wasn't good, the kind of its probe, and its last answer" });
 
 const share = { has: number, of: number };
 
-export const absenceSchema = oneOf('absence', "Something that was hit and isn't back", [
-  fact('member', "An etcd member is gone or, with `why`, doesn't answer", { name: text, why: text.optional() }),
-  fact('machine', "A machine isn't running; without `state` it is gone", { name: text, state: text.optional() }),
-  fact('node', "A node can't take pods", { name: text, state: z.enum(['gone', 'not ready', 'cordoned']) }),
-  fact('group', 'A group has too few machines in service, or too few ready nodes', { name: text, counts: z.enum(['machines', 'nodes']), ...share }),
-  fact('workload', 'A workload has too few ready pods', { namespace: text, name: text, ...share }),
-  fact('job', 'A Job lost a pod and gave up', { namespace: text, name: text, why: text.optional() }),
-  fact('refresh', "A group's instance refresh failed during the run", { id: text, group: text, status: text, why: text.optional() }),
-  fact('recorded', 'A fault reports that something is missing', { text }),
-  fact('unchecked', "The platform couldn't be checked", { why: text }),
+export const absenceSchema = oneOf("absence", "Something that was hit and isn't back", [
+  fact("member", "An etcd member is gone or, with `why`, doesn't answer", { name: text, why: text.optional() }),
+  fact("machine", "A machine isn't running; without `state` it is gone", { name: text, state: text.optional() }),
+  fact("node", "A node can't take pods", { name: text, state: z.enum(["gone", "not ready", "cordoned"]) }),
+  fact("group", "A group has too few machines in service, or too few ready nodes", {
+    name: text,
+    counts: z.enum(["machines", "nodes"]),
+    ...share,
+  }),
+  fact("workload", "A workload has too few ready pods", { namespace: text, name: text, ...share }),
+  fact("job", "A Job lost a pod and gave up", { namespace: text, name: text, why: text.optional() }),
+  fact("refresh", "A group's instance refresh failed during the run", {
+    id: text,
+    group: text,
+    status: text,
+    why: text.optional(),
+  }),
+  fact("recorded", "A fault reports that something is missing", { text }),
+  fact("unchecked", "The platform couldn't be checked", { why: text }),
 ]);
 
 const troubles = list(trouble);
 const absent = list(absenceSchema);
-const unsteady = { forMs: number, withinMs: number, troubles, stalled: z.object({ forMs: number, ofMs: number }).optional() };
+const unsteady = {
+  forMs: number,
+  withinMs: number,
+  troubles,
+  stalled: z.object({ forMs: number, ofMs: number }).optional(),
+};
 
-export const endingSchema = oneOf('ending', 'Why a run ended', [
-  fact('recovered', "Everything recovered, except for the streams in `lost`, which can't", { lost: troubles }),
-  fact('recovery-timeout', 'The recovery timeout ran out', { timeoutMs: number, troubles, absent }),
-  fact('no-baseline', "The probes weren't good for `forMs` in a row; `stalled` if firedrill itself got too little CPU time", unsteady),
-  fact('stop-condition', 'A stream was bad for as long as a stop condition allows', { trouble, badForMs: number }),
-  fact('halted', 'A rolling fault stopped before its next target', { at: z.enum(['timeout', 'loss', 'open-wall']), timeoutMs: number, troubles, absent }),
-  fact('not-injected', "A fault couldn't be injected", { fault: text, why: text }),
-  fact('not-undone', "Faults couldn't be undone", { faults: list(z.object({ fault: text, why: text })) }),
-  fact('ended-by-hand', 'Somebody ended a measurement', { why: text, troubles }),
-  fact('recorded', 'An interruption, a refusal or an error, in its own words', { text }),
+export const endingSchema = oneOf("ending", "Why a run ended", [
+  fact("recovered", "Everything recovered, except for the streams in `lost`, which can't", { lost: troubles }),
+  fact("recovery-timeout", "The recovery timeout ran out", { timeoutMs: number, troubles, absent }),
+  fact(
+    "no-baseline",
+    "The probes weren't good for `forMs` in a row; `stalled` if firedrill itself got too little CPU time",
+    unsteady,
+  ),
+  fact("stop-condition", "A stream was bad for as long as a stop condition allows", { trouble, badForMs: number }),
+  fact("halted", "A rolling fault stopped before its next target", {
+    at: z.enum(["timeout", "loss", "open-wall"]),
+    timeoutMs: number,
+    troubles,
+    absent,
+  }),
+  fact("not-injected", "A fault couldn't be injected", { fault: text, why: text }),
+  fact("not-undone", "Faults couldn't be undone", { faults: list(z.object({ fault: text, why: text })) }),
+  fact("ended-by-hand", "Somebody ended a measurement", { why: text, troubles }),
+  fact("recorded", "An interruption, a refusal or an error, in its own words", { text }),
 ]);
 
 /** The notes of a run; the judge adds more. */
 export const runNotes = [
-  fact('output', 'A line of output of the command that was measured', { text }),
-  fact('warning', 'A warning about the plan', { text }),
-  fact('protected', 'A protected environment was broken, by --allow-protected', { environment: text }),
-  fact('partial-baseline', 'Some streams had no steady baseline, and the others were measured', unsteady),
-  fact('lagging', "A stream's answers lag, so the run waits longer", { stream: text, delayMs: number }),
-  fact('time-limit', 'A fault was undone because it had lasted as long as is allowed', { fault: text, lastedMs: number }),
-  fact('waiting', 'The probes are good, and the run waits for what was hit', { absent }),
-  fact('slept', "firedrill's machine was asleep", { forMs: number }),
-  fact('clock-set', "The clock of firedrill's machine was set ahead, or back if negative", { byMs: number }),
-  fact('not-watched', "Something couldn't be watched; the verdict doesn't depend on it", { what: z.enum(['machines', 'cluster', 'pod', 'fault']), name: text.optional(), why: text }),
-  fact('unreadable', "Part of the platform's state couldn't be read", { what: text, why: text }),
-  fact('leases-denied', "The credentials may not watch the nodes' leases", { namespace: text }),
-  fact('job-denied', 'The credentials may not read a Job that lost a pod', { namespace: text, name: text }),
-  fact('refresh-unchecked', "Instance refreshes couldn't be read; without `why`, the credentials may not", { why: text.optional() }),
-  fact('undo-error', 'An undo ended with an error', { fault: text, why: text }),
-  fact('close-error', "A probe didn't close cleanly", { why: text }),
+  fact("output", "A line of output of the command that was measured", { text }),
+  fact("warning", "A warning about the plan", { text }),
+  fact("protected", "A protected environment was broken, by --allow-protected", { environment: text }),
+  fact("partial-baseline", "Some streams had no steady baseline, and the others were measured", unsteady),
+  fact("lagging", "A stream's answers lag, so the run waits longer", { stream: text, delayMs: number }),
+  fact("time-limit", "A fault was undone because it had lasted as long as is allowed", {
+    fault: text,
+    lastedMs: number,
+  }),
+  fact("waiting", "The probes are good, and the run waits for what was hit", { absent }),
+  fact("slept", "firedrill's machine was asleep", { forMs: number }),
+  fact("clock-set", "The clock of firedrill's machine was set ahead, or back if negative", { byMs: number }),
+  fact("not-watched", "Something couldn't be watched; the verdict doesn't depend on it", {
+    what: z.enum(["machines", "cluster", "pod", "fault"]),
+    name: text.optional(),
+    why: text,
+  }),
+  fact("unreadable", "Part of the platform's state couldn't be read", { what: text, why: text }),
+  fact("leases-denied", "The credentials may not watch the nodes' leases", { namespace: text }),
+  fact("job-denied", "The credentials may not read a Job that lost a pod", { namespace: text, name: text }),
+  fact("refresh-unchecked", "Instance refreshes couldn't be read; without `why`, the credentials may not", {
+    why: text.optional(),
+  }),
+  fact("undo-error", "An undo ended with an error", { fault: text, why: text }),
+  fact("close-error", "A probe didn't close cleanly", { why: text }),
 ] as const;
 
-export const runNoteSchema = z.discriminatedUnion('code', runNotes);
+export const runNoteSchema = z.discriminatedUnion("code", runNotes);
 
 export type Trouble = z.output<typeof trouble>;
 export type Absence = z.output<typeof absenceSchema>;

@@ -1,10 +1,10 @@
-import { createReadStream } from 'node:fs';
-import { open, readdir } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
-import type { Readable } from 'node:stream';
-import { checkSshSignature, messageOf, replaceFile, signWithSsh } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import { journalPath } from './read-journal.ts';
+import { createReadStream } from "node:fs";
+import { open, readdir } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { Readable } from "node:stream";
+import { checkSshSignature, messageOf, replaceFile, signWithSsh } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { journalPath } from "./read-journal.ts";
 
 /** A signature next to a journal, and the result of checking it. */
 export interface JournalSignature {
@@ -20,8 +20,8 @@ export interface JournalSignature {
 }
 
 /**
- * Signs a journal as it is now, beside it: `journal.57.sig` is a signature of its first 57 lines, so that what is appended later
- * doesn't invalidate it.
+ * Signs a journal as it is now, beside it: `journal.57.sig` is a signature of its first 57 lines, so that what is
+ * appended later doesn't invalidate it.
  *
  * @param folder of a run, or the path of a journal
  * @param key an SSH key
@@ -31,7 +31,7 @@ export interface JournalSignature {
 export async function signJournal(folder: string, key: string): Promise<string> {
   const path = journalPath(folder);
   const { lines, bytes } = await extentOf(path);
-  const signature = join(dirname(path), `${basename(path, '.ndjson')}.${lines}.sig`);
+  const signature = join(dirname(path), `${basename(path, ".ndjson")}.${lines}.sig`);
   replaceFile(signature, await signWithSsh(firstBytes(path, bytes), key));
   return signature;
 }
@@ -41,8 +41,8 @@ export async function signJournal(folder: string, key: string): Promise<string> 
  *
  * @throws ExpectedError if the environment's key can't sign
  */
-export async function requireSigning({ signingKey }: Pick<Environment, 'signingKey'>): Promise<void> {
-  if (signingKey !== undefined) await signWithSsh('', signingKey);
+export async function requireSigning({ signingKey }: Pick<Environment, "signingKey">): Promise<void> {
+  if (signingKey !== undefined) await signWithSsh("", signingKey);
 }
 
 /**
@@ -51,7 +51,11 @@ export async function requireSigning({ signingKey }: Pick<Environment, 'signingK
  *
  * @param say takes a line for people
  */
-export async function signEnd(folder: string, { signingKey }: Pick<Environment, 'signingKey'>, say: (line: string) => void): Promise<void> {
+export async function signEnd(
+  folder: string,
+  { signingKey }: Pick<Environment, "signingKey">,
+  say: (line: string) => void,
+): Promise<void> {
   if (signingKey === undefined) return;
   try {
     await signJournal(folder, signingKey);
@@ -67,18 +71,26 @@ export async function signEnd(folder: string, { signingKey }: Pick<Environment, 
  * @param atMs when the journal was written, milliseconds since 1970
  * @throws ExpectedError when ssh-keygen or the file of signers is missing
  */
-export async function checkSignatures(folder: string, { signers, atMs }: { readonly signers?: string | undefined; readonly atMs?: number | undefined }): Promise<JournalSignature[]> {
+export async function checkSignatures(
+  folder: string,
+  { signers, atMs }: { readonly signers?: string | undefined; readonly atMs?: number | undefined },
+): Promise<JournalSignature[]> {
   const path = journalPath(folder);
   const found = (await readdir(dirname(path))).flatMap((file) => {
     const [, journal, lines] = /^(\w+)\.(\d{1,12})\.sig$/.exec(file) ?? [];
-    return journal === basename(path, '.ndjson') && Number(lines) > 0 ? [{ file, lines: Number(lines) }] : [];
+    return journal === basename(path, ".ndjson") && Number(lines) > 0 ? [{ file, lines: Number(lines) }] : [];
   });
   const checked: JournalSignature[] = [];
   for (const { file, lines } of found.sort((a, b) => a.lines - b.lines)) {
     const { lines: there, bytes } = await extentOf(path, lines);
     const whole = there === lines;
-    const { key, signer } = whole ? await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers, atMs }) : { key: null, signer: null };
-    const isExpired = signer !== null && atMs !== undefined && (await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers })).signer === null;
+    const { key, signer } = whole
+      ? await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers, atMs })
+      : { key: null, signer: null };
+    const isExpired =
+      signer !== null &&
+      atMs !== undefined &&
+      (await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers })).signer === null;
     checked.push({ file, lines, key, signer, ...(isExpired && { expired: true }) });
   }
   return checked;
@@ -91,7 +103,7 @@ export function firstBytes(path: string, bytes: number): Readable {
 /** How many whole lines a file has, up to `most`, and how long they are. */
 export async function extentOf(path: string, most = Infinity): Promise<{ lines: number; bytes: number }> {
   let [lines, bytes, read] = [0, 0, 0];
-  const file = await open(path, 'r');
+  const file = await open(path, "r");
   try {
     for await (const chunk of file.createReadStream({ autoClose: false }) as AsyncIterable<Buffer>) {
       for (let end = chunk.indexOf(0x0a); end >= 0 && lines < most; end = chunk.indexOf(0x0a, end + 1)) {

@@ -1,21 +1,33 @@
-import { actsOf } from '../../scenarios/acts.ts';
-import { ExpectedError, type Bar, type Counterpart, type Expectation, type Plan, type Target } from '../core/index.ts';
-import { absenceSchema, endingSchema, entryOrder, journalVersion, runNoteSchema, timeOf, type Ending, type Entry, type EntryBodies, type Milestone, type PhaseName } from '../journal/index.ts';
-import type { RequestWindow } from '../platform/index.ts';
-import type { JudgedChange, Note } from './judged-run.ts';
-import { workOfCommand } from './measured.ts';
-import { undelivered } from './notifications.ts';
-import { joined, type Stall } from './presence.ts';
-import { noteIn, whySpared } from './recorded-texts.ts';
-import { withLateDeliveries } from './events/late-deliveries.ts';
-import { addEvents } from './events/read-events.ts';
-import type { EventHistory, FaultHistory, History } from './run-history.ts';
-import { emptyStream, probesOf, readObservation, type StreamRead } from './stream-history.ts';
-import { readWindow } from './traffic/raw-window.ts';
+import { actsOf } from "../../scenarios/acts.ts";
+import { ExpectedError, type Bar, type Counterpart, type Expectation, type Plan, type Target } from "../core/index.ts";
+import {
+  absenceSchema,
+  endingSchema,
+  entryOrder,
+  journalVersion,
+  runNoteSchema,
+  timeOf,
+  type Ending,
+  type Entry,
+  type EntryBodies,
+  type Milestone,
+  type PhaseName,
+} from "../journal/index.ts";
+import type { RequestWindow } from "../platform/index.ts";
+import type { JudgedChange, Note } from "./judged-run.ts";
+import { workOfCommand } from "./measured.ts";
+import { undelivered } from "./notifications.ts";
+import { joined, type Stall } from "./presence.ts";
+import { noteIn, whySpared } from "./recorded-texts.ts";
+import { withLateDeliveries } from "./events/late-deliveries.ts";
+import { addEvents } from "./events/read-events.ts";
+import type { EventHistory, FaultHistory, History } from "./run-history.ts";
+import { emptyStream, probesOf, readObservation, type StreamRead } from "./stream-history.ts";
+import { readWindow } from "./traffic/raw-window.ts";
 
 /**
- * When a fault began to take effect: while the first call that broke something was under way, or, where no call is known, after
- * its intent was written and before its injection had returned.
+ * When a fault began to take effect: while the first call that broke something was under way, or, where no call is
+ * known, after its intent was written and before its injection had returned.
  */
 export function faultBar(fault: FaultHistory): Bar {
   const hits = [...fault.hits.values()];
@@ -24,7 +36,7 @@ export function faultBar(fault: FaultHistory): Bar {
 }
 
 /** When it took effect on one of its targets. */
-export function hitBar(fault: FaultHistory, { id }: Pick<Target, 'id'>): Bar {
+export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
   return fault.hits.get(id) ?? faultBar(fault);
 }
 
@@ -35,8 +47,9 @@ export function partsOf(id: string, faults: readonly FaultHistory[]): FaultHisto
 
 /** Until when a fault's recovery is looked for: the next part of a rolling fault has losses of its own. */
 export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory[], endMs: number): number {
-  const [whole, part] = fault.id.split('/');
-  const next = part === undefined ? undefined : partsOf(whole!, faults).find(({ intentMs }) => intentMs > fault.intentMs);
+  const [whole, part] = fault.id.split("/");
+  const next =
+    part === undefined ? undefined : partsOf(whole!, faults).find(({ intentMs }) => intentMs > fault.intentMs);
   return next?.intentMs ?? endMs;
 }
 
@@ -54,23 +67,23 @@ export function readHistory(entries: Iterable<Entry>): History {
   const phases: { phase: PhaseName; fromMs: number; toMs: number }[] = [];
   const raw = new Map<string, Map<string, StreamRead>>();
   const loads = new Map<string, { load: string; endpoint: string; shadow: boolean; windows: RequestWindow[] }>();
-  const comparisons: EntryBodies['shadow'][] = [];
+  const comparisons: EntryBodies["shadow"][] = [];
   const blind: Stall[] = [];
   const milestones: Milestone[] = [];
   const notes: Note[] = [];
   const hasCommand = first.scenario.faults.some(({ kind }) => kind === workOfCommand.kind);
   const changes: JudgedChange[] = [];
-  const recorded: EntryBodies['history'][] = [];
+  const recorded: EntryBodies["history"][] = [];
   const events = new Map<string, EventHistory>();
-  const silent: History['silent'][number][] = [];
-  const asked = new Map<string, EntryBodies['asked']['workloads']>();
+  const silent: History["silent"][number][] = [];
+  const asked = new Map<string, EntryBodies["asked"]["workloads"]>();
   const unknownTypes = new Set<string>();
   let plan: Plan | null = null;
   let expects: readonly Expectation[] = [];
   let counterparts: readonly Counterpart[] = [];
-  let ended: EntryBodies['run.ended'] | null = null;
-  let calls: EntryBodies['calls'] | null = null;
-  let returned: EntryBodies['returned'] | null = null;
+  let ended: EntryBodies["run.ended"] | null = null;
+  let calls: EntryBodies["calls"] | null = null;
+  let returned: EntryBodies["returned"] | null = null;
   let endMs = first.t - zeroMs;
   let ending: Entry = first;
   let wasSet = false;
@@ -86,33 +99,33 @@ export function readHistory(entries: Iterable<Entry>): History {
       continue;
     }
     // Who is told of a run, and when, is no part of it.
-    if (entry.type !== 'notification') {
+    if (entry.type !== "notification") {
       endMs = Math.max(endMs, atMs);
       ending = entry;
     }
-    wasSet ||= entry.type === 'note' && entry.clockSetMs !== undefined;
+    wasSet ||= entry.type === "note" && entry.clockSetMs !== undefined;
     if (afterGap !== undefined) {
       gaps += 1;
-      notes.push({ atMs, fact: { code: 'gap', entry: entry.seq, after: afterGap } });
+      notes.push({ atMs, fact: { code: "gap", entry: entry.seq, after: afterGap } });
     }
     switch (entry.type) {
-      case 'run.started':
+      case "run.started":
         if (entry.version > journalVersion) {
-          notes.push({ atMs, fact: { code: 'newer-format', version: entry.version, known: journalVersion } });
+          notes.push({ atMs, fact: { code: "newer-format", version: entry.version, known: journalVersion } });
         }
         break;
-      case 'plan':
+      case "plan":
         plan = entry.plan;
         expects = entry.expects ?? [];
         counterparts = entry.counterparts ?? [];
         break;
-      case 'phase': {
+      case "phase": {
         const before = phases.at(-1);
         if (before) before.toMs = atMs;
         phases.push({ phase: entry.phase, fromMs: atMs, toMs: atMs });
         break;
       }
-      case 'fault.intent':
+      case "fault.intent":
         faults.set(entry.fault, {
           id: entry.fault,
           kind: entry.kind,
@@ -134,43 +147,68 @@ export function readHistory(entries: Iterable<Entry>): History {
           over: [],
         });
         break;
-      case 'fault.injected': {
+      case "fault.injected": {
         const fault = faults.get(entry.fault);
         if (!fault) break;
         const { spared = [], why = {}, hits = {} } = entry;
         fault.injectedMs = atMs;
-        fault.spared = fault.targets.flatMap((target) => (spared.includes(target.id) ? [{ target, why: whySpared(why[target.id] ?? '') }] : []));
+        fault.spared = fault.targets.flatMap((target) =>
+          spared.includes(target.id) ? [{ target, why: whySpared(why[target.id] ?? "") }] : [],
+        );
         fault.targets = fault.targets.filter(({ id }) => !spared.includes(id));
-        fault.hits = new Map([...fault.hits, ...Object.entries(hits).map(([id, [min, max]]) => [id, { min: min - zeroMs, max: max - zeroMs }] as const)]);
+        fault.hits = new Map([
+          ...fault.hits,
+          ...Object.entries(hits).map(([id, [min, max]]) => [id, { min: min - zeroMs, max: max - zeroMs }] as const),
+        ]);
         break;
       }
-      case 'fault.effect': {
+      case "fault.effect": {
         const { id, took, says, exitCode } = entry;
-        faults.get(entry.fault)?.sightings.push({ id, took, says, partly: entry.partly === true, mayMiss: entry.mayMiss === true, exitCode, at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs } });
+        faults.get(entry.fault)?.sightings.push({
+          id,
+          took,
+          says,
+          partly: entry.partly === true,
+          mayMiss: entry.mayMiss === true,
+          exitCode,
+          at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs },
+        });
         break;
       }
-      case 'fault.over':
-        faults.get(entry.fault)?.over.push({ id: entry.id, says: entry.says, at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs } });
+      case "fault.over":
+        faults
+          .get(entry.fault)
+          ?.over.push({ id: entry.id, says: entry.says, at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs } });
         break;
-      case 'others.took': {
+      case "others.took": {
         const work = faults.get(entry.fault);
         if (!work) break;
         work.targets = [...work.targets, entry.target];
-        work.hits = new Map([...work.hits, [entry.target.id, { min: entry.notYet - zeroMs, max: entry.seen - zeroMs }]]);
+        work.hits = new Map([
+          ...work.hits,
+          [entry.target.id, { min: entry.notYet - zeroMs, max: entry.seen - zeroMs }],
+        ]);
         break;
       }
-      case 'fault.failed': {
+      case "fault.failed": {
         const fault = faults.get(entry.fault);
         if (fault) Object.assign(fault, { failedMs: atMs, error: entry.error });
         break;
       }
-      case 'fault.undone': {
+      case "fault.undone": {
         const fault = faults.get(entry.fault);
         const { verified, said, notAsBefore, hadEnded } = entry;
-        if (fault) fault.undone = { atMs, verified, said, ...(notAsBefore ? { notAsBefore } : {}), ...(hadEnded ? { hadEnded } : {}) };
+        if (fault)
+          fault.undone = {
+            atMs,
+            verified,
+            said,
+            ...(notAsBefore ? { notAsBefore } : {}),
+            ...(hadEnded ? { hadEnded } : {}),
+          };
         break;
       }
-      case 'observations': {
+      case "observations": {
         const streams = raw.get(entry.probe) ?? new Map<string, StreamRead>();
         raw.set(entry.probe, streams);
         const stream = streams.get(entry.stream) ?? emptyStream();
@@ -180,7 +218,7 @@ export function readHistory(entries: Iterable<Entry>): History {
         for (const one of entry.raw) readObservation(one, zeroMs, stream);
         break;
       }
-      case 'load': {
+      case "load": {
         const { load, endpoint, shadow = false } = entry;
         const key = JSON.stringify([load, endpoint, shadow]);
         const one = loads.get(key) ?? { load, endpoint, shadow, windows: [] };
@@ -188,16 +226,16 @@ export function readHistory(entries: Iterable<Entry>): History {
         one.windows.push(readWindow(entry.start, entry.end, entry.requests, (ms) => ms - zeroMs));
         break;
       }
-      case 'shadow':
+      case "shadow":
         comparisons.push(entry);
         break;
-      case 'events':
+      case "events":
         addEvents(events, entry, zeroMs);
         break;
-      case 'blind':
+      case "blind":
         blind.push({ from: entry.from - zeroMs, to: entry.to - zeroMs });
         break;
-      case 'milestone': {
+      case "milestone": {
         const { facet, subject, state, detail, notYet, seen, source } = entry;
         milestones.push({
           facet,
@@ -210,42 +248,46 @@ export function readHistory(entries: Iterable<Entry>): History {
         });
         break;
       }
-      case 'history':
+      case "history":
         recorded.push(entry);
         break;
-      case 'silent':
+      case "silent":
         silent.push({ id: entry.id, at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs } });
         break;
-      case 'asked':
+      case "asked":
         asked.set(entry.probe, entry.workloads);
         break;
-      case 'fault.amended':
-      case 'probe.leaves':
-      case 'probe.cleaned':
+      case "fault.amended":
+      case "probe.leaves":
+      case "probe.cleaned":
         break;
-      case 'abort':
-        notes.push({ atMs, fact: { code: 'stop-condition', reason: entry.reason, ...endingIn(entry) } });
+      case "abort":
+        notes.push({ atMs, fact: { code: "stop-condition", reason: entry.reason, ...endingIn(entry) } });
         break;
-      case 'note':
+      case "note":
         notes.push({ atMs, fact: runNoteSchema.safeParse(entry.fact).data ?? noteIn(entry.text, hasCommand) });
         break;
-      case 'change': {
+      case "change": {
         const { service, action, target, requestId, outcome, from, fault = null, during = null } = entry;
         changes.push({ atMs: from - zeroMs, service, action, target, requestId, outcome, fault, during });
         break;
       }
-      case 'notification': {
+      case "notification": {
         const note = undelivered(entry, atMs);
         if (note) notes.push(note);
         break;
       }
-      case 'returned':
-        returned = { missing: entry.missing, absent: absenceSchema.array().safeParse(entry.absent).data, ...(entry.unknown === undefined ? {} : { unknown: entry.unknown }) };
+      case "returned":
+        returned = {
+          missing: entry.missing,
+          absent: absenceSchema.array().safeParse(entry.absent).data,
+          ...(entry.unknown === undefined ? {} : { unknown: entry.unknown }),
+        };
         break;
-      case 'calls':
+      case "calls":
         calls = { byAction: entry.byAction, mostInASecond: entry.mostInASecond };
         break;
-      case 'run.ended':
+      case "run.ended":
         ended = { outcome: entry.outcome, reason: entry.reason, ...endingIn(entry) };
         break;
       default:
@@ -255,9 +297,9 @@ export function readHistory(entries: Iterable<Entry>): History {
   const last = phases.at(-1);
   if (last) last.toMs = endMs;
   for (const type of unknownTypes) {
-    notes.push({ atMs: endMs, fact: { code: 'unknown-type', type } });
+    notes.push({ atMs: endMs, fact: { code: "unknown-type", type } });
   }
-  if (repeated > 0) notes.push({ atMs: endMs, fact: { code: 'repeated', entries: repeated } });
+  if (repeated > 0) notes.push({ atMs: endMs, fact: { code: "repeated", entries: repeated } });
   // Every stream tells of a stall.
   const stalledSpans = joined(blind);
   const rules = first.rules ?? 1;
@@ -296,29 +338,39 @@ export function readHistory(entries: Iterable<Entry>): History {
 }
 
 /** Left out where the journal has only the text, or a code that this version doesn't know. */
-function endingIn(entry: EntryBodies['abort']): { because?: Ending } {
+function endingIn(entry: EntryBodies["abort"]): { because?: Ending } {
   const because = endingSchema.safeParse(entry.because).data;
   return because ? { because } : {};
 }
 
 /**
- * The beginning of a run, up to its first fault, and with it all entries: those behind it are not read yet, as they may be
- * more than fit into memory.
+ * The beginning of a run, up to its first fault, and with it all entries: those behind it are not read yet, as they may
+ * be more than fit into memory.
  */
-function beginningOf(entries: Iterable<Entry>): { first: Extract<Entry, { type: 'run.started' }>; zero: Entry | undefined; all: Iterable<Entry> } {
+function beginningOf(entries: Iterable<Entry>): {
+  first: Extract<Entry, { type: "run.started" }>;
+  zero: Entry | undefined;
+  all: Iterable<Entry>;
+} {
   const rest = entries[Symbol.iterator]();
   const begun: Entry[] = [];
   let zero: Entry | undefined;
   for (let next = rest.next(); !next.done; next = rest.next()) {
     begun.push(next.value);
-    if (next.value.type !== 'fault.intent') continue;
+    if (next.value.type !== "fault.intent") continue;
     zero = next.value;
     break;
   }
-  const first = begun.find((entry) => entry.type === 'run.started');
-  if (!first) throw new ExpectedError('the journal has no run.started entry: there is nothing to judge');
-  return { first, zero, all: { *[Symbol.iterator]() {
-    yield* begun;
-    for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
-  } } };
+  const first = begun.find((entry) => entry.type === "run.started");
+  if (!first) throw new ExpectedError("the journal has no run.started entry: there is nothing to judge");
+  return {
+    first,
+    zero,
+    all: {
+      *[Symbol.iterator]() {
+        yield* begun;
+        for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
+      },
+    },
+  };
 }

@@ -1,28 +1,28 @@
-import { judgeRecorded, type JudgedConsistency, type RecordedHistory } from '../consistency/index.ts';
-import { reportUrl, wallsOf } from '../environment/index.ts';
-import type { Entry } from '../journal/index.ts';
-import { failedIn } from '../platform/index.ts';
-import { causeOf } from './causes/index.ts';
-import { clusterLives } from './cluster-lanes.ts';
-import { effectOf } from './effect.ts';
-import { readHistory } from './history.ts';
-import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from './judged-run.ts';
-import { instanceLives, judgedProbe, leaderTimeline } from './lanes.ts';
-import { measuredIn } from './measured.ts';
-import { withNotices } from './noticed.ts';
-import { observationsOf } from './observations.ts';
-import { judgedResponses } from './responses.ts';
-import type { FaultHistory, History } from './run-history.ts';
-import { scoreOf } from './score.ts';
-import { allowingForDelay } from './slo/delayed.ts';
-import { judgeSlo } from './slo/judge-slo.ts';
-import { noBetterThanTable } from './slo/no-better-than-table.ts';
-import { partOf } from './slo/part-of-run.ts';
-import { unwatched } from './slo/unwatched.ts';
-import { surpriseOf } from './surprises.ts';
-import { judgedLoad } from './traffic/judged-loads.ts';
-import { isOpen, verdictOf } from './verdict.ts';
-import { waterfall } from './waterfall.ts';
+import { judgeRecorded, type JudgedConsistency, type RecordedHistory } from "../consistency/index.ts";
+import { reportUrl, wallsOf } from "../environment/index.ts";
+import type { Entry } from "../journal/index.ts";
+import { failedIn } from "../platform/index.ts";
+import { causeOf } from "./causes/index.ts";
+import { clusterLives } from "./cluster-lanes.ts";
+import { effectOf } from "./effect.ts";
+import { readHistory } from "./history.ts";
+import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from "./judged-run.ts";
+import { instanceLives, judgedProbe, leaderTimeline } from "./lanes.ts";
+import { measuredIn } from "./measured.ts";
+import { withNotices } from "./noticed.ts";
+import { observationsOf } from "./observations.ts";
+import { judgedResponses } from "./responses.ts";
+import type { FaultHistory, History } from "./run-history.ts";
+import { scoreOf } from "./score.ts";
+import { allowingForDelay } from "./slo/delayed.ts";
+import { judgeSlo } from "./slo/judge-slo.ts";
+import { noBetterThanTable } from "./slo/no-better-than-table.ts";
+import { partOf } from "./slo/part-of-run.ts";
+import { unwatched } from "./slo/unwatched.ts";
+import { surpriseOf } from "./surprises.ts";
+import { judgedLoad } from "./traffic/judged-loads.ts";
+import { isOpen, verdictOf } from "./verdict.ts";
+import { waterfall } from "./waterfall.ts";
 
 export interface JudgeOptions {
   /** The histories that probes have recorded beside the journal, by probe. */
@@ -32,18 +32,21 @@ export interface JudgeOptions {
 }
 
 /**
- * Judges a run: a pure function of its journal, and of the histories that its probes have recorded beside it, so that an old
- * run can be judged again. Takes a journal that was cut off anywhere behind its first entry: then the run did not end, and is
- * never held.
+ * Judges a run: a pure function of its journal, and of the histories that its probes have recorded beside it, so that
+ * an old run can be judged again. Takes a journal that was cut off anywhere behind its first entry: then the run did
+ * not end, and is never held.
  *
  * @throws ExpectedError when there is no `run.started` among the entries
  */
-export const judge = (entries: Iterable<Entry>, options: JudgeOptions = {}): RunFacts => judgeHistory(readHistory(entries), options);
+export const judge = (entries: Iterable<Entry>, options: JudgeOptions = {}): RunFacts =>
+  judgeHistory(readHistory(entries), options);
 
 /** The same, of a journal that has been read. */
 export function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
   const history = withNotices(read);
-  const consistency = history.recorded.map(({ probe }) => judgeRecorded(probe, recorded?.get(probe) ?? { why: undefined }, history.firstFaultAt));
+  const consistency = history.recorded.map(({ probe }) =>
+    judgeRecorded(probe, recorded?.get(probe) ?? { why: undefined }, history.firstFaultAt),
+  );
   const { started, ended, endMs, milestones, plan } = history;
   const { scenario } = started;
   const recoveries = waterfall(history);
@@ -73,7 +76,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
       startMs: history.startMs,
       endMs,
       outcome: ended?.outcome ?? null,
-      outcomeReason: ended?.reason ?? '',
+      outcomeReason: ended?.reason ?? "",
       ...(ended?.because && { ending: ended.because }),
       ...(url !== null && { reportUrl: url }),
       ...(started.platform && { platform: started.platform }),
@@ -106,42 +109,75 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
   };
 }
 
-function judgeSlos(history: History, recoveries: readonly RecoveryFacts[], consistency: readonly JudgedConsistency[]): SloFacts[] {
+function judgeSlos(
+  history: History,
+  recoveries: readonly RecoveryFacts[],
+  consistency: readonly JudgedConsistency[],
+): SloFacts[] {
   const { scenario, environment } = history.started;
   return [...scenario.slos, ...wallsOf(environment).slos].map((slo) => {
     const probe = history.probes.find(({ name }) => name === slo.probe);
-    const nothing = { name: slo.probe, kind: 'unknown', everyMs: 1_000, timeoutMs: 1_000, streams: [] };
-    const found = allowingForDelay(probe, partOf(history, recoveries, slo.during), history, (window) => judgeSlo({
-      slo,
-      probe: probe ?? nothing,
-      window,
-      faults: history.faults,
-      apart: new Set(scenario.slos.flatMap((other) => (other.probe === slo.probe && other.from !== undefined ? [other.from] : []))),
-      stableForMs: scenario.recovery.stableFor,
-      blind: history.blind,
-      consistency: consistency.find((one) => one.probe === slo.probe),
-      events: history.events.get(slo.probe),
-    }));
+    const nothing = { name: slo.probe, kind: "unknown", everyMs: 1_000, timeoutMs: 1_000, streams: [] };
+    const found = allowingForDelay(probe, partOf(history, recoveries, slo.during), history, (window) =>
+      judgeSlo({
+        slo,
+        probe: probe ?? nothing,
+        window,
+        faults: history.faults,
+        apart: new Set(
+          scenario.slos.flatMap((other) => (other.probe === slo.probe && other.from !== undefined ? [other.from] : [])),
+        ),
+        stableForMs: scenario.recovery.stableFor,
+        blind: history.blind,
+        consistency: consistency.find((one) => one.probe === slo.probe),
+        events: history.events.get(slo.probe),
+      }),
+    );
     const judged = unwatched(noBetterThanTable(found, probe, history, recoveries), history);
     const causedBy = causeOf(judged, { history, recoveries, consistency });
     const expectation = history.expects.find((one) => one.slo === slo.name);
     const unexpected = expectation && surpriseOf(judged, expectation);
-    return { ...judged, ...(causedBy && { causedBy }), ...(expectation && { expectation }), ...(unexpected && { unexpected }) };
+    return {
+      ...judged,
+      ...(causedBy && { causedBy }),
+      ...(expectation && { expectation }),
+      ...(unexpected && { unexpected }),
+    };
   });
 }
 
 function judgedFault(fault: FaultHistory, history: History): FaultFacts {
   const { id, kind, says, sum, targets, spared, lastsMs, intentMs, injectedMs, error, undone } = fault;
   const [effect, among] = [effectOf(fault), podsAmong(fault, history)];
-  return { id, kind, says, sum, targets, spared, intentMs, injectedMs, error, undone, open: isOpen(fault), ...(lastsMs !== undefined && { lastsMs }), ...(among !== undefined && { among }), ...(effect && { effect }) };
+  return {
+    id,
+    kind,
+    says,
+    sum,
+    targets,
+    spared,
+    intentMs,
+    injectedMs,
+    error,
+    undone,
+    open: isOpen(fault),
+    ...(lastsMs !== undefined && { lastsMs }),
+    ...(among !== undefined && { among }),
+    ...(effect && { effect }),
+  };
 }
 
 /** How many pods a workload had, if a fault hit pods of that one alone, and a probe counted them all. */
 function podsAmong({ targets }: FaultHistory, { asked, started }: History): number | undefined {
-  const pods = targets.filter(({ kind }) => kind === 'pod');
-  const countsAll = (probe: string): boolean => Object.keys(started.scenario.probes[probe]?.select ?? {}).every((key) => key === 'namespace' || key === 'owner');
+  const pods = targets.filter(({ kind }) => kind === "pod");
+  const countsAll = (probe: string): boolean =>
+    Object.keys(started.scenario.probes[probe]?.select ?? {}).every((key) => key === "namespace" || key === "owner");
   const counted = [...asked].flatMap(([probe, workloads]) => (countsAll(probe) ? workloads : []));
-  return pods.length === 0 ? undefined : counted.find(({ namespace, workload }) => pods.every((pod) => pod.namespace === namespace && pod.workload === workload))?.pods;
+  return pods.length === 0
+    ? undefined
+    : counted.find(({ namespace, workload }) =>
+        pods.every((pod) => pod.namespace === namespace && pod.workload === workload),
+      )?.pods;
 }
 
 /** With more than this missing, it is no longer the same load. */
@@ -152,14 +188,26 @@ function notesOf({ notes, blind, ended, endMs, calls }: History, loads: readonly
   const first = blind[0];
   if (first) {
     const lengths = blind.map(({ from, to }) => to - from);
-    all.push({ atMs: first.from, fact: { code: 'stalls', times: blind.length, longestMs: Math.max(...lengths), totalMs: lengths.reduce((sum, ms) => sum + ms, 0) } });
+    all.push({
+      atMs: first.from,
+      fact: {
+        code: "stalls",
+        times: blind.length,
+        longestMs: Math.max(...lengths),
+        totalMs: lengths.reduce((sum, ms) => sum + ms, 0),
+      },
+    });
   }
-  if (calls) all.push({ atMs: endMs, fact: { code: 'calls' } });
+  if (calls) all.push({ atMs: endMs, fact: { code: "calls" } });
   for (const one of loads) {
     const { load, endpoint, copiedTo, unknown } = one;
     const due = one.ok + unknown + failedIn(one);
-    if (unknown > unsentShare * due) all.push({ atMs: endMs, fact: { code: 'unsent', load, endpoint, ...(copiedTo !== undefined && { copiedTo }), unsent: unknown, of: due } });
+    if (unknown > unsentShare * due)
+      all.push({
+        atMs: endMs,
+        fact: { code: "unsent", load, endpoint, ...(copiedTo !== undefined && { copiedTo }), unsent: unknown, of: due },
+      });
   }
-  if (!ended) all.push({ atMs: endMs, fact: { code: 'unfinished' } });
+  if (!ended) all.push({ atMs: endMs, fact: { code: "unfinished" } });
   return all.sort((a, b) => a.atMs - b.atMs);
 }

@@ -1,24 +1,80 @@
-import { z } from 'zod';
-import { sloForms, type Slo } from '../../scenarios/schema.ts';
-import { counterexampleSchema, findingSchema, type JudgedConsistency } from '../consistency/index.ts';
-import { counterpartSchema, exitCodes, expectationSchema, list, number, passedOn, targetSchema, text, wellAgainSchema, type Value } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import { actSchema, approvalSchema, callsSchema, changeSchema, drillOriginSchema, endingSchema, milestoneSchema, outcomeSchema, phaseSchema, planSchema, runBySchema, scenarioSchema, undoneSchema } from '../journal/index.ts';
-import { bar, endless, instant, recorded, stretch } from './facts/fact.ts';
-import { latencySummary, lifeSchema, loadSchema, probeSchema } from './facts/observed.ts';
-import { breachSchema, doubtSchema, noteSchema, noticeSchema, remarkSchema, sparedSchema, verdictBasisSchema } from './facts/run.ts';
-import { causeSchema, measureSchema, recoveryDetails, sloBasisSchema, surpriseSchema } from './facts/slo.ts';
+import { z } from "zod";
+import { sloForms, type Slo } from "../../scenarios/schema.ts";
+import { counterexampleSchema, findingSchema, type JudgedConsistency } from "../consistency/index.ts";
+import {
+  counterpartSchema,
+  exitCodes,
+  expectationSchema,
+  list,
+  number,
+  passedOn,
+  targetSchema,
+  text,
+  wellAgainSchema,
+  type Value,
+} from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import {
+  actSchema,
+  approvalSchema,
+  callsSchema,
+  changeSchema,
+  drillOriginSchema,
+  endingSchema,
+  milestoneSchema,
+  outcomeSchema,
+  phaseSchema,
+  planSchema,
+  runBySchema,
+  scenarioSchema,
+  undoneSchema,
+} from "../journal/index.ts";
+import { bar, endless, instant, recorded, stretch } from "./facts/fact.ts";
+import { latencySummary, lifeSchema, loadSchema, probeSchema } from "./facts/observed.ts";
+import {
+  breachSchema,
+  doubtSchema,
+  noteSchema,
+  noticeSchema,
+  remarkSchema,
+  sparedSchema,
+  verdictBasisSchema,
+} from "./facts/run.ts";
+import { causeSchema, measureSchema, recoveryDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
 
-export type { InstanceLife, JudgedLoad, JudgedProbe, JudgedStream, LatencySlice, Outage, RequestSlice } from './facts/observed.ts';
+export type {
+  InstanceLife,
+  JudgedLoad,
+  JudgedProbe,
+  JudgedStream,
+  LatencySlice,
+  Outage,
+  RequestSlice,
+} from "./facts/observed.ts";
 
-// The one declaration of a report: its types, its JSON Schema, its validation and its page in the docs all come from here.
+// The one declaration of a report: its types, its JSON Schema, its validation and its page in the docs all come from
+// here.
 
 /**
- * A part of a report, before and after `reports/words` has added its words. In a report, the facts behind the words are optional: earlier
- * versions didn't write them.
+ * A part of a report, before and after `reports/words` has added its words. In a report, the facts behind the words are
+ * optional: earlier versions didn't write them.
  */
-function part<Keys extends z.ZodRawShape, Facts extends z.ZodRawShape, Words extends z.ZodRawShape>({ keys, facts, words }: { keys: Keys; facts: Facts; words: Words }) {
-  return { facts: z.object({ ...keys, ...facts }), report: z.object(facts).partial().extend({ ...keys, ...words }) };
+function part<Keys extends z.ZodRawShape, Facts extends z.ZodRawShape, Words extends z.ZodRawShape>({
+  keys,
+  facts,
+  words,
+}: {
+  keys: Keys;
+  facts: Facts;
+  words: Words;
+}) {
+  return {
+    facts: z.object({ ...keys, ...facts }),
+    report: z
+      .object(facts)
+      .partial()
+      .extend({ ...keys, ...words }),
+  };
 }
 
 /** Always written now, but missing from reports of earlier versions. */
@@ -27,27 +83,39 @@ function added<T extends z.ZodType>(schema: T): T {
 }
 
 /** Broken outranks inconclusive, which outranks held. */
-const verdictValue = z.enum(['held', 'broken', 'inconclusive']);
-const measuredTime = z.object({ of: text.describe('recovery, longest outage, or a percentile: p50, p99, p99.9, max'), length: bar, bestMs: endless.describe('The best single figure') });
+const verdictValue = z.enum(["held", "broken", "inconclusive"]);
+const measuredTime = z.object({
+  of: text.describe("recovery, longest outage, or a percentile: p50, p99, p99.9, max"),
+  length: bar,
+  bestMs: endless.describe("The best single figure"),
+});
 
 const slo = part({
   keys: {
     name: text,
     probe: text,
     form: z.enum(sloForms),
-    slo: passedOn<Slo>({ name: text, probe: text }).describe('As in the drill; durations in milliseconds'),
+    slo: passedOn<Slo>({ name: text, probe: text }).describe("As in the drill; durations in milliseconds"),
     verdict: verdictValue,
-    used: number.nullable().describe('How much of the limit was used: 1 is all of it, more is broken, null is unknown'),
-    part: z.object(stretch).optional().describe('The part of the run that it is about'),
-    times: list(measuredTime).optional().describe('The times that were measured, for comparing runs'),
+    used: number.nullable().describe("How much of the limit was used: 1 is all of it, more is broken, null is unknown"),
+    part: z.object(stretch).optional().describe("The part of the run that it is about"),
+    times: list(measuredTime).optional().describe("The times that were measured, for comparing runs"),
   },
   facts: {
-    counts: z.enum(['answers', 'requests', 'attempts']).describe('What its probe counts'),
+    counts: z.enum(["answers", "requests", "attempts"]).describe("What its probe counts"),
     measure: measureSchema,
     basis: sloBasisSchema,
     ...recoveryDetails,
     lag: z
-      .object({ delayMs: number, doubt: z.enum(['ended-too-soon', 'other-part']).optional().describe('Why that makes it inconclusive: the run ended too soon, or what was bad may belong to another part of it') })
+      .object({
+        delayMs: number,
+        doubt: z
+          .enum(["ended-too-soon", "other-part"])
+          .optional()
+          .describe(
+            "Why that makes it inconclusive: the run ended too soon, or what was bad may belong to another part of it",
+          ),
+      })
       .optional()
       .describe("How far its probe's answers may lag behind the platform"),
     causedBy: causeSchema.optional(),
@@ -55,29 +123,33 @@ const slo = part({
     unexpected: surpriseSchema.optional(),
   },
   words: {
-    objective: text.describe('Such as: longest outage at most 5 s'),
-    measured: text.describe('Such as: 1.24 s ± 0.02 s'),
-    margin: text.describe('Such as: 3.74 s to spare; empty if nothing was measured'),
-    reason: text.describe('Why it has this verdict'),
+    objective: text.describe("Such as: longest outage at most 5 s"),
+    measured: text.describe("Such as: 1.24 s ± 0.02 s"),
+    margin: text.describe("Such as: 3.74 s to spare; empty if nothing was measured"),
+    reason: text.describe("Why it has this verdict"),
     cause: text.optional().describe("What was behind it, in the platform's own words if it gave any"),
-    expected: text.optional().describe('What it should have come to, going by the plan and earlier runs'),
-    surprise: text.optional().describe('What came instead; left out if it was as expected'),
+    expected: text.optional().describe("What it should have come to, going by the plan and earlier runs"),
+    surprise: text.optional().describe("What came instead; left out if it was as expected"),
   },
 });
 
 const over = part({
   keys: { at: bar },
-  facts: { lastedMs: number.describe('How long it lasted at most'), saw: list(recorded) },
+  facts: { lastedMs: number.describe("How long it lasted at most"), saw: list(recorded) },
   words: { says: text },
 });
 const effect = part({
   keys: {
-    value: z.enum(['seen', 'not-seen', 'hit-nothing', 'unobservable']).describe("seen: on every target; not-seen: not on all of them; hit-nothing: all were spared; unobservable: it can't be seen from outside"),
-    at: bar.nullable().describe('When the last of it was seen'),
+    value: z
+      .enum(["seen", "not-seen", "hit-nothing", "unobservable"])
+      .describe(
+        "seen: on every target; not-seen: not on all of them; hit-nothing: all were spared; unobservable: it can't be seen from outside",
+      ),
+    at: bar.nullable().describe("When the last of it was seen"),
   },
   facts: {
     saw: list(recorded).describe("What was seen, what was seen instead, or why nothing can be"),
-    partly: list(recorded).describe('Where it took effect only in part'),
+    partly: list(recorded).describe("Where it took effect only in part"),
     noticed: noticeSchema.optional(),
   },
   words: { says: text },
@@ -90,35 +162,45 @@ const fault = part({
     sum: recorded.describe("The quorum gate's sum just before"),
     targets: list(targetSchema),
     intentMs: instant,
-    injectedMs: instant.nullable().describe('Null if it was never reached, or failed'),
+    injectedMs: instant.nullable().describe("Null if it was never reached, or failed"),
     error: recorded.nullable(),
-    undone: undoneSchema.extend({ atMs: instant }).nullable().describe('Null for a kill, and for what is still broken'),
-    open: z.boolean().describe('An undo was due and none was verified: something may still be broken'),
+    undone: undoneSchema.extend({ atMs: instant }).nullable().describe("Null for a kill, and for what is still broken"),
+    open: z.boolean().describe("An undo was due and none was verified: something may still be broken"),
   },
   facts: {
     spared: sparedSchema.describe("The targets that weren't hit after all"),
-    lastsMs: number.optional().describe('How long it was meant to last'),
-    among: number.optional().describe('How many pods the workload had, if it hit pods of just one'),
+    lastsMs: number.optional().describe("How long it was meant to last"),
+    among: number.optional().describe("How many pods the workload had, if it hit pods of just one"),
   },
   words: {},
 });
-const ofEffect = 'Whether it was seen, from outside, to take effect';
-const ofOver = 'Somebody else ended it before it was undone';
+const ofEffect = "Whether it was seen, from outside, to take effect";
+const ofOver = "Somebody else ended it before it was undone";
 const faultFacts = fault.facts.extend({ effect: effect.facts.extend({ over: over.facts.optional() }).optional() });
-const faultReport = fault.report.extend({ effect: effect.report.extend({ over: over.report.optional().describe(ofOver) }).optional().describe(ofEffect) });
+const faultReport = fault.report.extend({
+  effect: effect.report
+    .extend({ over: over.report.optional().describe(ofOver) })
+    .optional()
+    .describe(ofEffect),
+});
 
-const response = { to: text.describe('The fault that it responds to'), inForce: bar.nullable().describe('From that fault until it was seen to take effect') };
+const response = {
+  to: text.describe("The fault that it responds to"),
+  inForce: bar.nullable().describe("From that fault until it was seen to take effect"),
+};
 const responses = z.object({
-  leftOut: z.boolean().describe('The drill has responses, and was run without them'),
+  leftOut: z.boolean().describe("The drill has responses, and was run without them"),
   well: list(wellAgainSchema),
-  counterparts: list(counterpartSchema).describe('Earlier runs without the responses, newest first; for a run without them, those with'),
+  counterparts: list(counterpartSchema).describe(
+    "Earlier runs without the responses, newest first; for a run without them, those with",
+  ),
 });
 
 const step = part({
   keys: {
-    step: text.describe('Such as: leader elected, new instance running, member caught up, ready, SLO met'),
+    step: text.describe("Such as: leader elected, new instance running, member caught up, ready, SLO met"),
     at: bar.nullable().describe("Null if it wasn't seen"),
-    tookMs: number.nullable().describe('Since the previous step, midpoint to midpoint'),
+    tookMs: number.nullable().describe("Since the previous step, midpoint to midpoint"),
     source: text,
   },
   facts: { remark: remarkSchema.optional() },
@@ -128,13 +210,22 @@ const recovery = part({
   keys: {
     target: text,
     zone: text,
-    node: text.optional().describe('For a machine that was a Kubernetes node, that node'),
+    node: text.optional().describe("For a machine that was a Kubernetes node, that node"),
     fault: text,
-    slowest: text.nullable().describe('The step that took longest'),
-    whole: bar.nullable().describe("From its fault until it was healthy; zero if it was never seen down; null if it wasn't seen to come back"),
+    slowest: text.nullable().describe("The step that took longest"),
+    whole: bar
+      .nullable()
+      .describe(
+        "From its fault until it was healthy; zero if it was never seen down; null if it wasn't seen to come back",
+      ),
   },
-  facts: { notReplaced: z.enum(['no-group', 'no-workload', 'node-without-group']).optional().describe('Why nothing replaces it; `whole` then ends when it was gone') },
-  words: { forGood: text.optional().describe('Why nothing replaces it') },
+  facts: {
+    notReplaced: z
+      .enum(["no-group", "no-workload", "node-without-group"])
+      .optional()
+      .describe("Why nothing replaces it; `whole` then ends when it was gone"),
+  },
+  words: { forGood: text.optional().describe("Why nothing replaces it") },
 });
 
 const verdict = part({
@@ -143,36 +234,68 @@ const verdict = part({
     basis: verdictBasisSchema,
     doubts: list(doubtSchema),
     breach: breachSchema.optional(),
-    keySlo: text.optional().describe('The SLO that failed, or came closest to its limit'),
-    notAsked: z.object({ pods: list(text), targets: list(text) }).describe('The workloads and target groups of which only the reports of Kubernetes or AWS are known'),
+    keySlo: text.optional().describe("The SLO that failed, or came closest to its limit"),
+    notAsked: z
+      .object({ pods: list(text), targets: list(text) })
+      .describe("The workloads and target groups of which only the reports of Kubernetes or AWS are known"),
   },
   words: {
-    headline: text.describe('What happened, beginning with the verdict or with how the run ended'),
+    headline: text.describe("What happened, beginning with the verdict or with how the run ended"),
     summary: added(text.describe("The same without the verdict's word")),
-    figure: z.object({ of: text, measured: text }).optional().describe('What `keySlo` measured'),
+    figure: z.object({ of: text, measured: text }).optional().describe("What `keySlo` measured"),
   },
 });
 
 const score = part({
-  keys: { value: number.min(-1).max(1).nullable().describe('1: none of the limit was used; 0: all of it; below 0: broken; null: unknown'), slo: text.nullable().describe('The SLO that decides') },
-  facts: { basis: z.enum(['margin', 'margin-at-most', 'slo-unknown', 'no-slo', 'unproven']).describe('margin-at-most: other SLOs are unknown, and may be worse') },
+  keys: {
+    value: number
+      .min(-1)
+      .max(1)
+      .nullable()
+      .describe("1: none of the limit was used; 0: all of it; below 0: broken; null: unknown"),
+    slo: text.nullable().describe("The SLO that decides"),
+  },
+  facts: {
+    basis: z
+      .enum(["margin", "margin-at-most", "slo-unknown", "no-slo", "unproven"])
+      .describe("margin-at-most: other SLOs are unknown, and may be worse"),
+  },
   words: { says: text },
 });
 
 const note = part({ keys: { atMs: instant }, facts: { fact: noteSchema }, words: { text } });
 
 const measured = z.object({
-  of: z.enum(['command', 'others']),
-  says: recorded.describe('The command, or what was measured'),
+  of: z.enum(["command", "others"]),
+  says: recorded.describe("The command, or what was measured"),
   fromMs: instant,
   toMs: instant.nullable().describe("Null if it wasn't seen to end"),
   exitCode: number.optional(),
 });
-const change = changeSchema.extend({ atMs: instant, service: text, fault: text.nullable().describe('The fault that it was made for'), during: actSchema.nullable() });
+const change = changeSchema.extend({
+  atMs: instant,
+  service: text,
+  fault: text.nullable().describe("The fault that it was made for"),
+  during: actSchema.nullable(),
+});
 
-const cost = z.object({ operations: number, ok: number, failed: number, ambiguous: number, forMs: number, operationsPerSecond: number, writesPerSecond: number, latency: latencySummary.nullable(), writes: z.object({ aloneMs: number, besideMs: number }).nullable() });
-const counterexample = counterexampleSchema.partial({ violation: true }).extend({ says: text, blames: text.optional() });
-const finding = findingSchema.partial({ basis: true }).extend({ says: text, counterexample: counterexample.optional() });
+const cost = z.object({
+  operations: number,
+  ok: number,
+  failed: number,
+  ambiguous: number,
+  forMs: number,
+  operationsPerSecond: number,
+  writesPerSecond: number,
+  latency: latencySummary.nullable(),
+  writes: z.object({ aloneMs: number, besideMs: number }).nullable(),
+});
+const counterexample = counterexampleSchema
+  .partial({ violation: true })
+  .extend({ says: text, blames: text.optional() });
+const finding = findingSchema
+  .partial({ basis: true })
+  .extend({ says: text, counterexample: counterexample.optional() });
 const consistency = z.object({ probe: text, findings: list(finding), cost: cost.nullable() });
 
 const run = z.object({
@@ -183,41 +306,55 @@ const run = z.object({
   tags: list(text),
   firedrillVersion: text,
   nodeVersion: text,
-  rules: added(number.describe("The rules it was judged by: 1 for runs that didn't record where their answers came from, otherwise 2")),
+  rules: added(
+    number.describe(
+      "The rules it was judged by: 1 for runs that didn't record where their answers came from, otherwise 2",
+    ),
+  ),
   seed: number,
-  command: text.describe('The command that runs it again'),
-  unverified: list(text).optional().describe('Connections on which TLS was left out or not verified'),
-  startedAt: text.describe('UTC'),
+  command: text.describe("The command that runs it again"),
+  unverified: list(text).optional().describe("Connections on which TLS was left out or not verified"),
+  startedAt: text.describe("UTC"),
   endedAt: text,
-  firstFaultAt: text.nullable().describe('The time that all instants count from; null if nothing was broken'),
+  firstFaultAt: text.nullable().describe("The time that all instants count from; null if nothing was broken"),
   startMs: instant,
   endMs: instant,
-  outcome: outcomeSchema.nullable().describe('Null if the journal stops before the end: the run was killed, or is still going on'),
+  outcome: outcomeSchema
+    .nullable()
+    .describe("Null if the journal stops before the end: the run was killed, or is still going on"),
   outcomeReason: text,
-  ending: endingSchema.optional().describe('The facts behind `outcomeReason`; earlier versions recorded only the text'),
-  reportUrl: text.optional().describe('Where others can read the report'),
-  platform: z.record(text, text).optional().describe('What distinguishes the platform from others with the same name'),
+  ending: endingSchema.optional().describe("The facts behind `outcomeReason`; earlier versions recorded only the text"),
+  reportUrl: text.optional().describe("Where others can read the report"),
+  platform: z.record(text, text).optional().describe("What distinguishes the platform from others with the same name"),
   by: runBySchema.optional(),
   drillFile: drillOriginSchema.optional(),
-  planHash: text.optional().describe('What `firedrill plan` calls the plan that was run'),
+  planHash: text.optional().describe("What `firedrill plan` calls the plan that was run"),
   approval: approvalSchema.optional(),
 });
 
 const whole = z.object({
-  schemaVersion: z.literal(1).describe('Goes up only with a change that could break a reader; keys may be added at any time'),
-  run: run.describe('Which drill ran, when, by whom, and how it ended'),
-  environment: passedOn<Environment>({ name: text }).describe('The environment file, with secrets masked'),
-  scenario: scenarioSchema.describe('The drill as it was run; durations in milliseconds'),
-  plan: planSchema.nullable().describe('What it was going to hit'),
-  phases: list(z.object({ phase: phaseSchema, ...stretch })).describe('When each phase began and ended'),
-  measured: measured.optional().describe('What others did while firedrill only measured; it is listed among the faults too, as times count from it'),
-  probes: list(probeSchema).describe('What each probe saw: counts, outages, latency'),
-  leader: list(z.object({ ...stretch, leader: text.nullable(), term: number })).describe("etcd's leader over time; null while there was none"),
-  lives: list(lifeSchema).describe('The states of machines, pods and nodes over time'),
-  milestones: list(milestoneSchema).describe('Every change of state that was seen on the platform'),
-  calls: callsSchema.optional().describe('Requests to AWS, retries included'),
-  loads: list(loadSchema).optional().describe('Each endpoint of the background loads'),
-  changes: list(change).optional().describe('Every call that changed something, or tried to'),
+  schemaVersion: z
+    .literal(1)
+    .describe("Goes up only with a change that could break a reader; keys may be added at any time"),
+  run: run.describe("Which drill ran, when, by whom, and how it ended"),
+  environment: passedOn<Environment>({ name: text }).describe("The environment file, with secrets masked"),
+  scenario: scenarioSchema.describe("The drill as it was run; durations in milliseconds"),
+  plan: planSchema.nullable().describe("What it was going to hit"),
+  phases: list(z.object({ phase: phaseSchema, ...stretch })).describe("When each phase began and ended"),
+  measured: measured
+    .optional()
+    .describe(
+      "What others did while firedrill only measured; it is listed among the faults too, as times count from it",
+    ),
+  probes: list(probeSchema).describe("What each probe saw: counts, outages, latency"),
+  leader: list(z.object({ ...stretch, leader: text.nullable(), term: number })).describe(
+    "etcd's leader over time; null while there was none",
+  ),
+  lives: list(lifeSchema).describe("The states of machines, pods and nodes over time"),
+  milestones: list(milestoneSchema).describe("Every change of state that was seen on the platform"),
+  calls: callsSchema.optional().describe("Requests to AWS, retries included"),
+  loads: list(loadSchema).optional().describe("Each endpoint of the background loads"),
+  changes: list(change).optional().describe("Every call that changed something, or tried to"),
 });
 
 const recoveryFacts = recovery.facts.extend({ steps: list(step.facts) });
@@ -225,14 +362,19 @@ const responsesFacts = responses.extend({ given: list(faultFacts.extend(response
 
 /** What `report.json` holds. Parsing turns null back into infinity. */
 export const reportSchema = whole.extend({
-  verdict: verdict.report.describe('The verdict, the exit code and the headline'),
-  score: added(score.report.describe('The margin of the worst SLO, as a share of its limit')),
-  slos: list(slo.report).describe('Each SLO with its verdict'),
-  faults: list(faultReport).describe('What each fault hit, whether it took effect, and how it was undone'),
-  responses: responses.extend({ given: list(faultReport.extend(response)) }).optional().describe('What was done about the faults, if the drill has responses'),
-  waterfall: list(recovery.report.extend({ steps: list(step.report) })).describe('How each target came back, step by step'),
-  notes: list(note.report).describe('What the reader should know: stalls, throttling, an early end'),
-  consistency: list(consistency).optional().describe('What the checks of recorded histories found'),
+  verdict: verdict.report.describe("The verdict, the exit code and the headline"),
+  score: added(score.report.describe("The margin of the worst SLO, as a share of its limit")),
+  slos: list(slo.report).describe("Each SLO with its verdict"),
+  faults: list(faultReport).describe("What each fault hit, whether it took effect, and how it was undone"),
+  responses: responses
+    .extend({ given: list(faultReport.extend(response)) })
+    .optional()
+    .describe("What was done about the faults, if the drill has responses"),
+  waterfall: list(recovery.report.extend({ steps: list(step.report) })).describe(
+    "How each target came back, step by step",
+  ),
+  notes: list(note.report).describe("What the reader should know: stalls, throttling, an early end"),
+  consistency: list(consistency).optional().describe("What the checks of recorded histories found"),
 });
 
 /** One answer of a probe or, for one that counts requests, those of one window. */
@@ -248,7 +390,9 @@ export interface JudgedObservation {
 }
 
 interface Observed {
-  /** All that probes saw, answer by answer, in the order of time; only on request, as it is a lot. Not in `report.json`. */
+  /**
+   * All that probes saw, answer by answer, in the order of time; only on request, as it is a lot. Not in `report.json`.
+   */
   readonly observations?: Iterable<JudgedObservation>;
 }
 
@@ -267,7 +411,7 @@ export type VerdictFacts = z.output<typeof verdict.facts>;
 export type ScoreFacts = z.output<typeof score.facts>;
 export type SloFacts = z.output<typeof slo.facts>;
 export type FaultFacts = z.output<typeof faultFacts>;
-export type EffectFacts = NonNullable<FaultFacts['effect']>;
+export type EffectFacts = NonNullable<FaultFacts["effect"]>;
 export type ResponsesFacts = z.output<typeof responsesFacts>;
 export type RecoveryFacts = z.output<typeof recoveryFacts>;
 export type StepFacts = z.output<typeof step.facts>;
@@ -278,13 +422,13 @@ export interface JudgedRun extends z.output<typeof reportSchema>, Observed {}
 export type VerdictValue = z.output<typeof verdictValue>;
 export type JudgedFinding = z.output<typeof finding>;
 export type JudgedCounterexample = z.output<typeof counterexample>;
-export type Score = JudgedRun['score'];
-export type JudgedSlo = JudgedRun['slos'][number];
+export type Score = JudgedRun["score"];
+export type JudgedSlo = JudgedRun["slos"][number];
 export type MeasuredTime = z.output<typeof measuredTime>;
-export type JudgedFault = JudgedRun['faults'][number];
-export type JudgedResponses = NonNullable<JudgedRun['responses']>;
-export type JudgedResponse = JudgedResponses['given'][number];
-export type Recovery = JudgedRun['waterfall'][number];
-export type RecoveryStep = Recovery['steps'][number];
+export type JudgedFault = JudgedRun["faults"][number];
+export type JudgedResponses = NonNullable<JudgedRun["responses"]>;
+export type JudgedResponse = JudgedResponses["given"][number];
+export type Recovery = JudgedRun["waterfall"][number];
+export type RecoveryStep = Recovery["steps"][number];
 export type MeasuredWork = z.output<typeof measured>;
 export type JudgedChange = z.output<typeof change>;

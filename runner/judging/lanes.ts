@@ -1,9 +1,9 @@
-import { ascending, quantile, type Plan } from '../core/index.ts';
-import type { Milestone } from '../journal/index.ts';
-import type { InstanceLife, JudgedProbe, RunFacts, JudgedStream } from './judged-run.ts';
-import type { ObservationColumns } from './observation-columns.ts';
-import type { ProbeHistory, StreamHistory } from './run-history.ts';
-import { countedRequests } from './traffic/counted.ts';
+import { ascending, quantile, type Plan } from "../core/index.ts";
+import type { Milestone } from "../journal/index.ts";
+import type { InstanceLife, JudgedProbe, RunFacts, JudgedStream } from "./judged-run.ts";
+import type { ObservationColumns } from "./observation-columns.ts";
+import type { ProbeHistory, StreamHistory } from "./run-history.ts";
+import { countedRequests } from "./traffic/counted.ts";
 
 /** A lane is a picture: more than this can't be told apart, and would only make the report large. */
 const maxSegments = 600;
@@ -11,7 +11,13 @@ const maxSlices = 300;
 
 /** What one probe saw, as lanes of a time axis. */
 export function judgedProbe({ name, kind, everyMs, streams, stands }: ProbeHistory): JudgedProbe {
-  return { name, kind, everyMs, streams: streams.map((stream) => judgedStream(stream, everyMs)), ...(stands === undefined ? {} : { stands }) };
+  return {
+    name,
+    kind,
+    everyMs,
+    streams: streams.map((stream) => judgedStream(stream, everyMs)),
+    ...(stands === undefined ? {} : { stands }),
+  };
 }
 
 function judgedStream({ name, observations, outages, requests }: StreamHistory, everyMs: number): JudgedStream {
@@ -20,7 +26,7 @@ function judgedStream({ name, observations, outages, requests }: StreamHistory, 
   const reasons = new Map<string, number>();
   observations.each((_start, _end, value, why) => {
     counts[value] += 1;
-    if (value !== 'good' && why) reasons.set(why, (reasons.get(why) ?? 0) + 1);
+    if (value !== "good" && why) reasons.set(why, (reasons.get(why) ?? 0) + 1);
   });
   return {
     name,
@@ -32,7 +38,7 @@ function judgedStream({ name, observations, outages, requests }: StreamHistory, 
   };
 }
 
-type Segment = JudgedStream['segments'][number];
+type Segment = JudgedStream["segments"][number];
 
 /** Neighbours of one value and reason joined; what is too short to be seen goes to the worse of its neighbours. */
 function segmentsOf(observations: ObservationColumns, everyMs: number): Segment[] {
@@ -63,8 +69,11 @@ function join(segments: readonly Segment[], everyMs: number, byReason: boolean):
 }
 
 /** Takes segments by start; each but the last of its stretch is drawn up to the next one's start. */
-function joinerOf(everyMs: number, byReason: boolean): { segments: Segment[]; add(fromMs: number, toMs: number, value: Segment['value'], why: string): void } {
-  const segments: { fromMs: number; toMs: number; value: Segment['value']; why: string }[] = [];
+function joinerOf(
+  everyMs: number,
+  byReason: boolean,
+): { segments: Segment[]; add(fromMs: number, toMs: number, value: Segment["value"], why: string): void } {
+  const segments: { fromMs: number; toMs: number; value: Segment["value"]; why: string }[] = [];
   return {
     segments,
     add(fromMs, toMs, value, why) {
@@ -80,11 +89,11 @@ function joinerOf(everyMs: number, byReason: boolean): { segments: Segment[]; ad
   };
 }
 
-function latencySlices(observations: ObservationColumns): JudgedStream['latency'] {
+function latencySlices(observations: ObservationColumns): JudgedStream["latency"] {
   let firstMs = Infinity;
   let lastMs = -Infinity;
   observations.each((start, _end, value) => {
-    if (value !== 'good') return;
+    if (value !== "good") return;
     if (firstMs === Infinity) firstMs = start;
     lastMs = start;
   });
@@ -92,7 +101,7 @@ function latencySlices(observations: ObservationColumns): JudgedStream['latency'
   const sliceMs = Math.max(1_000, Math.ceil((lastMs - firstMs) / maxSlices / 1_000) * 1_000);
   const slices = new Map<number, number[]>();
   observations.each((start, end, value) => {
-    if (value !== 'good') return;
+    if (value !== "good") return;
     const index = Math.floor(start / sliceMs);
     const slice = slices.get(index);
     if (slice) slice.push(end - start);
@@ -114,12 +123,12 @@ function rounded(ms: number): number {
 }
 
 /** Who led, from when it was first seen. */
-export function leaderTimeline(milestones: readonly Milestone[], endMs: number): RunFacts['leader'] {
-  const changes = milestones.filter(({ facet }) => facet === 'leader');
+export function leaderTimeline(milestones: readonly Milestone[], endMs: number): RunFacts["leader"] {
+  const changes = milestones.filter(({ facet }) => facet === "leader");
   let term = 0;
   return changes.map(({ state, detail, seen }, index) => {
-    if (typeof detail?.['term'] === 'number') term = detail['term'];
-    return { fromMs: seen, toMs: changes[index + 1]?.seen ?? endMs, leader: state === 'none' ? null : state, term };
+    if (typeof detail?.["term"] === "number") term = detail["term"];
+    return { fromMs: seen, toMs: changes[index + 1]?.seen ?? endMs, leader: state === "none" ? null : state, term };
   });
 }
 
@@ -130,15 +139,24 @@ export function leaderTimeline(milestones: readonly Milestone[], endMs: number):
 export function instanceLives(milestones: readonly Milestone[], plan: Plan | null, endMs: number): InstanceLife[] {
   const zones = new Map(plan?.faults.flatMap(({ targets }) => targets).map(({ name, zone }) => [name, zone]));
   // EC2 keeps listing instances that ended long before the run.
-  const alive = [...instancesSeen(milestones, endMs).values()].filter(({ segments }) => segments.some(({ state }) => state !== 'terminated'));
+  const alive = [...instancesSeen(milestones, endMs).values()].filter(({ segments }) =>
+    segments.some(({ state }) => state !== "terminated"),
+  );
   return [...Map.groupBy(alive, ({ subject }) => subject)]
     .flatMap(([name, instances]) => {
       const segments = instances.flatMap((instance) => instance.segments);
-      if (ranAtOnce(segments)) return instances.map((instance) => ({ name, zone: instance.zone ?? '', segments: instance.segments }));
+      if (ranAtOnce(segments))
+        return instances.map((instance) => ({ name, zone: instance.zone ?? "", segments: instance.segments }));
       const inOrder = segments.sort((a, b) => a.fromMs - b.fromMs);
-      return [{ name, zone: instances.findLast(({ zone }) => zone !== undefined)?.zone ?? zones.get(name) ?? '', segments: cutTerminated(inOrder) }];
+      return [
+        {
+          name,
+          zone: instances.findLast(({ zone }) => zone !== undefined)?.zone ?? zones.get(name) ?? "",
+          segments: cutTerminated(inOrder),
+        },
+      ];
     })
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
 }
 
 interface InstanceSeen {
@@ -151,12 +169,12 @@ interface InstanceSeen {
 function instancesSeen(milestones: readonly Milestone[], endMs: number): ReadonlyMap<string, InstanceSeen> {
   const instances = new Map<string, InstanceSeen>();
   for (const { facet, subject, state, detail, seen } of milestones) {
-    if (facet !== 'instance') continue;
-    const instanceId = String(detail?.['id'] ?? '');
+    if (facet !== "instance") continue;
+    const instanceId = String(detail?.["id"] ?? "");
     const instance = instances.get(instanceId) ?? { subject, segments: [] };
     instances.set(instanceId, instance);
-    const zone = detail?.['zone'];
-    if (typeof zone === 'string') instance.zone = zone;
+    const zone = detail?.["zone"];
+    if (typeof zone === "string") instance.zone = zone;
     const before = instance.segments.at(-1);
     if (before) before.toMs = seen;
     instance.segments.push({ fromMs: seen, toMs: endMs, state, instanceId });
@@ -165,17 +183,17 @@ function instancesSeen(milestones: readonly Milestone[], endMs: number): Readonl
 }
 
 /** A replacement may start while the old one goes; two that run are two machines of one name. */
-function ranAtOnce(segments: InstanceLife['segments']): boolean {
-  const running = segments.filter(({ state }) => state === 'running');
+function ranAtOnce(segments: InstanceLife["segments"]): boolean {
+  const running = segments.filter(({ state }) => state === "running");
   return running.some((one) =>
     running.some((other) => other.instanceId !== one.instanceId && one.fromMs < other.toMs && other.fromMs < one.toMs),
   );
 }
 
 /** EC2 keeps listing a terminated instance for a long time: its lane ends where the next one's begins. */
-function cutTerminated(segments: InstanceLife['segments']): InstanceLife['segments'] {
+function cutTerminated(segments: InstanceLife["segments"]): InstanceLife["segments"] {
   return segments.map((one) => {
-    if (one.state !== 'terminated') return one;
+    if (one.state !== "terminated") return one;
     const next = segments.find((other) => other.instanceId !== one.instanceId && other.fromMs >= one.fromMs);
     return next ? { ...one, toMs: Math.min(one.toMs, next.fromMs) } : one;
   });

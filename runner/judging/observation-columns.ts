@@ -1,7 +1,7 @@
-import type { Value } from '../core/index.ts';
+import type { Value } from "../core/index.ts";
 
 const chunkSize = 4_096;
-const values = ['good', 'bad', 'unknown'] as const satisfies readonly Value[];
+const values = ["good", "bad", "unknown"] as const satisfies readonly Value[];
 
 interface Chunk {
   readonly start: Float64Array;
@@ -11,8 +11,8 @@ interface Chunk {
 }
 
 /**
- * Observations of one stream, in a fifth of the memory that objects take: a long drill has millions. Reasons are few, and
- * each is kept once.
+ * Observations of one stream, in a fifth of the memory that objects take: a long drill has millions. Reasons are few,
+ * and each is kept once.
  */
 export class ObservationColumns {
   private chunks: Chunk[] = [];
@@ -25,7 +25,12 @@ export class ObservationColumns {
   add(start: number, end: number, value: Value, why: string): void {
     const at = this.count % chunkSize;
     if (at === 0) {
-      this.chunks.push({ start: new Float64Array(chunkSize), end: new Float64Array(chunkSize), value: new Uint8Array(chunkSize), why: new Uint32Array(chunkSize) });
+      this.chunks.push({
+        start: new Float64Array(chunkSize),
+        end: new Float64Array(chunkSize),
+        value: new Uint8Array(chunkSize),
+        why: new Uint32Array(chunkSize),
+      });
     }
     const chunk = this.chunks.at(-1)!;
     chunk.start[at] = start;

@@ -1,8 +1,8 @@
-import { usualLatencies, type Bar, type UsualLatency } from '../core/index.ts';
-import type { Outage } from './judged-run.ts';
-import { ObservationColumns, type Observation } from './observation-columns.ts';
-import { presenceOf, readMs, type Presence } from './presence.ts';
-import { silentSince, silentUntil, type Told } from './told.ts';
+import { usualLatencies, type Bar, type UsualLatency } from "../core/index.ts";
+import type { Outage } from "./judged-run.ts";
+import { ObservationColumns, type Observation } from "./observation-columns.ts";
+import { presenceOf, readMs, type Presence } from "./presence.ts";
+import { silentSince, silentUntil, type Told } from "./told.ts";
 
 /** The stretch between two acknowledgements that follow each other. */
 export interface Silence {
@@ -48,18 +48,23 @@ const shortestWaitMs = 10;
  * question that was refused or should have been answered by then. The best figure for either end is the middle between
  * the moments when those two questions are most likely to have reached the service.
  *
- * A client with failover asks another member in turn first, and waits a while for one that is silent. Questions that wait so
- * say nothing of the service: only when more of them in a row stay unanswered than there can be silent members was one asked
- * that works.
+ * A client with failover asks another member in turn first, and waits a while for one that is silent. Questions that
+ * wait so say nothing of the service: only when more of them in a row stay unanswered than there can be silent members
+ * was one asked that works.
  *
  * @param observations of one stream; an array in any order
  * @param everyMs the probe's interval
  */
-export function findOutages(observations: ObservationColumns | readonly Observation[], everyMs: number, { mostSilent = 0, told = new Map(), indirect = false }: Asking = {}): Outages {
+export function findOutages(
+  observations: ObservationColumns | readonly Observation[],
+  everyMs: number,
+  { mostSilent = 0, told = new Map(), indirect = false }: Asking = {},
+): Outages {
   const columns = observations instanceof ObservationColumns ? observations : ObservationColumns.of(observations);
   const asked = askedOf(columns);
   const goods = goodsOf(asked);
-  const latencyOf = (one: number): number => Math.max(0, asked.end[one]! - asked.start[one]! - (told.get(asked.start[one]!)?.unreadMs ?? 0));
+  const latencyOf = (one: number): number =>
+    Math.max(0, asked.end[one]! - asked.start[one]! - (told.get(asked.start[one]!)?.unreadMs ?? 0));
   const usualBefore = usualLatencies(Float64Array.from(goods, latencyOf), everyMs);
   const presence = presenceOf(columns, everyMs);
   const outages: Outage[] = [];
@@ -75,7 +80,8 @@ export function findOutages(observations: ObservationColumns | readonly Observat
     while (next < asked.size && asked.start[next]! <= lastStart) next++;
     if (lastAt !== undefined && firstAt !== undefined) {
       if (asked.end[firstAt]! - asked.end[lastAt]! <= everyMs / 2) continue;
-      // Too short whatever the usual latency, which is slow to compute: `from` is no earlier than the start of the last good question.
+      // Too short whatever the usual latency, which is slow to compute: `from` is no earlier than the start of the last
+      // good question.
       if (asked.end[firstAt]! - lastStart <= 2 * everyMs) continue;
     }
 
@@ -84,11 +90,24 @@ export function findOutages(observations: ObservationColumns | readonly Observat
     const usual = usualBefore(index);
     const cameMs = last && last.end - (told.get(last.start)?.unreadMs ?? 0);
     // An indirect answer may describe any moment since the question.
-    const from = cameMs === undefined ? asked.start[0] : Math.max(lastStart, indirect ? lastStart : cameMs - usual.sure);
+    const from =
+      cameMs === undefined ? asked.start[0] : Math.max(lastStart, indirect ? lastStart : cameMs - usual.sure);
     if (from === undefined) break;
     if (first && first.end - from <= 2 * everyMs) continue;
     if (first && last) silences.push({ from, to: first.end });
-    const outage = outageBetween({ asked, next, from, last, first, usual, presence, everyMs, mostSilent, told, indirect });
+    const outage = outageBetween({
+      asked,
+      next,
+      from,
+      last,
+      first,
+      usual,
+      presence,
+      everyMs,
+      mostSilent,
+      told,
+      indirect,
+    });
     if (outage) outages.push(outage);
   }
   return { outages, silences };
@@ -106,19 +125,30 @@ interface Asked {
 
 function askedOf(observations: ObservationColumns): Asked {
   let size = 0;
-  observations.each((_start, _end, value) => (size += value === 'unknown' ? 0 : 1));
+  observations.each((_start, _end, value) => (size += value === "unknown" ? 0 : 1));
   const [start, end, good] = [new Float64Array(size), new Float64Array(size), new Uint8Array(size)];
   const whys = new Map<number, string>();
   let index = 0;
   observations.each((from, to, value, why) => {
-    if (value === 'unknown') return;
+    if (value === "unknown") return;
     start[index] = from;
     end[index] = to;
-    good[index] = value === 'good' ? 1 : 0;
-    if (why !== '') whys.set(index, why);
+    good[index] = value === "good" ? 1 : 0;
+    if (why !== "") whys.set(index, why);
     index += 1;
   });
-  return { size, start, end, good, at: (one) => ({ start: start[one]!, end: end[one]!, value: good[one] === 1 ? 'good' : 'bad', why: whys.get(one) ?? '' }) };
+  return {
+    size,
+    start,
+    end,
+    good,
+    at: (one) => ({
+      start: start[one]!,
+      end: end[one]!,
+      value: good[one] === 1 ? "good" : "bad",
+      why: whys.get(one) ?? "",
+    }),
+  };
 }
 
 /** The good answers in the order of their arrival, by their places in `asked`. */
@@ -186,16 +216,16 @@ function outageBetween(gap: Gap): Outage | undefined {
   for (let index = gap.next; index < asked.size; index++) {
     const one = asked.at(index);
     if (one.start >= ended) break;
-    const refused = one.value === 'bad' && one.end <= ended;
+    const refused = one.value === "bad" && one.end <= ended;
     const sent = Math.max(presence.sent(one.start), gap.from);
     const likely = refused || presence.next(sent + usual.likely) + readMs < ended;
     if (!likely || (indirect && !refused)) continue;
     firstLikely ??= one;
     likelyOnes += 1;
     lastLikely = one;
-    if (one.value === 'bad') reasons.push(one.why);
-    proved ||= one.value === 'bad' || ended - sent >= Math.max(everyMs, shortestWaitMs);
-    waited ||= one.value === 'good' && one.end <= ended + usual.sure;
+    if (one.value === "bad") reasons.push(one.why);
+    proved ||= one.value === "bad" || ended - sent >= Math.max(everyMs, shortestWaitMs);
+    waited ||= one.value === "good" && one.end <= ended + usual.sure;
     const reachedMs = told.get(one.start)?.reachedMs;
     if (reachedMs !== undefined) {
       const since = silentSince(one, sent + reachedMs, gap);
@@ -220,18 +250,32 @@ function outageBetween(gap: Gap): Outage | undefined {
   const heardMs = first && told.get(first.start)?.sinceMs;
   const from = sinceMs === undefined ? gap.from : Math.min(gap.from, firstLikely.start - sinceMs);
   if (first && heardMs !== undefined) lastBad = Math.min(lastBad, first.end - heardMs);
-  const start: Bar = { min: from, max: Math.min(ended, sinceMs === undefined ? Math.max(firstBad, last?.end ?? gap.from) : Math.max(from, firstLikely.start - surelyMs)) };
+  const start: Bar = {
+    min: from,
+    max: Math.min(
+      ended,
+      sinceMs === undefined ? Math.max(firstBad, last?.end ?? gap.from) : Math.max(from, firstLikely.start - surelyMs),
+    ),
+  };
   const end: Bar | null = first ? { min: Math.max(lastBad, start.min), max: first.end } : null;
-  const bestStart = sinceMs !== undefined ? middle(start.min, start.max) : last ? within(start, middle(answeredAt(last, usual), refusedAt(firstLikely, usual))) : start.min;
+  const bestStart =
+    sinceMs !== undefined
+      ? middle(start.min, start.max)
+      : last
+        ? within(start, middle(answeredAt(last, usual), refusedAt(firstLikely, usual)))
+        : start.min;
   const back = first && answeredAt(first, usual);
   // What waited was answered as the service came back; else it came back between the last refusal and the first answer.
-  const bestEnd = end && back ? within(end, waited ? back : middle(heardMs === undefined ? refusedAt(lastLikely, usual) : end.min, back)) : lastLikely.start;
+  const bestEnd =
+    end && back
+      ? within(end, waited ? back : middle(heardMs === undefined ? refusedAt(lastLikely, usual) : end.min, back))
+      : lastLikely.start;
   if (bestEnd - bestStart < shortestIntervals * everyMs) return undefined;
   const length = {
     min: Math.max(0, (end?.min ?? lastBad) - start.max),
     max: end ? end.max - start.min : Number.POSITIVE_INFINITY,
   };
-  return { start, end, length, lengthMs: bestEnd - bestStart, why: mostFrequent(reasons) ?? 'answered late' };
+  return { start, end, length, lengthMs: bestEnd - bestStart, why: mostFrequent(reasons) ?? "answered late" };
 }
 
 /** When the service most likely answered: half-way, or just before the answer came when that took long. */

@@ -1,5 +1,5 @@
-import { ascending } from '../core/index.ts';
-import type { ObservationColumns } from './observation-columns.ts';
+import { ascending } from "../core/index.ts";
+import type { ObservationColumns } from "./observation-columns.ts";
 
 /** A stretch in which the harness itself stalled: it could neither ask nor read an answer. */
 export interface Stall {

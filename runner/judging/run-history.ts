@@ -1,11 +1,11 @@
-import type { Bar, Counterpart, Expectation, Plan, Target, UndoRecord } from '../core/index.ts';
-import type { EntryBodies, Milestone, PhaseName } from '../journal/index.ts';
-import type { RequestWindow } from '../platform/index.ts';
-import type { Noticed } from './facts/run.ts';
-import type { FaultFacts, JudgedChange, Note } from './judged-run.ts';
-import type { ObservationColumns } from './observation-columns.ts';
-import type { Outages } from './outages.ts';
-import type { Stall } from './presence.ts';
+import type { Bar, Counterpart, Expectation, Plan, Target, UndoRecord } from "../core/index.ts";
+import type { EntryBodies, Milestone, PhaseName } from "../journal/index.ts";
+import type { RequestWindow } from "../platform/index.ts";
+import type { Noticed } from "./facts/run.ts";
+import type { FaultFacts, JudgedChange, Note } from "./judged-run.ts";
+import type { ObservationColumns } from "./observation-columns.ts";
+import type { Outages } from "./outages.ts";
+import type { Stall } from "./presence.ts";
 
 /** What the journal says of one endpoint of a load, or of the copies of its requests. */
 export interface LoadHistory {
@@ -66,21 +66,32 @@ export interface FaultHistory {
   injectedMs: number | null;
   failedMs: number | null;
   error: string | null;
-  undone: FaultFacts['undone'];
+  undone: FaultFacts["undone"];
   /** Those of its targets that were not hit after all, and why, in the platform's words where it gave any. */
   spared: readonly { readonly target: Target; readonly why: string }[];
   /** When each target was hit, by its id: between sending the call that broke it and its answer. */
   hits: ReadonlyMap<string, Bar>;
   /** Whether its effect was looked for, or why nobody could see it; undefined in journals from before that. */
   readonly observed: true | string | undefined;
-  readonly sightings: { readonly id: string; readonly took: boolean; readonly says: string; readonly partly: boolean; readonly mayMiss: boolean; readonly exitCode?: number | undefined; readonly at: Bar }[];
+  readonly sightings: {
+    readonly id: string;
+    readonly took: boolean;
+    readonly says: string;
+    readonly partly: boolean;
+    readonly mayMiss: boolean;
+    readonly exitCode?: number | undefined;
+    readonly at: Bar;
+  }[];
   /** Of a fault that nobody can see by itself: who noticed it, and when. */
   readonly noticed?: { readonly by: Noticed; readonly at: Bar };
   /** The targets on which others ended it before it was undone, and when. */
   readonly over: { readonly id: string; readonly says: string; readonly at: Bar }[];
 }
 
-/** The events that a probe has published and read back, as far as the journal goes. Times count from the first fault, in milliseconds. */
+/**
+ * The events that a probe has published and read back, as far as the journal goes. Times count from the first fault, in
+ * milliseconds.
+ */
 export interface EventHistory {
   /** The key of an event is its number modulo this. */
   keys: number;
@@ -89,13 +100,16 @@ export interface EventHistory {
   readonly ackedMs: number[];
   /** In the order of arrival, each time: its number, and when. */
   readonly arrivals: number[];
-  /** Until when somebody read, and after how long an acknowledged event that has not arrived is lost; null when reading was cut short. */
+  /**
+   * Until when somebody read, and after how long an acknowledged event that has not arrived is lost; null when reading
+   * was cut short.
+   */
   ended: { readonly readUntilMs: number; readonly lostMs: number; readonly inHand?: number } | null;
 }
 
 /** What a journal says, sorted by what it is about. Times count from the first fault, in milliseconds. */
 export interface History {
-  readonly started: EntryBodies['run.started'];
+  readonly started: EntryBodies["run.started"];
   /** By which rules it is judged: those of when it was recorded. */
   readonly rules: number;
   readonly startedAt: string;
@@ -103,7 +117,7 @@ export interface History {
   readonly firstFaultAt: string | null;
   readonly startMs: number;
   readonly endMs: number;
-  readonly ended: EntryBodies['run.ended'] | null;
+  readonly ended: EntryBodies["run.ended"] | null;
   readonly plan: Plan | null;
   readonly expects: readonly Expectation[];
   readonly phases: readonly { readonly phase: PhaseName; readonly fromMs: number; readonly toMs: number }[];
@@ -114,22 +128,22 @@ export interface History {
   readonly probes: readonly ProbeHistory[];
   readonly loads: readonly LoadHistory[];
   /** Of endpoints whose requests are copied, as they came. */
-  readonly comparisons: readonly EntryBodies['shadow'][];
+  readonly comparisons: readonly EntryBodies["shadow"][];
   readonly blind: readonly Stall[];
   readonly milestones: readonly Milestone[];
   readonly notes: readonly Note[];
-  readonly calls: EntryBodies['calls'] | null;
+  readonly calls: EntryBodies["calls"] | null;
   /** What was hit and was not back at the end; null where nobody had looked. */
-  readonly returned: EntryBodies['returned'] | null;
+  readonly returned: EntryBodies["returned"] | null;
   readonly changes: readonly JudgedChange[];
   /** How often entries are missing between two. */
   readonly gaps: number;
   /** By their probes. */
   readonly events: ReadonlyMap<string, EventHistory>;
   /** By probe: the pods that it means, and how they are asked. */
-  readonly asked: ReadonlyMap<string, EntryBodies['asked']['workloads']>;
+  readonly asked: ReadonlyMap<string, EntryBodies["asked"]["workloads"]>;
   /** Those that were asked and answered no more, and since when. */
   readonly silent: readonly { readonly id: string; readonly at: Bar }[];
   /** The probes that have recorded a whole history. */
-  readonly recorded: readonly Pick<EntryBodies['history'], 'probe' | 'file' | 'lines'>[];
+  readonly recorded: readonly Pick<EntryBodies["history"], "probe" | "file" | "lines">[];
 }

@@ -1,28 +1,29 @@
-import type { ScoreFacts, SloFacts, VerdictValue } from './judged-run.ts';
+import type { ScoreFacts, SloFacts, VerdictValue } from "./judged-run.ts";
 
-type Scored = Pick<SloFacts, 'name' | 'verdict' | 'used'>;
+type Scored = Pick<SloFacts, "name" | "verdict" | "used">;
 
 /** Misses by more than the whole limit all score the same. */
 const lowest = -1;
 
 /**
- * How much a drill left of what was allowed: the margin of its worst SLO as a part of that SLO's limit. One that is broken is
- * never outweighed by others, and one that is not known makes the whole unknown, unless another is known to be broken.
+ * How much a drill left of what was allowed: the margin of its worst SLO as a part of that SLO's limit. One that is
+ * broken is never outweighed by others, and one that is not known makes the whole unknown, unless another is known to
+ * be broken.
  *
  * @param verdict of the whole run
  */
 export function scoreOf(slos: readonly Scored[], verdict: VerdictValue): ScoreFacts {
-  const broken = slos.filter((slo) => slo.verdict === 'broken');
+  const broken = slos.filter((slo) => slo.verdict === "broken");
   if (broken.length > 0) return leastOf(broken.map(marginOf), broken.length < slos.length && slos.some(isUnknown));
   const unknown = slos.find(isUnknown);
-  if (unknown) return { value: null, slo: unknown.name, basis: 'slo-unknown' };
-  if (slos.length === 0) return { value: null, slo: null, basis: 'no-slo' };
-  if (verdict !== 'held') return { value: null, slo: null, basis: 'unproven' };
+  if (unknown) return { value: null, slo: unknown.name, basis: "slo-unknown" };
+  if (slos.length === 0) return { value: null, slo: null, basis: "no-slo" };
+  if (verdict !== "held") return { value: null, slo: null, basis: "unproven" };
   return leastOf(slos.map(marginOf), false);
 }
 
 function isUnknown({ verdict, used }: Scored): boolean {
-  return verdict === 'inconclusive' || (verdict === 'held' && used === null);
+  return verdict === "inconclusive" || (verdict === "held" && used === null);
 }
 
 interface Margin {
@@ -33,12 +34,12 @@ interface Margin {
 
 function marginOf({ name, verdict, used }: Scored): Margin {
   const left = Math.max(lowest, 1 - (used ?? 1));
-  return { slo: name, value: verdict === 'broken' ? Math.min(0, left) : Math.max(0, left) };
+  return { slo: name, value: verdict === "broken" ? Math.min(0, left) : Math.max(0, left) };
 }
 
 function leastOf(margins: readonly Margin[], orLess: boolean): ScoreFacts {
   const { slo, value } = margins.reduce((least, one) => (one.value < least.value ? one : least));
-  return { value: Math.round(value * 1_000) / 1_000, slo, basis: orLess ? 'margin-at-most' : 'margin' };
+  return { value: Math.round(value * 1_000) / 1_000, slo, basis: orLess ? "margin-at-most" : "margin" };
 }
 
 /** What a run says of the areas of the platform that its drill is about. */
@@ -47,7 +48,7 @@ export interface ScoredRun {
   readonly tags: readonly string[];
   /** UTC, ISO 8601. */
   readonly startedAt: string;
-  readonly score: Pick<ScoreFacts, 'value'>;
+  readonly score: Pick<ScoreFacts, "value">;
 }
 
 /** The score of a part of the platform: the drills that carry its tag. */
@@ -61,8 +62,8 @@ export interface AreaScore {
 }
 
 /**
- * Of each tag the worst of its drills, each by its newest run: again one that is not known makes the area unknown, unless
- * another is broken. By the name of the tag.
+ * Of each tag the worst of its drills, each by its newest run: again one that is not known makes the area unknown,
+ * unless another is broken. By the name of the tag.
  */
 export function areaScores(runs: readonly ScoredRun[]): AreaScore[] {
   const newest = new Map<string, ScoredRun>();
@@ -72,7 +73,12 @@ export function areaScores(runs: readonly ScoredRun[]): AreaScore[] {
   }
   const tagged = [...newest.values()].flatMap((run) => [...new Set(run.tags)].map((tag) => ({ tag, run })));
   return [...Map.groupBy(tagged, ({ tag }) => tag)]
-    .map(([area, all]) => areaOf(area, all.map(({ run }) => run)))
+    .map(([area, all]) =>
+      areaOf(
+        area,
+        all.map(({ run }) => run),
+      ),
+    )
     .sort((a, b) => (a.area < b.area ? -1 : 1));
 }
 

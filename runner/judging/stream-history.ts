@@ -1,16 +1,16 @@
-import { ascending, quantile, type Bar } from '../core/index.ts';
-import { wallsOf } from '../environment/index.ts';
-import { valueOf, type EntryBodies, type RawObservation } from '../journal/index.ts';
-import { standsAt } from '../kinds/index.ts';
-import { spacingOf } from '../platform/index.ts';
-import { ObservationColumns, type Observation } from './observation-columns.ts';
-import { findOutages, type Outages } from './outages.ts';
-import type { ProbeHistory, StreamHistory } from './run-history.ts';
-import { toleratedMs } from './slo/finding.ts';
-import { toldIn, type Told } from './told.ts';
-import { onlyWhatWasSeen } from './unseen.ts';
-import { readWindow } from './traffic/raw-window.ts';
-import { findRequestOutages, type ValuedWindow } from './traffic/request-outages.ts';
+import { ascending, quantile, type Bar } from "../core/index.ts";
+import { wallsOf } from "../environment/index.ts";
+import { valueOf, type EntryBodies, type RawObservation } from "../journal/index.ts";
+import { standsAt } from "../kinds/index.ts";
+import { spacingOf } from "../platform/index.ts";
+import { ObservationColumns, type Observation } from "./observation-columns.ts";
+import { findOutages, type Outages } from "./outages.ts";
+import type { ProbeHistory, StreamHistory } from "./run-history.ts";
+import { toleratedMs } from "./slo/finding.ts";
+import { toldIn, type Told } from "./told.ts";
+import { onlyWhatWasSeen } from "./unseen.ts";
+import { readWindow } from "./traffic/raw-window.ts";
+import { findRequestOutages, type ValuedWindow } from "./traffic/request-outages.ts";
 
 /** Used where neither the drill nor what was observed tells; milliseconds. */
 const assumedTimeoutMs = 1_000;
@@ -31,26 +31,38 @@ export interface StreamRead {
 }
 
 export function emptyStream(): StreamRead {
-  return { observations: new ObservationColumns(), windows: [], members: new Set(), told: new Map(), indirect: false, delayMs: 0, isLost: false };
+  return {
+    observations: new ObservationColumns(),
+    windows: [],
+    members: new Set(),
+    told: new Map(),
+    indirect: false,
+    delayMs: 0,
+    isLost: false,
+  };
 }
 
-export function readObservation([start, end, letter, why, detail, requests]: RawObservation, zeroMs: number, stream: StreamRead): void {
+export function readObservation(
+  [start, end, letter, why, detail, requests]: RawObservation,
+  zeroMs: number,
+  stream: StreamRead,
+): void {
   const { observations, windows, members, told } = stream;
   const value = valueOf[letter];
-  if (detail?.['by'] !== undefined) members.add(detail['by']);
+  if (detail?.["by"] !== undefined) members.add(detail["by"]);
   const besides = detail && toldIn(detail);
   if (besides) told.set(start - zeroMs, besides);
-  if (value !== 'unknown') stream.isLost = detail?.['forGood'] === true;
+  if (value !== "unknown") stream.isLost = detail?.["forGood"] === true;
   const window = requests && readWindow(start, end, requests, (ms) => ms - zeroMs);
   if (window) windows.push({ window, value });
   // A bad window is bad from its first failure on: it may have begun before the fault.
-  const startMs = (value === 'bad' ? window?.bad?.firstMs : undefined) ?? start - zeroMs;
-  observations.add(startMs, end - zeroMs, value, why ?? '');
+  const startMs = (value === "bad" ? window?.bad?.firstMs : undefined) ?? start - zeroMs;
+  observations.add(startMs, end - zeroMs, value, why ?? "");
 }
 
 /** Each probe of the drill, each wall of the environment, and each that the journal tells of besides. */
 export function probesOf(
-  { scenario, environment }: EntryBodies['run.started'],
+  { scenario, environment }: EntryBodies["run.started"],
   raw: ReadonlyMap<string, ReadonlyMap<string, StreamRead>>,
 ): ProbeHistory[] {
   const walls = wallsOf(environment).probes;
@@ -65,19 +77,32 @@ export function probesOf(
     const delayMs = Math.max(0, ...streams.map(([, one]) => one.delayMs));
     return {
       name,
-      kind: spec?.kind ?? 'unknown',
+      kind: spec?.kind ?? "unknown",
       everyMs,
       ...(stands === undefined ? {} : { stands }),
       timeoutMs,
       ...(delayMs > 0 ? { delayMs } : {}),
-      ...(name in walls ? { wall: name.slice(name.indexOf(' ') + 1) } : {}),
+      ...(name in walls ? { wall: name.slice(name.indexOf(" ") + 1) } : {}),
       streams: streams.map(([stream, { observations, windows, members, told, indirect, isLost }]) => ({
         name: stream,
         observations,
         ...(isLost ? { isLost } : {}),
         ...(indirect ? { indirect } : {}),
         // As long as etcd has a quorum, fewer than half of its members are silent.
-        ...delayedBy(delayMs, onlyWhatWasSeen(windows.length > 0 ? ofRequests(windows) : findOutages(observations, everyMs, { mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1), told, indirect }), observations, toleratedMs({ everyMs, timeoutMs }))),
+        ...delayedBy(
+          delayMs,
+          onlyWhatWasSeen(
+            windows.length > 0
+              ? ofRequests(windows)
+              : findOutages(observations, everyMs, {
+                  mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
+                  told,
+                  indirect,
+                }),
+            observations,
+            toleratedMs({ everyMs, timeoutMs }),
+          ),
+        ),
       })),
     };
   });
@@ -96,7 +121,7 @@ function delayedBy<T extends Outages>(delayMs: number, found: T): T {
   return { ...found, outages };
 }
 
-function ofRequests(valued: readonly ValuedWindow[]): Outages & Required<Pick<StreamHistory, 'requests'>> {
+function ofRequests(valued: readonly ValuedWindow[]): Outages & Required<Pick<StreamHistory, "requests">> {
   const inOrder = valued.toSorted((a, b) => a.window.fromMs - b.window.fromMs);
   const windows = inOrder.map(({ window }) => window);
   const spacingMs = spacingOf(windows);

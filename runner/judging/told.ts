@@ -1,15 +1,21 @@
-import type { UsualLatency } from '../core/index.ts';
-import type { Detail } from '../journal/index.ts';
-import type { Observation } from './observation-columns.ts';
-import { readMs, type Presence } from './presence.ts';
+import type { UsualLatency } from "../core/index.ts";
+import type { Detail } from "../journal/index.ts";
+import type { Observation } from "./observation-columns.ts";
+import { readMs, type Presence } from "./presence.ts";
 
 /** Extra details of a question, recorded with its observation; milliseconds. */
 export interface Told {
-  /** How long after its start it had reached every member of a cluster: from then on it is the service that doesn't answer. */
+  /**
+   * How long after its start it had reached every member of a cluster: from then on it is the service that doesn't
+   * answer.
+   */
   readonly reachedMs?: number | undefined;
   /** How long after its start the write was sent that was acknowledged, where it was not the first. */
   readonly writtenMs?: number | undefined;
-  /** How long after its start all members had last been asked before that write; negative where that was before its start. */
+  /**
+   * How long after its start all members had last been asked before that write; negative where that was before its
+   * start.
+   */
   readonly silentMs?: number | undefined;
   /** How long after its start all members were last asked while that write was still without its answer. */
   readonly lookedMs?: number | undefined;
@@ -21,10 +27,18 @@ export interface Told {
   readonly surelyMs?: number | undefined;
 }
 
-const names = ['reachedMs', 'writtenMs', 'silentMs', 'lookedMs', 'unreadMs', 'sinceMs', 'surelyMs'] as const satisfies readonly (keyof Told)[];
+const names = [
+  "reachedMs",
+  "writtenMs",
+  "silentMs",
+  "lookedMs",
+  "unreadMs",
+  "sinceMs",
+  "surelyMs",
+] as const satisfies readonly (keyof Told)[];
 
 export function toldIn(detail: Detail): Told | undefined {
-  const told = names.flatMap((name) => (typeof detail[name] === 'number' ? [[name, detail[name]]] : []));
+  const told = names.flatMap((name) => (typeof detail[name] === "number" ? [[name, detail[name]]] : []));
   return told.length === 0 ? undefined : (Object.fromEntries(told) as Told);
 }
 
@@ -37,8 +51,8 @@ interface Gap {
 }
 
 /**
- * When a service had surely fallen silent, as a question shows that had reached all of it at `reached`; never, where it was
- * answered as fast as others.
+ * When a service had surely fallen silent, as a question shows that had reached all of it at `reached`; never, where it
+ * was answered as fast as others.
  */
 export function silentSince({ end }: Observation, reached: number, { first, usual, presence }: Gap): number {
   const since = reached + usual.likely;
@@ -46,7 +60,11 @@ export function silentSince({ end }: Observation, reached: number, { first, usua
 }
 
 /** Until when it surely was silent, as the first good answer tells; -Infinity where that doesn't. */
-export function silentUntil({ start, end }: Observation, { writtenMs = 0, silentMs = -Infinity, lookedMs = -Infinity, unreadMs = 0 }: Told, { likely }: UsualLatency): number {
+export function silentUntil(
+  { start, end }: Observation,
+  { writtenMs = 0, silentMs = -Infinity, lookedMs = -Infinity, unreadMs = 0 }: Told,
+  { likely }: UsualLatency,
+): number {
   // A service answers waiting requests once it is back, so it wasn't back when the harness last looked.
   const looked = Math.min(start + lookedMs, end - unreadMs);
   const kept = looked - (start + writtenMs) >= likely ? looked - likely : -Infinity;

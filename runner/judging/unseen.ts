@@ -1,6 +1,6 @@
-import type { ObservationColumns } from './observation-columns.ts';
-import type { Outages } from './outages.ts';
-import type { Stall } from './presence.ts';
+import type { ObservationColumns } from "./observation-columns.ts";
+import type { Outages } from "./outages.ts";
+import type { Stall } from "./presence.ts";
 
 /** What is hidden for no longer, in an outage of this length, is too short to make two of it. */
 export function negligibleMs(lengthMs: number, toleratedMs: number): number {
@@ -8,12 +8,12 @@ export function negligibleMs(lengthMs: number, toleratedMs: number): number {
 }
 
 /**
- * Counts only downtime that was observed: where nothing is known between two refusals, the service may have been back. Such an
- * outage was at least as long as the longest part of it that was seen.
+ * Counts only downtime that was observed: where nothing is known between two refusals, the service may have been back.
+ * Such an outage was at least as long as the longest part of it that was seen.
  *
  * @param observations those that the outages were found in
- * @param toleratedMs the longest stretch without anything known that is still no lack of data; an answer that is missing in a short
- * outage may hide that it was two
+ * @param toleratedMs the longest stretch without anything known that is still no lack of data; an answer that is
+ *   missing in a short outage may hide that it was two
  */
 export function onlyWhatWasSeen<T extends Outages>(found: T, observations: ObservationColumns, toleratedMs: number): T {
   if (found.outages.length === 0) return found;
@@ -21,7 +21,7 @@ export function onlyWhatWasSeen<T extends Outages>(found: T, observations: Obser
   let from = Infinity;
   let isAnswerMissing = false;
   observations.each((start, _end, value) => {
-    if (value === 'unknown') {
+    if (value === "unknown") {
       isAnswerMissing = true;
       return;
     }

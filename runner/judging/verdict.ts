@@ -1,41 +1,58 @@
-import { exitCodes, type ExitCode } from '../core/index.ts';
-import { breachesIn } from './breaches.ts';
-import { effectOf, endedByOthers, isInDoubt, tookHold, untried } from './effect.ts';
-import type { Doubt, VerdictBasis } from './facts/run.ts';
-import { faultBar } from './history.ts';
-import type { RecoveryFacts, SloFacts, VerdictFacts, VerdictValue } from './judged-run.ts';
-import { leftMissing, notBackOf, stillBad } from './left-missing.ts';
-import { measuredIn, workOfCommand } from './measured.ts';
-import { unnoticed } from './noticed.ts';
-import { idleResponses } from './responses.ts';
-import type { FaultHistory, History } from './run-history.ts';
-import { windowOf } from './slo/finding.ts';
-import { sloMet } from './waterfall/objectives.ts';
+import { exitCodes, type ExitCode } from "../core/index.ts";
+import { breachesIn } from "./breaches.ts";
+import { effectOf, endedByOthers, isInDoubt, tookHold, untried } from "./effect.ts";
+import type { Doubt, VerdictBasis } from "./facts/run.ts";
+import { faultBar } from "./history.ts";
+import type { RecoveryFacts, SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
+import { leftMissing, notBackOf, stillBad } from "./left-missing.ts";
+import { measuredIn, workOfCommand } from "./measured.ts";
+import { unnoticed } from "./noticed.ts";
+import { idleResponses } from "./responses.ts";
+import type { FaultHistory, History } from "./run-history.ts";
+import { windowOf } from "./slo/finding.ts";
+import { sloMet } from "./waterfall/objectives.ts";
 
 /**
- * The verdict on a whole run: that of its worst SLO, but never `held` if the run didn't come to its own end, part of its journal is
- * missing, or there is a doubt. What went bad while nothing was hit is no finding about the drill. The exit code follows the verdict,
- * unless how the run ended matters more.
+ * The verdict on a whole run: that of its worst SLO, but never `held` if the run didn't come to its own end, part of
+ * its journal is missing, or there is a doubt. What went bad while nothing was hit is no finding about the drill. The
+ * exit code follows the verdict, unless how the run ended matters more.
  */
-export function verdictOf(history: History, slos: readonly SloFacts[], recoveries: readonly RecoveryFacts[]): VerdictFacts {
+export function verdictOf(
+  history: History,
+  slos: readonly SloFacts[],
+  recoveries: readonly RecoveryFacts[],
+): VerdictFacts {
   const outcome = history.ended?.outcome ?? null;
-  const worst: VerdictValue = (['broken', 'inconclusive'] as const).find((value) => slos.some((slo) => slo.verdict === value)) ?? 'held';
+  const worst: VerdictValue =
+    (["broken", "inconclusive"] as const).find((value) => slos.some((slo) => slo.verdict === value)) ?? "held";
   const all = withResponses(history);
   const restoreAll = !all.some(isOpen) && all.every((fault) => changedOf(fault).length === 0);
-  const noEffect = all.flatMap((fault): Doubt[] => (isInDoubt(effectOf(fault)) ? [{ code: 'no-effect', fault: fault.id }] : []));
+  const noEffect = all.flatMap((fault): Doubt[] =>
+    isInDoubt(effectOf(fault)) ? [{ code: "no-effect", fault: fault.id }] : [],
+  );
   // Each explains those after it, so only the first kind is kept.
-  const doubts = [noEffect, untried(history), endedByOthers(history), unnoticed(history), idleResponses(history), worst === 'broken' ? [] : leftMissing(history, recoveries)].find(({ length }) => length > 0) ?? [];
-  const complete = outcome === 'finished' && restoreAll && history.gaps === 0 && doubts.length === 0;
-  const found = worst === 'broken' && (noEffect.length === 0 || history.faults.some(tookHold));
-  const judged = complete || found ? worst : 'inconclusive';
+  const doubts =
+    [
+      noEffect,
+      untried(history),
+      endedByOthers(history),
+      unnoticed(history),
+      idleResponses(history),
+      worst === "broken" ? [] : leftMissing(history, recoveries),
+    ].find(({ length }) => length > 0) ?? [];
+  const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
+  const found = worst === "broken" && (noEffect.length === 0 || history.faults.some(tookHold));
+  const judged = complete || found ? worst : "inconclusive";
   // After the first fault, a breach breaks the drill; before it, nobody can say that the wall holds.
   const breach = breachesIn(history);
-  const value = breach?.afterFault ? 'broken' : breach && judged === 'held' ? 'inconclusive' : judged;
+  const value = breach?.afterFault ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
   const keySlo = keySloOf(slos, value);
   return {
     value,
     exitCode: exitCodeOf(history, value),
-    basis: endOf(history, recoveries) ?? (judged === 'held' ? heldWithin(history, recoveries) : whyNotHeld(history, judged, slos, doubts)),
+    basis:
+      endOf(history, recoveries) ??
+      (judged === "held" ? heldWithin(history, recoveries) : whyNotHeld(history, judged, slos, doubts)),
     doubts,
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
@@ -50,8 +67,10 @@ function withResponses({ faults, responses }: History): readonly FaultHistory[] 
 
 /** The first that has a verdict other than held; otherwise the one that came closest to its limit. */
 function keySloOf(slos: readonly SloFacts[], value: VerdictValue): SloFacts | undefined {
-  const closest = slos.filter(({ used, times = [] }) => used !== null && times.length > 0).toSorted((a, b) => b.used! - a.used!)[0];
-  return slos.find(({ verdict }) => verdict === value && value !== 'held') ?? closest;
+  const closest = slos
+    .filter(({ used, times = [] }) => used !== null && times.length > 0)
+    .toSorted((a, b) => b.used! - a.used!)[0];
+  return slos.find(({ verdict }) => verdict === value && value !== "held") ?? closest;
 }
 
 /** Whether an undo record was written and no undo was verified: something may still be broken. */
@@ -67,12 +86,12 @@ function changedOf({ undone }: FaultHistory): readonly string[] {
 function exitCodeOf(history: History, value: VerdictValue): ExitCode {
   const { ended } = history;
   const all = withResponses(history);
-  if (all.some(isOpen) || ended?.outcome === 'not-undone') return exitCodes.notUndone;
-  if (ended?.outcome === 'interrupted') return exitCodes.interrupted;
+  if (all.some(isOpen) || ended?.outcome === "not-undone") return exitCodes.notUndone;
+  if (ended?.outcome === "interrupted") return exitCodes.interrupted;
   // A fault that could not be injected is a stop condition of its own: the drill went no further.
-  const brokeOff = ended?.outcome === 'failed' && all.some(({ failedMs }) => failedMs !== null);
-  if (ended?.outcome === 'aborted' || brokeOff) return exitCodes.aborted;
-  return value === 'held' && (measuredIn(history)?.exitCode ?? 0) !== 0 ? exitCodes.commandFailed : exitCodes[value];
+  const brokeOff = ended?.outcome === "failed" && all.some(({ failedMs }) => failedMs !== null);
+  if (ended?.outcome === "aborted" || brokeOff) return exitCodes.aborted;
+  return value === "held" && (measuredIn(history)?.exitCode ?? 0) !== 0 ? exitCodes.commandFailed : exitCodes[value];
 }
 
 /** How a run ended, unless it ended the ordinary way. */
@@ -80,41 +99,61 @@ function endOf(history: History, recoveries: readonly RecoveryFacts[]): VerdictB
   const { ended, started } = history;
   const all = withResponses(history);
   const wasUndone = all.some(({ undoRecord }) => undoRecord !== null);
-  if (ended === null) return { code: 'unfinished' };
-  if (all.some(isOpen)) return { code: 'not-undone' };
-  if (ended.outcome === 'not-undone') return { code: wasUndone ? 'undone-later' : 'not-undone' };
-  if (ended.outcome === 'finished') return undefined;
-  if (ended.outcome !== 'no-baseline') return { code: 'ended-early', wasUndone, notBack: notBackOf(recoveries), stillBad: stillBad(history, windowOf(history).toMs).map(({ stream }) => stream) };
+  if (ended === null) return { code: "unfinished" };
+  if (all.some(isOpen)) return { code: "not-undone" };
+  if (ended.outcome === "not-undone") return { code: wasUndone ? "undone-later" : "not-undone" };
+  if (ended.outcome === "finished") return undefined;
+  if (ended.outcome !== "no-baseline")
+    return {
+      code: "ended-early",
+      wasUndone,
+      notBack: notBackOf(recoveries),
+      stillBad: stillBad(history, windowOf(history).toMs).map(({ stream }) => stream),
+    };
   const [first] = started.scenario.faults;
-  return { code: 'no-baseline', of: first === undefined ? 'measurement' : first.kind === workOfCommand.kind ? 'command' : 'faults' };
+  return {
+    code: "no-baseline",
+    of: first === undefined ? "measurement" : first.kind === workOfCommand.kind ? "command" : "faults",
+  };
 }
 
 /** The longest that any target, or any probe with an SLO, took to recover from its fault. */
 function heldWithin(history: History, recoveries: readonly RecoveryFacts[]): VerdictBasis {
-  const ofProbes = history.faults.flatMap((fault) => sloMet(fault, history).map(({ at, remark }) => (remark?.code === 'never-bad' ? 0 : (at?.max ?? Infinity) - faultBar(fault).min)));
+  const ofProbes = history.faults.flatMap((fault) =>
+    sloMet(fault, history).map(({ at, remark }) =>
+      remark?.code === "never-bad" ? 0 : (at?.max ?? Infinity) - faultBar(fault).min,
+    ),
+  );
   const ofTargets = recoveries.flatMap(({ whole, notReplaced }) => (notReplaced ? [] : [whole?.max ?? Infinity]));
   const withinMs = Math.max(0, ...ofProbes, ...ofTargets);
-  return { code: 'held', ...(withinMs < Infinity && { withinMs }) };
+  return { code: "held", ...(withinMs < Infinity && { withinMs }) };
 }
 
-function whyNotHeld(history: History, value: VerdictValue, slos: readonly SloFacts[], doubts: readonly Doubt[]): VerdictBasis {
-  if (value === 'inconclusive' && doubts.length > 0) return { code: 'doubts' };
+function whyNotHeld(
+  history: History,
+  value: VerdictValue,
+  slos: readonly SloFacts[],
+  doubts: readonly Doubt[],
+): VerdictBasis {
+  if (value === "inconclusive" && doubts.length > 0) return { code: "doubts" };
   const [first, ...others] = slos.filter((slo) => slo.verdict === value).toSorted((a, b) => weightOf(b) - weightOf(a));
-  if (first) return { code: 'slo', slo: first.name, others: others.length };
-  if (history.gaps > 0) return { code: 'journal-gaps', gaps: history.gaps };
+  if (first) return { code: "slo", slo: first.name, others: others.length };
+  if (history.gaps > 0) return { code: "journal-gaps", gaps: history.gaps };
   const changed = withResponses(history).flatMap(changedOf);
-  return changed.length > 0 ? { code: 'not-as-before', what: changed } : { code: 'no-slo' };
+  return changed.length > 0 ? { code: "not-as-before", what: changed } : { code: "no-slo" };
 }
 
 /** Lost data matters more than something that is still down, which matters more than a figure over its limit. */
 function weightOf({ form, measure }: SloFacts): number {
-  if (form === 'consistent' || form === 'lossless') return 2;
-  return measure.code === 'no-recovery' ? 1 : 0;
+  if (form === "consistent" || form === "lossless") return 2;
+  return measure.code === "no-recovery" ? 1 : 0;
 }
 
 /** Target groups have no namespace. */
-function notAskedOf({ asked }: History, slos: readonly SloFacts[]): VerdictFacts['notAsked'] {
+function notAskedOf({ asked }: History, slos: readonly SloFacts[]): VerdictFacts["notAsked"] {
   const all = slos.flatMap(({ probe }) => (asked.get(probe) ?? []).filter(({ way }) => way === undefined));
-  const named = (areTargets: boolean): string[] => [...new Set(all.flatMap(({ namespace, workload }) => ((namespace === '') === areTargets ? [workload] : [])))];
+  const named = (areTargets: boolean): string[] => [
+    ...new Set(all.flatMap(({ namespace, workload }) => ((namespace === "") === areTargets ? [workload] : []))),
+  ];
   return { pods: named(false), targets: named(true) };
 }

@@ -1,17 +1,17 @@
-import type { Bar, Target } from '../core/index.ts';
-import type { Milestone } from '../journal/index.ts';
-import { hitBar } from './history.ts';
-import type { RecoveryFacts, StepFacts } from './judged-run.ts';
-import type { FaultHistory } from './run-history.ts';
-import { electionSteps } from './waterfall/election.ts';
-import { restartSteps, reunionSteps } from './waterfall/member.ts';
-import { isNode, nodeSteps } from './waterfall/node.ts';
-import { sloMet, sloStep } from './waterfall/objectives.ts';
-import { podSteps } from './waterfall/pod.ts';
-import { replacementSteps } from './waterfall/replacement.ts';
-import { servedSteps } from './waterfall/served.ts';
-import { isOf, newsOf, stepOf, type Step, type WaterfallInput, type WayBack } from './waterfall/steps.ts';
-import { runsAgain, survivorEnds, survivorSteps } from './waterfall/survivor.ts';
+import type { Bar, Target } from "../core/index.ts";
+import type { Milestone } from "../journal/index.ts";
+import { hitBar } from "./history.ts";
+import type { RecoveryFacts, StepFacts } from "./judged-run.ts";
+import type { FaultHistory } from "./run-history.ts";
+import { electionSteps } from "./waterfall/election.ts";
+import { restartSteps, reunionSteps } from "./waterfall/member.ts";
+import { isNode, nodeSteps } from "./waterfall/node.ts";
+import { sloMet, sloStep } from "./waterfall/objectives.ts";
+import { podSteps } from "./waterfall/pod.ts";
+import { replacementSteps } from "./waterfall/replacement.ts";
+import { servedSteps } from "./waterfall/served.ts";
+import { isOf, newsOf, stepOf, type Step, type WaterfallInput, type WayBack } from "./waterfall/steps.ts";
+import { runsAgain, survivorEnds, survivorSteps } from "./waterfall/survivor.ts";
 
 /**
  * How each target that was lost came back, step by step: only what concerns the replacement counts (another instance
@@ -26,31 +26,51 @@ export function waterfall(input: WaterfallInput): RecoveryFacts[] {
 
 /** Neither a workload nor a drained node is lost: their pods have the waterfalls. */
 function comesBack({ kind }: Target): boolean {
-  return kind === 'instance' || kind === 'pod';
+  return kind === "instance" || kind === "pod";
 }
 
 function recoveryOf(target: Target, fault: FaultHistory, input: WaterfallInput): RecoveryFacts {
   const begun = hitBar(fault, target);
-  if (target.kind === 'pod') return onCluster(target, fault, input, podSteps(target, begun, input));
-  const news = newsOf(target, input.milestones).filter(({ facet, seen }) => facet !== 'leader' && seen >= begun.min);
+  if (target.kind === "pod") return onCluster(target, fault, input, podSteps(target, begun, input));
+  const news = newsOf(target, input.milestones).filter(({ facet, seen }) => facet !== "leader" && seen >= begun.min);
   const isLostNode = isNode(target) && !target.survives && target.etcdMember === undefined && !runsAgain(target, news);
   if (isLostNode) return onCluster(target, fault, input, nodeSteps(target, begun, input));
   const steps = [
-    { step: 'fault', at: begun, source: 'journal' },
+    { step: "fault", at: begun, source: "journal" },
     ...electionSteps(target, fault, begun, input),
     ...waysBack(target, fault, news, begun, input),
     ...sloMet(fault, input),
   ];
-  if (!isReplaced(target)) return { ...recoveryBy(target, fault, steps, sinceStep('old instance gone', steps, begun)), notReplaced: 'no-group' };
+  if (!isReplaced(target))
+    return {
+      ...recoveryBy(target, fault, steps, sinceStep("old instance gone", steps, begun)),
+      notReplaced: "no-group",
+    };
   return recoveryBy(target, fault, steps, wholeOf(steps, begun, target, input));
 }
 
 /** What Kubernetes replaces: no leader and no disk is part of that. */
-function onCluster(target: Target, fault: FaultHistory, input: WaterfallInput, { steps, last, notReplaced }: WayBack): RecoveryFacts {
+function onCluster(
+  target: Target,
+  fault: FaultHistory,
+  input: WaterfallInput,
+  { steps, last, notReplaced }: WayBack,
+): RecoveryFacts {
   const begun = hitBar(fault, target);
-  const all = [{ step: 'fault', at: begun, source: 'journal' }, ...steps, ...servedSteps(target, fault, input), ...sloMet(fault, input)];
-  const neverDown = target.survives && steps.length === 0 && input.milestones.some(({ detail }) => detail?.['uid'] === target.id);
-  const recovery = recoveryBy(target, fault, all, sinceStep(last, steps, begun) ?? (neverDown ? { min: 0, max: 0 } : null));
+  const all = [
+    { step: "fault", at: begun, source: "journal" },
+    ...steps,
+    ...servedSteps(target, fault, input),
+    ...sloMet(fault, input),
+  ];
+  const neverDown =
+    target.survives && steps.length === 0 && input.milestones.some(({ detail }) => detail?.["uid"] === target.id);
+  const recovery = recoveryBy(
+    target,
+    fault,
+    all,
+    sinceStep(last, steps, begun) ?? (neverDown ? { min: 0, max: 0 } : null),
+  );
   return notReplaced === undefined ? recovery : { ...recovery, notReplaced };
 }
 
@@ -60,7 +80,15 @@ function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[],
   const own = timed.filter(({ step }) => step !== sloStep);
   const slowest = own.reduce<StepFacts | undefined>((a, b) => ((b.tookMs ?? 0) > (a?.tookMs ?? 0) ? b : a), undefined);
   const node = isNode(target) ? { node: target.node! } : {};
-  return { target: target.name, zone: target.zone, ...node, fault: fault.id, steps: timed, slowest: slowest?.step ?? null, whole };
+  return {
+    target: target.name,
+    zone: target.zone,
+    ...node,
+    fault: fault.id,
+    steps: timed,
+    slowest: slowest?.step ?? null,
+    whole,
+  };
 }
 
 /** A machine without a group is not replaced; a member of etcd has to be all the same, if need be by hand. */
@@ -77,37 +105,50 @@ function since(begun: Bar, { min, max }: Bar): Bar {
   return { min: Math.max(0, min - begun.max), max: max - begun.min };
 }
 
-/** What lives through its fault isn't replaced: a disk may have been detached, and its process with it, or it was stopped or cut off. */
-function waysBack(target: Target, fault: FaultHistory, own: readonly Milestone[], begun: Bar, input: WaterfallInput): Step[] {
+/**
+ * What lives through its fault isn't replaced: a disk may have been detached, and its process with it, or it was
+ * stopped or cut off.
+ */
+function waysBack(
+  target: Target,
+  fault: FaultHistory,
+  own: readonly Milestone[],
+  begun: Bar,
+  input: WaterfallInput,
+): Step[] {
   const hostsMember = target.etcdMember !== undefined;
-  if (!target.survives && !runsAgain(target, own)) return [...replacementSteps(target, own, begun, input), ...(hostsMember ? restartSteps(own, begun) : [])];
-  const loose = own.findIndex(({ facet, state }) => facet === 'volume' && state !== 'attached');
+  if (!target.survives && !runsAgain(target, own))
+    return [...replacementSteps(target, own, begun, input), ...(hostsMember ? restartSteps(own, begun) : [])];
+  const loose = own.findIndex(({ facet, state }) => facet === "volume" && state !== "attached");
   const looksAtMember = hostsMember && isLookedAt(target, input);
   if (loose < 0) return looksAtMember ? reunionSteps(own, begun) : survivorSteps(target, fault, own, begun, input);
-  const back = own.slice(loose).find(({ facet, state }) => facet === 'volume' && state === 'attached');
-  return [stepOf('volume attached', back, begun, 'ec2'), ...(hostsMember ? restartSteps(own, begun) : [])];
+  const back = own.slice(loose).find(({ facet, state }) => facet === "volume" && state === "attached");
+  return [stepOf("volume attached", back, begun, "ec2"), ...(hostsMember ? restartSteps(own, begun) : [])];
 }
 
 /** Whether a probe asked the member of etcd that it hosts. */
 function isLookedAt(target: Target, { milestones }: WaterfallInput): boolean {
-  return milestones.some(({ facet, subject }) => (facet === 'member' || facet === 'door') && isOf(subject, target));
+  return milestones.some(({ facet, subject }) => (facet === "member" || facet === "door") && isOf(subject, target));
 }
 
 /**
- * Up to the last step of those that must come: the member's catching up, or the new instance, or what a survivor needs. What
- * lived on and was not seen to be down, though somebody looked, took no time at all.
+ * Up to the last step of those that must come: the member's catching up, or the new instance, or what a survivor needs.
+ * What lived on and was not seen to be down, though somebody looked, took no time at all.
  */
 function wholeOf(steps: readonly Step[], begun: Bar, target: Target, input: WaterfallInput): Bar | null {
   const ends = steps.filter(({ step }) => survivorEnds.includes(step));
   if (target.etcdMember !== undefined && isLookedAt(target, input)) {
-    const whole = sinceStep('member caught up', steps, begun);
-    const neverDown = target.survives && steps.every(({ step }) => step !== 'member caught up');
+    const whole = sinceStep("member caught up", steps, begun);
+    const neverDown = target.survives && steps.every(({ step }) => step !== "member caught up");
     return whole ?? (neverDown ? { min: 0, max: 0 } : null);
   }
-  const isBack = target.survives || steps.some(({ step }) => step === 'machine running again');
-  if (!isBack) return sinceStep('new instance running', steps, begun);
+  const isBack = target.survives || steps.some(({ step }) => step === "machine running again");
+  if (!isBack) return sinceStep("new instance running", steps, begun);
   if (ends.length === 0 || ends.some(({ at }) => at === null)) return null;
-  return since(begun, ends.map(({ at }) => at!).reduce((a, b) => (b.max > a.max ? b : a)));
+  return since(
+    begun,
+    ends.map(({ at }) => at!).reduce((a, b) => (b.max > a.max ? b : a)),
+  );
 }
 
 /** Seen steps by time; one that was not seen follows all that it is listed after. */

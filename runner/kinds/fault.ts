@@ -1,8 +1,8 @@
-import type { z } from 'zod';
-import type { faultBase, FaultSpec } from '../../scenarios/schema.ts';
-import type { Clock, FaultPlan, Inventory, Rng, UndoRecord } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import type { World } from '../platform/index.ts';
+import type { z } from "zod";
+import type { faultBase, FaultSpec } from "../../scenarios/schema.ts";
+import type { Clock, FaultPlan, Inventory, Rng, UndoRecord } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import type { World } from "../platform/index.ts";
 
 /** One outside check of a fault's effect on one resource. */
 export interface Sighting {
@@ -14,11 +14,14 @@ export interface Sighting {
   readonly says: string;
   /** It only partly took effect: a *held* verdict then says what was seen. */
   readonly partly?: true;
-  /** The fault may miss all of its target's real work, which this check can't see: only a probe of the service can prove the effect. */
+  /**
+   * The fault may miss all of its target's real work, which this check can't see: only a probe of the service can prove
+   * the effect.
+   */
   readonly mayMiss?: true;
   /**
-   * Whether the fault is still in place, when that differs from `took`: a limit that nothing is hitting right now is in force, and so is the
-   * stop of something that the platform has since replaced.
+   * Whether the fault is still in place, when that differs from `took`: a limit that nothing is hitting right now is in
+   * force, and so is the stop of something that the platform has since replaced.
    */
   readonly inForce?: boolean;
   /** For a command: its exit code. */
@@ -44,7 +47,9 @@ export interface PlanContext {
 export interface EndedDoubt {
   /** It ends by itself this long after it started. */
   readonly endsItselfAfterMs?: number;
-  /** The platform reports it late: an early end only counts if the fault was seen to take effect and has lasted a while. */
+  /**
+   * The platform reports it late: an early end only counts if the fault was seen to take effect and has lasted a while.
+   */
   readonly isToldLate?: true;
 }
 
@@ -60,14 +65,15 @@ export interface FaultContext {
   /** Says what is being waited for, or undefined for nothing. Shown to the user on a timeout. */
   awaits?(what: string | undefined): void;
   /**
-   * During undo: none of our changes remain, but the original state is not restored, because others deleted, replaced or changed it. Such a
-   * run is never held.
+   * During undo: none of our changes remain, but the original state is not restored, because others deleted, replaced
+   * or changed it. Such a run is never held.
    *
    * @param what a clause: `pod web-3 no longer exists`
    */
   notAsBefore?(what: string): void;
   /**
-   * During undo: someone else had already ended the fault, so the drill proved less than it claims. Such a run is never held.
+   * During undo: someone else had already ended the fault, so the drill proved less than it claims. Such a run is never
+   * held.
    *
    * @param what a clause: `node-1 was uncordoned by someone else`
    */
@@ -86,27 +92,33 @@ export interface FaultContext {
 
 /** The extra context for injecting, used to mark what is broken. */
 export interface InjectContext extends FaultContext {
-  /** Signals that everything the fault changes is changed, or at least marked. Call it before any long wait: until then, no other fault can be undone. */
+  /**
+   * Signals that everything the fault changes is changed, or at least marked. Call it before any long wait: until then,
+   * no other fault can be undone.
+   */
   allMarked?(): void;
   /** Records a line of output of the command that is being measured. */
   output?(line: string): void;
   /** The fault's kind, such as `zone-partition`. */
   readonly kind: string;
   /**
-   * Makes the call that breaks these targets. They count as hit, and are timed, from this call; if it throws, it did not hit them. A target
-   * that is neither struck nor spared is timed from the injection as a whole.
+   * Makes the call that breaks these targets. They count as hit, and are timed, from this call; if it throws, it did
+   * not hit them. A target that is neither struck nor spared is timed from the injection as a whole.
    */
   strike<T>(ids: readonly string[], call: () => Promise<T>): Promise<T>;
   /**
-   * Replaces the undo record, to add what only the injection could learn, such as the id of something it created. Resolves once the record is
-   * on disk, so that the next step can be undone.
+   * Replaces the undo record, to add what only the injection could learn, such as the id of something it created.
+   * Resolves once the record is on disk, so that the next step can be undone.
    */
   amend(undo: UndoRecord): Promise<void>;
 }
 
 /** The context for checking whether a fault took effect. */
-export type ObserveContext = Pick<FaultContext, 'world' | 'clock' | 'run' | 'signal'> & {
-  /** For a fault that {@link Fault.leavesTrace}: the wall-clock time when its undo began. Later events are not evidence of it. */
+export type ObserveContext = Pick<FaultContext, "world" | "clock" | "run" | "signal"> & {
+  /**
+   * For a fault that {@link Fault.leavesTrace}: the wall-clock time when its undo began. Later events are not evidence
+   * of it.
+   */
   readonly undoneMs?: number;
 };
 
@@ -124,8 +136,8 @@ export interface TaggedResource {
 }
 
 /**
- * A way to break something. Each is the default export of one file in `runner/faults/`, whose name is the kind. `P` is the keys that the kind
- * adds to a drill's fault (see `schema`).
+ * A way to break something. Each is the default export of one file in `runner/faults/`, whose name is the kind. `P` is
+ * the keys that the kind adds to a drill's fault (see `schema`).
  */
 export interface Fault<P extends object = object> {
   /** One line for people choosing a fault; it fits in 80 columns next to the name. */
@@ -133,24 +145,30 @@ export interface Fault<P extends object = object> {
   /** Further details, in full sentences. */
   readonly description?: string;
   /**
-   * It breaks nothing, but is what a person or program would do about a fault. It goes under `respond` and follows all rules for faults,
-   * except that what it touches does not count towards any limit.
+   * It breaks nothing, but is what a person or program would do about a fault. It goes under `respond` and follows all
+   * rules for faults, except that what it touches does not count towards any limit.
    */
   readonly responds?: true;
   /** What the undo does: `starting them again`. Left out by kinds that have none. */
   readonly undoneBy?: string;
-  /** The undo is tested before anything is broken: as a dry run, or for real while it is a no-op. For other kinds, `plan` says that it can't be. */
+  /**
+   * The undo is tested before anything is broken: as a dry run, or for real while it is a no-op. For other kinds,
+   * `plan` says that it can't be.
+   */
   readonly triesUndo?: true;
   /** What a drill might say under this kind, besides `id` and `kind`. */
-  readonly example: Omit<z.input<typeof faultBase>, 'id' | 'kind'> & { readonly [key in keyof NoInfer<P>]?: unknown };
+  readonly example: Omit<z.input<typeof faultBase>, "id" | "kind"> & { readonly [key in keyof NoInfer<P>]?: unknown };
   /** The keys that this kind adds to the common ones. */
   readonly schema: z.ZodObject;
   /** The keys of `select` that it supports; a drill that uses others fails to load. */
   readonly selects: readonly string[];
   /** What the harness must be allowed to do for injection *and* undo. */
   readonly permissions: Permissions;
-  /** What it requires: Kubernetes in the inventory, access to machines, commands in the environment file, an event log, etcd. */
-  readonly needs?: readonly ('kubernetes' | 'reach' | 'commands' | 'events' | 'etcd')[];
+  /**
+   * What it requires: Kubernetes in the inventory, access to machines, commands in the environment file, an event log,
+   * etcd.
+   */
+  readonly needs?: readonly ("kubernetes" | "reach" | "commands" | "events" | "etcd")[];
   /** If the environment gives access to machines, nodes can help to check whether it took effect. */
   readonly looksFromNodes?: true;
   /**
@@ -162,10 +180,10 @@ export interface Fault<P extends object = object> {
   /** Breaks what was planned. If it throws, part of it may have happened, so the undo still runs. */
   inject(plan: FaultPlan, context: InjectContext): Promise<void>;
   /**
-   * Checks whether the fault took effect, independently of the call that injected it: the instance, pod uid or process is gone, or a
-   * connection that must fail does. Called repeatedly until all targets show the effect or time is up. For a fault with an undo, it is called
-   * until the undo starts, since others may end the fault early, so it must report the current state. Changes nothing. Not called if the plan
-   * says `unobservable`.
+   * Checks whether the fault took effect, independently of the call that injected it: the instance, pod uid or process
+   * is gone, or a connection that must fail does. Called repeatedly until all targets show the effect or time is up.
+   * For a fault with an undo, it is called until the undo starts, since others may end the fault early, so it must
+   * report the current state. Changes nothing. Not called if the plan says `unobservable`.
    *
    * @param plan without the spared targets
    * @returns one sighting for each resource to check; a missing one counts as not seen
@@ -173,12 +191,15 @@ export interface Fault<P extends object = object> {
    */
   observe?(plan: FaultPlan, context: ObserveContext): Promise<readonly Sighting[]>;
   /**
-   * What the fault hit that has not come back and that no API or etcd reports, one clause each: `nothing listens on port 80 of peer-3`. Called
-   * once the probes are good again, for faults that the platform has to heal.
+   * What the fault hit that has not come back and that no API or etcd reports, one clause each: `nothing listens on
+   * port 80 of peer-3`. Called once the probes are good again, for faults that the platform has to heal.
    */
-  missing?(plan: FaultPlan, context: Omit<ObserveContext, 'undoneMs'>): Promise<readonly string[]>;
-  /** For a fault that another system carries out: logs its progress to the journal from injection until undo. Ends by itself or when the signal aborts. */
-  follow?(record: UndoRecord, context: Pick<FaultContext, 'world' | 'clock' | 'signal' | 'note'>): Promise<void>;
+  missing?(plan: FaultPlan, context: Omit<ObserveContext, "undoneMs">): Promise<readonly string[]>;
+  /**
+   * For a fault that another system carries out: logs its progress to the journal from injection until undo. Ends by
+   * itself or when the signal aborts.
+   */
+  follow?(record: UndoRecord, context: Pick<FaultContext, "world" | "clock" | "signal" | "note">): Promise<void>;
   /** The platform records the fault's effects, so they can still be seen for a while after the undo. */
   readonly leavesTrace?: true;
   /**
@@ -189,29 +210,32 @@ export interface Fault<P extends object = object> {
    */
   undo?(record: UndoRecord, context: FaultContext): Promise<string>;
   /**
-   * How long the undo is retried if the drill doesn't say; longer than the platform may return stale data. As a function: the time for a given
-   * record, or the typical time without one. See {@link undoMs}.
+   * How long the undo is retried if the drill doesn't say; longer than the platform may return stale data. As a
+   * function: the time for a given record, or the typical time without one. See {@link undoMs}.
    */
   readonly undoWithinMs?: number | ((record?: UndoRecord) => number);
   /**
-   * Rebuilds the undo record from the resources tagged by one fault of one run, for when the journal is lost. Pure. Every fault with an undo
-   * has this, so the record's contents must be written to the ownership tags before the change.
+   * Rebuilds the undo record from the resources tagged by one fault of one run, for when the journal is lost. Pure.
+   * Every fault with an undo has this, so the record's contents must be written to the ownership tags before the
+   * change.
    *
    * @throws when the ownership tags lack the data, because they were edited or come from a newer version
    */
   fromTags?(fault: string, things: readonly TaggedResource[]): UndoRecord;
-  /** What it changes has no tags: only firedrill's own machine knows about it, and a sweep from elsewhere finds nothing. */
+  /**
+   * What it changes has no tags: only firedrill's own machine knows about it, and a sweep from elsewhere finds nothing.
+   */
   readonly isUntagged?: true;
   /** The commands with which a person can restore the record, for when {@link undo} fails. */
-  byHand?(record: UndoRecord, environment: Environment, run: FaultContext['run']): readonly string[];
+  byHand?(record: UndoRecord, environment: Environment, run: FaultContext["run"]): readonly string[];
 }
 
 /** How long an undo is retried if neither the drill nor the kind says. */
 const usualUndoMs = 60_000;
 
 /** How long the undo of a fault is retried if the drill doesn't say. */
-export function undoMs({ undoWithinMs = usualUndoMs }: Pick<Fault, 'undoWithinMs'>, record?: UndoRecord): number {
-  return typeof undoWithinMs === 'number' ? undoWithinMs : undoWithinMs(record);
+export function undoMs({ undoWithinMs = usualUndoMs }: Pick<Fault, "undoWithinMs">, record?: UndoRecord): number {
+  return typeof undoWithinMs === "number" ? undoWithinMs : undoWithinMs(record);
 }
 
 /** What a kind must be allowed to do. */

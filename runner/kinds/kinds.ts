@@ -1,10 +1,10 @@
-import { readdir } from 'node:fs/promises';
-import { createRequire } from 'node:module';
-import { basename, extname } from 'node:path';
-import type { Scenario } from '../../scenarios/schema.ts';
-import type { Needs } from '../platform/index.ts';
-import type { Fault } from './fault.ts';
-import type { Probe } from './probe.ts';
+import { readdir } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { basename, extname } from "node:path";
+import type { Scenario } from "../../scenarios/schema.ts";
+import type { Needs } from "../platform/index.ts";
+import type { Fault } from "./fault.ts";
+import type { Probe } from "./probe.ts";
 
 /** Every kind of fault and probe, by name. */
 export interface Kinds {
@@ -16,11 +16,11 @@ export interface Kinds {
 }
 
 /**
- * The kinds are the files: `faults/instance-terminate.ts` is `kind: instance-terminate`. Each is loaded on first use, since a drill only names
- * a few. No SDK is loaded, because the files get their clients from the world.
+ * The kinds are the files: `faults/instance-terminate.ts` is `kind: instance-terminate`. Each is loaded on first use,
+ * since a drill only names a few. No SDK is loaded, because the files get their clients from the world.
  */
 export async function loadKinds(): Promise<Kinds> {
-  const [faults, probes] = await Promise.all([loadFolder<Fault>('faults'), loadFolder<Probe>('probes')]);
+  const [faults, probes] = await Promise.all([loadFolder<Fault>("faults"), loadFolder<Probe>("probes")]);
   return { faults, probes };
 }
 
@@ -30,23 +30,31 @@ export function withDefaults(scenario: Scenario, { probes }: Kinds): Scenario {
     const defaults = probes[spec.kind]?.defaults;
     return [name, { ...(defaults && { every: defaults.everyMs, timeout: defaults.timeoutMs }), ...spec }];
   });
-  return { ...scenario, probes: Object.fromEntries(filled) as Scenario['probes'] };
+  return { ...scenario, probes: Object.fromEntries(filled) as Scenario["probes"] };
 }
 
 /** What these faults and probes need in an inventory. */
-export function needsOf(specs: { faults?: readonly { kind: string }[]; probes?: Readonly<Record<string, { kind: string }>> }, kinds: Kinds): Needs {
+export function needsOf(
+  specs: { faults?: readonly { kind: string }[]; probes?: Readonly<Record<string, { kind: string }>> },
+  kinds: Kinds,
+): Needs {
   const used = [
     ...(specs.faults ?? []).map(({ kind }) => kinds.faults[kind]?.needs),
-    ...Object.values(specs.probes ?? {}).flatMap((spec) => [kinds.probes[spec.kind]?.needs, kinds.probes[spec.kind]?.asks?.(spec).needs]),
+    ...Object.values(specs.probes ?? {}).flatMap((spec) => [
+      kinds.probes[spec.kind]?.needs,
+      kinds.probes[spec.kind]?.asks?.(spec).needs,
+    ]),
   ];
   // A command may hit pods.
-  return { kubernetes: used.some((needs) => needs?.some((one) => one === 'kubernetes' || one === 'commands')) };
+  return { kubernetes: used.some((needs) => needs?.some((one) => one === "kubernetes" || one === "commands")) };
 }
 
 const require = createRequire(import.meta.url);
 
 async function loadFolder<T>(folder: string): Promise<Record<string, T>> {
-  const files = (await readdir(new URL(`../${folder}/`, import.meta.url))).filter((file) => /(?<!\.d)\.[jt]s$/.test(file) && !file.startsWith('index.')).sort();
+  const files = (await readdir(new URL(`../${folder}/`, import.meta.url)))
+    .filter((file) => /(?<!\.d)\.[jt]s$/.test(file) && !file.startsWith("index."))
+    .sort();
   const kinds: Record<string, T> = {};
   for (const file of files) {
     // require() is synchronous and caches the module.

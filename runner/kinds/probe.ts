@@ -1,29 +1,45 @@
-import type { z } from 'zod';
-import type { probeBase, ProbeSpec } from '../../scenarios/schema.ts';
-import type { Answer, Clock, ClusterWatch, Heartbeats, Inventory, PodAnswers, QuorumSum, Target, UndoRecord } from '../core/index.ts';
-import type { Environment, EnvironmentPart } from '../environment/index.ts';
-import type { JournalSink, Milestone } from '../journal/index.ts';
-import type { Change, PlatformWatch, RequestWindow, Sender, World } from '../platform/index.ts';
-import type { FaultContext, Permissions } from './fault.ts';
-import type { HitTarget } from './strikes.ts';
+import type { z } from "zod";
+import type { probeBase, ProbeSpec } from "../../scenarios/schema.ts";
+import type {
+  Answer,
+  Clock,
+  ClusterWatch,
+  Heartbeats,
+  Inventory,
+  PodAnswers,
+  QuorumSum,
+  Target,
+  UndoRecord,
+} from "../core/index.ts";
+import type { Environment, EnvironmentPart } from "../environment/index.ts";
+import type { JournalSink, Milestone } from "../journal/index.ts";
+import type { Change, PlatformWatch, RequestWindow, Sender, World } from "../platform/index.ts";
+import type { FaultContext, Permissions } from "./fault.ts";
+import type { HitTarget } from "./strikes.ts";
 
 /** One series of observations. A probe has one, named as in the drill, or several, such as one per member. */
 export interface ProbeStream {
   /** The probe's name, or `<probe>/<part>`. */
   readonly name: string;
   /**
-   * It doesn't ask the watched thing itself, but an API, a monitoring service or whatever has the data. No answer is then unknown rather than
-   * bad, and a late answer is not an outage.
+   * It doesn't ask the watched thing itself, but an API, a monitoring service or whatever has the data. No answer is
+   * then unknown rather than bad, and a late answer is not an outage.
    */
   readonly indirect?: true;
-  /** How far its answers may lag behind the platform, in milliseconds. The run waits that much longer, and error bars are that much wider. */
+  /**
+   * How far its answers may lag behind the platform, in milliseconds. The run waits that much longer, and error bars
+   * are that much wider.
+   */
   readonly delayMs?: number | undefined;
   /**
-   * Checks once. Must honour `signal`, which aborts at the check's deadline. A thrown error is a bad answer, with its message as the reason.
-   * Details passed to `tell` are recorded even if no answer comes in time.
+   * Checks once. Must honour `signal`, which aborts at the check's deadline. A thrown error is a bad answer, with its
+   * message as the reason. Details passed to `tell` are recorded even if no answer comes in time.
    */
-  ask(signal: AbortSignal, tell?: (detail: NonNullable<Answer['detail']>) => void): Promise<Answer>;
-  /** For a stream that learns of changes between checks: calls `tell` for each as it arrives. Returns a function that unsubscribes. */
+  ask(signal: AbortSignal, tell?: (detail: NonNullable<Answer["detail"]>) => void): Promise<Answer>;
+  /**
+   * For a stream that learns of changes between checks: calls `tell` for each as it arrives. Returns a function that
+   * unsubscribes.
+   */
   follow?(tell: (turn: Turn) => void): () => void;
 }
 
@@ -81,7 +97,10 @@ export interface ProbeContext {
    * @returns a function to call once it is removed, or removal has failed
    */
   leaves(says: string, record: UndoRecord): Promise<(verified: boolean, said: string) => void>;
-  /** Records that a file from {@link openFile} is complete, with its line count and SHA-256. A file without this was cut short and is not evidence. */
+  /**
+   * Records that a file from {@link openFile} is complete, with its line count and SHA-256. A file without this was cut
+   * short and is not evidence.
+   */
   recorded(file: string, whole: { readonly lines: number; readonly sha256: string }): void;
   /** Records the outcomes of events. */
   events(fates: EventFates): void;
@@ -95,15 +114,18 @@ export interface EventFates {
   readonly published: readonly number[];
   /** Two numbers per delivery: the event's number, and when it arrived. */
   readonly arrived: readonly number[];
-  /** Set on the last report: when reading stopped, how long until an acknowledged event counts as lost, and how many events consumers were still processing. */
+  /**
+   * Set on the last report: when reading stopped, how long until an acknowledged event counts as lost, and how many
+   * events consumers were still processing.
+   */
   readonly ended?: { readonly readUntilMs: number; readonly lostMs: number; readonly inHand?: number };
 }
 
 /** What a probe can inspect before the run starts. The environment has everything that the kind needs. */
-export interface ProbeOutlook extends Pick<ProbeContext, 'world' | 'clock' | 'name' | 'timeoutMs'> {
+export interface ProbeOutlook extends Pick<ProbeContext, "world" | "clock" | "name" | "timeoutMs"> {
   readonly inventory: Inventory;
   /** Lists what the inventory does not have. */
-  readonly kubernetes: Pick<ClusterWatch, 'list'> | undefined;
+  readonly kubernetes: Pick<ClusterWatch, "list"> | undefined;
 }
 
 /** What a drill is about to do, so that a probe can predict what it will see. */
@@ -118,7 +140,7 @@ export interface Foresight {
 
 /** Whether what a probe watches will be down, judging by the platform's current state. */
 export interface Prospect {
-  readonly down: 'no' | 'yes' | 'perhaps';
+  readonly down: "no" | "yes" | "perhaps";
   /** Why, in words. */
   readonly says: string;
 }
@@ -147,26 +169,29 @@ export interface Probe<P extends object = object> {
   /** Further details, in full sentences. */
   readonly description?: string;
   /** What a drill might say under this kind, besides `kind`. */
-  readonly example: Omit<z.input<typeof probeBase>, 'kind'> & { readonly [key in keyof NoInfer<P>]?: unknown };
+  readonly example: Omit<z.input<typeof probeBase>, "kind"> & { readonly [key in keyof NoInfer<P>]?: unknown };
   /** The keys that this kind adds to the common ones. */
   readonly schema: z.ZodObject;
   readonly selects: readonly string[];
   readonly permissions: Permissions;
   /** The sections that the environment must have, in addition to AWS if the probe needs IAM permissions. */
-  readonly needs?: readonly Exclude<EnvironmentPart, 'aws'>[];
+  readonly needs?: readonly Exclude<EnvironmentPart, "aws">[];
   /** Further needs that depend on the drill's settings. */
   asks?(spec: ProbeSpec & P): {
-    readonly needs?: readonly ('kubernetes' | 'reach')[];
+    readonly needs?: readonly ("kubernetes" | "reach")[];
     /** In the selection's namespace, if it has one. */
     readonly permissions?: Permissions;
     /** In another namespace, named by one of the probe's own keys. */
     readonly elsewhere?: { readonly namespace: string | undefined; readonly permissions: Permissions };
   };
-  /** The hosts that it sends requests to, and how many per second, so that the guard can check them against the environment. */
-  traffic?(spec: P): Pick<TrafficDemand, 'hosts' | 'perSecond'>;
   /**
-   * What it does beyond reading, such as `publishes events`: a drill with it is then guarded like one with faults. Keys and Leases of its own, which
-   * it removes again, don't count.
+   * The hosts that it sends requests to, and how many per second, so that the guard can check them against the
+   * environment.
+   */
+  traffic?(spec: P): Pick<TrafficDemand, "hosts" | "perSecond">;
+  /**
+   * What it does beyond reading, such as `publishes events`: a drill with it is then guarded like one with faults. Keys
+   * and Leases of its own, which it removes again, don't count.
    *
    * @returns undefined if it changes nothing with these settings
    */
@@ -174,12 +199,13 @@ export interface Probe<P extends object = object> {
   /** Its etcd operations per second, if more than one per check; for the guard. */
   etcdRate?(spec: P): number;
   /**
-   * Checks that it can work as configured on the current platform, before anything is touched, so that `plan` refuses what `run` would.
+   * Checks that it can work as configured on the current platform, before anything is touched, so that `plan` refuses
+   * what `run` would.
    *
    * @returns the delay that its streams will have, if any
    * @throws ExpectedError when it can't
    */
-  suits?(spec: ProbeSpec & P, outlook: ProbeOutlook): void | Promise<void | Pick<ProbeStream, 'delayMs'>>;
+  suits?(spec: ProbeSpec & P, outlook: ProbeOutlook): void | Promise<void | Pick<ProbeStream, "delayMs">>;
   /**
    * Predicts, for the plan, what it will see once the drill has hit its targets.
    *

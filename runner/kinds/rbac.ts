@@ -1,32 +1,53 @@
-import type { Environment } from '../environment/index.ts';
-import type { RbacRule } from './fault.ts';
+import type { Environment } from "../environment/index.ts";
+import type { RbacRule } from "./fault.ts";
 
-const apps = ['deployments', 'statefulsets', 'daemonsets', 'replicasets'];
+const apps = ["deployments", "statefulsets", "daemonsets", "replicasets"];
 
 /** The cluster-scoped reads that every inventory needs: the cluster's identity, its nodes and their zones. */
-export const clusterRules: readonly RbacRule[] = [inCluster('', ['namespaces'], ['get', 'list']), inCluster('', ['nodes'], ['list'])];
+export const clusterRules: readonly RbacRule[] = [
+  inCluster("", ["namespaces"], ["get", "list"]),
+  inCluster("", ["nodes"], ["list"]),
+];
 
 /** What an inventory reads for a fault that selects pods or workloads. */
-export const inventoryRules: readonly RbacRule[] = [...clusterRules, inNamespaces('', ['pods'], ['list']), inNamespaces('apps', apps, ['list'])];
+export const inventoryRules: readonly RbacRule[] = [
+  ...clusterRules,
+  inNamespaces("", ["pods"], ["list"]),
+  inNamespaces("apps", apps, ["list"]),
+];
 
 /** The same for a fault that takes down a node with all its pods, which may be in any namespace. */
-export const nodeInventoryRules: readonly RbacRule[] = [...clusterRules, inCluster('', ['pods'], ['list']), inCluster('apps', apps, ['list'])];
+export const nodeInventoryRules: readonly RbacRule[] = [
+  ...clusterRules,
+  inCluster("", ["pods"], ["list"]),
+  inCluster("apps", apps, ["list"]),
+];
 
 /** Needed to run commands on nodes, through our own pods in one namespace. */
-export const reachingRules: readonly RbacRule[] = [inCluster('', ['nodes'], ['list']), inNamespaces('', ['pods'], ['create', 'delete', 'get', 'list']), inNamespaces('', ['pods/exec'], ['create', 'get'])];
+export const reachingRules: readonly RbacRule[] = [
+  inCluster("", ["nodes"], ["list"]),
+  inNamespaces("", ["pods"], ["create", "delete", "get", "list"]),
+  inNamespaces("", ["pods/exec"], ["create", "get"]),
+];
 
 /** Needed to follow what a run has hit, and its replacements. */
 export const followingRules: readonly RbacRule[] = [
-  inCluster('', ['nodes'], ['list', 'watch']),
-  inNamespaces('', ['pods'], ['list', 'watch']),
-  inNamespaces('discovery.k8s.io', ['endpointslices'], ['list', 'watch']),
+  inCluster("", ["nodes"], ["list", "watch"]),
+  inNamespaces("", ["pods"], ["list", "watch"]),
+  inNamespaces("discovery.k8s.io", ["endpointslices"], ["list", "watch"]),
 ];
 
 /** Where each node's kubelet renews a lease that is named after it. */
-export const leasesOfNodes = 'kube-node-lease';
+export const leasesOfNodes = "kube-node-lease";
 
 /** Needed to see each node's last heartbeat. */
-export const heartbeatRule: RbacRule = { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['list', 'watch'], namespaced: true, only: leasesOfNodes };
+export const heartbeatRule: RbacRule = {
+  apiGroups: ["coordination.k8s.io"],
+  resources: ["leases"],
+  verbs: ["list", "watch"],
+  namespaced: true,
+  only: leasesOfNodes,
+};
 
 /** In the namespaces that a drill touches. */
 export function inNamespaces(apiGroup: string, resources: readonly string[], verbs: readonly string[]): RbacRule {
@@ -39,8 +60,8 @@ export function inOwnNamespace(apiGroup: string, resources: readonly string[], v
 }
 
 /** The default namespace for firedrill's own objects: the first one that the environment allows, or else `default`. */
-export function ownNamespace(environment: Pick<Environment, 'kubernetes'> | undefined): string {
-  return environment?.kubernetes?.namespaces?.[0] ?? 'default';
+export function ownNamespace(environment: Pick<Environment, "kubernetes"> | undefined): string {
+  return environment?.kubernetes?.namespaces?.[0] ?? "default";
 }
 
 /** Cluster-wide, for resources that have no namespace. */
@@ -49,4 +70,4 @@ export function inCluster(apiGroup: string, resources: readonly string[], verbs:
 }
 
 /** To see whether a Job that lost a pod has given up. */
-export const jobRule: RbacRule = inNamespaces('batch', ['jobs'], ['get']);
+export const jobRule: RbacRule = inNamespaces("batch", ["jobs"], ["get"]);

@@ -1,7 +1,17 @@
-import type { FaultSpec } from '../../scenarios/schema.ts';
-import type { Pick as Choice, Select } from '../../scenarios/select.ts';
-import { ExpectedError, matchesPatterns, NothingSelected, shortName, type EtcdMember, type Instance, type Inventory, type Rng, type Target } from '../core/index.ts';
-import { whatIsThere, type Selectable } from './what-is-there.ts';
+import type { FaultSpec } from "../../scenarios/schema.ts";
+import type { Pick as Choice, Select } from "../../scenarios/select.ts";
+import {
+  ExpectedError,
+  matchesPatterns,
+  NothingSelected,
+  shortName,
+  type EtcdMember,
+  type Instance,
+  type Inventory,
+  type Rng,
+  type Target,
+} from "../core/index.ts";
+import { whatIsThere, type Selectable } from "./what-is-there.ts";
 
 /**
  * The running instances that match a selection, sorted by name, before `pick`.
@@ -10,8 +20,8 @@ import { whatIsThere, type Selectable } from './what-is-there.ts';
  */
 export function matchInstances(inventory: Inventory, select: Select): Instance[] {
   return inventory.instances
-    .filter((instance) => instance.state === 'running' && matches(instance, select))
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    .filter((instance) => instance.state === "running" && matches(instance, select))
+    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
 }
 
 function matches(instance: Instance, select: Select): boolean {
@@ -24,25 +34,30 @@ function matches(instance: Instance, select: Select): boolean {
 }
 
 /**
- * Picks from the candidates as `pick` says. Percentages round down, but to at least one; `minority` is the most that still leaves a majority,
- * `majority` the fewest that doesn't.
+ * Picks from the candidates as `pick` says. Percentages round down, but to at least one; `minority` is the most that
+ * still leaves a majority, `majority` the fewest that doesn't.
  */
 export function pickFrom<T extends { readonly zone: string }>(candidates: readonly T[], pick: Choice, rng: Rng): T[] {
-  if (pick === 'all') return [...candidates];
-  if (pick === 'one-per-zone') {
+  if (pick === "all") return [...candidates];
+  if (pick === "one-per-zone") {
     const zones = [...new Set(candidates.map((candidate) => candidate.zone))].sort();
-    return zones.flatMap((zone) => rng.sample(candidates.filter((candidate) => candidate.zone === zone), 1));
+    return zones.flatMap((zone) =>
+      rng.sample(
+        candidates.filter((candidate) => candidate.zone === zone),
+        1,
+      ),
+    );
   }
   const count = countOf(pick, candidates.length);
   const drawn = new Set(rng.sample(candidates, count));
   return candidates.filter((candidate) => drawn.has(candidate));
 }
 
-function countOf(pick: Exclude<Choice, 'all' | 'one-per-zone'>, total: number): number {
+function countOf(pick: Exclude<Choice, "all" | "one-per-zone">, total: number): number {
   const majority = Math.floor(total / 2) + 1;
-  if (pick === 'majority') return majority;
-  if (pick === 'minority') return total - majority;
-  if (typeof pick === 'number') return pick;
+  if (pick === "majority") return majority;
+  if (pick === "minority") return total - majority;
+  if (typeof pick === "number") return pick;
   return Math.max(1, Math.floor((total * Number.parseFloat(pick)) / 100));
 }
 
@@ -50,25 +65,48 @@ function countOf(pick: Exclude<Choice, 'all' | 'one-per-zone'>, total: number): 
  * @param there what the selection chose from: the machines of an inventory, or other things
  * @throws ExpectedError when nothing was selected, or fewer than asked for: an empty selection is never a pass
  */
-export function requireTargets<T>(found: readonly T[], select: Select | undefined, faultId: string, what: string, there?: Inventory | readonly Selectable[]): void {
+export function requireTargets<T>(
+  found: readonly T[],
+  select: Select | undefined,
+  faultId: string,
+  what: string,
+  there?: Inventory | readonly Selectable[],
+): void {
   const asked = describeSelect(select);
   if (found.length === 0) {
-    throw new NothingSelected(`fault ${faultId}: select ${asked} matches no ${what}${there ? `; ${whatIsThere(select, there)}` : ''}`);
+    throw new NothingSelected(
+      `fault ${faultId}: select ${asked} matches no ${what}${there ? `; ${whatIsThere(select, there)}` : ""}`,
+    );
   }
   const wanted = select?.pick;
-  if (typeof wanted === 'number' && found.length < wanted) {
-    throw new ExpectedError(`fault ${faultId}: select ${asked} asks for ${wanted} but matches only ${found.length} ${what}`);
+  if (typeof wanted === "number" && found.length < wanted) {
+    throw new ExpectedError(
+      `fault ${faultId}: select ${asked} asks for ${wanted} but matches only ${found.length} ${what}`,
+    );
   }
 }
 
 /** The same for EC2 only: machines that the environment lists don't count. */
-export function requireInstances<T>(found: readonly T[], { id, select }: Pick<FaultSpec, 'id' | 'select'>, { instances }: Inventory, what = 'running EC2 instance'): void {
-  requireTargets(found, select, id, what, instances.filter(({ state }) => state === 'running'));
+export function requireInstances<T>(
+  found: readonly T[],
+  { id, select }: Pick<FaultSpec, "id" | "select">,
+  { instances }: Inventory,
+  what = "running EC2 instance",
+): void {
+  requireTargets(
+    found,
+    select,
+    id,
+    what,
+    instances.filter(({ state }) => state === "running"),
+  );
 }
 
 export function describeSelect(select: Select | undefined): string {
-  const parts = Object.entries(select ?? {}).map(([key, value]) => `${key}: ${typeof value === 'object' ? JSON.stringify(value) : value}`);
-  return `{ ${parts.join(', ')} }`;
+  const parts = Object.entries(select ?? {}).map(
+    ([key, value]) => `${key}: ${typeof value === "object" ? JSON.stringify(value) : value}`,
+  );
+  return `{ ${parts.join(", ")} }`;
 }
 
 /** The inventory with its instances replaced by all machines that commands can run on, if there are any. */
@@ -80,24 +118,31 @@ export function machinesIn(inventory: Inventory): Inventory {
 export function targetOf(instance: Instance, inventory: Inventory): Target {
   const member = inventory.etcd?.members.find((candidate) => candidate.instanceId === instance.id);
   return {
-    kind: 'instance',
+    kind: "instance",
     name: shortName(instance.name),
-    ...(instance.name.includes('.') ? { host: instance.name } : {}),
+    ...(instance.name.includes(".") ? { host: instance.name } : {}),
     id: instance.id,
     zone: instance.zone,
     roles: instance.roles,
     group: instance.group,
     etcdMember: member?.id,
-    ...(member?.endpoint !== undefined && shortName(member.endpoint) !== shortName(instance.name) && { etcdHost: member.endpoint }),
+    ...(member?.endpoint !== undefined &&
+      shortName(member.endpoint) !== shortName(instance.name) && { etcdHost: member.endpoint }),
   };
 }
 
 /** The members that match a selection, each with its running instance, sorted by name, before `pick`. */
-export function matchMembers(inventory: Inventory, select: Select): { member: EtcdMember; instance: Instance; zone: string }[] {
+export function matchMembers(
+  inventory: Inventory,
+  select: Select,
+): { member: EtcdMember; instance: Instance; zone: string }[] {
   const leader = leaderOf(inventory);
   const instances = matchInstances(inventory, select);
   return instances.flatMap((instance) => {
-    const members = inventory.etcd?.members.filter((candidate) => candidate.instanceId === instance.id && matchesLeadership(candidate, select, leader)) ?? [];
+    const members =
+      inventory.etcd?.members.filter(
+        (candidate) => candidate.instanceId === instance.id && matchesLeadership(candidate, select, leader),
+      ) ?? [];
     return members.map((member) => ({ member, instance, zone: instance.zone }));
   });
 }
@@ -105,7 +150,9 @@ export function matchMembers(inventory: Inventory, select: Select): { member: Et
 /** The running instances that match a selection, as machines and, if it says so, as etcd members. */
 export function matchMachines(inventory: Inventory, select: Select): Instance[] {
   const byMember = select.leader !== undefined || select.follower !== undefined;
-  return byMember ? [...new Set(matchMembers(inventory, select).map(({ instance }) => instance))] : matchInstances(inventory, select);
+  return byMember
+    ? [...new Set(matchMembers(inventory, select).map(({ instance }) => instance))]
+    : matchInstances(inventory, select);
 }
 
 /** Whether a member matches the selection's `leader` and `follower`. */
@@ -127,7 +174,12 @@ export function leaderOf(inventory: Inventory): string | undefined {
 
 /** Whether a node matches the selection's keys that apply to nodes. */
 export function matchesNode(
-  node: { readonly name: string; readonly instanceId: string | undefined; readonly zone: string; readonly labels: Readonly<Record<string, string>> },
+  node: {
+    readonly name: string;
+    readonly instanceId: string | undefined;
+    readonly zone: string;
+    readonly labels: Readonly<Record<string, string>>;
+  },
   { names, labels = {}, zone, notZone }: Select,
 ): boolean {
   if (names !== undefined && !names.some((one) => one === node.name || one === node.instanceId)) return false;

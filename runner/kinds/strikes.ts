@@ -1,9 +1,11 @@
-import type { Target } from '../core/index.ts';
+import type { Target } from "../core/index.ts";
 
 /** What a fault has hit or is about to hit. Until the call returns, or if the injection failed, that is uncertain. */
 export type HitTarget = Target & {
   readonly isUnsure?: true;
-  /** The clock time when that call was sent; the target was unaffected until then. Absent if it had no call of its own. */
+  /**
+   * The clock time when that call was sent; the target was unaffected until then. Absent if it had no call of its own.
+   */
   readonly sentMs?: number;
   /** The clock time when the undo began; the target may have been restored at any time since. */
   readonly undoingMs?: number;
@@ -11,14 +13,16 @@ export type HitTarget = Target & {
   readonly restoredMs?: number;
 };
 
-/** What one injection has hit so far, each target from the time of its own call. Times are clock times, in milliseconds. */
+/**
+ * What one injection has hit so far, each target from the time of its own call. Times are clock times, in milliseconds.
+ */
 export class Strikes {
   readonly #targets: readonly Target[];
   readonly #now: () => number;
   readonly #hits = new Map<string, { fromMs: number; toMs: number | undefined }>();
   readonly #spared = new Map<string, string>();
   readonly #alive = new Set<string>();
-  #ended: 'injected' | 'failed' | undefined;
+  #ended: "injected" | "failed" | undefined;
   #undoingMs: number | undefined;
   #restoredMs: number | undefined;
 
@@ -40,7 +44,7 @@ export class Strikes {
     }
   }
 
-  spare(ids: readonly string[], why = ''): void {
+  spare(ids: readonly string[], why = ""): void {
     for (const id of ids) this.#spared.set(id, why);
   }
 
@@ -49,8 +53,11 @@ export class Strikes {
     for (const id of ids) this.#alive.add(id);
   }
 
-  /** Ends the injection: everything not spared counts as hit. If it failed, targets without a completed call are only possibly hit. */
-  end(how: 'injected' | 'failed'): void {
+  /**
+   * Ends the injection: everything not spared counts as hit. If it failed, targets without a completed call are only
+   * possibly hit.
+   */
+  end(how: "injected" | "failed"): void {
     this.#ended = how;
   }
 
@@ -65,10 +72,12 @@ export class Strikes {
 
   /** The targets that currently count as hit. */
   hit(): HitTarget[] {
-    const hit = this.#targets.filter(({ id }) => !this.#spared.has(id) && (this.#ended !== undefined || this.#hits.has(id)));
+    const hit = this.#targets.filter(
+      ({ id }) => !this.#spared.has(id) && (this.#ended !== undefined || this.#hits.has(id)),
+    );
     return hit.map((target) => {
       const { fromMs: sentMs, toMs } = this.#hits.get(target.id) ?? {};
-      const isUnsure = this.#ended !== 'injected' && toMs === undefined;
+      const isUnsure = this.#ended !== "injected" && toMs === undefined;
       return {
         ...target,
         ...(isUnsure ? { isUnsure } : {}),
@@ -81,10 +90,18 @@ export class Strikes {
   }
 
   /** For the journal; empty parts are left out. */
-  recorded(runTime: (clockMs: number) => number): { spared?: string[]; why?: Record<string, string>; hits?: Record<string, [number, number]> } {
+  recorded(runTime: (clockMs: number) => number): {
+    spared?: string[];
+    why?: Record<string, string>;
+    hits?: Record<string, [number, number]>;
+  } {
     const spared = this.#targets.flatMap(({ id }) => (this.#spared.has(id) ? [id] : []));
     const why = spared.flatMap((id) => (this.#spared.get(id) ? [[id, this.#spared.get(id)!] as const] : []));
-    const hits = [...this.#hits].flatMap(([id, { fromMs, toMs }]) => (toMs === undefined || this.#spared.has(id) ? [] : [[id, [runTime(fromMs), runTime(toMs)] as [number, number]] as const]));
+    const hits = [...this.#hits].flatMap(([id, { fromMs, toMs }]) =>
+      toMs === undefined || this.#spared.has(id)
+        ? []
+        : [[id, [runTime(fromMs), runTime(toMs)] as [number, number]] as const],
+    );
     return {
       ...(spared.length > 0 ? { spared } : {}),
       ...(why.length > 0 ? { why: Object.fromEntries(why) } : {}),

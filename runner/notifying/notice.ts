@@ -1,8 +1,8 @@
-import type { Plan } from '../core/index.ts';
-import type { Occasion } from '../environment/index.ts';
-import type { Entry, EntryBodies } from '../journal/index.ts';
-import type { JudgedRun } from '../judging/index.ts';
-import type { OpenFault } from '../recovery/index.ts';
+import type { Plan } from "../core/index.ts";
+import type { Occasion } from "../environment/index.ts";
+import type { Entry, EntryBodies } from "../journal/index.ts";
+import type { JudgedRun } from "../judging/index.ts";
+import type { OpenFault } from "../recovery/index.ts";
 
 /** A notification, before it is put into each receiver's format. */
 export interface Notice {
@@ -11,16 +11,27 @@ export interface Notice {
   readonly about: Occasion;
   /** When the event happened, UTC. */
   readonly at: string;
-  readonly run: { readonly id: string; readonly drill: string; readonly title: string; readonly environment: string; readonly seed: number };
+  readonly run: {
+    readonly id: string;
+    readonly drill: string;
+    readonly title: string;
+    readonly environment: string;
+    readonly seed: number;
+  };
   /** One sentence. */
   readonly says: string;
   /** Only in notices about what isn't undone; empty once everything is. */
-  readonly broken?: readonly { readonly fault: string; readonly says: string; readonly since: string; readonly tried: string | null }[];
+  readonly broken?: readonly {
+    readonly fault: string;
+    readonly says: string;
+    readonly since: string;
+    readonly tried: string | null;
+  }[];
   /** With a verdict: what `firedrill verify --against` compares the journal with. */
   readonly receipt?: string;
   /** Only with a verdict. */
   readonly verdict?: {
-    readonly value: JudgedRun['verdict']['value'];
+    readonly value: JudgedRun["verdict"]["value"];
     readonly exitCode: number;
     /** What `says` begins with: all of it but the report's address. */
     readonly headline: string;
@@ -30,32 +41,37 @@ export interface Notice {
     readonly figure?: { readonly of: string; readonly measured: string };
     /** Where its report can be read, where the environment tells. */
     readonly report?: string;
-    readonly slos: readonly { readonly name: string; readonly verdict: string; readonly objective: string; readonly measured: string }[];
+    readonly slos: readonly {
+      readonly name: string;
+      readonly verdict: string;
+      readonly objective: string;
+      readonly measured: string;
+    }[];
   };
 }
 
-type Started = Extract<Entry, { type: 'run.started' }>;
+type Started = Extract<Entry, { type: "run.started" }>;
 
 /** An entry that may be the first to show that a run ends early. */
-type Aborting = Extract<Entry, { type: 'abort' | 'fault.failed' | 'phase' | 'run.ended' }>;
+type Aborting = Extract<Entry, { type: "abort" | "fault.failed" | "phase" | "run.ended" }>;
 
 /** What each kind of notice says; `reports/words` has it. */
 export interface NoticeWords {
   start(started: Started, plan: Plan | undefined): string;
   abort(entry: Aborting): string;
   /** With an empty list: that everything is undone at last. */
-  broken(started: EntryBodies['run.started'], broken: NonNullable<Notice['broken']>): string;
+  broken(started: EntryBodies["run.started"], broken: NonNullable<Notice["broken"]>): string;
   verdict(run: JudgedRun): string;
 }
 
 /** That a run has started: what it will break, when, and how to stop it. */
 export function startNotice(started: Started, plan: Plan | undefined, words: NoticeWords): Notice {
-  return noticeOf(started, 'start', started.at, words.start(started, plan));
+  return noticeOf(started, "start", started.at, words.start(started, plan));
 }
 
 /** That a run ends before its time. */
 export function abortNotice(started: Started, entry: Aborting, words: NoticeWords): Notice {
-  return noticeOf(started, 'abort', entry.at, words.abort(entry));
+  return noticeOf(started, "abort", entry.at, words.abort(entry));
 }
 
 /**
@@ -63,9 +79,19 @@ export function abortNotice(started: Started, entry: Aborting, words: NoticeWord
  *
  * @param nth how often this receiver has been told by then, this time included
  */
-export function brokenNotice(started: EntryBodies['run.started'], at: string, open: readonly OpenFault[], nth: number, words: NoticeWords): Notice {
+export function brokenNotice(
+  started: EntryBodies["run.started"],
+  at: string,
+  open: readonly OpenFault[],
+  nth: number,
+  words: NoticeWords,
+): Notice {
   const broken = open.map(({ id, says, since, tried }) => ({ fault: id, says, since, tried: tried?.said ?? null }));
-  return { ...noticeOf(started, 'broken', at, words.broken(started, broken)), id: `${started.run}/broken/${open.length === 0 ? 'undone' : nth}`, broken };
+  return {
+    ...noticeOf(started, "broken", at, words.broken(started, broken)),
+    id: `${started.run}/broken/${open.length === 0 ? "undone" : nth}`,
+    broken,
+  };
 }
 
 /** How a run was judged. */
@@ -73,7 +99,7 @@ export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
   const { run, verdict, environment, slos } = judged;
   return {
     id: `${run.id}/verdict`,
-    about: 'verdict',
+    about: "verdict",
     at: run.endedAt,
     run: { id: run.id, drill: run.drill, title: run.title, environment: environment.name, seed: run.seed },
     says: words.verdict(judged),
@@ -84,17 +110,34 @@ export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
       command: run.command,
       ...(verdict.figure && { figure: verdict.figure }),
       ...(run.reportUrl !== undefined && { report: run.reportUrl }),
-      slos: slos.map(({ name, verdict: value, objective, measured }) => ({ name, verdict: value, objective, measured })),
+      slos: slos.map(({ name, verdict: value, objective, measured }) => ({
+        name,
+        verdict: value,
+        objective,
+        measured,
+      })),
     },
   };
 }
 
 /** Whether an entry shows that the run ends early. */
 export function isAborting(entry: Entry): entry is Aborting {
-  if (entry.type === 'run.ended') return entry.outcome === 'interrupted' || entry.outcome === 'aborted' || entry.outcome === 'failed';
-  return entry.type === 'abort' || entry.type === 'fault.failed' || (entry.type === 'phase' && entry.phase === 'undo');
+  if (entry.type === "run.ended")
+    return entry.outcome === "interrupted" || entry.outcome === "aborted" || entry.outcome === "failed";
+  return entry.type === "abort" || entry.type === "fault.failed" || (entry.type === "phase" && entry.phase === "undo");
 }
 
-function noticeOf({ run, seed, scenario, environment }: EntryBodies['run.started'], about: Occasion, at: string, says: string): Notice {
-  return { id: `${run}/${about}`, about, at, run: { id: run, drill: scenario.name, title: scenario.title, environment: environment.name, seed }, says };
+function noticeOf(
+  { run, seed, scenario, environment }: EntryBodies["run.started"],
+  about: Occasion,
+  at: string,
+  says: string,
+): Notice {
+  return {
+    id: `${run}/${about}`,
+    about,
+    at,
+    run: { id: run, drill: scenario.name, title: scenario.title, environment: environment.name, seed },
+    says,
+  };
 }

@@ -1,9 +1,9 @@
-import { realClock, type Mask } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import { openJournal, type EntryBodies } from '../journal/index.ts';
-import type { LeftRun } from '../recovery/index.ts';
-import type { NoticeWords } from './notice.ts';
-import type { Notifier } from './notifier.ts';
+import { realClock, type Mask } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { openJournal, type EntryBodies } from "../journal/index.ts";
+import type { LeftRun } from "../recovery/index.ts";
+import type { NoticeWords } from "./notice.ts";
+import type { Notifier } from "./notifier.ts";
 
 export interface NotifierForOptions {
   readonly mask: Mask;
@@ -11,32 +11,51 @@ export interface NotifierForOptions {
   readonly version: string;
   readonly noticeWords: NoticeWords;
   /** Records a message's delivery result. */
-  record(body: EntryBodies['notification']): void;
+  record(body: EntryBodies["notification"]): void;
 }
 
 /**
  * The notifier for an environment's receivers; undefined if it names none. Loaded before the run, so
  * that nothing has to be loaded during it.
  */
-export async function notifierFor({ notify }: Environment, { mask, version, record, noticeWords }: NotifierForOptions): Promise<Notifier | undefined> {
+export async function notifierFor(
+  { notify }: Environment,
+  { mask, version, record, noticeWords }: NotifierForOptions,
+): Promise<Notifier | undefined> {
   if (!notify || Object.keys({ ...notify.webhooks, ...notify.slack }).length === 0) return undefined;
-  const [{ createNotifier }, { postJson }] = await Promise.all([import('./notifier.ts'), import('./post.ts')]);
+  const [{ createNotifier }, { postJson }] = await Promise.all([import("./notifier.ts"), import("./post.ts")]);
   const userAgent = `firedrill/${version}`;
-  return createNotifier({ settings: notify, clock: realClock, mask, record, words: noticeWords, post: (url, message, signal) => postJson(url, message, userAgent, signal) });
+  return createNotifier({
+    settings: notify,
+    clock: realClock,
+    mask,
+    record,
+    words: noticeWords,
+    post: (url, message, signal) => postJson(url, message, userAgent, signal),
+  });
 }
 
 /**
  * Sends an environment's receivers the status of what a run has left, if that is due, and records it in the run's
  * journal. The caller holds the lock, so that nobody else writes there.
  */
-export async function tellWhatIsLeft(run: LeftRun, { notify }: Environment, { mask, version, noticeWords }: Omit<NotifierForOptions, 'record'>): Promise<void> {
+export async function tellWhatIsLeft(
+  run: LeftRun,
+  { notify }: Environment,
+  { mask, version, noticeWords }: Omit<NotifierForOptions, "record">,
+): Promise<void> {
   if (!notify) return;
-  const [{ dueNotices, remind }, { postJson }] = await Promise.all([import('./remind.ts'), import('./post.ts')]);
+  const [{ dueNotices, remind }, { postJson }] = await Promise.all([import("./remind.ts"), import("./post.ts")]);
   const due = dueNotices(run, notify, realClock, noticeWords);
   if (due.length === 0) return;
   const journal = await openJournal({ folder: run.folder, clock: realClock, mask, after: run.last });
   try {
-    await remind(due, { clock: realClock, mask, record: (body) => journal.append('notification', body), post: (url, message, signal) => postJson(url, message, `firedrill/${version}`, signal) });
+    await remind(due, {
+      clock: realClock,
+      mask,
+      record: (body) => journal.append("notification", body),
+      post: (url, message, signal) => postJson(url, message, `firedrill/${version}`, signal),
+    });
   } finally {
     await journal.close();
   }

@@ -1,10 +1,18 @@
-import type { Clock, Mask, Plan } from '../core/index.ts';
-import type { NotifySettings } from '../environment/index.ts';
-import type { Entry, EntryBodies } from '../journal/index.ts';
-import type { JudgedRun } from '../judging/index.ts';
-import { openFaults } from '../recovery/index.ts';
-import { abortNotice, brokenNotice, isAborting, startNotice, verdictNotice, type Notice, type NoticeWords } from './notice.ts';
-import { receiversOf, send, type Post, type Receiver } from './receivers.ts';
+import type { Clock, Mask, Plan } from "../core/index.ts";
+import type { NotifySettings } from "../environment/index.ts";
+import type { Entry, EntryBodies } from "../journal/index.ts";
+import type { JudgedRun } from "../judging/index.ts";
+import { openFaults } from "../recovery/index.ts";
+import {
+  abortNotice,
+  brokenNotice,
+  isAborting,
+  startNotice,
+  verdictNotice,
+  type Notice,
+  type NoticeWords,
+} from "./notice.ts";
+import { receiversOf, send, type Post, type Receiver } from "./receivers.ts";
 
 /** How long the end of a run waits for what is still under way. */
 const graceMs = 5_000;
@@ -14,11 +22,12 @@ export interface Notifier {
   /** Takes each entry of the journal as it is written. Never throws, and returns at once. */
   onEntry(entry: Entry): void;
   /**
-   * Tells how the run was judged, and waits a few seconds for all that is still under way. What is not delivered by then is
-   * given up.
+   * Tells how the run was judged, and waits a few seconds for all that is still under way. What is not delivered by
+   * then is given up.
    *
    * @param receipt of its journal
-   * @returns whether something could not be delivered since {@link onEntry} heard the end of the run; it is in the journal
+   * @returns whether something could not be delivered since {@link onEntry} heard the end of the run; it is in the
+   *   journal
    */
   conclude(run: JudgedRun, receipt?: string): Promise<boolean>;
 }
@@ -29,7 +38,7 @@ export interface NotifierOptions {
   /** Takes the secrets out of what is sent. */
   readonly mask: Mask;
   /** Records a message's delivery result. */
-  record(body: EntryBodies['notification']): void;
+  record(body: EntryBodies["notification"]): void;
   readonly post: Post;
   readonly words: NoticeWords;
 }
@@ -39,7 +48,7 @@ export function createNotifier({ settings, clock, mask, record, post, words }: N
   /** Each receiver's queue: messages go one at a time, so that a verdict comes after its start. */
   const queues = new Map(receivers.map(({ name }) => [name, Promise.resolve()]));
   const givingUp = new AbortController();
-  let started: Extract<Entry, { type: 'run.started' }> | undefined;
+  let started: Extract<Entry, { type: "run.started" }> | undefined;
   /** The journal's entries about faults, to know at the end what isn't undone. */
   const ofFaults: Entry[] = [];
   let plan: Plan | undefined;
@@ -48,32 +57,38 @@ export function createNotifier({ settings, clock, mask, record, post, words }: N
 
   const deliver = async (receiver: Receiver, notice: Notice): Promise<void> => {
     const outcome = await send(receiver, notice, { clock, post }, givingUp.signal);
-    if (outcome !== 'delivered') failedAtEnd = true;
+    if (outcome !== "delivered") failedAtEnd = true;
     record({ to: receiver.name, about: notice.about, outcome });
   };
   const tell = (notice: Notice): void => {
     const masked = mask.data(notice);
     for (const receiver of receivers) {
       if (!receiver.on.includes(notice.about)) continue;
-      queues.set(receiver.name, queues.get(receiver.name)!.then(() => deliver(receiver, masked)));
+      queues.set(
+        receiver.name,
+        queues.get(receiver.name)!.then(() => deliver(receiver, masked)),
+      );
     }
   };
 
   return {
     onEntry(entry) {
-      if (entry.type === 'run.started') started = entry;
-      if (entry.type === 'plan') plan = entry.plan;
-      if (entry.type === 'phase' && entry.phase === 'baseline' && started) tell(startNotice(started, plan, words));
-      if (entry.type.startsWith('fault.')) ofFaults.push(entry);
-      if (entry.type === 'run.ended') failedAtEnd = false;
-      if (entry.type === 'run.ended' && entry.outcome === 'not-undone' && started) tell(brokenNotice(started, entry.at, openFaults(ofFaults, started), 1, words));
+      if (entry.type === "run.started") started = entry;
+      if (entry.type === "plan") plan = entry.plan;
+      if (entry.type === "phase" && entry.phase === "baseline" && started) tell(startNotice(started, plan, words));
+      if (entry.type.startsWith("fault.")) ofFaults.push(entry);
+      if (entry.type === "run.ended") failedAtEnd = false;
+      if (entry.type === "run.ended" && entry.outcome === "not-undone" && started)
+        tell(brokenNotice(started, entry.at, openFaults(ofFaults, started), 1, words));
       if (aborted || !started || !isAborting(entry)) return;
       aborted = true;
       tell(abortNotice(started, entry, words));
     },
     async conclude(run, receipt) {
       tell({ ...verdictNotice(run, words), ...(receipt !== undefined && { receipt }) });
-      const takeBack = clock.schedule(clock.now() + graceMs, () => givingUp.abort(new Error('given up after the end of the run')));
+      const takeBack = clock.schedule(clock.now() + graceMs, () =>
+        givingUp.abort(new Error("given up after the end of the run")),
+      );
       await Promise.all(queues.values());
       takeBack();
       return failedAtEnd;

@@ -1,7 +1,7 @@
-import https from 'node:https';
+import https from "node:https";
 
 // As an import statement it would load Node's own undici as well.
-const http = process.getBuiltinModule('node:http');
+const http = process.getBuiltinModule("node:http");
 
 /**
  * Posts JSON to an address, over its own connection. Redirects aren't followed: nothing is sent to anybody whom the
@@ -10,21 +10,31 @@ const http = process.getBuiltinModule('node:http');
  * @returns the status of the answer
  * @throws whatever the connection breaks with, or the signal's reason
  */
-export function postJson(url: string, { headers, body }: Message, userAgent: string, signal: AbortSignal): Promise<number> {
-  const send = url.startsWith('https:') ? https.request : http.request;
+export function postJson(
+  url: string,
+  { headers, body }: Message,
+  userAgent: string,
+  signal: AbortSignal,
+): Promise<number> {
+  const send = url.startsWith("https:") ? https.request : http.request;
   return new Promise((resolve, reject) => {
     const options = {
-      method: 'POST',
+      method: "POST",
       agent: false,
       signal,
-      headers: { ...headers, 'content-type': 'application/json', 'content-length': Buffer.byteLength(body), 'user-agent': userAgent },
+      headers: {
+        ...headers,
+        "content-type": "application/json",
+        "content-length": Buffer.byteLength(body),
+        "user-agent": userAgent,
+      },
     };
     const request = send(url, options, (answer) => {
       // The body is ignored, however long it is.
-      answer.on('error', () => undefined).destroy();
+      answer.on("error", () => undefined).destroy();
       resolve(answer.statusCode ?? 0);
     });
-    request.on('error', reject);
+    request.on("error", reject);
     request.end(body);
   });
 }

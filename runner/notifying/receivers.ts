@@ -1,9 +1,9 @@
-import { messageOf, withDeadline, type Clock } from '../core/index.ts';
-import type { NotifySettings, Occasion } from '../environment/index.ts';
-import type { Notice } from './notice.ts';
-import type { Message } from './post.ts';
-import { slackMessage } from './slack.ts';
-import { webhookMessage } from './webhook.ts';
+import { messageOf, withDeadline, type Clock } from "../core/index.ts";
+import type { NotifySettings, Occasion } from "../environment/index.ts";
+import type { Notice } from "./notice.ts";
+import type { Message } from "./post.ts";
+import { slackMessage } from "./slack.ts";
+import { webhookMessage } from "./webhook.ts";
 
 /** The timeout of a request, the number of attempts, and the pause between them. Milliseconds. */
 const attempt = { deadlineMs: 5_000, times: 2, pauseMs: 1_000 };
@@ -37,7 +37,7 @@ export function receiversOf({ webhooks, slack }: NotifySettings, clock: Clock): 
 
 function withToken(url: string, token: string | undefined): string {
   if (token === undefined) return url;
-  return url.endsWith('=') ? `${url}${token}` : `${url.replace(/\/$/, '')}/${token}`;
+  return url.endsWith("=") ? `${url}${token}` : `${url.replace(/\/$/, "")}/${token}`;
 }
 
 /**
@@ -45,13 +45,24 @@ function withToken(url: string, token: string | undefined): string {
  *
  * @returns `delivered`, or why it was not
  */
-export async function send(receiver: Receiver, notice: Notice, { clock, post }: { readonly clock: Clock; readonly post: Post }, givingUp: AbortSignal = new AbortController().signal): Promise<string> {
-  let why = '';
+export async function send(
+  receiver: Receiver,
+  notice: Notice,
+  { clock, post }: { readonly clock: Clock; readonly post: Post },
+  givingUp: AbortSignal = new AbortController().signal,
+): Promise<string> {
+  let why = "";
   for (let tried = 1; tried <= attempt.times; tried += 1) {
     try {
       givingUp.throwIfAborted();
-      const status = await withDeadline(clock, attempt.deadlineMs, receiver.name, (signal) => post(receiver.url, receiver.message(notice), signal), givingUp);
-      if (status >= 200 && status < 300) return 'delivered';
+      const status = await withDeadline(
+        clock,
+        attempt.deadlineMs,
+        receiver.name,
+        (signal) => post(receiver.url, receiver.message(notice), signal),
+        givingUp,
+      );
+      if (status >= 200 && status < 300) return "delivered";
       why = `it answers ${status}`;
       if (!mayBeTriedAgain(status)) return why;
       if (tried < attempt.times) await clock.sleep(attempt.pauseMs, givingUp);

@@ -1,11 +1,20 @@
-import { shortName, type Cluster, type Inventory, type Labels, type PlannedFault, type Pod, type Target, type Workload } from '../core/index.ts';
-import { isOwnPod, machinesIn } from '../kinds/index.ts';
-import { membersByPod } from '../platform/index.ts';
-import { indexPods } from './pod-index.ts';
+import {
+  shortName,
+  type Cluster,
+  type Inventory,
+  type Labels,
+  type PlannedFault,
+  type Pod,
+  type Target,
+  type Workload,
+} from "../core/index.ts";
+import { isOwnPod, machinesIn } from "../kinds/index.ts";
+import { membersByPod } from "../platform/index.ts";
+import { indexPods } from "./pod-index.ts";
 
 /** A resource that a fault touches: a target, or something that goes down with one. */
 export interface AffectedResource {
-  readonly kind: Target['kind'] | 'group';
+  readonly kind: Target["kind"] | "group";
   /** For display: `peer-3 (i-1)`. */
   readonly says: string;
   /** All names and ids that it goes by. */
@@ -16,7 +25,7 @@ export interface AffectedResource {
   readonly namespace?: string | undefined;
   readonly namespaceLabels?: Labels | undefined;
   /** What it goes down with: its machine or its workload. */
-  readonly because?: 'instance' | 'node' | 'workload';
+  readonly because?: "instance" | "node" | "workload";
 }
 
 export interface AffectedResources {
@@ -30,33 +39,58 @@ export interface AffectedResources {
  *
  * @param onAws whether the nodes of the cluster are machines of this AWS account
  */
-export function affectedBy({ targets, bystanders = [], groups = [] }: PlannedFault, inventory: Inventory, onAws: boolean): AffectedResources {
+export function affectedBy(
+  { targets, bystanders = [], groups = [] }: PlannedFault,
+  inventory: Inventory,
+  onAws: boolean,
+): AffectedResources {
   const all = new Map([...targets, ...bystanders].map((target) => [target.id, target]));
   const { kubernetes } = inventory;
   const things = [...all.values()].flatMap((target): readonly AffectedResource[] => {
     switch (target.kind) {
-      case 'instance':
+      case "instance":
         return machineThings(target, inventory);
-      case 'process': {
+      case "process": {
         const machine = machinesIn(inventory).instances.find(({ id }) => id === target.machine);
-        return [{ kind: 'process', says: `${target.name} (${target.id})`, names: [target.id, target.name, target.machine ?? '', ...(machine ? [machine.name, shortName(machine.name)] : [])], marks: machine?.tags }];
+        return [
+          {
+            kind: "process",
+            says: `${target.name} (${target.id})`,
+            names: [
+              target.id,
+              target.name,
+              target.machine ?? "",
+              ...(machine ? [machine.name, shortName(machine.name)] : []),
+            ],
+            marks: machine?.tags,
+          },
+        ];
       }
-      case 'member':
+      case "member":
         return [memberThing(target, inventory)];
-      case 'node':
+      case "node":
         return nodeThings(target, inventory, onAws);
-      case 'pod':
+      case "pod":
         return [podThing(target, kubernetes && indexPods(kubernetes).byUid.get(target.id), kubernetes)];
-      case 'load-balancer':
-        return [{ kind: 'load-balancer', says: `load balancer ${target.name}`, names: [target.name, target.id], marks: target.tags }];
-      case 'workload':
+      case "load-balancer":
+        return [
+          {
+            kind: "load-balancer",
+            says: `load balancer ${target.name}`,
+            names: [target.name, target.id],
+            marks: target.tags,
+          },
+        ];
+      case "workload":
         return workloadThings(target, kubernetes);
     }
   });
   // A node that doesn't name its machine could be any of them.
   const isSeen = ({ id, node }: Target): boolean =>
-    kubernetes !== undefined && (kubernetes.nodes.every(({ instanceId }) => instanceId !== undefined) || kubernetes.nodes.some(({ instanceId, name }) => instanceId === id || name === node));
-  const machines = [...all.values()].filter((target) => target.kind === 'instance' && !isSeen(target));
+    kubernetes !== undefined &&
+    (kubernetes.nodes.every(({ instanceId }) => instanceId !== undefined) ||
+      kubernetes.nodes.some(({ instanceId, name }) => instanceId === id || name === node));
+  const machines = [...all.values()].filter((target) => target.kind === "instance" && !isSeen(target));
   const named = groups.map((name) => groupThing(name, inventory));
   return { things: withoutDoubles([...things, ...named]), opaque: machines.map(({ name }) => name) };
 }
@@ -67,14 +101,21 @@ function machineThings(target: Target, inventory: Inventory): AffectedResource[]
   const instance = machinesIn(inventory).instances.find(({ id }) => id === target.id);
   const names = [target.id, target.name, ...(instance ? [instance.name, shortName(instance.name)] : [])];
   const group = instance?.group ?? target.group;
-  const nodes = kubernetes?.nodes.filter(({ instanceId, name }) => instanceId === target.id || name === target.node) ?? [];
+  const nodes =
+    kubernetes?.nodes.filter(({ instanceId, name }) => instanceId === target.id || name === target.node) ?? [];
   // Our own pods come and go between a plan and its run.
   const pods = kubernetes?.pods.filter((pod) => !isOwnPod(pod) && nodes.some(({ name }) => name === pod.node)) ?? [];
   return [
-    { kind: 'instance', says: `${target.name} (${target.id})`, names, marks: instance?.tags },
-    ...(group === undefined ? [] : [{ ...groupThing(group, inventory), because: 'instance' as const }]),
-    ...nodes.map(({ name, uid, labels }) => ({ kind: 'node' as const, says: `node ${name}`, names: [name, uid], marks: labels, because: 'instance' as const })),
-    ...pods.map((pod) => ({ ...podThing(undefined, pod, kubernetes), because: 'instance' as const })),
+    { kind: "instance", says: `${target.name} (${target.id})`, names, marks: instance?.tags },
+    ...(group === undefined ? [] : [{ ...groupThing(group, inventory), because: "instance" as const }]),
+    ...nodes.map(({ name, uid, labels }) => ({
+      kind: "node" as const,
+      says: `node ${name}`,
+      names: [name, uid],
+      marks: labels,
+      because: "instance" as const,
+    })),
+    ...pods.map((pod) => ({ ...podThing(undefined, pod, kubernetes), because: "instance" as const })),
   ];
 }
 
@@ -86,7 +127,12 @@ function memberThing(target: Target, inventory: Inventory): AffectedResource {
   if (pod) return podThing(undefined, pod, kubernetes);
   const host = etcd?.members.find(({ id }) => id === target.id)?.instanceId;
   const machine = machinesIn(inventory).instances.find(({ id }) => id === host);
-  return { kind: 'member', says: `etcd member ${target.name}`, names: [target.id, target.name, ...(machine ? [machine.id, machine.name, shortName(machine.name)] : [])], marks: machine?.tags };
+  return {
+    kind: "member",
+    says: `etcd member ${target.name}`,
+    names: [target.id, target.name, ...(machine ? [machine.id, machine.name, shortName(machine.name)] : [])],
+    marks: machine?.tags,
+  };
 }
 
 /** A node and its machine. The pods that a fault removes from a node are separate targets. */
@@ -94,20 +140,37 @@ function nodeThings(target: Target, { instances, kubernetes }: Inventory, onAws:
   const node = kubernetes?.nodes.find(({ uid }) => uid === target.id);
   const instance = instances.find(({ id }) => id === node?.instanceId);
   return [
-    { kind: 'node', says: `node ${target.name}`, names: [target.name, target.id], marks: node?.labels },
+    { kind: "node", says: `node ${target.name}`, names: [target.name, target.id], marks: node?.labels },
     ...(!onAws
       ? []
-      : [{ kind: 'instance' as const, says: `the machine of node ${target.name}`, names: instance ? [instance.id, instance.name, shortName(instance.name)] : [], marks: instance?.tags, because: 'node' as const }]),
+      : [
+          {
+            kind: "instance" as const,
+            says: `the machine of node ${target.name}`,
+            names: instance ? [instance.id, instance.name, shortName(instance.name)] : [],
+            marks: instance?.tags,
+            because: "node" as const,
+          },
+        ]),
   ];
 }
 
 /** A workload and its pods, which have their own labels. */
 function workloadThings(target: Target, cluster: Cluster | undefined): AffectedResource[] {
   const workload = cluster?.workloads.find(({ uid }) => uid === target.id);
-  const pods = cluster?.pods.filter(({ namespace, workload: ref }) => namespace === target.namespace && ref !== undefined && ref === target.workload) ?? [];
+  const pods =
+    cluster?.pods.filter(
+      ({ namespace, workload: ref }) => namespace === target.namespace && ref !== undefined && ref === target.workload,
+    ) ?? [];
   return [
-    { kind: 'workload', says: `${target.workload ?? target.name} in ${target.namespace ?? '(unknown)'}`, names: workloadNames(target, workload), marks: workload?.labels, ...placeOf(target.namespace, cluster) },
-    ...pods.map((pod) => ({ ...podThing(undefined, pod, cluster), because: 'workload' as const })),
+    {
+      kind: "workload",
+      says: `${target.workload ?? target.name} in ${target.namespace ?? "(unknown)"}`,
+      names: workloadNames(target, workload),
+      marks: workload?.labels,
+      ...placeOf(target.namespace, cluster),
+    },
+    ...pods.map((pod) => ({ ...podThing(undefined, pod, cluster), because: "workload" as const })),
   ];
 }
 
@@ -117,33 +180,41 @@ function workloadNames({ name, id, workload: ref }: Target, workload: Workload |
 
 /** A pod also goes by its workload's name, since its own has a random suffix. */
 function podThing(target: Target | undefined, pod: Pod | undefined, cluster: Cluster | undefined): AffectedResource {
-  const name = pod?.name ?? target?.name ?? '';
+  const name = pod?.name ?? target?.name ?? "";
   const namespace = pod?.namespace ?? target?.namespace;
   const ref = pod?.workload ?? target?.workload;
   return {
-    kind: 'pod',
-    says: `pod ${name} in ${namespace ?? '(unknown)'}`,
-    names: [name, pod?.uid ?? target?.id ?? '', ...(ref === undefined ? [] : [ref, ref.slice(ref.indexOf('/') + 1)])],
+    kind: "pod",
+    says: `pod ${name} in ${namespace ?? "(unknown)"}`,
+    names: [name, pod?.uid ?? target?.id ?? "", ...(ref === undefined ? [] : [ref, ref.slice(ref.indexOf("/") + 1)])],
     marks: pod?.labels,
     ...placeOf(namespace, cluster),
   };
 }
 
-function placeOf(name: string | undefined, cluster: Cluster | undefined): Pick<AffectedResource, 'namespace' | 'namespaceLabels'> {
+function placeOf(
+  name: string | undefined,
+  cluster: Cluster | undefined,
+): Pick<AffectedResource, "namespace" | "namespaceLabels"> {
   return { namespace: name, namespaceLabels: cluster?.namespaces.find((one) => one.name === name)?.labels };
 }
 
 function groupThing(name: string, { groups }: Inventory): AffectedResource {
-  return { kind: 'group', says: `group ${shortName(name)}`, names: [name, shortName(name)], marks: groups.find((group) => group.name === name)?.tags };
+  return {
+    kind: "group",
+    says: `group ${shortName(name)}`,
+    names: [name, shortName(name)],
+    marks: groups.find((group) => group.name === name)?.tags,
+  };
 }
 
 /** A pod on a machine that is hit may also be a target; the entry that comes from the machine wins. */
 function withoutDoubles(things: readonly AffectedResource[]): AffectedResource[] {
   const known = new Map<string, AffectedResource>();
   for (const thing of things) {
-    const key = `${thing.kind} ${thing.kind === 'pod' ? thing.names[1] : thing.says}`;
+    const key = `${thing.kind} ${thing.kind === "pod" ? thing.names[1] : thing.says}`;
     const before = known.get(key);
-    if (!before || (thing.because !== undefined && thing.kind === 'pod')) known.set(key, thing);
+    if (!before || (thing.because !== undefined && thing.kind === "pod")) known.set(key, thing);
   }
   return [...known.values()];
 }

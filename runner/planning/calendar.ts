@@ -1,8 +1,8 @@
-import { beginOf, days, endOf, type Calendar, type Day, type Window } from '../../scenarios/calendar.ts';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { utcOf, wallTimeAt, type WallTime } from '../core/index.ts';
+import { beginOf, days, endOf, type Calendar, type Day, type Window } from "../../scenarios/calendar.ts";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { utcOf, wallTimeAt, type WallTime } from "../core/index.ts";
 
-export type { Blackout, Calendar, Window } from '../../scenarios/calendar.ts';
+export type { Blackout, Calendar, Window } from "../../scenarios/calendar.ts";
 
 /** The current time, and the longest that the work may take from now, both in milliseconds. */
 export interface Span {
@@ -16,8 +16,8 @@ const longestSpanMs = 7 * 24 * 3_600_000;
 const minuteMs = 60_000;
 
 /**
- * Why a drill must not run in this span: all of it must be inside the windows and outside the blackouts. Checks local time minute by minute, so hours
- * that repeat or are skipped need no special case.
+ * Why a drill must not run in this span: all of it must be inside the windows and outside the blackouts. Checks local
+ * time minute by minute, so hours that repeat or are skipped need no special case.
  *
  * @returns at most one reason for the windows and one for each blackout; empty when it may
  */
@@ -25,25 +25,37 @@ export function outsideHours({ timeZone, windows, blackouts = [] }: Calendar, sp
   if (!windows && blackouts.length === 0) return [];
   const { wallMs = Number.NaN, takesMs = Number.NaN } = span ?? {};
   if (timeZone === undefined || !Number.isFinite(wallMs) || !Number.isFinite(takesMs)) {
-    return ['the environment has windows or blackouts, but the start and end time of this drill could not be worked out; check its timeZone and this machine\'s clock'];
+    return [
+      "the environment has windows or blackouts, but the start and end time of this drill could not be worked out; check its timeZone and this machine's clock",
+    ];
   }
   if (takesMs > longestSpanMs) {
-    return [`this may take ${formatDuration(Math.ceil(takesMs))}, but windows and blackouts can only be checked for up to ${formatDuration(longestSpanMs)}; shorten recovery.timeout`];
+    return [
+      `this may take ${formatDuration(Math.ceil(takesMs))}, but windows and blackouts can only be checked for up to ${formatDuration(longestSpanMs)}; shorten recovery.timeout`,
+    ];
   }
   const moments = momentsOf(wallMs, takesMs).map((atMs) => shownAt(timeZone, atMs));
   const until = describe(shownAt(timeZone, wallMs + takesMs));
   const now = `it is ${describe(moments[0]!)} in ${timeZone}`;
   const late = `this may take until ${until} in ${timeZone}`;
-  const hours = windows?.map(windowText).join(', ');
+  const hours = windows?.map(windowText).join(", ");
   const outside = windows ? moments.findIndex((one) => !windows.some((window) => isWithin(one, window))) : -1;
   return [
     ...(outside === 0 ? [`${now}, but drills may only run ${hours}; run it then`] : []),
-    ...(outside > 0 ? [`${late}, but the hours in which drills may run (${hours}) end ${describe(moments[outside]!)}; start it earlier, or shorten recovery.timeout`] : []),
+    ...(outside > 0
+      ? [
+          `${late}, but the hours in which drills may run (${hours}) end ${describe(moments[outside]!)}; start it earlier, or shorten recovery.timeout`,
+        ]
+      : []),
     ...blackouts.flatMap((blackout) => {
       const first = moments.findIndex(({ text }) => beginOf(blackout) <= text && text < endOf(blackout));
       if (first < 0) return [];
       const which = `the blackout from ${blackout.from} to ${blackout.to} (${blackout.why})`;
-      return [first === 0 ? `${now}, within ${which}; run it when that is over` : `${late}, into ${which}; run it when that is over`];
+      return [
+        first === 0
+          ? `${now}, within ${which}; run it when that is over`
+          : `${late}, into ${which}; run it when that is over`,
+      ];
     }),
   ];
 }
@@ -51,7 +63,8 @@ export function outsideHours({ timeZone, windows, blackouts = [] }: Calendar, sp
 /** The beginning, and each full minute after it that is before the end. */
 function momentsOf(wallMs: number, takesMs: number): number[] {
   const moments = [wallMs];
-  for (let atMs = (Math.floor(wallMs / minuteMs) + 1) * minuteMs; atMs < wallMs + takesMs; atMs += minuteMs) moments.push(atMs);
+  for (let atMs = (Math.floor(wallMs / minuteMs) + 1) * minuteMs; atMs < wallMs + takesMs; atMs += minuteMs)
+    moments.push(atMs);
   return moments;
 }
 
@@ -67,7 +80,7 @@ function shownAt(timeZone: string, atMs: number): Shown {
   const text = wallTimeAt(timeZone, atMs);
   // `days` starts on Monday, `getUTCDay` on Sunday.
   const day = days[(new Date(utcOf(text)).getUTCDay() + days.length - 1) % days.length]!;
-  return { day, time: text.slice('2026-12-24T'.length), text };
+  return { day, time: text.slice("2026-12-24T".length), text };
 }
 
 function isWithin({ day, time }: Shown, { days: on, from, to }: Window): boolean {
@@ -77,10 +90,10 @@ function isWithin({ day, time }: Shown, { days: on, from, to }: Window): boolean
 }
 
 function windowText({ days: on, from, to }: Window): string {
-  const which = on.length === days.length ? 'every day' : days.filter((day) => on.includes(day)).join(' ');
+  const which = on.length === days.length ? "every day" : days.filter((day) => on.includes(day)).join(" ");
   return `${which} ${from}-${to}`;
 }
 
 function describe({ day, text }: Shown): string {
-  return `${day} ${text.replace('T', ' ')}`;
+  return `${day} ${text.replace("T", " ")}`;
 }

@@ -1,15 +1,15 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import type { Grantor } from '../core/index.ts';
-import type { Kinds } from '../kinds/index.ts';
-import { isLook, mayWe, type KubernetesClient, type Launch, type World } from '../platform/index.ts';
-import { watchdogNeedsLease } from '../recovery/index.ts';
-import { dryRuns } from './iam/dry-runs.ts';
-import { findExamples } from './iam/examples.ts';
-import { simulate } from './iam/simulation.ts';
-import { absentFrom, haveUndo, rightsOf, type Rights } from './permissions.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import type { Grantor } from "../core/index.ts";
+import type { Kinds } from "../kinds/index.ts";
+import { isLook, mayWe, type KubernetesClient, type Launch, type World } from "../platform/index.ts";
+import { watchdogNeedsLease } from "../recovery/index.ts";
+import { dryRuns } from "./iam/dry-runs.ts";
+import { findExamples } from "./iam/examples.ts";
+import { simulate } from "./iam/simulation.ts";
+import { absentFrom, haveUndo, rightsOf, type Rights } from "./permissions.ts";
 
 /** Calls that only add detail to a plan; a plan that does need them reports that itself. */
-const worksWithout: readonly string[] = ['ec2:DescribeInstanceAttribute', 'ec2:DescribeNetworkInterfaces'];
+const worksWithout: readonly string[] = ["ec2:DescribeInstanceAttribute", "ec2:DescribeNetworkInterfaces"];
 
 /** The result of checking permissions, one line for each finding. */
 export interface Diagnosis {
@@ -26,7 +26,10 @@ export interface Diagnosis {
   readonly checked: number;
 }
 
-/** The ids of the instances that a plan would hit with an action, and the launches of its groups that have no instances; if empty, any running instance is used. */
+/**
+ * The ids of the instances that a plan would hit with an action, and the launches of its groups that have no instances;
+ * if empty, any running instance is used.
+ */
 export type InstancesFor = (action: string) => readonly (string | Launch)[];
 
 /** Drills without a plan: an example of what they might hit is looked up. */
@@ -38,11 +41,15 @@ export interface Unplanned {
 /**
  * Asks Kubernetes and AWS whether the harness may do what the rights name. Touches nothing.
  *
- * @param about the resources to ask AWS about, since permissions may depend on tags. For drills without a plan, its policy simulator is asked too.
- * That can be wrong, so it is good for advice but not for refusing a run.
+ * @param about the resources to ask AWS about, since permissions may depend on tags. For drills without a plan, its
+ *   policy simulator is asked too. That can be wrong, so it is good for advice but not for refusing a run.
  * @throws ExpectedError when an API can't be asked, or these are another account's or cluster's credentials
  */
-export async function examine(rights: Rights, world: World, about: InstancesFor | Unplanned = () => []): Promise<Diagnosis> {
+export async function examine(
+  rights: Rights,
+  world: World,
+  about: InstancesFor | Unplanned = () => [],
+): Promise<Diagnosis> {
   const { aws, kubernetes } = world.environment;
   const parts = await Promise.all([
     kubernetes ? examineKubernetes(rights, await world.kubernetes()) : undefined,
@@ -52,7 +59,7 @@ export async function examine(rights: Rights, world: World, about: InstancesFor 
   return {
     absent: absentFrom(world.environment, rights),
     missing: found.flatMap(({ missing }) => missing),
-    deniedBy: (['kubernetes', 'aws'] as const).filter((_one, index) => (parts[index]?.missing.length ?? 0) > 0),
+    deniedBy: (["kubernetes", "aws"] as const).filter((_one, index) => (parts[index]?.missing.length ?? 0) > 0),
     unknown: found.flatMap(({ unknown }) => unknown),
     ...(parts[1]?.untried && { untried: parts[1].untried }),
     checked: found.reduce((total, { checked }) => total + checked, 0),
@@ -60,12 +67,12 @@ export async function examine(rights: Rights, world: World, about: InstancesFor 
 }
 
 /** Why a drill may not start, each with a remedy; empty if it may. {@link prepare} reports absent platforms itself. */
-export function shortcomings({ missing }: Omit<Diagnosis, 'deniedBy'>): string[] {
+export function shortcomings({ missing }: Omit<Diagnosis, "deniedBy">): string[] {
   return missing.map((line) => `a permission is missing: ${line}; grant it, see firedrill permissions`);
 }
 
 /** Why a drill may not begin, and who would have to grant something. */
-export interface Lacks extends Pick<Diagnosis, 'deniedBy' | 'untried'> {
+export interface Lacks extends Pick<Diagnosis, "deniedBy" | "untried"> {
   readonly says: readonly string[];
 }
 
@@ -81,46 +88,68 @@ export interface ToRun {
  *
  * @throws as {@link examine}
  */
-export async function notGranted({ scenario, kinds, hasWatchdog }: ToRun, world: World, instancesFor: InstancesFor): Promise<Lacks> {
+export async function notGranted(
+  { scenario, kinds, hasWatchdog }: ToRun,
+  world: World,
+  instancesFor: InstancesFor,
+): Promise<Lacks> {
   const { watchdog, ...others } = world.environment;
   const environment = { ...others, ...(hasWatchdog && haveUndo([scenario], kinds) && { watchdog }) };
   const diagnosis = await examine(rightsOf([scenario], kinds, { start: true, environment }), world, instancesFor);
   const isDeaf = environment.watchdog?.job && !(environment.lock?.lease && environment.kubernetes);
-  return { says: [...shortcomings(diagnosis), ...(isDeaf ? [watchdogNeedsLease] : [])], deniedBy: diagnosis.deniedBy, untried: diagnosis.untried ?? [] };
+  return {
+    says: [...shortcomings(diagnosis), ...(isDeaf ? [watchdogNeedsLease] : [])],
+    deniedBy: diagnosis.deniedBy,
+    untried: diagnosis.untried ?? [],
+  };
 }
 
-type Found = Omit<Diagnosis, 'absent' | 'deniedBy'>;
+type Found = Omit<Diagnosis, "absent" | "deniedBy">;
 
 async function examineKubernetes({ rbac }: Rights, client: KubernetesClient): Promise<Found> {
-  const accesses = rbac.flatMap(({ apiGroup, resource, verbs, namespace }) => verbs.map((verb) => ({ apiGroup, resource, verb, namespace })));
-  const answers = await Promise.all(accesses.map(async (access) => ({ access, allowed: await mayWe(access, client.connection) })));
+  const accesses = rbac.flatMap(({ apiGroup, resource, verbs, namespace }) =>
+    verbs.map((verb) => ({ apiGroup, resource, verb, namespace })),
+  );
+  const answers = await Promise.all(
+    accesses.map(async (access) => ({ access, allowed: await mayWe(access, client.connection) })),
+  );
   const missing = answers
     .filter(({ allowed }) => !allowed)
-    .map(({ access: { verb, resource, apiGroup, namespace } }) =>
-      `Kubernetes: may not ${verb} ${resource}${apiGroup === '' ? '' : ` (${apiGroup})`} ${namespace === undefined ? 'in the whole cluster' : `in namespace ${namespace}`}`,
+    .map(
+      ({ access: { verb, resource, apiGroup, namespace } }) =>
+        `Kubernetes: may not ${verb} ${resource}${apiGroup === "" ? "" : ` (${apiGroup})`} ${namespace === undefined ? "in the whole cluster" : `in namespace ${namespace}`}`,
     );
   return { missing, unknown: [], checked: accesses.length };
 }
 
 async function examineAws({ iam }: Rights, world: World, about: InstancesFor | Unplanned): Promise<Found> {
-  const examples = typeof about === 'function' ? undefined : await findExamples(about.scenarios, about.kinds, world);
-  const answers = await dryRuns(iam, world, typeof about === 'function' ? about : examples!.instancesFor);
-  const open = iam.filter((action) => answers.get(action) === 'unknown');
-  const simulated = examples && open.length > 0 ? await simulate(open, examples, world) : new Map(open.map((action) => [action, { answer: 'unknown', says: 'there is no dry run for these' } as const]));
-  const denied = iam.filter((action) => answers.get(action) === 'denied' && !worksWithout.includes(action));
-  const parts = [...answers].flatMap(([action, answer]) => (typeof answer === 'object' ? [{ action, lacks: answer.lacks }] : []));
-  const unknown = [...simulated].filter(([, { answer }]) => answer === 'unknown');
+  const examples = typeof about === "function" ? undefined : await findExamples(about.scenarios, about.kinds, world);
+  const answers = await dryRuns(iam, world, typeof about === "function" ? about : examples!.instancesFor);
+  const open = iam.filter((action) => answers.get(action) === "unknown");
+  const simulated =
+    examples && open.length > 0
+      ? await simulate(open, examples, world)
+      : new Map(open.map((action) => [action, { answer: "unknown", says: "there is no dry run for these" } as const]));
+  const denied = iam.filter((action) => answers.get(action) === "denied" && !worksWithout.includes(action));
+  const parts = [...answers].flatMap(([action, answer]) =>
+    typeof answer === "object" ? [{ action, lacks: answer.lacks }] : [],
+  );
+  const unknown = [...simulated].filter(([, { answer }]) => answer === "unknown");
   return {
     missing: [
       ...denied.map((action) => `AWS: may not ${action}`),
       ...[...Map.groupBy(parts, ({ lacks }) => lacks)].map(([lacks, some]) => {
         const whole = some.filter(({ action }) => !lacks.startsWith(`${action} on `)).map(({ action }) => action);
-        return `AWS: may not ${lacks}${whole.length === 0 ? '' : ` as part of ${whole.join(', ')}`}`;
+        return `AWS: may not ${lacks}${whole.length === 0 ? "" : ` as part of ${whole.join(", ")}`}`;
       }),
-      ...[...simulated].flatMap(([action, { answer, says }]) => (answer === 'denied' ? [`AWS: may not ${action}${says}`] : [])),
+      ...[...simulated].flatMap(([action, { answer, says }]) =>
+        answer === "denied" ? [`AWS: may not ${action}${says}`] : [],
+      ),
     ].sort(),
-    unknown: [...Map.groupBy(unknown, ([, { says }]) => says)].map(([says, some]) => `${some.map(([action]) => action).join(', ')}: ${says}`),
-    untried: unknown.map(([action]) => action).filter((action) => !isLook(action.slice(action.indexOf(':') + 1))),
+    unknown: [...Map.groupBy(unknown, ([, { says }]) => says)].map(
+      ([says, some]) => `${some.map(([action]) => action).join(", ")}: ${says}`,
+    ),
+    untried: unknown.map(([action]) => action).filter((action) => !isLook(action.slice(action.indexOf(":") + 1))),
     checked: iam.length - unknown.length,
   };
 }

@@ -1,7 +1,7 @@
-import { asTracked, type Scenario } from '../../scenarios/schema.ts';
-import { hashOf, type Plan, type PlannedFault } from '../core/index.ts';
-import { commandDigest, platformKey, type Environment } from '../environment/index.ts';
-import type { Identity } from '../platform/index.ts';
+import { asTracked, type Scenario } from "../../scenarios/schema.ts";
+import { hashOf, type Plan, type PlannedFault } from "../core/index.ts";
+import { commandDigest, platformKey, type Environment } from "../environment/index.ts";
+import type { Identity } from "../platform/index.ts";
 
 /** The length of a printed hash. */
 const digits = 16;
@@ -15,8 +15,8 @@ export interface Fingerprinted {
 }
 
 /**
- * Identifies what a drill would hit and how: the resolved drill, the platform's identity, the environment file, and each fault's targets and originals. It starts
- * with the seed, so that the same targets can be drawn again.
+ * Identifies what a drill would hit and how: the resolved drill, the platform's identity, the environment file, and
+ * each fault's targets and originals. It starts with the seed, so that the same targets can be drawn again.
  *
  * @returns `<seed>-<16 hexadecimal digits>`
  */
@@ -39,21 +39,31 @@ function whatItDoes({ title: _title, why: _why, failsWhen: _tests, ...drill }: S
 }
 
 /**
- * Everything in an environment that affects what a run does, including keys added later. Excludes what may differ between two people who mean the
- * same: how they log in, where their files are, and who is notified. Clusters and accounts are identified by id. The watchdog counts only for a plan:
- * a schedule generated for a cluster adds one, and must keep its drills' approvals.
+ * Everything in an environment that affects what a run does, including keys added later. Excludes what may differ
+ * between two people who mean the same: how they log in, where their files are, and who is notified. Clusters and
+ * accounts are identified by id. The watchdog counts only for a plan: a schedule generated for a cluster adds one, and
+ * must keep its drills' approvals.
  */
 function whatItSays(environment: Environment): unknown {
   const { aws, etcd, kubernetes, events, prometheus, reach, traffic, commands = {} } = environment;
   return {
-    ...without(environment, 'requireApproval', 'signingKey', 'lock', 'watchdog', 'notify', 'reportUrl', 'opentelemetry'),
-    aws: without(aws, 'profile', 'credentials', 'passRoles', 'policy'),
-    etcd: without(etcd, 'endpoints', 'tls', 'username', 'password'),
-    kubernetes: without(kubernetes, 'kubeconfig', 'context', 'auditLog'),
+    ...without(
+      environment,
+      "requireApproval",
+      "signingKey",
+      "lock",
+      "watchdog",
+      "notify",
+      "reportUrl",
+      "opentelemetry",
+    ),
+    aws: without(aws, "profile", "credentials", "passRoles", "policy"),
+    etcd: without(etcd, "endpoints", "tls", "username", "password"),
+    kubernetes: without(kubernetes, "kubeconfig", "context", "auditLog"),
     events: { ...events, nats: events?.nats?.servers, kafka: events?.kafka?.brokers },
     prometheus: prometheus?.url,
-    reach: { ...reach, ssh: without(reach?.ssh, 'user', 'config') },
-    traffic: without(traffic, 'ca'),
+    reach: { ...reach, ssh: without(reach?.ssh, "user", "config") },
+    traffic: without(traffic, "ca"),
     commands: Object.fromEntries(Object.entries(commands).map(([name, command]) => [name, commandDigest(command)])),
   };
 }
@@ -73,7 +83,15 @@ export function isSameFault(one: PlannedFault, other: PlannedFault): boolean {
   return hashOf(essence(one), digits) === hashOf(essence(other), digits);
 }
 
-/** Only the identity of targets counts. Their other details, such as who leads or a pod's node, may change at any time. */
+/**
+ * Only the identity of targets counts. Their other details, such as who leads or a pod's node, may change at any time.
+ */
 function essence({ id, kind, targets, undo, settings }: PlannedFault): unknown {
-  return [id, kind, targets.map((target) => [target.kind, target.id, target.name, target.namespace].join(' ')).sort(), undo, settings ?? null];
+  return [
+    id,
+    kind,
+    targets.map((target) => [target.kind, target.id, target.name, target.namespace].join(" ")).sort(),
+    undo,
+    settings ?? null,
+  ];
 }

@@ -1,15 +1,15 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import { fewAtOnce, messageOf, type Clock, type Inventory, type Plan } from '../core/index.ts';
-import type { Environment, EnvironmentPart } from '../environment/index.ts';
-import type { Kinds } from '../kinds/index.ts';
-import type { Identity, World } from '../platform/index.ts';
-import { etcdDemandsOf } from './etcd-rate-limit.ts';
-import { refusalsFor } from './guard.ts';
-import { absentParts, rightsOf } from './permissions.ts';
-import { makePlan } from './plan.ts';
-import { suitAll } from './prepare.ts';
-import { optInCommandsFor } from './target-policy.ts';
-import { demandsOf } from './traffic/demands.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import { fewAtOnce, messageOf, type Clock, type Inventory, type Plan } from "../core/index.ts";
+import type { Environment, EnvironmentPart } from "../environment/index.ts";
+import type { Kinds } from "../kinds/index.ts";
+import type { Identity, World } from "../platform/index.ts";
+import { etcdDemandsOf } from "./etcd-rate-limit.ts";
+import { refusalsFor } from "./guard.ts";
+import { absentParts, rightsOf } from "./permissions.ts";
+import { makePlan } from "./plan.ts";
+import { suitAll } from "./prepare.ts";
+import { optInCommandsFor } from "./target-policy.ts";
+import { demandsOf } from "./traffic/demands.ts";
 
 /** Whether a drill can be run on a platform. */
 export interface Fit {
@@ -34,19 +34,37 @@ export interface FitsInput {
 const atOnce = 4;
 
 const withoutPart: { readonly [K in EnvironmentPart]?: string } = {
-  aws: 'no AWS', kubernetes: 'no Kubernetes', etcd: 'no etcd', reach: 'no access to machines (reach)', events: 'no event log (events)', commands: 'no commands in the environment file (commands)', prometheus: 'no Prometheus', datadog: 'no Datadog',
+  aws: "no AWS",
+  kubernetes: "no Kubernetes",
+  etcd: "no etcd",
+  reach: "no access to machines (reach)",
+  events: "no event log (events)",
+  commands: "no commands in the environment file (commands)",
+  prometheus: "no Prometheus",
+  datadog: "no Datadog",
 };
 
 /**
- * Which of these drills can run on the platform as it is, found by planning each. Those that fit come first, least harmful at the top; the rest keep
- * their order. Ignores hours, approvals and missing permissions. Touches nothing.
+ * Which of these drills can run on the platform as it is, found by planning each. Those that fit come first, least
+ * harmful at the top; the rest keep their order. Ignores hours, approvals and missing permissions. Touches nothing.
  */
 export async function fitsOf(scenarios: readonly Scenario[], input: FitsInput): Promise<Fit[]> {
   const found = new Map<Scenario, Planned>();
-  await fewAtOnce(scenarios, atOnce, async (scenario) => void found.set(scenario, await planned(scenario, input).catch((error: unknown) => ({ reason: inBrief(messageOf(error)) }))));
+  await fewAtOnce(
+    scenarios,
+    atOnce,
+    async (scenario) =>
+      void found.set(
+        scenario,
+        await planned(scenario, input).catch((error: unknown) => ({ reason: inBrief(messageOf(error)) })),
+      ),
+  );
   const harm = (scenario: Scenario): readonly number[] => harmOf(scenario, found.get(scenario)!.plan!);
   const [fitting, allowable] = [false, true].map((isLocked) =>
-    scenarios.filter((scenario) => found.get(scenario)!.plan && (found.get(scenario)!.allow !== undefined) === isLocked).toSorted((a, b) => compare(harm(a), harm(b)))) as [Scenario[], Scenario[]];
+    scenarios
+      .filter((scenario) => found.get(scenario)!.plan && (found.get(scenario)!.allow !== undefined) === isLocked)
+      .toSorted((a, b) => compare(harm(a), harm(b))),
+  ) as [Scenario[], Scenario[]];
   const others = scenarios.filter((scenario) => !found.get(scenario)!.plan);
   return [...fitting, ...allowable, ...others].map((scenario) => {
     const { reason, allow } = found.get(scenario)!;
@@ -55,41 +73,82 @@ export async function fitsOf(scenarios: readonly Scenario[], input: FitsInput): 
 }
 
 /** The plan of a drill that fits, or would if it were allowed to hit its targets. */
-interface Planned extends Partial<Pick<Fit, 'reason' | 'allow'>> {
+interface Planned extends Partial<Pick<Fit, "reason" | "allow">> {
   readonly plan?: Plan;
 }
 
-async function planned(scenario: Scenario, { world, kinds, inventory, identity, seed, clock }: FitsInput): Promise<Planned> {
+async function planned(
+  scenario: Scenario,
+  { world, kinds, inventory, identity, seed, clock }: FitsInput,
+): Promise<Planned> {
   const { environment } = world;
   const absent = absentParts(environment, rightsOf([scenario], kinds, { environment }));
-  if (absent.length > 0) return { reason: absent.map((part) => withoutPart[part] ?? `no ${part}`).join(', ') };
+  if (absent.length > 0) return { reason: absent.map((part) => withoutPart[part] ?? `no ${part}`).join(", ") };
   const plan = await makePlan({ scenario, world, kinds, inventory, seed });
   await suitAll({ scenario, world, kinds, clock }, plan, inventory);
   // Who may run it, and when, has nothing to do with whether it fits the platform.
   const { requireApproval: _approval, windows: _windows, blackouts: _blackouts, ...always } = environment;
   /** Limits built here have no source file, so refusals don't name one. */
-  const refusals = (own: Scenario['limits'], its: Environment['limits'], file = always): string[] => refusalsFor({
-    scenario: { ...scenario, limits: own }, environment: { ...file, limits: its, protected: false }, inventory, before: inventory, faults: plan.faults, hit: [], identity,
-    traffic: demandsOf(scenario, kinds), asksEtcd: etcdDemandsOf(scenario, kinds), ownPlace: world.ownPlace,
-  });
+  const refusals = (own: Scenario["limits"], its: Environment["limits"], file = always): string[] =>
+    refusalsFor({
+      scenario: { ...scenario, limits: own },
+      environment: { ...file, limits: its, protected: false },
+      inventory,
+      before: inventory,
+      faults: plan.faults,
+      hit: [],
+      identity,
+      traffic: demandsOf(scenario, kinds),
+      asksEtcd: etcdDemandsOf(scenario, kinds),
+      ownPlace: world.ownPlace,
+    });
   // A refusal that no limit could lift is more informative than an exceeded limit.
   const { quorumLoss, podsOfWorkload, namespaces = [], bystanders = [] } = scenario.limits;
-  const [reason] = [...refusals({ quorumLoss, podsOfWorkload, namespaces, bystanders }, {}), ...refusals({ ...scenario.limits }, { ...environment.limits })];
+  const [reason] = [
+    ...refusals({ quorumLoss, podsOfWorkload, namespaces, bystanders }, {}),
+    ...refusals({ ...scenario.limits }, { ...environment.limits }),
+  ];
   if (reason === undefined) return { plan };
-  const isAllowable = environment.optIn !== undefined && refusals({ ...scenario.limits }, { ...environment.limits }, { ...always, optIn: undefined }).length === 0;
-  return { reason: inBrief(reason), ...(isAllowable && { plan, allow: plan.faults.flatMap((fault) => optInCommandsFor(fault, environment, inventory)) }) };
+  const isAllowable =
+    environment.optIn !== undefined &&
+    refusals({ ...scenario.limits }, { ...environment.limits }, { ...always, optIn: undefined }).length === 0;
+  return {
+    reason: inBrief(reason),
+    ...(isAllowable && {
+      plan,
+      allow: plan.faults.flatMap((fault) => optInCommandsFor(fault, environment, inventory)),
+    }),
+  };
 }
 
 /** Keeps the problem and drops the remedy, which is meant for a single drill. */
 function inBrief(message: string): string {
-  return message.replace(/^(fault|probe) \S+: /, '').split('; ')[0]!.replaceAll(/\s+/g, ' ');
+  return message
+    .replace(/^(fault|probe) \S+: /, "")
+    .split("; ")[0]!
+    .replaceAll(/\s+/g, " ");
 }
 
-/** What counts against running it first, the worst first: lost writes, what isn't undone, zones, whole machines, the number of targets, and duration. */
-function harmOf({ limits, faults }: Scenario, { faults: hit, blastRadius: { zonesLost, instances, nodes = 0, pods = 0 } }: Plan): readonly number[] {
+/**
+ * What counts against running it first, the worst first: lost writes, what isn't undone, zones, whole machines, the
+ * number of targets, and duration.
+ */
+function harmOf(
+  { limits, faults }: Scenario,
+  { faults: hit, blastRadius: { zonesLost, instances, nodes = 0, pods = 0 } }: Plan,
+): readonly number[] {
   const kills = hit.filter(({ undo, targets }) => undo === null || targets.some(({ survives }) => !survives)).length;
-  const whole = hit.flatMap(({ targets }) => targets.filter(({ kind }) => kind === 'instance' || kind === 'node')).length;
-  return [Number(limits.quorumLoss === 'expected'), kills, zonesLost.length, whole, instances + nodes + pods, Math.max(0, ...faults.map((fault) => fault.for ?? 0))];
+  const whole = hit.flatMap(({ targets }) =>
+    targets.filter(({ kind }) => kind === "instance" || kind === "node"),
+  ).length;
+  return [
+    Number(limits.quorumLoss === "expected"),
+    kills,
+    zonesLost.length,
+    whole,
+    instances + nodes + pods,
+    Math.max(0, ...faults.map((fault) => fault.for ?? 0)),
+  ];
 }
 
 function compare(a: readonly number[], b: readonly number[]): number {

@@ -1,5 +1,5 @@
-import type { GroupMember, Inventory, PlannedFault, Target } from '../core/index.ts';
-import { membersThere, unitsOf } from '../platform/index.ts';
+import type { GroupMember, Inventory, PlannedFault, Target } from "../core/index.ts";
+import { membersThere, unitsOf } from "../platform/index.ts";
 
 /** How much of one Auto Scaling Group would be down: what is not in service now, and what is to be taken. */
 export interface GroupSum {
@@ -23,13 +23,17 @@ export interface GroupSums {
  *
  * @param hit what was broken before: a group may not have noticed yet
  */
-export function groupSums(faults: readonly PlannedFault[], hit: readonly PlannedFault[], inventory: Inventory): GroupSums {
+export function groupSums(
+  faults: readonly PlannedFault[],
+  hit: readonly PlannedFault[],
+  inventory: Inventory,
+): GroupSums {
   const unknown: string[] = [];
   const taken = new Map<string, Set<string>>();
   for (const { targets, rolling } of faults) {
     const seen = new Set<string>();
     for (const target of targets) {
-      if (target.kind !== 'instance') continue;
+      if (target.kind !== "instance") continue;
       const instance = inventory.instances.find(({ id }) => id === target.id);
       const group = instance?.group ?? target.group;
       if (!instance) unknown.push(target.name);
@@ -47,19 +51,30 @@ export function groupSums(faults: readonly PlannedFault[], hit: readonly Planned
   return { sums, unknown: [...new Set(unknown)] };
 }
 
-function groupSum(name: string, ids: ReadonlySet<Target['id']>, before: ReadonlySet<string>, inventory: Inventory): GroupSum | undefined {
+function groupSum(
+  name: string,
+  ids: ReadonlySet<Target["id"]>,
+  before: ReadonlySet<string>,
+  inventory: Inventory,
+): GroupSum | undefined {
   const group = inventory.groups.find((one) => one.name === name);
   if (!group) return undefined;
   const { members } = group;
   const standing = membersThere(group, inventory, before);
   const size = Math.max(group.desired, unitsOf(members));
   const heaviest = Math.max(1, ...members.map(({ weight = 1 }) => weight));
-  const taken = [...ids].flatMap((id): Pick<GroupMember, 'weight'>[] => {
+  const taken = [...ids].flatMap((id): Pick<GroupMember, "weight">[] => {
     const member = members.find(({ instanceId }) => instanceId === id);
     // The group may not report the instance or its weight yet.
     return member ? standing.filter((one) => one === member) : [{ weight: heaviest }];
   });
-  return { group: name, isWeighted: members.some(({ weight }) => weight !== undefined), size, down: size - unitsOf(standing), taken: unitsOf(taken) };
+  return {
+    group: name,
+    isWeighted: members.some(({ weight }) => weight !== undefined),
+    size,
+    down: size - unitsOf(standing),
+    taken: unitsOf(taken),
+  };
 }
 
 /** Whether more than this share of the group would be down. */

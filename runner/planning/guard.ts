@@ -1,23 +1,39 @@
-import { formatDuration } from '../../scenarios/duration.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { count, listed, type BlastRadius, type Inventory, type Plan, type PlannedFault, type Target } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import { machinesIn, type TrafficDemand } from '../kinds/index.ts';
-import { alarmsOf, awsRefusals, etcdRefusals, kubernetesRefusals, type Identity, type OwnPlace, type UnverifiedLink } from '../platform/index.ts';
-import { whyNotApproved, type GivenApproval } from './approval.ts';
-import { outsideHours, type Span } from './calendar.ts';
-import { etcdRateRefusal, type EtcdDemand } from './etcd-rate-limit.ts';
-import { isSameFault } from './fingerprint.ts';
-import { groupSums, passesShare } from './group-sum.ts';
-import { missingTargets } from './missing-targets.ts';
-import { onlyLooks } from './only-looks.ts';
-import { hitsItself } from './own-location.ts';
-import { passedLimits } from './passed-limits.ts';
-import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from './plan.ts';
-import { targetPolicyRefusals } from './target-policy.ts';
-import { trafficRefusals } from './traffic/traffic-policy.ts';
-import { mostDown, workloadSums } from './workload-sum.ts';
-import { takenFromZones } from './zones-lost.ts';
+import { formatDuration } from "../../scenarios/duration.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import {
+  count,
+  listed,
+  type BlastRadius,
+  type Inventory,
+  type Plan,
+  type PlannedFault,
+  type Target,
+} from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { machinesIn, type TrafficDemand } from "../kinds/index.ts";
+import {
+  alarmsOf,
+  awsRefusals,
+  etcdRefusals,
+  kubernetesRefusals,
+  type Identity,
+  type OwnPlace,
+  type UnverifiedLink,
+} from "../platform/index.ts";
+import { whyNotApproved, type GivenApproval } from "./approval.ts";
+import { outsideHours, type Span } from "./calendar.ts";
+import { etcdRateRefusal, type EtcdDemand } from "./etcd-rate-limit.ts";
+import { isSameFault } from "./fingerprint.ts";
+import { groupSums, passesShare } from "./group-sum.ts";
+import { missingTargets } from "./missing-targets.ts";
+import { onlyLooks } from "./only-looks.ts";
+import { hitsItself } from "./own-location.ts";
+import { passedLimits } from "./passed-limits.ts";
+import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from "./plan.ts";
+import { targetPolicyRefusals } from "./target-policy.ts";
+import { trafficRefusals } from "./traffic/traffic-policy.ts";
+import { mostDown, workloadSums } from "./workload-sum.ts";
+import { takenFromZones } from "./zones-lost.ts";
 
 /** The guard's input. All of it is live: just read from the platform. */
 export interface GuardInput {
@@ -43,7 +59,7 @@ export interface GuardInput {
   /** What `firedrill plan` calls the whole plan. */
   readonly planHash?: string | undefined;
   /** A second person's approval; `later` if the plan is only being shown. */
-  readonly approval?: GivenApproval | 'later' | undefined;
+  readonly approval?: GivenApproval | "later" | undefined;
   /** What the drill would send; checked only before the run, since it doesn't change. */
   readonly traffic?: readonly TrafficDemand[];
   /** The same for its etcd operations, apart from the usual probes. */
@@ -91,32 +107,48 @@ const refusals: readonly Refusal[] = [
   etcdAskedTooOften,
 ];
 
-const selectFewer = 'select fewer members';
-const lookAgain = 'look again: firedrill plan';
+const selectFewer = "select fewer members";
+const lookAgain = "look again: firedrill plan";
 
 /** Why these faults must not be injected now. Empty: go ahead. */
 export function refusalsFor(input: GuardInput): string[] {
   return refusals.flatMap((refusal) => refusal(input) ?? []);
 }
 
-/** Drops refusals that don't apply to a drill that only measures, and names the probes if they alone are why it does more. */
+/**
+ * Drops refusals that don't apply to a drill that only measures, and names the probes if they alone are why it does
+ * more.
+ */
 function unlessOnlyLooking({ scenario, probeChanges = [] }: GuardInput, reasons: string[]): string[] {
   if (onlyLooks(scenario, probeChanges)) return [];
-  return onlyLooks(scenario, []) ? reasons.map((reason) => `${reason} (this applies because ${probeChanges.join(', and ')})`) : reasons;
+  return onlyLooks(scenario, [])
+    ? reasons.map((reason) => `${reason} (this applies because ${probeChanges.join(", and ")})`)
+    : reasons;
 }
 
 /** A different name means the user has a different environment in mind, whether or not this one is protected. */
 function protectedEnvironment(input: GuardInput): string | string[] | undefined {
-  const { environment: { name, protected: isProtected }, allowProtected } = input;
+  const {
+    environment: { name, protected: isProtected },
+    allowProtected,
+  } = input;
   if (allowProtected !== undefined && allowProtected !== name) {
-    return `--allow-protected names ${allowProtected || 'nothing'}, but this is environment ${name}; check that you have the right environment file`;
+    return `--allow-protected names ${allowProtected || "nothing"}, but this is environment ${name}; check that you have the right environment file`;
   }
   if (!isProtected || allowProtected === name) return undefined;
-  return unlessOnlyLooking(input, [`environment ${name} is protected; run it where it does no harm, or pass --allow-protected ${name}`]);
+  return unlessOnlyLooking(input, [
+    `environment ${name} is protected; run it where it does no harm, or pass --allow-protected ${name}`,
+  ]);
 }
 
-/** A man in the middle could impersonate the platform and steal the credentials. Also called on its own, before any connection is made. */
-export function tlsNotVerified({ environment, unverified = [] }: Pick<GuardInput, 'environment' | 'unverified'>): string[] {
+/**
+ * A man in the middle could impersonate the platform and steal the credentials. Also called on its own, before any
+ * connection is made.
+ */
+export function tlsNotVerified({
+  environment,
+  unverified = [],
+}: Pick<GuardInput, "environment" | "unverified">): string[] {
   if (!environment.protected) return [];
   return unverified.map(({ says, fix }) => `environment ${environment.name} is protected, and ${says}; ${fix}`);
 }
@@ -129,7 +161,10 @@ function otherCluster({ environment, identity, inventory }: GuardInput): string[
   const strangers = inventory.etcd?.strangers ?? [];
   return [
     ...etcdRefusals(environment, identity),
-    ...strangers.map(({ endpoint, why }) => `${endpoint} ${why}, but etcd.endpoints in the environment file lists it as a member of ${environment.etcd?.clusterId}: have it rejoin that cluster, or remove it from the file`),
+    ...strangers.map(
+      ({ endpoint, why }) =>
+        `${endpoint} ${why}, but etcd.endpoints in the environment file lists it as a member of ${environment.etcd?.clusterId}: have it rejoin that cluster, or remove it from the file`,
+    ),
   ];
 }
 
@@ -140,7 +175,7 @@ function otherKubernetes({ environment, inventory, identity }: GuardInput): stri
 
 /** An alarm that this drill raised, and will clear, only blocks faults that would raise another. */
 function alarmRaised({ inventory, faults, hit }: GuardInput): string[] {
-  const raises = (some: readonly PlannedFault[]): boolean => targetsOf(some).some(({ kind }) => kind === 'member');
+  const raises = (some: readonly PlannedFault[]): boolean => targetsOf(some).some(({ kind }) => kind === "member");
   return alarmsOf(inventory, { withOwn: !raises(hit) || raises(faults) }).map((alarm) => `etcd ${alarm}`);
 }
 
@@ -157,18 +192,29 @@ function rightsMissing({ shortcomings = [] }: GuardInput): readonly string[] {
 function notAsApproved({ approved, faults }: GuardInput): string[] {
   if (!approved) return [];
   return faults.flatMap((fault) => {
-    const was = approved.faults.find(({ id, rolling }) => id === fault.id || (rolling && fault.id.startsWith(`${id}/`)));
-    const isApproved = was?.rolling ? fault.targets.every(({ id }) => was.targets.some((target) => target.id === id)) : was && isSameFault(was, fault);
+    const was = approved.faults.find(
+      ({ id, rolling }) => id === fault.id || (rolling && fault.id.startsWith(`${id}/`)),
+    );
+    const isApproved = was?.rolling
+      ? fault.targets.every(({ id }) => was.targets.some((target) => target.id === id))
+      : was && isSameFault(was, fault);
     if (isApproved) return [];
-    return [`fault ${fault.id} no longer matches what was approved: it would now ${fault.says}; approved: ${was?.says ?? 'no such fault'}; ${lookAgain}`];
+    return [
+      `fault ${fault.id} no longer matches what was approved: it would now ${fault.says}; approved: ${was?.says ?? "no such fault"}; ${lookAgain}`,
+    ];
   });
 }
 
 /** If the time is unknown, an approval counts as expired. */
 function approvedByNobodyElse(input: GuardInput): string[] {
   const { scenario, environment, planHash, approval, span } = input;
-  const again = `a second person has to approve it: firedrill approve ${planHash ?? '<hash>'} <drill>, as firedrill plan prints it; then add --plan and --approval${scenario.faults.length === 0 ? ' to firedrill run' : ''}`;
-  return unlessOnlyLooking(input, whyNotApproved({ scenario, environment, planHash, approval, nowMs: span?.wallMs ?? Infinity }).map((why) => `${why}; ${again}`));
+  const again = `a second person has to approve it: firedrill approve ${planHash ?? "<hash>"} <drill>, as firedrill plan prints it; then add --plan and --approval${scenario.faults.length === 0 ? " to firedrill run" : ""}`;
+  return unlessOnlyLooking(
+    input,
+    whyNotApproved({ scenario, environment, planHash, approval, nowMs: span?.wallMs ?? Infinity }).map(
+      (why) => `${why}; ${again}`,
+    ),
+  );
 }
 
 function objectionsOfFaults({ faults }: GuardInput): readonly string[] {
@@ -182,7 +228,9 @@ function lastsTooLong({ scenario, environment, faults }: GuardInput): string[] {
   return faults.flatMap(({ id, undo }) => {
     const lasts = scenario.faults.find((spec) => spec.id === id)?.for;
     if (undo === null || lasts === undefined || lasts <= maxFaultMinutes * 60_000) return [];
-    return [`fault ${id} would last ${formatDuration(lasts)}, but environment ${environment.name} allows ${maxFaultMinutes} min (maxFaultMinutes); give the fault a shorter "for"`];
+    return [
+      `fault ${id} would last ${formatDuration(lasts)}, but environment ${environment.name} allows ${maxFaultMinutes} min (maxFaultMinutes); give the fault a shorter "for"`,
+    ];
   });
 }
 
@@ -192,8 +240,10 @@ function bystandersHit({ scenario, faults }: GuardInput): string[] {
   return faults.flatMap((fault) => {
     const others = (fault.bystanders ?? []).filter(({ roles }) => !roles.some((role) => allowed.includes(role)));
     if (others.length === 0) return [];
-    const who = others.map(({ name, id, roles }) => `${name} (${id}, ${roles.join(', ') || 'no role'})`).join(', ');
-    return [`fault ${fault.id} would hit ${who} as well, without selecting them; allow them by role with limits.bystanders`];
+    const who = others.map(({ name, id, roles }) => `${name} (${id}, ${roles.join(", ") || "no role"})`).join(", ");
+    return [
+      `fault ${fault.id} would hit ${who} as well, without selecting them; allow them by role with limits.bystanders`,
+    ];
   });
 }
 
@@ -212,17 +262,26 @@ function ownPlaceHit(input: GuardInput): string[] {
 function tooManyZones(input: GuardInput): string | undefined {
   const { zonesLost } = blastRadius(input);
   // Where the environment lists machines and names no zone, there are none to lose.
-  const hasZones = input.before.instances.length > 0 || machinesIn(input.before).instances.some(({ zone }) => zone !== '');
-  const lost = hasZones ? takenFromZones(input.faults).filter(({ zone }) => zone === '') : [];
-  if (lost.length > 0) return unknownFor(input, 'zones', `the zone of ${listed(lost.map(({ name }) => name), 3)} is not known`);
-  const passed = passedLimits(input, 'zones', (limit) => zonesLost.length > limit);
-  return passed && `${count(zonesLost.length, 'zone')} would be lost (${zonesLost.join(', ')}), ${passed}`;
+  const hasZones =
+    input.before.instances.length > 0 || machinesIn(input.before).instances.some(({ zone }) => zone !== "");
+  const lost = hasZones ? takenFromZones(input.faults).filter(({ zone }) => zone === "") : [];
+  if (lost.length > 0)
+    return unknownFor(
+      input,
+      "zones",
+      `the zone of ${listed(
+        lost.map(({ name }) => name),
+        3,
+      )} is not known`,
+    );
+  const passed = passedLimits(input, "zones", (limit) => zonesLost.length > limit);
+  return passed && `${count(zonesLost.length, "zone")} would be lost (${zonesLost.join(", ")}), ${passed}`;
 }
 
 function tooManyInstances(input: GuardInput): string | undefined {
   const { instances } = blastRadius(input);
-  const passed = passedLimits(input, 'instances', (limit) => instances > limit);
-  return passed && `${count(instances, 'instance')} would be hit, ${passed}`;
+  const passed = passedLimits(input, "instances", (limit) => instances > limit);
+  return passed && `${count(instances, "instance")} would be hit, ${passed}`;
 }
 
 /** In a group of one, one instance is 100%: to hit such groups, set no percentage, or 100%. */
@@ -230,11 +289,17 @@ function tooMuchOfGroup(input: GuardInput): string[] {
   const { faults, hit, inventory } = input;
   const { sums, unknown } = groupSums(faults, hit, inventory);
   return [
-    ...unknown.flatMap((what) => unknownFor(input, 'groupPercent', `cannot tell how much of the group would be down for ${what}`) ?? []),
+    ...unknown.flatMap(
+      (what) => unknownFor(input, "groupPercent", `cannot tell how much of the group would be down for ${what}`) ?? [],
+    ),
     ...sums.flatMap((sum) => {
       const { group, isWeighted, size, down, taken } = sum;
-      const passed = taken > 0 ? passedLimits(input, 'groupPercent', (limit) => passesShare(sum, limit)) : undefined;
-      return passed === undefined ? [] : [`${down + taken} of ${count(size, isWeighted ? 'unit' : 'instance')} of group ${group} would be down (${down} not in service now + ${taken} to be taken), ${passed}`];
+      const passed = taken > 0 ? passedLimits(input, "groupPercent", (limit) => passesShare(sum, limit)) : undefined;
+      return passed === undefined
+        ? []
+        : [
+            `${down + taken} of ${count(size, isWeighted ? "unit" : "instance")} of group ${group} would be down (${down} not in service now + ${taken} to be taken), ${passed}`,
+          ];
     }),
   ];
 }
@@ -242,43 +307,63 @@ function tooMuchOfGroup(input: GuardInput): string[] {
 function tooManyMembersDown(input: GuardInput): string | undefined {
   const targets = input.faults.flatMap(takenAtOnce);
   const sum = quorumSum(targets, input.inventory);
-  if (!sum) return input.environment.etcd && unknownFor(input, 'etcdMembersDown', 'cannot tell how many etcd members would be down');
+  if (!sum)
+    return (
+      input.environment.etcd && unknownFor(input, "etcdMembersDown", "cannot tell how many etcd members would be down")
+    );
   const doubtful = mayHostMembers(targets, input.inventory);
   const down = sum.down + sum.taken;
-  const passed = passedLimits(input, 'etcdMembersDown', (limit) => down > limit);
-  if (passed !== undefined) return `${count(down, 'etcd member')} would be down (${sum.down} not healthy now + ${sum.taken} to be taken), ${passed}`;
-  const mayPass = passedLimits(input, 'etcdMembersDown', (limit) => down + doubtful > limit);
-  return mayPass && `${count(down + doubtful, 'etcd member')} might be down, since the machines of ${doubtful} of them are unknown, and ${mayPass}`;
+  const passed = passedLimits(input, "etcdMembersDown", (limit) => down > limit);
+  if (passed !== undefined)
+    return `${count(down, "etcd member")} would be down (${sum.down} not healthy now + ${sum.taken} to be taken), ${passed}`;
+  const mayPass = passedLimits(input, "etcdMembersDown", (limit) => down + doubtful > limit);
+  return (
+    mayPass &&
+    `${count(down + doubtful, "etcd member")} might be down, since the machines of ${doubtful} of them are unknown, and ${mayPass}`
+  );
 }
 
-/** Regardless of this plan's targets: a drill that permits quorum loss will cause it on a day when a member is already down. */
+/**
+ * Regardless of this plan's targets: a drill that permits quorum loss will cause it on a day when a member is already
+ * down.
+ */
 function quorumLossForbidden({ scenario, environment }: GuardInput): string | undefined {
-  if (environment.limits.quorumLoss !== 'never' || scenario.limits.quorumLoss !== 'expected') return undefined;
+  if (environment.limits.quorumLoss !== "never" || scenario.limits.quorumLoss !== "expected") return undefined;
   return `drill ${scenario.name} says limits.quorumLoss: expected, but environment ${environment.name} says limits.quorumLoss: never; run it where etcd may lose its quorum`;
 }
 
 function quorumLost({ scenario, environment, faults, inventory }: GuardInput): string | undefined {
   const takes = targetsOf(faults).length > 0;
-  if (!environment.etcd || !takes || scenario.limits.quorumLoss === 'expected') return undefined;
+  if (!environment.etcd || !takes || scenario.limits.quorumLoss === "expected") return undefined;
   const sum = quorumSum(faults.flatMap(takenAtOnce), inventory);
   if (!sum) return `the quorum sum could not be worked out: etcd did not list its members; ${lookAgain}`;
-  const unless = environment.limits.quorumLoss === 'never' ? selectFewer : 'if that is intended, set limits.quorumLoss: expected';
+  const unless =
+    environment.limits.quorumLoss === "never" ? selectFewer : "if that is intended, set limits.quorumLoss: expected";
   if (!sum.holds) return `etcd would lose quorum: ${describeSum(sum)}; ${unless}`;
   const doubtful = mayHostMembers(faults.flatMap(takenAtOnce), inventory);
   if (sum.voters - sum.down - sum.taken - doubtful >= sum.needed) return undefined;
-  return `etcd might lose quorum: ${describeSum(sum)}, but ${count(doubtful, 'more voter')} may be on the machines to be hit, since their location is unknown; use the Name tags of the machines as member host names, or ${unless}`;
+  return `etcd might lose quorum: ${describeSum(sum)}, but ${count(doubtful, "more voter")} may be on the machines to be hit, since their location is unknown; use the Name tags of the machines as member host names, or ${unless}`;
 }
 
 /** How many healthy voters with unknown machines could be on targets that host no known member. */
 function mayHostMembers(targets: readonly Target[], inventory: Inventory): number {
   const homeless = inventory.etcd?.members.filter(
-    (member) => !member.learner && member.instanceId === undefined && isHealthy(member, inventory) && !targets.some(({ etcdMember }) => etcdMember === member.id),
+    (member) =>
+      !member.learner &&
+      member.instanceId === undefined &&
+      isHealthy(member, inventory) &&
+      !targets.some(({ etcdMember }) => etcdMember === member.id),
   );
-  return Math.min(homeless?.length ?? 0, targets.filter(({ kind, etcdMember }) => kind === 'instance' && etcdMember === undefined).length);
+  return Math.min(
+    homeless?.length ?? 0,
+    targets.filter(({ kind, etcdMember }) => kind === "instance" && etcdMember === undefined).length,
+  );
 }
 
 function clusterNotKnown({ inventory, faults }: GuardInput): string[] {
-  return faults.flatMap(({ id, targets }) => missingTargets(targets, inventory.kubernetes).map((what) => `fault ${id} would hit ${what}; ${lookAgain}`));
+  return faults.flatMap(({ id, targets }) =>
+    missingTargets(targets, inventory.kubernetes).map((what) => `fault ${id} would hit ${what}; ${lookAgain}`),
+  );
 }
 
 function namespaceNotAllowed({ scenario, environment, faults }: GuardInput): string[] {
@@ -288,45 +373,53 @@ function namespaceNotAllowed({ scenario, environment, faults }: GuardInput): str
   return faults.flatMap(({ id, targets }) => {
     const outside = targets.filter(({ namespace }) => namespace !== undefined && !may.has(namespace));
     if (outside.length === 0) return [];
-    const which = [...new Set(outside.map(({ namespace }) => namespace))].join(', ');
+    const which = [...new Set(outside.map(({ namespace }) => namespace))].join(", ");
     return [
-      `fault ${id} would hit ${listed(outside.map(({ name }) => name), 3)} in ${which}, but environment ${environment.name} allows ${allowed.join(', ') || 'no namespace'}; ` +
-        'if that is intended, set limits.namespaces',
+      `fault ${id} would hit ${listed(
+        outside.map(({ name }) => name),
+        3,
+      )} in ${which}, but environment ${environment.name} allows ${allowed.join(", ") || "no namespace"}; ` +
+        "if that is intended, set limits.namespaces",
     ];
   });
 }
 
 function namespaceTerminating({ inventory, faults }: GuardInput): string[] {
-  const ending = inventory.kubernetes?.namespaces.filter(({ terminating }) => terminating).map(({ name }) => name) ?? [];
+  const ending =
+    inventory.kubernetes?.namespaces.filter(({ terminating }) => terminating).map(({ name }) => name) ?? [];
   const hit = new Set(targetsOf(faults).flatMap(({ namespace }) => namespace ?? []));
-  return ending.filter((name) => hit.has(name)).map((name) => `namespace ${name} is terminating: nothing that is broken there would come back; select another`);
+  return ending
+    .filter((name) => hit.has(name))
+    .map((name) => `namespace ${name} is terminating: nothing that is broken there would come back; select another`);
 }
 
 function tooManyPods(input: GuardInput): string | undefined {
   const { pods = 0 } = blastRadius(input);
-  const passed = passedLimits(input, 'pods', (limit) => pods > limit);
-  return passed && `${count(pods, 'pod')} would be hit, ${passed}`;
+  const passed = passedLimits(input, "pods", (limit) => pods > limit);
+  return passed && `${count(pods, "pod")} would be hit, ${passed}`;
 }
 
 function tooManyNodes(input: GuardInput): string | undefined {
   const { nodes = 0 } = blastRadius(input);
-  const passed = passedLimits(input, 'nodes', (limit) => nodes > limit);
-  return passed && `${count(nodes, 'node')} would be hit, ${passed}`;
+  const passed = passedLimits(input, "nodes", (limit) => nodes > limit);
+  return passed && `${count(nodes, "node")} would be hit, ${passed}`;
 }
 
 /** A drill must say explicitly that it takes every replica of a workload; the environment may forbid that. */
 function tooManyPodsOfWorkload(input: GuardInput): string[] {
   const { scenario, faults, inventory } = input;
   if (!inventory.kubernetes) return [];
-  return workloadSums(faults.flatMap(takenAtOnce), inventory.kubernetes).flatMap(({ namespace, ref, desired, down, taken }) => {
-    const total = down + taken;
-    if (taken === 0) return [];
-    const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down (${down} not ready now + ${taken} to be taken)`;
-    const passed = passedLimits(input, 'podsOfWorkload', (limit) => total > mostDown(limit, desired));
-    if (passed !== undefined) return [`${sum}, ${passed}`];
-    const noneStays = scenario.limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
-    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all`] : [];
-  });
+  return workloadSums(faults.flatMap(takenAtOnce), inventory.kubernetes).flatMap(
+    ({ namespace, ref, desired, down, taken }) => {
+      const total = down + taken;
+      if (taken === 0) return [];
+      const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down (${down} not ready now + ${taken} to be taken)`;
+      const passed = passedLimits(input, "podsOfWorkload", (limit) => total > mostDown(limit, desired));
+      if (passed !== undefined) return [`${sum}, ${passed}`];
+      const noneStays = scenario.limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
+      return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all`] : [];
+    },
+  );
 }
 
 function trafficNotAllowed({ traffic = [], environment, span }: GuardInput): string[] {
@@ -341,12 +434,16 @@ function blastRadius({ faults, hit, before }: GuardInput): BlastRadius {
   return reachOf([...hit, ...faults], before);
 }
 
-function targetsOf(faults: readonly PlannedFault[]): PlannedFault['targets'] {
+function targetsOf(faults: readonly PlannedFault[]): PlannedFault["targets"] {
   return faults.flatMap((fault) => fault.targets);
 }
 
 /** The refusal when a limited quantity is unknown; undefined if no such limit is set. */
-function unknownFor({ scenario, environment }: GuardInput, key: 'zones' | 'groupPercent' | 'etcdMembersDown', says: string): string | undefined {
+function unknownFor(
+  { scenario, environment }: GuardInput,
+  key: "zones" | "groupPercent" | "etcdMembersDown",
+  says: string,
+): string | undefined {
   const limit = scenario.limits[key] ?? environment.limits[key];
   return limit === undefined ? undefined : `${says}, and limits.${key} is ${limit}; ${lookAgain}`;
 }

@@ -1,9 +1,10 @@
-import type { PlannedFault, Target } from '../core/index.ts';
+import type { PlannedFault, Target } from "../core/index.ts";
 
 /**
- * The worst-case targets: all of them or, if another tool draws them, as many as can be drawn together. Earlier ones are preferred where possible.
+ * The worst-case targets: all of them or, if another tool draws them, as many as can be drawn together. Earlier ones
+ * are preferred where possible.
  */
-export function largestDraw({ targets, draws }: Pick<PlannedFault, 'targets' | 'draws'>): readonly Target[] {
+export function largestDraw({ targets, draws }: Pick<PlannedFault, "targets" | "draws">): readonly Target[] {
   if (!draws) return targets;
   const drawn = draws.map(() => new Set<string>());
   // A target may be in several draws: it makes room if another draw can take it.

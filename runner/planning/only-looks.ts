@@ -1,8 +1,8 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import type { Kinds } from '../kinds/index.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import type { Kinds } from "../kinds/index.ts";
 
 /** What a drill's probes do beyond reading, one phrase each: `probe pay sends POST requests`. */
-export function changesByProbes({ probes }: Pick<Scenario, 'probes'>, kinds: Kinds): string[] {
+export function changesByProbes({ probes }: Pick<Scenario, "probes">, kinds: Kinds): string[] {
   return Object.entries(probes).flatMap(([name, spec]) => {
     const change = kinds.probes[spec.kind]?.changes?.(spec);
     return change === undefined ? [] : [`probe ${name} ${change}`];
@@ -10,7 +10,8 @@ export function changesByProbes({ probes }: Pick<Scenario, 'probes'>, kinds: Kin
 }
 
 /**
- * A drill that only measures needs no confirmation, and protection, hours and approvals don't apply to it. A load counts as breaking.
+ * A drill that only measures needs no confirmation, and protection, hours and approvals don't apply to it. A load
+ * counts as breaking.
  *
  * @param probeChanges from {@link changesByProbes}
  */

@@ -1,11 +1,20 @@
-import { actsOf } from '../../scenarios/acts.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { wallsOf, type Environment, type EnvironmentPart } from '../environment/index.ts';
-import { clusterRules, followingRules, jobRule, nodeInventoryRules, ownNamespace, reachingRules, type Kinds, type Permissions } from '../kinds/index.ts';
-import { discoveryPermissions } from '../recovery/index.ts';
-import { allowedNamespaces, podsSeenBy } from './namespaces.ts';
-import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from './roles.ts';
-import { asksForPods } from './target-policy.ts';
+import { actsOf } from "../../scenarios/acts.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { wallsOf, type Environment, type EnvironmentPart } from "../environment/index.ts";
+import {
+  clusterRules,
+  followingRules,
+  jobRule,
+  nodeInventoryRules,
+  ownNamespace,
+  reachingRules,
+  type Kinds,
+  type Permissions,
+} from "../kinds/index.ts";
+import { discoveryPermissions } from "../recovery/index.ts";
+import { allowedNamespaces, podsSeenBy } from "./namespaces.ts";
+import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from "./roles.ts";
+import { asksForPods } from "./target-policy.ts";
 
 /** What drills need to be allowed to do, and no more. */
 export interface Rights {
@@ -18,11 +27,11 @@ export interface Rights {
 
 /** The calls that every AWS inventory makes, whatever the kinds. */
 export const lookActions: readonly string[] = [
-  'autoscaling:DescribeAutoScalingGroups',
-  'autoscaling:DescribeScalingActivities',
-  'ec2:DescribeAvailabilityZones',
-  'ec2:DescribeInstances',
-  'ec2:DescribeVolumes',
+  "autoscaling:DescribeAutoScalingGroups",
+  "autoscaling:DescribeScalingActivities",
+  "ec2:DescribeAvailabilityZones",
+  "ec2:DescribeInstances",
+  "ec2:DescribeVolumes",
 ];
 
 /** Where the drills will run, and which permissions to include. */
@@ -37,23 +46,42 @@ export interface RightsOptions {
 }
 
 /**
- * The permissions that these drills need to break, watch and undo, including by a sweep, and to watch the environment's walls. A namespaced rule is
- * requested only in the selection's namespace; if the drill names none, in those that the environment allows; failing that, cluster-wide.
+ * The permissions that these drills need to break, watch and undo, including by a sweep, and to watch the environment's
+ * walls. A namespaced rule is requested only in the selection's namespace; if the drill names none, in those that the
+ * environment allows; failing that, cluster-wide.
  */
-export function rightsOf(scenarios: readonly Scenario[], kinds: Kinds, { looks: withLooks = false, harness = false, start = false, environment }: RightsOptions = {}): Rights {
+export function rightsOf(
+  scenarios: readonly Scenario[],
+  kinds: Kinds,
+  { looks: withLooks = false, harness = false, start = false, environment }: RightsOptions = {},
+): Rights {
   const iam = new Set<string>();
   const rules = new RuleSet();
   const platforms = new Set<EnvironmentPart>();
-  const add = ({ iam: actions, rbac: needed = [], looks = [], either }: Permissions, named: string | undefined, unnamed: readonly string[] | undefined): void => {
+  const add = (
+    { iam: actions, rbac: needed = [], looks = [], either }: Permissions,
+    named: string | undefined,
+    unnamed: readonly string[] | undefined,
+  ): void => {
     const rbac = withLooks ? [...needed, ...looks] : needed;
-    if (actions.length > 0 && !either) platforms.add('aws');
-    if (rbac.length > 0 && !either) platforms.add('kubernetes');
+    if (actions.length > 0 && !either) platforms.add("aws");
+    if (rbac.length > 0 && !either) platforms.add("kubernetes");
     for (const action of actions) iam.add(action);
-    for (const rule of rbac) rules.add(rule, rule.only !== undefined ? [rule.only] : named !== undefined ? [named] : rule.own ? [ownNamespace(environment)] : unnamed);
+    for (const rule of rbac)
+      rules.add(
+        rule,
+        rule.only !== undefined
+          ? [rule.only]
+          : named !== undefined
+            ? [named]
+            : rule.own
+              ? [ownNamespace(environment)]
+              : unnamed,
+      );
   };
   const addReach = (): void => {
-    platforms.add('reach');
-    if (environment?.reach?.ssm) add({ iam: ['ssm:GetCommandInvocation', 'ssm:SendCommand'] }, undefined, undefined);
+    platforms.add("reach");
+    if (environment?.reach?.ssm) add({ iam: ["ssm:GetCommandInvocation", "ssm:SendCommand"] }, undefined, undefined);
     const { kubernetes } = environment?.reach ?? {};
     if (kubernetes) add({ iam: [], rbac: reachingRules }, kubernetes.namespace, undefined);
   };
@@ -63,49 +91,78 @@ export function rightsOf(scenarios: readonly Scenario[], kinds: Kinds, { looks: 
     const allowed = allowedNamespaces(environment, limits);
     for (const { kind, select } of actsOf(scenario)) {
       const { permissions, undo, needs = [], looksFromNodes } = kinds.faults[kind]!;
-      if (needs.includes('reach') || (looksFromNodes && withLooks && environment?.reach)) addReach();
-      for (const part of ['commands', 'events', 'etcd'] as const) if (needs.includes(part)) platforms.add(part);
+      if (needs.includes("reach") || (looksFromNodes && withLooks && environment?.reach)) addReach();
+      for (const part of ["commands", "events", "etcd"] as const) if (needs.includes(part)) platforms.add(part);
       add(permissions, select?.namespace, allowed);
       const pods = podsSeenBy(permissions);
-      if (pods === 'none' && environment && asksForPods(environment)) add({ iam: [], rbac: nodeInventoryRules }, undefined, undefined);
-      if (pods !== 'none' && withLooks) add({ iam: [], rbac: followingRules, either: true }, select?.namespace, allowed);
+      if (pods === "none" && environment && asksForPods(environment))
+        add({ iam: [], rbac: nodeInventoryRules }, undefined, undefined);
+      if (pods !== "none" && withLooks)
+        add({ iam: [], rbac: followingRules, either: true }, select?.namespace, allowed);
       // A machine or a node may have pods of any namespace.
-      const takesNodes = pods === 'all' || (pods === 'none' && environment !== undefined && asksForPods(environment));
+      const takesNodes = pods === "all" || (pods === "none" && environment !== undefined && asksForPods(environment));
       if (withLooks && takesNodes) add({ iam: [], rbac: [jobRule], either: true }, undefined, undefined);
-      if (withLooks && pods === 'some') add({ iam: [], rbac: [jobRule], either: true }, select?.namespace, allowed);
+      if (withLooks && pods === "some") add({ iam: [], rbac: [jobRule], either: true }, select?.namespace, allowed);
       // What can be left behind must be found again when the journal is lost.
-      if (undo) add({ iam: permissions.iam.length > 0 ? discoveryPermissions.iam : [], rbac: permissions.rbac ? discoveryPermissions.rbac : [], either: true }, select?.namespace, allowed);
+      if (undo)
+        add(
+          {
+            iam: permissions.iam.length > 0 ? discoveryPermissions.iam : [],
+            rbac: permissions.rbac ? discoveryPermissions.rbac : [],
+            either: true,
+          },
+          select?.namespace,
+          allowed,
+        );
     }
     for (const { kind, select, ...own } of Object.values({ ...probes, ...walls })) {
       const { permissions, needs = [], asks } = kinds.probes[kind]!;
       const { namespace } = own as { namespace?: unknown };
-      const where = select?.namespace ?? (typeof namespace === 'string' ? namespace : undefined);
+      const where = select?.namespace ?? (typeof namespace === "string" ? namespace : undefined);
       const besides = asks?.({ kind, ...(select && { select }), ...own });
-      for (const one of [permissions, ...(besides?.permissions ? [besides.permissions] : [])]) add(one, where, allowedNamespaces(environment));
-      if (besides?.elsewhere) add(besides.elsewhere.permissions, besides.elsewhere.namespace, allowedNamespaces(environment));
+      for (const one of [permissions, ...(besides?.permissions ? [besides.permissions] : [])])
+        add(one, where, allowedNamespaces(environment));
+      if (besides?.elsewhere)
+        add(besides.elsewhere.permissions, besides.elsewhere.namespace, allowedNamespaces(environment));
       for (const platform of needs) platforms.add(platform);
-      if (besides?.needs?.includes('reach')) addReach();
-      if ([...needs, ...(besides?.needs ?? [])].includes('kubernetes')) add({ iam: [], rbac: clusterRules }, undefined, undefined);
+      if (besides?.needs?.includes("reach")) addReach();
+      if ([...needs, ...(besides?.needs ?? [])].includes("kubernetes"))
+        add({ iam: [], rbac: clusterRules }, undefined, undefined);
     }
   }
   if (harness && environment?.kubernetes) addHarnessRules(rules, environment, withLooks);
   if (start && environment?.kubernetes) addStartRules(rules, environment);
   if (iam.size > 0) for (const action of lookActions) iam.add(action);
-  if (iam.size > 0 && withLooks) iam.add('autoscaling:DescribeInstanceRefreshes');
+  if (iam.size > 0 && withLooks) iam.add("autoscaling:DescribeInstanceRefreshes");
   return { iam: [...iam].sort(), rbac: rules.all(), platforms };
 }
 
-/** What a watchdog needs: the rights of the faults and probes that leave something to undo, the lock, and its Secret. */
-export function undoRightsOf(scenarios: readonly Scenario[], kinds: Kinds, environment: Environment | undefined): Rights {
+/**
+ * What a watchdog needs: the rights of the faults and probes that leave something to undo, the lock, and its Secret.
+ */
+export function undoRightsOf(
+  scenarios: readonly Scenario[],
+  kinds: Kinds,
+  environment: Environment | undefined,
+): Rights {
   const left = scenarios.map((scenario) => ({
     ...scenario,
     faults: actsOf(scenario).filter(({ kind }) => kinds.faults[kind]!.undo !== undefined),
     respond: [],
-    probes: Object.fromEntries(Object.entries(scenario.probes).filter(([, { kind }]) => kinds.probes[kind]!.undo !== undefined)),
+    probes: Object.fromEntries(
+      Object.entries(scenario.probes).filter(([, { kind }]) => kinds.probes[kind]!.undo !== undefined),
+    ),
   }));
-  const rights = rightsOf(left, kinds, { looks: true, environment: environment && { ...environment, walls: undefined } });
+  const rights = rightsOf(left, kinds, {
+    looks: true,
+    environment: environment && { ...environment, walls: undefined },
+  });
   const rules = new RuleSet();
-  for (const { apiGroup, resource, verbs, namespace } of rights.rbac) rules.add({ apiGroups: [apiGroup], resources: [resource], verbs, namespaced: true }, namespace === undefined ? undefined : [namespace]);
+  for (const { apiGroup, resource, verbs, namespace } of rights.rbac)
+    rules.add(
+      { apiGroups: [apiGroup], resources: [resource], verbs, namespaced: true },
+      namespace === undefined ? undefined : [namespace],
+    );
   if (environment?.kubernetes) addWatchdogRules(rules, environment);
   return { ...rights, rbac: rules.all() };
 }
@@ -116,10 +173,12 @@ export function haveUndo(scenarios: readonly Scenario[], kinds: Kinds): boolean 
 }
 
 /** The sections that the drills need and the environment file lacks, one line each. */
-export function absentFrom(environment: Environment, rights: Pick<Rights, 'platforms'>): string[] {
-  return absentParts(environment, rights).map((platform) => `the environment file has no section ${platform}, which this needs`);
+export function absentFrom(environment: Environment, rights: Pick<Rights, "platforms">): string[] {
+  return absentParts(environment, rights).map(
+    (platform) => `the environment file has no section ${platform}, which this needs`,
+  );
 }
 
-export function absentParts(environment: Environment, { platforms }: Pick<Rights, 'platforms'>): EnvironmentPart[] {
+export function absentParts(environment: Environment, { platforms }: Pick<Rights, "platforms">): EnvironmentPart[] {
   return [...platforms].filter((platform) => !environment[platform]);
 }

@@ -1,14 +1,38 @@
-import { formatDuration } from '../../scenarios/duration.ts';
-import type { FaultSpec, Scenario } from '../../scenarios/schema.ts';
-import type { Select, ZoneChoice } from '../../scenarios/select.ts';
-import { ExpectedError, NothingSelected, seeded, seedFor, type BlastRadius, type Clock, type EtcdMember, type FaultPlan, type Inventory, type Plan, type PlannedFault, type QuorumSum, type Target } from '../core/index.ts';
-import { maxFaultDurationMs } from '../environment/index.ts';
-import { describeSelect, leaderOf, machinesIn, matchInstances, matchPods, selectsPods, whatIsThere, type Kinds, type PlanContext } from '../kinds/index.ts';
-import { actFor, membersByPod, type World } from '../platform/index.ts';
-import { notToChoose } from './allowed-choice.ts';
-import { ownZone } from './own-location.ts';
-import { largestDraw } from './largest-draw.ts';
-import { machineOf, zonesLost } from './zones-lost.ts';
+import { formatDuration } from "../../scenarios/duration.ts";
+import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import type { Select, ZoneChoice } from "../../scenarios/select.ts";
+import {
+  ExpectedError,
+  NothingSelected,
+  seeded,
+  seedFor,
+  type BlastRadius,
+  type Clock,
+  type EtcdMember,
+  type FaultPlan,
+  type Inventory,
+  type Plan,
+  type PlannedFault,
+  type QuorumSum,
+  type Target,
+} from "../core/index.ts";
+import { maxFaultDurationMs } from "../environment/index.ts";
+import {
+  describeSelect,
+  leaderOf,
+  machinesIn,
+  matchInstances,
+  matchPods,
+  selectsPods,
+  whatIsThere,
+  type Kinds,
+  type PlanContext,
+} from "../kinds/index.ts";
+import { actFor, membersByPod, type World } from "../platform/index.ts";
+import { notToChoose } from "./allowed-choice.ts";
+import { ownZone } from "./own-location.ts";
+import { largestDraw } from "./largest-draw.ts";
+import { machineOf, zonesLost } from "./zones-lost.ts";
 
 export interface PlanInput {
   readonly scenario: Scenario;
@@ -25,7 +49,7 @@ const settlesWithinMs = 30_000;
 const lookAgainMs = 1_000;
 
 /** For {@link PlanContext.again}, shared by all faults. */
-export function lookingAgain(clock: Clock): NonNullable<PlanContext['again']> {
+export function lookingAgain(clock: Clock): NonNullable<PlanContext["again"]> {
   let untilMs: number | undefined;
   return async () => {
     untilMs ??= clock.now() + settlesWithinMs;
@@ -47,7 +71,17 @@ export async function makePlan({ scenario, world, kinds, inventory, seed, clock 
   const faults: PlannedFault[] = [];
   let left = inventory;
   for (const spec of scenario.faults) {
-    const planOn = (some: Inventory): Promise<PlannedFault> => planFault({ spec, zones, world, kinds, inventory: some, seed, lastsMs: maxFaultDurationMs(spec, scenario, world.environment), ...again });
+    const planOn = (some: Inventory): Promise<PlannedFault> =>
+      planFault({
+        spec,
+        zones,
+        world,
+        kinds,
+        inventory: some,
+        seed,
+        lastsMs: maxFaultDurationMs(spec, scenario, world.environment),
+        ...again,
+      });
     const fault = await planOn(spec.overlaps ? inventory : left).catch(async (error: unknown) => {
       if (!(error instanceof NothingSelected) || spec.overlaps || faults.length === 0) throw error;
       // If the selection matches nothing on the whole platform either, `planOn` throws its own error.
@@ -57,20 +91,46 @@ export async function makePlan({ scenario, world, kinds, inventory, seed, clock 
     left = without(left, fault.targets);
   }
   const responses: PlannedFault[] = [];
-  for (const spec of scenario.respond ?? []) responses.push(await planFault({ spec, zones, world, kinds, inventory, seed, lastsMs: maxFaultDurationMs(spec, scenario, world.environment), ...again }));
+  for (const spec of scenario.respond ?? [])
+    responses.push(
+      await planFault({
+        spec,
+        zones,
+        world,
+        kinds,
+        inventory,
+        seed,
+        lastsMs: maxFaultDurationMs(spec, scenario, world.environment),
+        ...again,
+      }),
+    );
   const quorum = quorumSum(faults.flatMap(takenAtOnce), inventory);
   const etcdMembersDown = quorum ? quorum.down + quorum.taken : 0;
-  return { faults, ...(responses.length > 0 && { responses }), zones, blastRadius: { ...reachOf(faults, inventory), etcdMembersDown }, quorum };
+  return {
+    faults,
+    ...(responses.length > 0 && { responses }),
+    zones,
+    blastRadius: { ...reachOf(faults, inventory), etcdMembersDown },
+    quorum,
+  };
 }
 
-function hitAlready({ id, select }: FaultSpec, { targets }: PlannedFault, earlier: readonly PlannedFault[]): ExpectedError {
+function hitAlready(
+  { id, select }: FaultSpec,
+  { targets }: PlannedFault,
+  earlier: readonly PlannedFault[],
+): ExpectedError {
   const own = new Set(targets.map(machineOf));
   const same = earlier.filter((fault) => fault.targets.some((target) => own.has(machineOf(target))));
-  const others = (same.length > 0 ? same : earlier).map((fault) => `fault ${fault.id}`).join(', ');
-  return new ExpectedError(`fault ${id}: select ${describeSelect(select)} only matches what is already hit by ${others}; each fault hits something else unless it has overlaps: true`);
+  const others = (same.length > 0 ? same : earlier).map((fault) => `fault ${fault.id}`).join(", ");
+  return new ExpectedError(
+    `fault ${id}: select ${describeSelect(select)} only matches what is already hit by ${others}; each fault hits something else unless it has overlaps: true`,
+  );
 }
 
-/** The most that a fault takes at any one moment: for a rolling fault a single target, an etcd member if there is one. */
+/**
+ * The most that a fault takes at any one moment: for a rolling fault a single target, an etcd member if there is one.
+ */
 export function takenAtOnce(fault: PlannedFault): readonly Target[] {
   const { targets, rolling } = fault;
   if (!rolling) return largestDraw(fault);
@@ -78,51 +138,85 @@ export function takenAtOnce(fault: PlannedFault): readonly Target[] {
   return one ? [one] : [];
 }
 
-export interface FaultPlanInput extends Omit<PlanInput, 'scenario' | 'clock'>, Pick<PlanContext, 'again' | 'lastsMs'> {
+export interface FaultPlanInput extends Omit<PlanInput, "scenario" | "clock">, Pick<PlanContext, "again" | "lastsMs"> {
   readonly spec: FaultSpec;
-  readonly zones: Plan['zones'];
+  readonly zones: Plan["zones"];
 }
 
 /** Plans one fault on the platform as it is now; also called right before its injection. */
-export async function planFault({ spec, zones, world, kinds, inventory, seed, lastsMs, again }: FaultPlanInput): Promise<PlannedFault> {
+export async function planFault({
+  spec,
+  zones,
+  world,
+  kinds,
+  inventory,
+  seed,
+  lastsMs,
+  again,
+}: FaultPlanInput): Promise<PlannedFault> {
   const kind = kinds.faults[spec.kind];
   if (!kind) throw new ExpectedError(`fault ${spec.id}: there is no kind ${spec.kind}`);
   const drawBy = spec.overlaps ? describeSelect(spec.select) : `fault ${spec.id}`;
   const planOn = (some: Inventory): Promise<FaultPlan> =>
-    actFor({ fault: spec.id, during: 'plan' }, () => kind.plan({ ...spec, ...withZones(spec, zones) }, { inventory: some, rng: seeded(seedFor(seed, drawBy)), world, lastsMs, ...(again ? { again } : {}) }));
+    actFor({ fault: spec.id, during: "plan" }, () =>
+      kind.plan(
+        { ...spec, ...withZones(spec, zones) },
+        { inventory: some, rng: seeded(seedFor(seed, drawBy)), world, lastsMs, ...(again ? { again } : {}) },
+      ),
+    );
   const drawn = await planOn(inventory);
   const kept = notToChoose(spec, drawn, world.environment, inventory);
-  const plan = kept.length === 0 ? drawn : await planOn(without(inventory, kept)).catch((error: unknown) => {
-    // Nothing else is left, so let the guard explain the refusal.
-    if (error instanceof ExpectedError) return drawn;
-    throw error;
-  });
+  const plan =
+    kept.length === 0
+      ? drawn
+      : await planOn(without(inventory, kept)).catch((error: unknown) => {
+          // Nothing else is left, so let the guard explain the refusal.
+          if (error instanceof ExpectedError) return drawn;
+          throw error;
+        });
   const own = { ...plan, id: spec.id, kind: spec.kind, when: whenOf(spec) };
   if (!spec.rolling) return own;
-  const undone = plan.undo === null ? [] : ['rolling only works with kinds that have no undo; use one fault per target'];
+  const undone =
+    plan.undo === null ? [] : ["rolling only works with kinds that have no undo; use one fault per target"];
   return { ...own, rolling: true, objections: [...plan.objections, ...undone] };
 }
 
 /** The inventory as it will be when these are gone: what was hit once is not chosen again. */
 export function without(inventory: Inventory, targets: readonly Target[]): Inventory {
   const gone = new Set(targets.map((target) => target.id));
-  const members = new Set(targets.flatMap(({ kind, etcdMember }) => (kind === 'process' ? (etcdMember ?? []) : [])));
+  const members = new Set(targets.flatMap(({ kind, etcdMember }) => (kind === "process" ? (etcdMember ?? []) : [])));
   const { kubernetes, etcd, machines } = inventory;
   return {
     ...inventory,
     instances: inventory.instances.filter((instance) => !gone.has(instance.id)),
     ...(machines && { machines: machines.filter((machine) => !gone.has(machine.id)) }),
-    ...(etcd && members.size > 0 && { etcd: { ...etcd, members: etcd.members.map((member) => (members.has(member.id) ? { ...member, instanceId: undefined } : member)) } }),
+    ...(etcd &&
+      members.size > 0 && {
+        etcd: {
+          ...etcd,
+          members: etcd.members.map((member) =>
+            members.has(member.id) ? { ...member, instanceId: undefined } : member,
+          ),
+        },
+      }),
     ...(kubernetes && {
-      kubernetes: { ...kubernetes, pods: kubernetes.pods.filter(({ uid }) => !gone.has(uid)), nodes: kubernetes.nodes.filter((node) => !gone.has(node.uid)) },
+      kubernetes: {
+        ...kubernetes,
+        pods: kubernetes.pods.filter(({ uid }) => !gone.has(uid)),
+        nodes: kubernetes.nodes.filter((node) => !gone.has(node.uid)),
+      },
     }),
   };
 }
 
 /** The selection of a fault or a probe with the zones that the plan chose in place of each `any`. */
-export function withZones({ select }: { readonly select?: Select | undefined }, zones: Plan['zones']): { select?: Select } {
+export function withZones(
+  { select }: { readonly select?: Select | undefined },
+  zones: Plan["zones"],
+): { select?: Select } {
   if (!select) return {};
-  const chosen = (zone: ZoneChoice | undefined): string | undefined => (typeof zone === 'object' ? zones[zone.any] : zone);
+  const chosen = (zone: ZoneChoice | undefined): string | undefined =>
+    typeof zone === "object" ? zones[zone.any] : zone;
   const { zone, notZone, ...rest } = select;
   return {
     select: {
@@ -134,51 +228,76 @@ export function withZones({ select }: { readonly select?: Select | undefined }, 
 }
 
 /** One zone for each `any`, among the zones where its first user (faults before probes) matches something. */
-function chooseZones(scenario: Scenario, inventory: Inventory, seed: number, own: string | undefined): Record<string, string> {
+function chooseZones(
+  scenario: Scenario,
+  inventory: Inventory,
+  seed: number,
+  own: string | undefined,
+): Record<string, string> {
   const zones: Record<string, string> = {};
   const faults = scenario.faults.map((spec) => ({ user: `fault ${spec.id}`, select: spec.select }));
-  const probes = Object.entries(scenario.probes).map(([name, spec]) => ({ user: `probe ${name}`, select: spec.select }));
+  const probes = Object.entries(scenario.probes).map(([name, spec]) => ({
+    user: `probe ${name}`,
+    select: spec.select,
+  }));
   for (const { user, select } of [...faults, ...probes]) {
     const { zone, notZone, ...rest } = select ?? {};
     for (const choice of [zone, notZone]) {
-      if (typeof choice !== 'object' || zones[choice.any] !== undefined) continue;
-      const candidates = [...new Set(zonesWith(rest, inventory))].filter((one) => one !== '').sort();
+      if (typeof choice !== "object" || zones[choice.any] !== undefined) continue;
+      const candidates = [...new Set(zonesWith(rest, inventory))].filter((one) => one !== "").sort();
       // The harness stays out of what it breaks, where it can.
       const elsewhere = candidates.filter((one) => one !== own);
-      const [drawn] = seeded(seedFor(seed, `zone ${choice.any}`)).sample(elsewhere.length > 0 ? elsewhere : candidates, 1);
-      if (drawn === undefined && zonesWith(rest, inventory).length > 0) throw new NothingSelected(`${user}: nothing that matches ${describeSelect(rest)} has a zone; machines get theirs in the environment file, nodes from the label topology.kubernetes.io/zone`);
-      if (drawn === undefined) throw new NothingSelected(`${user}: no zone has anything that matches ${describeSelect(rest)}; ${whatIsThere(rest, inventory)}`);
+      const [drawn] = seeded(seedFor(seed, `zone ${choice.any}`)).sample(
+        elsewhere.length > 0 ? elsewhere : candidates,
+        1,
+      );
+      if (drawn === undefined && zonesWith(rest, inventory).length > 0)
+        throw new NothingSelected(
+          `${user}: nothing that matches ${describeSelect(rest)} has a zone; machines get theirs in the environment file, nodes from the label topology.kubernetes.io/zone`,
+        );
+      if (drawn === undefined)
+        throw new NothingSelected(
+          `${user}: no zone has anything that matches ${describeSelect(rest)}; ${whatIsThere(rest, inventory)}`,
+        );
       zones[choice.any] = drawn;
     }
   }
   return zones;
 }
 
-/** The zones of what a selection matches: pods if it selects pods, otherwise machines, or nodes if it names no machines. */
+/**
+ * The zones of what a selection matches: pods if it selects pods, otherwise machines, or nodes if it names no machines.
+ */
 function zonesWith(select: Select, { kubernetes, ...inventory }: Inventory): string[] {
   if (selectsPods(select)) return kubernetes ? matchPods(kubernetes, select).map(({ zone }) => zone) : [];
-  const bare = select.role === undefined && select.tags === undefined && select.leader === undefined && select.follower === undefined;
+  const bare =
+    select.role === undefined &&
+    select.tags === undefined &&
+    select.leader === undefined &&
+    select.follower === undefined;
   if (kubernetes && bare) return kubernetes.nodes.map(({ zone }) => zone);
   return matchInstances(machinesIn(inventory), select).map(({ zone }) => zone);
 }
 
 function whenOf(spec: FaultSpec): string {
-  const at = `${formatDuration(spec.at ?? 0)}${spec.rolling ? ', one by one' : ''}`;
+  const at = `${formatDuration(spec.at ?? 0)}${spec.rolling ? ", one by one" : ""}`;
   if (spec.after === undefined) return at;
   return spec.at === undefined ? `after ${spec.after}` : `${at} after ${spec.after}`;
 }
 
 /**
- * The blast radius of these faults. If another tool draws the targets, all candidates count towards lost zones, but only the number drawn towards
- * machines.
+ * The blast radius of these faults. If another tool draws the targets, all candidates count towards lost zones, but
+ * only the number drawn towards machines.
  *
  * @param inventory as it was before anything of the drill was broken
  */
 export function reachOf(faults: readonly PlannedFault[], inventory: Inventory): BlastRadius {
   const targets = faults.flatMap((fault) => fault.targets);
-  const different = (some: readonly Target[], concerns: (target: Target) => boolean): number => new Set(some.filter(concerns).map(machineOf)).size;
+  const different = (some: readonly Target[], concerns: (target: Target) => boolean): number =>
+    new Set(some.filter(concerns).map(machineOf)).size;
   const sum = quorumSum(targets, inventory);
-  const pods = different(targets, ({ kind }) => kind === 'pod') + targets.reduce((total, { takes = 0 }) => total + takes, 0);
+  const pods =
+    different(targets, ({ kind }) => kind === "pod") + targets.reduce((total, { takes = 0 }) => total + takes, 0);
   const nodes = different(targets, isNode);
   return {
     instances: different(faults.flatMap(largestDraw), isMachine),
@@ -190,11 +309,11 @@ export function reachOf(faults: readonly PlannedFault[], inventory: Inventory): 
 }
 
 function isMachine({ kind }: Target): boolean {
-  return kind === 'instance' || kind === 'process';
+  return kind === "instance" || kind === "process";
 }
 
 function isNode({ kind, node }: Target): boolean {
-  return kind === 'node' || (kind === 'instance' && node !== undefined);
+  return kind === "node" || (kind === "instance" && node !== undefined);
 }
 
 /**
@@ -207,7 +326,9 @@ export function quorumSum(targets: readonly Target[], inventory: Inventory): Quo
   const voters = inventory.etcd.members.filter((member) => !member.learner);
   const healthy = voters.filter((member) => isHealthy(member, inventory));
   const inPods = membersByPod(inventory);
-  const hit = healthy.filter((member) => targets.some(({ etcdMember, id }) => (etcdMember ?? inPods.get(id)) === member.id || id === member.instanceId)).length;
+  const hit = healthy.filter((member) =>
+    targets.some(({ etcdMember, id }) => (etcdMember ?? inPods.get(id)) === member.id || id === member.instanceId),
+  ).length;
   const taken = Math.min(healthy.length, hit + takenWithWorkloads(targets, inventory, inPods));
   const down = voters.length - healthy.length;
   const needed = Math.floor(voters.length / 2) + 1;
@@ -215,15 +336,23 @@ export function quorumSum(targets: readonly Target[], inventory: Inventory): Quo
 }
 
 /** How many members run in pods that workloads lose at once; their controllers decide which. */
-function takenWithWorkloads(targets: readonly Target[], { kubernetes }: Inventory, inPods: ReadonlyMap<string, string>): number {
+function takenWithWorkloads(
+  targets: readonly Target[],
+  { kubernetes }: Inventory,
+  inPods: ReadonlyMap<string, string>,
+): number {
   const members = kubernetes?.pods.filter(({ uid }) => inPods.has(uid)) ?? [];
-  const workloads = targets.filter(({ kind }) => kind === 'workload');
-  return workloads.reduce((sum, { namespace, workload, takes = Infinity }) => sum + Math.min(takes, members.filter((pod) => pod.namespace === namespace && pod.workload === workload).length), 0);
+  const workloads = targets.filter(({ kind }) => kind === "workload");
+  return workloads.reduce(
+    (sum, { namespace, workload, takes = Infinity }) =>
+      sum + Math.min(takes, members.filter((pod) => pod.namespace === namespace && pod.workload === workload).length),
+    0,
+  );
 }
 
 /**
- * A member counts when it answers and follows the leader that most follow. While no member knows a leader (an election),
- * answering is enough.
+ * A member counts when it answers and follows the leader that most follow. While no member knows a leader (an
+ * election), answering is enough.
  */
 export function isHealthy(member: EtcdMember, inventory: Inventory): boolean {
   if (member.learner || !member.status) return false;

@@ -1,4 +1,4 @@
-import type { Cluster, Pod } from '../core/index.ts';
+import type { Cluster, Pod } from "../core/index.ts";
 
 /** A cluster's pods, indexed for the guard, which runs hundreds of times in the search for limits that fit a drill. */
 export interface PodIndex {

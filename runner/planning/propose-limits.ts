@@ -1,15 +1,17 @@
-import { stringify } from 'yaml';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { listed, messageOf, type Inventory } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import type { Kinds } from '../kinds/index.ts';
-import type { Identity, World } from '../platform/index.ts';
-import { refusalsFor } from './guard.ts';
-import { missingBounds } from './open-limits.ts';
-import { makePlan } from './plan.ts';
-import { proposeOptIn, type BoundsInput, type Draw } from './propose-opt-in.ts';
+import { stringify } from "yaml";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { listed, messageOf, type Inventory } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import type { Kinds } from "../kinds/index.ts";
+import type { Identity, World } from "../platform/index.ts";
+import { refusalsFor } from "./guard.ts";
+import { missingBounds } from "./open-limits.ts";
+import { makePlan } from "./plan.ts";
+import { proposeOptIn, type BoundsInput, type Draw } from "./propose-opt-in.ts";
 
-/** How many times the targets of a drill are drawn: another draw may hit a larger node, or a zone with more machines. */
+/**
+ * How many times the targets of a drill are drawn: another draw may hit a larger node, or a zone with more machines.
+ */
 const draws = 5;
 
 export interface ProposalInput {
@@ -22,17 +24,28 @@ export interface ProposalInput {
 }
 
 /**
- * The `limits` and `optIn` that an environment file lacks: the tightest that still let these drills run on the platform as it is. Touches nothing.
+ * The `limits` and `optIn` that an environment file lacks: the tightest that still let these drills run on the platform
+ * as it is. Touches nothing.
  *
  * @returns YAML to add to the file, ending in a newline; only comments where no drill can be planned there
  */
-export async function proposeLimits({ scenarios, world, kinds, inventory, identity, seed }: ProposalInput): Promise<string> {
+export async function proposeLimits({
+  scenarios,
+  world,
+  kinds,
+  inventory,
+  identity,
+  seed,
+}: ProposalInput): Promise<string> {
   const drawn: Draw[] = [];
   const failed = new Map<string, string>();
   for (const scenario of scenarios) {
     for (let draw = 0; draw < draws && !failed.has(scenario.name); draw += 1) {
       try {
-        drawn.push({ scenario, plan: await makePlan({ scenario, world, kinds, inventory, seed: (seed + draw) % 2 ** 32 }) });
+        drawn.push({
+          scenario,
+          plan: await makePlan({ scenario, world, kinds, inventory, seed: (seed + draw) % 2 ** 32 }),
+        });
       } catch (error) {
         failed.set(scenario.name, messageOf(error));
       }
@@ -40,49 +53,71 @@ export async function proposeLimits({ scenarios, world, kinds, inventory, identi
   }
   const planned = [...new Set(drawn.map(({ scenario }) => scenario.name))];
   const [why] = failed.values();
-  if (planned.length === 0) return comment(`nothing to propose: ${listed([...failed.keys()], 3)} can't be planned here (${why})`);
-  const left = failed.size === 0 ? '' : comment(`not counted, as they can't be planned here: ${listed([...failed.keys()], 3)}`);
+  if (planned.length === 0)
+    return comment(`nothing to propose: ${listed([...failed.keys()], 3)} can't be planned here (${why})`);
+  const left =
+    failed.size === 0 ? "" : comment(`not counted, as they can't be planned here: ${listed([...failed.keys()], 3)}`);
   return `${comment(`the tightest that still allows ${listed(planned, 3)}`)}${left}${boundsFor({ environment: world.environment, inventory, identity, drawn })}`;
 }
 
 /** The same for existing draws, without the comments. */
 export function boundsFor(input: BoundsInput): string {
   const { environment, drawn, inventory, identity } = input;
-  const refusals = (environment: Environment, { scenario, plan: { faults } }: Draw): string[] => refusalsFor({ scenario, environment, inventory, before: inventory, faults, hit: [], identity });
+  const refusals = (environment: Environment, { scenario, plan: { faults } }: Draw): string[] =>
+    refusalsFor({ scenario, environment, inventory, before: inventory, faults, hit: [], identity });
   const before = drawn.map((draw) => new Set(refusals(environment, draw)));
   /** Whether the guard raises no new objections to these drills. */
-  const stillRuns = (more: Partial<Environment>): boolean => drawn.every((draw, index) => refusals({ ...environment, ...more }, draw).every((reason) => before[index]!.has(reason)));
+  const stillRuns = (more: Partial<Environment>): boolean =>
+    drawn.every((draw, index) =>
+      refusals({ ...environment, ...more }, draw).every((reason) => before[index]!.has(reason)),
+    );
 
   const missing = missingBounds(environment);
-  const limits = missing.includes('limits') ? stringify({ limits: smallestLimits(environment, drawn, (own) => stillRuns({ limits: own })) }) : '';
-  return `${limits}${missing.includes('optIn') ? proposeOptIn(input, (optIn) => stillRuns({ optIn })) : ''}`;
+  const limits = missing.includes("limits")
+    ? stringify({ limits: smallestLimits(environment, drawn, (own) => stillRuns({ limits: own })) })
+    : "";
+  return `${limits}${missing.includes("optIn") ? proposeOptIn(input, (optIn) => stillRuns({ optIn })) : ""}`;
 }
 
-type Limits = Environment['limits'];
+type Limits = Environment["limits"];
 
 /** The section that each limit belongs to: without that section, it means nothing. */
-const limitsOf = { aws: ['zones', 'instances'], etcd: ['etcdMembersDown'], kubernetes: ['nodes', 'pods'] } as const;
+const limitsOf = { aws: ["zones", "instances"], etcd: ["etcdMembersDown"], kubernetes: ["nodes", "pods"] } as const;
 
-function smallestLimits(environment: Environment, drawn: readonly Draw[], stillRuns: (limits: Limits) => boolean): Limits {
+function smallestLimits(
+  environment: Environment,
+  drawn: readonly Draw[],
+  stillRuns: (limits: Limits) => boolean,
+): Limits {
   const limits: { -readonly [Key in keyof Limits]: Limits[Key] } = { ...environment.limits };
-  for (const part of ['aws', 'etcd', 'kubernetes'] as const) {
+  for (const part of ["aws", "etcd", "kubernetes"] as const) {
     for (const key of environment[part] ? limitsOf[part] : []) {
       const least = smallest(0, (limit) => stillRuns({ [key]: limit }));
       if (least !== undefined) limits[key] = least;
     }
   }
-  const percent = environment.aws && limits.instances !== 0 ? smallest(1, (limit) => limit >= 100 || stillRuns({ groupPercent: `${limit}%` })) : undefined;
+  const percent =
+    environment.aws && limits.instances !== 0
+      ? smallest(1, (limit) => limit >= 100 || stillRuns({ groupPercent: `${limit}%` }))
+      : undefined;
   if (percent !== undefined && percent < 100) limits.groupPercent = `${percent}%`;
-  const ofWorkload = environment.kubernetes && limits.pods !== 0 ? smallest(1, (limit) => stillRuns({ podsOfWorkload: limit })) : undefined;
+  const ofWorkload =
+    environment.kubernetes && limits.pods !== 0
+      ? smallest(1, (limit) => stillRuns({ podsOfWorkload: limit }))
+      : undefined;
   if (ofWorkload !== undefined) limits.podsOfWorkload = ofWorkload;
-  if (environment.etcd && drawn.every(({ scenario }) => scenario.limits.quorumLoss !== 'expected')) limits.quorumLoss = 'never';
+  if (environment.etcd && drawn.every(({ scenario }) => scenario.limits.quorumLoss !== "expected"))
+    limits.quorumLoss = "never";
   return limits;
 }
 
 /** No platform has this many of anything. */
 const most = 2 ** 20;
 
-/** The smallest sufficient number from `from` up, given that every larger one is sufficient too; undefined if there is none. */
+/**
+ * The smallest sufficient number from `from` up, given that every larger one is sufficient too; undefined if there is
+ * none.
+ */
 function smallest(from: number, isEnough: (limit: number) => boolean): number | undefined {
   if (isEnough(from)) return from;
   let [tooFew, enough] = [from, Math.max(1, from * 2)];
@@ -100,5 +135,5 @@ function smallest(from: number, isEnough: (limit: number) => boolean): number | 
 
 /** Always one line, whatever the text contains. */
 function comment(text: string): string {
-  return `# ${text.replaceAll(/\s+/g, ' ')}\n`;
+  return `# ${text.replaceAll(/\s+/g, " ")}\n`;
 }

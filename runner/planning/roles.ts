@@ -1,4 +1,4 @@
-import { clusterRules, type RbacRule } from '../kinds/index.ts';
+import { clusterRules, type RbacRule } from "../kinds/index.ts";
 
 /** A rule, and its scope. */
 export interface ScopedRule {
@@ -11,7 +11,7 @@ export interface ScopedRule {
 
 /** Collects rules, without duplicates. */
 export class RuleSet {
-  readonly #rules = new Map<string, { readonly rule: Omit<ScopedRule, 'verbs'>; readonly verbs: Set<string> }>();
+  readonly #rules = new Map<string, { readonly rule: Omit<ScopedRule, "verbs">; readonly verbs: Set<string> }>();
 
   /** @param places the namespaces it must apply in; undefined: cluster-wide. Cluster-scoped resources always are. */
   add({ apiGroups, resources, verbs, namespaced }: RbacRule, places: readonly string[] | undefined): void {
@@ -34,7 +34,9 @@ export class RuleSet {
     return rules
       .map((rule) => {
         if (rule.namespace === undefined) return rule;
-        const wide = everywhere.find(({ apiGroup, resource }) => apiGroup === rule.apiGroup && resource === rule.resource);
+        const wide = everywhere.find(
+          ({ apiGroup, resource }) => apiGroup === rule.apiGroup && resource === rule.resource,
+        );
         return { ...rule, verbs: rule.verbs.filter((verb) => !wide?.verbs.includes(verb)) };
       })
       .filter(({ verbs }) => verbs.length > 0)
@@ -42,18 +44,23 @@ export class RuleSet {
   }
 }
 
-function sortKey({ namespace, apiGroup, resource }: Omit<ScopedRule, 'verbs'>): string {
-  return `${namespace ?? ''} ${apiGroup} ${resource}`;
+function sortKey({ namespace, apiGroup, resource }: Omit<ScopedRule, "verbs">): string {
+  return `${namespace ?? ""} ${apiGroup} ${resource}`;
 }
 
-const lockRule: RbacRule = { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['create', 'delete', 'get', 'update'], namespaced: true };
+const lockRule: RbacRule = {
+  apiGroups: ["coordination.k8s.io"],
+  resources: ["leases"],
+  verbs: ["create", "delete", "get", "update"],
+  namespaced: true,
+};
 const watchdogRules: readonly RbacRule[] = [
-  { apiGroups: [''], resources: ['secrets'], verbs: ['create', 'delete', 'get', 'patch'], namespaced: true },
-  { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create', 'delete'], namespaced: true },
+  { apiGroups: [""], resources: ["secrets"], verbs: ["create", "delete", "get", "patch"], namespaced: true },
+  { apiGroups: ["batch"], resources: ["jobs"], verbs: ["create", "delete"], namespaced: true },
 ];
 
 /** Lets a sweep find the Secrets that watchdogs left. */
-const sweepRule: RbacRule = { apiGroups: [''], resources: ['secrets'], verbs: ['list'], namespaced: true };
+const sweepRule: RbacRule = { apiGroups: [""], resources: ["secrets"], verbs: ["list"], namespaced: true };
 
 /** Where the harness keeps its lock and its watchdog, if in Kubernetes. */
 export interface HarnessPlaces {
@@ -62,7 +69,8 @@ export interface HarnessPlaces {
 }
 
 /**
- * Adds what the harness needs for itself, whatever the drill: for its lock, for its watchdog, and to identify the cluster.
+ * Adds what the harness needs for itself, whatever the drill: for its lock, for its watchdog, and to identify the
+ * cluster.
  *
  * @param looks include optional permissions
  */
@@ -78,28 +86,42 @@ export function addStartRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces)
   if (watchdog?.job) for (const rule of watchdogRules) rules.add(rule, [watchdog.job.namespace]);
 }
 
-/** Adds what a watchdog needs for itself: to know the cluster, to watch the lock, and to use the Secret that a run made for it. */
+/**
+ * Adds what a watchdog needs for itself: to know the cluster, to watch the lock, and to use the Secret that a run made
+ * for it.
+ */
 export function addWatchdogRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces): void {
   addHarnessRules(rules, { lock });
-  if (watchdog?.job) rules.add({ apiGroups: [''], resources: ['secrets'], verbs: ['delete', 'get', 'patch'], namespaced: true }, [watchdog.job.namespace]);
+  if (watchdog?.job)
+    rules.add({ apiGroups: [""], resources: ["secrets"], verbs: ["delete", "get", "patch"], namespaced: true }, [
+      watchdog.job.namespace,
+    ]);
 }
 
 /** An object of the API group `rbac.authorization.k8s.io`, as `kubectl apply` takes it. */
 export interface Role {
   readonly apiVersion: string;
-  readonly kind: 'Role' | 'ClusterRole';
-  readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: Readonly<Record<string, string>> };
-  readonly rules: readonly { readonly apiGroups: readonly string[]; readonly resources: readonly string[]; readonly verbs: readonly string[] }[];
+  readonly kind: "Role" | "ClusterRole";
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
+  readonly rules: readonly {
+    readonly apiGroups: readonly string[];
+    readonly resources: readonly string[];
+    readonly verbs: readonly string[];
+  }[];
 }
 
-const apiVersion = 'rbac.authorization.k8s.io/v1';
+const apiVersion = "rbac.authorization.k8s.io/v1";
 
 /** A ClusterRole for the cluster-wide rules, and a Role for each namespace. */
-export function rolesFor({ rbac }: { readonly rbac: readonly ScopedRule[] }, name = 'firedrill'): Role[] {
+export function rolesFor({ rbac }: { readonly rbac: readonly ScopedRule[] }, name = "firedrill"): Role[] {
   const scopes = [...new Set(rbac.map(({ namespace }) => namespace))];
   return scopes.map((namespace) => ({
     apiVersion,
-    kind: namespace === undefined ? 'ClusterRole' : 'Role',
+    kind: namespace === undefined ? "ClusterRole" : "Role",
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
     rules: rbac
       .filter((rule) => rule.namespace === namespace)
@@ -116,7 +138,7 @@ export interface Account {
 /** Who is given roles: a service account, or a user by the name that the API server knows. */
 export type Subject = Account | { readonly user: string };
 
-const apiGroup = 'rbac.authorization.k8s.io';
+const apiGroup = "rbac.authorization.k8s.io";
 
 /** The bindings that grant these roles to the subjects; none if there are no subjects. */
 export function bindingsFor(roles: readonly Role[], subjects: readonly Subject[]): object[] {
@@ -126,6 +148,10 @@ export function bindingsFor(roles: readonly Role[], subjects: readonly Subject[]
     kind: `${kind}Binding`,
     metadata,
     roleRef: { apiGroup, kind, name: metadata.name },
-    subjects: subjects.map((one) => ('user' in one ? { kind: 'User', name: one.user, apiGroup } : { kind: 'ServiceAccount', name: one.name, namespace: one.namespace })),
+    subjects: subjects.map((one) =>
+      "user" in one
+        ? { kind: "User", name: one.user, apiGroup }
+        : { kind: "ServiceAccount", name: one.name, namespace: one.namespace },
+    ),
   }));
 }

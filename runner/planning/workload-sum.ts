@@ -1,5 +1,5 @@
-import type { Cluster, Pod, Target } from '../core/index.ts';
-import { indexPods, ownerKey } from './pod-index.ts';
+import type { Cluster, Pod, Target } from "../core/index.ts";
+import { indexPods, ownerKey } from "./pod-index.ts";
 
 /** How many pods of one workload would be down: those that are not ready now, and those to be taken. */
 export interface WorkloadSum {
@@ -22,11 +22,11 @@ export function workloadSums(targets: readonly Target[], cluster: Cluster): Work
   };
   const { byUid } = indexPods(cluster);
   const counted = new Set<string>();
-  for (const { kind, id, name, namespace = '', workload = byUid.get(id)?.workload, takes } of targets) {
+  for (const { kind, id, name, namespace = "", workload = byUid.get(id)?.workload, takes } of targets) {
     if (counted.has(id)) continue;
     counted.add(id);
-    if (kind === 'workload') add(namespace, workload ?? name, takes ?? 0);
-    if (kind === 'pod') add(namespace, workload ?? `pod/${name}`, isUp(byUid.get(id)) ? 1 : 0);
+    if (kind === "workload") add(namespace, workload ?? name, takes ?? 0);
+    if (kind === "pod") add(namespace, workload ?? `pod/${name}`, isUp(byUid.get(id)) ? 1 : 0);
   }
   return [...sums.values()];
 }
@@ -45,7 +45,7 @@ function emptySum(namespace: string, ref: string, cluster: Cluster): WorkloadSum
 
 /** The most that may be down under a limit. Without one, at least one must stay up. */
 export function mostDown(limit: number | string | undefined, desired: number): number {
-  if (limit === 'all') return Infinity;
+  if (limit === "all") return Infinity;
   if (limit === undefined) return desired - 1;
-  return typeof limit === 'number' ? limit : Math.floor((desired * Number.parseFloat(limit)) / 100);
+  return typeof limit === "number" ? limit : Math.floor((desired * Number.parseFloat(limit)) / 100);
 }

@@ -1,10 +1,10 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage } from "node:async_hooks";
 
 /** The purpose of a call. */
 export interface Act {
   /** The fault's id in the drill. */
   readonly fault: string;
-  readonly during: 'plan' | 'inject' | 'undo';
+  readonly during: "plan" | "inject" | "undo";
 }
 
 /** One mutating API call, as the service's audit log records it. Each attempt counts as a separate call. */
@@ -15,8 +15,8 @@ export interface Change {
   /** What was named in the call: ids, or `namespace/name`. */
   readonly target: string;
   /**
-   * The service's id for it: CloudTrail's `requestID`, Kubernetes' `auditID`. Null if AWS didn't respond; Kubernetes accepts the id that we send, so
-   * that one is always known.
+   * The service's id for it: CloudTrail's `requestID`, Kubernetes' `auditID`. Null if AWS didn't respond; Kubernetes
+   * accepts the id that we send, so that one is always known.
    */
   readonly requestId: string | null;
   /** `done`, or why not: the service's code, or that there was no answer. */
@@ -28,10 +28,23 @@ export interface Change {
   readonly act?: Act | undefined;
 }
 
-export type ChangedService = 'ec2' | 'autoscaling' | 'elasticloadbalancing' | 'iam' | 'sts' | 'cloudtrail' | 'monitoring' | 'ssm' | 'fis' | 's3' | 'wafv2' | 'arc-zonal-shift' | 'kubernetes';
+export type ChangedService =
+  | "ec2"
+  | "autoscaling"
+  | "elasticloadbalancing"
+  | "iam"
+  | "sts"
+  | "cloudtrail"
+  | "monitoring"
+  | "ssm"
+  | "fis"
+  | "s3"
+  | "wafv2"
+  | "arc-zonal-shift"
+  | "kubernetes";
 
 /** The outcome of a call that succeeded. */
-export const done = 'done';
+export const done = "done";
 
 // Calls go through SDKs that know nothing about faults, and an abandoned call may return during the next fault.
 const acts = new AsyncLocalStorage<Act>();

@@ -1,10 +1,19 @@
-import { matchesPatterns, rolesOf, type Cluster, type EtcdMember, type Group, type Instance, type Inventory, type Node } from '../core/index.ts';
-import type { Ec2Instance } from './clients/ec2.ts';
-import { hostsOf, isAmong } from './clients/etcd-address.ts';
-import { resources } from './clients/kubernetes-list.ts';
-import { whereToList } from './clients/kubernetes-review.ts';
-import { discoverEtcd } from './etcd-discovery.ts';
-import type { World } from './world.ts';
+import {
+  matchesPatterns,
+  rolesOf,
+  type Cluster,
+  type EtcdMember,
+  type Group,
+  type Instance,
+  type Inventory,
+  type Node,
+} from "../core/index.ts";
+import type { Ec2Instance } from "./clients/ec2.ts";
+import { hostsOf, isAmong } from "./clients/etcd-address.ts";
+import { resources } from "./clients/kubernetes-list.ts";
+import { whereToList } from "./clients/kubernetes-review.ts";
+import { discoverEtcd } from "./etcd-discovery.ts";
+import type { World } from "./world.ts";
 
 /**
  * Reads the whole platform through its APIs. etcd members that don't answer are included, with the reason.
@@ -37,39 +46,69 @@ export async function takeInventory(world: World, needs: Needs, signal?: AbortSi
   };
 }
 
-/** The machines on which a fault may have left something: those that the environment file lists, and running instances that have a role in it. */
+/**
+ * The machines on which a fault may have left something: those that the environment file lists, and running instances
+ * that have a role in it.
+ */
 export async function reachedMachines(world: World): Promise<Instance[]> {
   const { environment } = world;
   const instances = environment.aws ? withRoles(await (await world.ec2()).instances(), [], world).instances : [];
   const hasRoles = Object.keys(environment.roles).length > 0;
   // Systems Manager only lets us run commands on those that have opted in.
   const wanted = (environment.reach?.ssm && environment.optIn?.tags) ?? {};
-  const meant = instances.filter(({ state, roles, tags }) => state === 'running' && (!hasRoles || roles.length > 0) && matchesPatterns(tags, wanted));
+  const meant = instances.filter(
+    ({ state, roles, tags }) => state === "running" && (!hasRoles || roles.length > 0) && matchesPatterns(tags, wanted),
+  );
   return reachedAmong([...meant, ...listedMachines(environment)], world);
 }
 
 /** These instances, and the machines that the environment file lists. */
-export function allMachines({ environment }: Pick<World, 'environment'>, instances: readonly Instance[]): Instance[] {
+export function allMachines({ environment }: Pick<World, "environment">, instances: readonly Instance[]): Instance[] {
   return [...instances, ...listedMachines(environment)];
 }
 
 /**
- * The machines on which commands can be run. Pods reach the cluster's nodes and nothing else. A node that no other source knows gets its labels as
- * tags.
+ * The machines on which commands can be run. Pods reach the cluster's nodes and nothing else. A node that no other
+ * source knows gets its labels as tags.
  */
-export async function reachedAmong(machines: readonly Instance[], world: World, known?: readonly Node[]): Promise<Instance[]> {
+export async function reachedAmong(
+  machines: readonly Instance[],
+  world: World,
+  known?: readonly Node[],
+): Promise<Instance[]> {
   const { reach, roles } = world.environment;
   if (!reach?.kubernetes) return [...machines];
   const nodes = known ?? (await (await world.kubernetes()).nodes());
-  return nodes.map(({ name, instanceId, address, zone, labels, ready }) =>
-    machines.find((one) => one.id === instanceId || one.name === name || (address !== undefined && one.address === address)) ??
-    { id: name, name, address, zone, tags: labels, roles: rolesOf(labels, roles), state: ready ? 'running' : 'not ready', group: undefined, volumes: [] });
+  return nodes.map(
+    ({ name, instanceId, address, zone, labels, ready }) =>
+      machines.find(
+        (one) => one.id === instanceId || one.name === name || (address !== undefined && one.address === address),
+      ) ?? {
+        id: name,
+        name,
+        address,
+        zone,
+        tags: labels,
+        roles: rolesOf(labels, roles),
+        state: ready ? "running" : "not ready",
+        group: undefined,
+        volumes: [],
+      },
+  );
 }
 
 /** The machines that only the environment file lists. */
-export function listedMachines({ machines = [], roles }: World['environment']): Instance[] {
+export function listedMachines({ machines = [], roles }: World["environment"]): Instance[] {
   return machines.map(({ name, address, zone, roles: own, tags }) => ({
-    id: name, name, address, zone, tags, roles: [...new Set([...own, ...rolesOf(tags, roles)])], state: 'running', group: undefined, volumes: [],
+    id: name,
+    name,
+    address,
+    zone,
+    tags,
+    roles: [...new Set([...own, ...rolesOf(tags, roles)])],
+    state: "running",
+    group: undefined,
+    volumes: [],
   }));
 }
 
@@ -77,19 +116,26 @@ export function listedMachines({ machines = [], roles }: World['environment']): 
 export interface Needs {
   readonly kubernetes: boolean;
   /**
-   * The namespaces whose pods and workloads are needed: all of the cluster when left out; `readable`: all, or those that the environment allows
-   * where these credentials may list no others.
+   * The namespaces whose pods and workloads are needed: all of the cluster when left out; `readable`: all, or those
+   * that the environment allows where these credentials may list no others.
    */
-  readonly namespaces?: readonly string[] | 'readable' | undefined;
+  readonly namespaces?: readonly string[] | "readable" | undefined;
 }
 
-async function discoverKubernetes(world: World, { namespaces }: Needs, signal: AbortSignal | undefined): Promise<Cluster> {
+async function discoverKubernetes(
+  world: World,
+  { namespaces }: Needs,
+  signal: AbortSignal | undefined,
+): Promise<Cluster> {
   const client = await world.kubernetes();
-  const listed = namespaces === 'readable' ? await whereToList(resources.pods, world.environment.kubernetes?.namespaces, client.connection, { signal }) : namespaces;
+  const listed =
+    namespaces === "readable"
+      ? await whereToList(resources.pods, world.environment.kubernetes?.namespaces, client.connection, { signal })
+      : namespaces;
   return client.cluster({ signal, namespaces: listed });
 }
 
-async function discoverAws(world: World, signal: AbortSignal | undefined): Promise<Omit<Inventory, 'etcd'>> {
+async function discoverAws(world: World, signal: AbortSignal | undefined): Promise<Omit<Inventory, "etcd">> {
   const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
   const options = signal ? { signal } : {};
   const [instances, groups, volumes] = await Promise.all([
@@ -103,26 +149,30 @@ async function discoverAws(world: World, signal: AbortSignal | undefined): Promi
 /** Gives instances and groups the roles of the environment file, and instances their group. */
 export function withRoles(
   instances: readonly Ec2Instance[],
-  groups: readonly Omit<Group, 'roles'>[],
-  { environment: { roles } }: Pick<World, 'environment'>,
+  groups: readonly Omit<Group, "roles">[],
+  { environment: { roles } }: Pick<World, "environment">,
 ): { instances: Instance[]; groups: Group[] } {
   const groupOf = new Map(groups.flatMap((group) => group.members.map((member) => [member.instanceId, group.name])));
   return {
     instances: instances.map((instance) => ({
       ...instance,
       roles: rolesOf(instance.tags, roles),
-      group: groupOf.get(instance.id) ?? instance.tags['aws:autoscaling:groupName'],
+      group: groupOf.get(instance.id) ?? instance.tags["aws:autoscaling:groupName"],
     })),
     groups: groups.map((group) => ({ ...group, roles: rolesOf(group.tags, roles) })),
   };
 }
 
-/** Finds the machine of each member: by its host name, which is the machine's `Name` tag or its name in the VPC, or by an address. */
+/**
+ * Finds the machine of each member: by its host name, which is the machine's `Name` tag or its name in the VPC, or by
+ * an address.
+ */
 export function withInstances(members: readonly EtcdMember[], instances: readonly Instance[]): EtcdMember[] {
-  const alive = instances.filter((instance) => instance.state === 'running' || instance.state === 'pending');
+  const alive = instances.filter((instance) => instance.state === "running" || instance.state === "pending");
   return members.map((member) => {
     const hosts = hostsOf(member);
-    const host = alive.find((instance) => hosts.includes(instance.name)) ?? alive.find((instance) => isAmong(hosts, instance));
+    const host =
+      alive.find((instance) => hosts.includes(instance.name)) ?? alive.find((instance) => isAmong(hosts, instance));
     return { ...member, instanceId: host?.id };
   });
 }

@@ -1,10 +1,18 @@
-import { BadSetting, exitCodes, ExpectedError, messageOf, Refused, type EtcdMember, type EtcdState } from '../core/index.ts';
-import { hostOf, portOf } from './clients/etcd-address.ts';
-import type { EtcdSelf } from './clients/etcd-data.ts';
-import { EtcdFailure, otherCluster } from './clients/etcd-failure.ts';
-import type { EtcdListed, EtcdMemberClient } from './clients/etcd.ts';
-import { etcdRefusals } from './identity.ts';
-import type { World } from './world.ts';
+import {
+  BadSetting,
+  exitCodes,
+  ExpectedError,
+  messageOf,
+  Refused,
+  type EtcdMember,
+  type EtcdState,
+} from "../core/index.ts";
+import { hostOf, portOf } from "./clients/etcd-address.ts";
+import type { EtcdSelf } from "./clients/etcd-data.ts";
+import { EtcdFailure, otherCluster } from "./clients/etcd-failure.ts";
+import type { EtcdListed, EtcdMemberClient } from "./clients/etcd.ts";
+import { etcdRefusals } from "./identity.ts";
+import type { World } from "./world.ts";
 
 /** How long a member may take to be dialled, once, in milliseconds. */
 const dialTimeoutMs = 3000;
@@ -14,7 +22,8 @@ const listTimeoutMs = 8000;
 /** Members that have already been silent this long aren't waited for: the guard runs again between injections. */
 const silenceMs = 800;
 /** etcd's own words, and gRPC's for the same. */
-const noCredentials = /authentication failed|authentication is not enabled|permission denied|user name is empty|PERMISSION_DENIED|UNAUTHENTICATED/;
+const noCredentials =
+  /authentication failed|authentication is not enabled|permission denied|user name is empty|PERMISSION_DENIED|UNAUTHENTICATED/;
 
 /** An endpoint's status, or why there is no valid one. */
 export interface Asked {
@@ -37,35 +46,68 @@ export interface Membership {
 /** The state of etcd. Members that don't answer are in it, with the reason. */
 export async function discoverEtcd(world: World): Promise<EtcdState> {
   const { clusterId, listed, asked } = await askMembership(world);
-  const strangers = asked.flatMap(({ client, isStranger, silence }) => (isStranger ? [{ endpoint: addressOf(client), why: silence!, inPlaceOf: listed.find((member) => isEndpointOf(member, client))?.id }] : []));
-  return { clusterId, members: listed.map((member) => describe(member, asked)), ...(strangers.length > 0 && { strangers }) };
+  const strangers = asked.flatMap(({ client, isStranger, silence }) =>
+    isStranger
+      ? [
+          {
+            endpoint: addressOf(client),
+            why: silence!,
+            inPlaceOf: listed.find((member) => isEndpointOf(member, client))?.id,
+          },
+        ]
+      : [],
+  );
+  return {
+    clusterId,
+    members: listed.map((member) => describe(member, asked)),
+    ...(strangers.length > 0 && { strangers }),
+  };
 }
 
 /**
- * Asks every endpoint for its status, and those that answer for the member list. The first answer doesn't decide: a member that lost its data may
- * have come back as a separate cluster.
+ * Asks every endpoint for its status, and those that answer for the member list. The first answer doesn't decide: a
+ * member that lost its data may have come back as a separate cluster.
  *
  * @throws ExpectedError if no member returns the list, or the endpoints belong to other clusters
  */
-export async function askMembership(world: Pick<World, 'etcd' | 'environment'>): Promise<Membership> {
+export async function askMembership(world: Pick<World, "etcd" | "environment">): Promise<Membership> {
   const fleet = await world.etcd();
   await fleet.warm(dialTimeoutMs);
   const answers = await fleet.statuses(memberTimeoutMs, silenceMs);
   const others = answers.flatMap((answer) => (answer instanceof EtcdFailure ? (answer.clusterId ?? []) : []));
-  if (others.length > 0 && others.length === answers.length) throw new Refused([...new Set(others)].flatMap((etcdClusterId) => etcdRefusals(world.environment, { etcdClusterId })));
+  if (others.length > 0 && others.length === answers.length)
+    throw new Refused(
+      [...new Set(others)].flatMap((etcdClusterId) => etcdRefusals(world.environment, { etcdClusterId })),
+    );
   const heard = ofOneCluster(fleet.members.map((client, index) => askedOf(client, answers[index]!)));
   const answered = heard.filter(({ status }) => status !== undefined);
   if (answered.length === 0) refuseWithoutRoot(heard);
-  const lists = await (answered.length > 0 ? askForLists(answered, listTimeoutMs) : askForLists(heard, memberTimeoutMs));
+  const lists = await (answered.length > 0
+    ? askForLists(answered, listTimeoutMs)
+    : askForLists(heard, memberTimeoutMs));
   const listed = mostTold(lists);
   const apart = new Set(lists.flatMap((one) => (standsApart(one.listed, listed) ? [one.client] : [])));
-  const asked = heard.map((one) => (apart.has(one.client) ? { ...one, status: undefined, silence: 'answers for a cluster of its own, with other members', isStranger: true as const } : one));
-  return { clusterId: answered[0]?.status?.clusterId ?? '', listed, asked };
+  const asked = heard.map((one) =>
+    apart.has(one.client)
+      ? {
+          ...one,
+          status: undefined,
+          silence: "answers for a cluster of its own, with other members",
+          isStranger: true as const,
+        }
+      : one,
+  );
+  return { clusterId: answered[0]?.status?.clusterId ?? "", listed, asked };
 }
 
 function askedOf(client: EtcdMemberClient, answer: EtcdSelf | EtcdFailure): Asked {
   if (!(answer instanceof EtcdFailure)) return { client, status: answer, silence: undefined };
-  return { client, status: undefined, silence: answer.message, ...(answer.clusterId !== undefined && { isStranger: true }) };
+  return {
+    client,
+    status: undefined,
+    silence: answer.message,
+    ...(answer.clusterId !== undefined && { isStranger: true }),
+  };
 }
 
 /**
@@ -74,14 +116,32 @@ function askedOf(client: EtcdMemberClient, answer: EtcdSelf | EtcdFailure): Aske
  * @throws ExpectedError on a tie
  */
 export function ofOneCluster(asked: readonly Asked[]): readonly Asked[] {
-  const clusters = [...Map.groupBy(asked.filter(({ status }) => status !== undefined), ({ status }) => status!.clusterId)].sort(([, a], [, b]) => b.length - a.length);
+  const clusters = [
+    ...Map.groupBy(
+      asked.filter(({ status }) => status !== undefined),
+      ({ status }) => status!.clusterId,
+    ),
+  ].sort(([, a], [, b]) => b.length - a.length);
   const [first, second] = clusters;
   if (!first || !second) return asked;
   if (first[1].length === second[1].length) {
-    const whose = clusters.map(([id, members]) => `${members.map(({ client }) => addressOf(client)).join(', ')} of etcd cluster ${id}`);
-    throw new ExpectedError(`the endpoints belong to different clusters: ${whose.join('; ')}; list the endpoints of just one`);
+    const whose = clusters.map(
+      ([id, members]) => `${members.map(({ client }) => addressOf(client)).join(", ")} of etcd cluster ${id}`,
+    );
+    throw new ExpectedError(
+      `the endpoints belong to different clusters: ${whose.join("; ")}; list the endpoints of just one`,
+    );
   }
-  return asked.map((one) => (one.status === undefined || one.status.clusterId === first[0] ? one : { client: one.client, status: undefined, silence: otherCluster(one.status.clusterId).message, isStranger: true }));
+  return asked.map((one) =>
+    one.status === undefined || one.status.clusterId === first[0]
+      ? one
+      : {
+          client: one.client,
+          status: undefined,
+          silence: otherCluster(one.status.clusterId).message,
+          isStranger: true,
+        },
+  );
 }
 
 interface Told {
@@ -91,12 +151,20 @@ interface Told {
 
 /** The list that most members report; on a tie the longer one, since an isolated member knows only itself. */
 export function mostTold(lists: readonly Told[]): readonly EtcdListed[] {
-  const same = Map.groupBy(lists, ({ listed }) => listed.map(({ id }) => id).sort().join(' '));
+  const same = Map.groupBy(lists, ({ listed }) =>
+    listed
+      .map(({ id }) => id)
+      .sort()
+      .join(" "),
+  );
   const [first] = [...same.values()].sort((a, b) => b.length - a.length || b[0]!.listed.length - a[0]!.listed.length);
   return first?.[0]?.listed ?? [];
 }
 
-/** Members change one at a time, so a list that is merely stale still has most of them. A member forced into a new cluster keeps the old id. */
+/**
+ * Members change one at a time, so a list that is merely stale still has most of them. A member forced into a new
+ * cluster keeps the old id.
+ */
 function standsApart(own: readonly EtcdListed[], listed: readonly EtcdListed[]): boolean {
   const ids = new Set(own.map(({ id }) => id));
   return listed.filter(({ id }) => ids.has(id)).length <= listed.length / 2;
@@ -106,32 +174,48 @@ function standsApart(own: readonly EtcdListed[], listed: readonly EtcdListed[]):
 function refuseWithoutRoot(asked: readonly Asked[]): void {
   const denied = asked.find(({ silence }) => silence !== undefined && /permission denied/.test(silence));
   if (!denied) return;
-  throw new BadSetting(`etcd at ${addressOf(denied.client)} gives its status only to users with the root role (${denied.silence})`, 'check etcd.username');
+  throw new BadSetting(
+    `etcd at ${addressOf(denied.client)} gives its status only to users with the root role (${denied.silence})`,
+    "check etcd.username",
+  );
 }
 
 async function askForLists(asked: readonly Asked[], timeoutMs: number): Promise<Told[]> {
-  const answers = await Promise.allSettled(asked.map(async ({ client }) => ({ client, listed: await client.members(timeoutMs) })));
-  const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  const answers = await Promise.allSettled(
+    asked.map(async ({ client }) => ({ client, listed: await client.members(timeoutMs) })),
+  );
+  const lists = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
   // A member that is still starting may return an empty list.
   const filled = lists.filter(({ listed }) => listed.length > 0);
   if (lists.length > 0) return filled.length > 0 ? filled : lists;
-  const reasons = [...new Set(answers.flatMap((answer) => (answer.status === 'rejected' ? [messageOf(answer.reason)] : [])))];
-  const hosts = asked.map(({ client }) => addressOf(client)).join(', ');
+  const reasons = [
+    ...new Set(answers.flatMap((answer) => (answer.status === "rejected" ? [messageOf(answer.reason)] : []))),
+  ];
+  const hosts = asked.map(({ client }) => addressOf(client)).join(", ");
   // The user has to fix that, so it isn't retried.
   if (reasons.every((reason) => noCredentials.test(reason))) {
-    throw new BadSetting(`etcd refuses our credentials at ${hosts} (${reasons.join('; ')})`, 'check etcd.username and etcd.password');
+    throw new BadSetting(
+      `etcd refuses our credentials at ${hosts} (${reasons.join("; ")})`,
+      "check etcd.username and etcd.password",
+    );
   }
-  throw new BadSetting(`no etcd member answers at ${hosts} (${reasons.join('; ')})`, 'check etcd.endpoints', exitCodes.inconclusive);
+  throw new BadSetting(
+    `no etcd member answers at ${hosts} (${reasons.join("; ")})`,
+    "check etcd.endpoints",
+    exitCodes.inconclusive,
+  );
 }
 
 function describe(member: EtcdListed, asked: readonly Asked[]): EtcdMember {
   // Prefer the id that the member itself reports: members may all advertise the same client address.
-  const own = asked.find(({ status }) => status?.memberId === member.id) ?? asked.find(({ client, status }) => !status && isEndpointOf(member, client));
+  const own =
+    asked.find(({ status }) => status?.memberId === member.id) ??
+    asked.find(({ client, status }) => !status && isEndpointOf(member, client));
   return {
     ...member,
     ...(own?.status ? { endpoint: own.client.host } : {}),
     status: own?.status,
-    silence: own ? whyOf(own) : 'none of the endpoints in the environment file is this member',
+    silence: own ? whyOf(own) : "none of the endpoints in the environment file is this member",
     instanceId: undefined,
   };
 }

@@ -1,5 +1,5 @@
-import type { Group, Instance, Volume } from '../core/index.ts';
-import type { Activity } from './clients/auto-scaling.ts';
+import type { Group, Instance, Volume } from "../core/index.ts";
+import type { Activity } from "./clients/auto-scaling.ts";
 
 /** Instances and groups as they were at some moment between the two times, on `Clock.now`. */
 export interface PlatformView {
@@ -9,7 +9,9 @@ export interface PlatformView {
   readonly seenMs: number;
 }
 
-/** The single poller of the platform's APIs: probes share its results, so that the APIs aren't queried for each of them. */
+/**
+ * The single poller of the platform's APIs: probes share its results, so that the APIs aren't queried for each of them.
+ */
 export interface PlatformWatch {
   /** The newest view; undefined before the first. */
   latest(): PlatformView | undefined;

@@ -1,41 +1,59 @@
-import { z } from 'zod';
-import type { Select } from '../../scenarios/select.ts';
-import { ExpectedError, messageOf, shortName, type Answer, type Group, type GroupMember } from '../core/index.ts';
-import { defineProbe, describeSelect, matchGroups } from '../kinds/index.ts';
-import { membersThere, unitsOf, type PlatformView } from '../platform/index.ts';
-import { namesOf } from './shared/few-names.ts';
-import { GroupSizes } from './shared/group-sizes.ts';
-import { eachProspect } from './shared/prospects.ts';
-import { withoutKilled } from './shared/terminated-targets.ts';
+import { z } from "zod";
+import type { Select } from "../../scenarios/select.ts";
+import { ExpectedError, messageOf, shortName, type Answer, type Group, type GroupMember } from "../core/index.ts";
+import { defineProbe, describeSelect, matchGroups } from "../kinds/index.ts";
+import { membersThere, unitsOf, type PlatformView } from "../platform/index.ts";
+import { namesOf } from "./shared/few-names.ts";
+import { GroupSizes } from "./shared/group-sizes.ts";
+import { eachProspect } from "./shared/prospects.ts";
+import { withoutKilled } from "./shared/terminated-targets.ts";
 
 /** Does every group have its desired number of instances, counting only those that really exist? */
 export default defineProbe({
-  summary: 'checks that Auto Scaling Groups are at full capacity',
-  description: 'Good while each group has as many healthy, running instances as its desired capacity before the faults, or as someone else has set since. With `zone`, instances in other zones do not count.',
-  example: { select: { role: 'etcd' } },
+  summary: "checks that Auto Scaling Groups are at full capacity",
+  description:
+    "Good while each group has as many healthy, running instances as its desired capacity before the faults, or as someone else has set since. With `zone`, instances in other zones do not count.",
+  example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
-  selects: ['role', 'zone', 'notZone', 'tags', 'names'],
-  permissions: { iam: ['autoscaling:DescribeAutoScalingGroups', 'ec2:DescribeInstances'] },
+  selects: ["role", "zone", "notZone", "tags", "names"],
+  permissions: { iam: ["autoscaling:DescribeAutoScalingGroups", "ec2:DescribeInstances"] },
   defaults: { everyMs: 500, timeoutMs: 5000 },
 
   suits({ select = {} }, { name, inventory }) {
     requireGroups(inventory.groups, select, name);
   },
 
-  foresee: ({ select = {} }, foresight) => eachProspect(new Set(matchGroups(foresight.inventory.groups, select).flatMap(({ members }) => members.map(({ instanceId }) => instanceId))), foresight, () => false),
+  foresee: ({ select = {} }, foresight) =>
+    eachProspect(
+      new Set(
+        matchGroups(foresight.inventory.groups, select).flatMap(({ members }) =>
+          members.map(({ instanceId }) => instanceId),
+        ),
+      ),
+      foresight,
+      () => false,
+    ),
 
   async open(spec, context) {
     const { name, platform, hit, world } = context;
     const select: Select = spec.select ?? {};
-    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`);
+    if (!platform)
+      throw new ExpectedError(
+        `probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`,
+      );
     const first = platform.latest();
     if (first) requireGroups(first.groups, select, name);
     const sizes = new GroupSizes(context);
     if (first) sizes.saw(first.groups, []);
     const inZone = ({ zone }: GroupMember): boolean => select.zone === undefined || zone === select.zone;
-    const unitsIn = (group: Group, view: PlatformView, gone?: ReadonlySet<string>): number => unitsOf(membersThere(group, view, gone).filter(inZone));
+    const unitsIn = (group: Group, view: PlatformView, gone?: ReadonlySet<string>): number =>
+      unitsOf(membersThere(group, view, gone).filter(inZone));
     /** For groups that span several zones: their initial capacity in the selected one. */
-    const before = new Map(first && select.zone !== undefined ? first.groups.flatMap((group) => (group.zones.length > 1 ? [[group.name, unitsIn(group, first)]] : [])) : []);
+    const before = new Map(
+      first && select.zone !== undefined
+        ? first.groups.flatMap((group) => (group.zones.length > 1 ? [[group.name, unitsIn(group, first)]] : []))
+        : [],
+    );
     const wantedOf = (group: Group): number => {
       const there = before.get(group.name);
       return there === undefined ? sizes.wanted(group) : Math.max(0, there - sizes.fewer(group.name));
@@ -45,18 +63,22 @@ export default defineProbe({
       try {
         view = await platform.next(signal);
       } catch (error) {
-        return { value: 'unknown', why: `AWS: ${messageOf(error)}` };
+        return { value: "unknown", why: `AWS: ${messageOf(error)}` };
       }
       const groups = matchGroups(view.groups, select);
       sizes.saw(groups, platform.activities());
-      if (groups.length === 0) return { value: 'bad', why: `no group matches ${describeSelect(select)} any more` };
+      if (groups.length === 0) return { value: "bad", why: `no group matches ${describeSelect(select)} any more` };
       return withoutKilled(hit(), (killed) => {
         const terminated = new Set(killed.map(({ id }) => id));
         const missing = groups.flatMap((group) => {
           const [there, wanted] = [unitsIn(group, view, terminated), wantedOf(group)];
-          return there >= wanted ? [] : [`${shortName(group.name)}: ${there} of ${wanted}${before.has(group.name) ? ` in ${String(select.zone)}` : ''}`];
+          return there >= wanted
+            ? []
+            : [
+                `${shortName(group.name)}: ${there} of ${wanted}${before.has(group.name) ? ` in ${String(select.zone)}` : ""}`,
+              ];
         });
-        return missing.length === 0 ? { value: 'good' } : { value: 'bad', why: namesOf(missing) };
+        return missing.length === 0 ? { value: "good" } : { value: "bad", why: namesOf(missing) };
       });
     };
     return { streams: [{ name, indirect: true, ask }], close: async () => {} };
@@ -67,5 +89,7 @@ export default defineProbe({
 function requireGroups(groups: readonly Group[], select: Select, probe: string): void {
   if (matchGroups(groups, select).length > 0) return;
   const all = groups.map((group) => shortName(group.name));
-  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches none of the existing Auto Scaling Groups: ${namesOf(all) || '(none)'}`);
+  throw new ExpectedError(
+    `probe ${probe}: select ${describeSelect(select)} matches none of the existing Auto Scaling Groups: ${namesOf(all) || "(none)"}`,
+  );
 }

@@ -1,11 +1,11 @@
-import { z } from 'zod';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { duration } from '../../scenarios/schema.ts';
-import { ExpectedError, messageOf, type Answer } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import { defineProbe, type ProbeContext, type ProbeStream } from '../kinds/index.ts';
-import { done, type Change } from '../platform/index.ts';
-import { followAuditLog } from './shared/audit-log.ts';
+import { z } from "zod";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { duration } from "../../scenarios/schema.ts";
+import { ExpectedError, messageOf, type Answer } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { defineProbe, type ProbeContext, type ProbeStream } from "../kinds/index.ts";
+import { done, type Change } from "../platform/index.ts";
+import { followAuditLog } from "./shared/audit-log.ts";
 
 /** How long a call may take to appear: CloudTrail promises 15 minutes, a log file has it at once. */
 const usualPatienceMs = { cloudtrail: 15 * 60_000, kubernetes: 30_000 } as const;
@@ -17,19 +17,23 @@ type Audited = Change & { readonly requestId: string };
 
 /** Does the platform's audit log record everything that the run did? */
 export default defineProbe<{ patience?: number }>({
-  summary: 'checks that audit logs record every change the run made',
-  description: 'Reads CloudTrail and the Kubernetes audit log.',
-  example: { patience: '20m' },
+  summary: "checks that audit logs record every change the run made",
+  description: "Reads CloudTrail and the Kubernetes audit log.",
+  example: { patience: "20m" },
   schema: z.strictObject({
-    patience: duration.optional().describe('How long a change may take to appear; defaults to 15m for CloudTrail and 30s for the Kubernetes audit log'),
+    patience: duration
+      .optional()
+      .describe(
+        "How long a change may take to appear; defaults to 15m for CloudTrail and 30s for the Kubernetes audit log",
+      ),
   }),
   selects: [],
-  permissions: { iam: ['cloudtrail:LookupEvents'], either: true },
+  permissions: { iam: ["cloudtrail:LookupEvents"], either: true },
   defaults: { everyMs: 5_000, timeoutMs: 30_000 },
 
   async suits(_spec, { name, world: { environment } }) {
     const { auditLog } = requireLogs(environment, name).kubernetes ?? {};
-    if (auditLog !== undefined) await opened(auditLog, '', name);
+    if (auditLog !== undefined) await opened(auditLog, "", name);
   },
 
   async open({ patience }, context) {
@@ -37,22 +41,30 @@ export default defineProbe<{ patience?: number }>({
     const streams: ProbeStream[] = [];
     const closing = new AbortController();
     if (aws) streams.push(await cloudTrailStream(context, patience ?? usualPatienceMs.cloudtrail, closing.signal));
-    if (kubernetes) streams.push(await kubernetesStream(context, kubernetes.auditLog, patience ?? usualPatienceMs.kubernetes));
-    return { streams, close: async () => closing.abort(new Error('the probe is closed')) };
+    if (kubernetes)
+      streams.push(await kubernetesStream(context, kubernetes.auditLog, patience ?? usualPatienceMs.kubernetes));
+    return { streams, close: async () => closing.abort(new Error("the probe is closed")) };
   },
 });
 
 /** @throws ExpectedError when the environment has nothing with an audit log */
-function requireLogs(environment: Environment, probe: string): Pick<Environment, 'aws' | 'kubernetes'> {
+function requireLogs(environment: Environment, probe: string): Pick<Environment, "aws" | "kubernetes"> {
   if (environment.aws || environment.kubernetes) return environment;
-  throw new ExpectedError(`probe ${probe}: environment ${environment.name} has no aws section and no kubernetes section, so there is no audit log`);
+  throw new ExpectedError(
+    `probe ${probe}: environment ${environment.name} has no aws section and no kubernetes section, so there is no audit log`,
+  );
 }
 
-async function cloudTrailStream({ world, clock, name, changes }: ProbeContext, patienceMs: number, closing: AbortSignal): Promise<ProbeStream> {
+async function cloudTrailStream(
+  { world, clock, name, changes }: ProbeContext,
+  patienceMs: number,
+  closing: AbortSignal,
+): Promise<ProbeStream> {
   const trail = await world.cloudTrail();
   const found = new Set<string>();
   const utc = (clockMs: number): number => clock.wall() - clock.now() + clockMs;
-  const missing = (): Audited[] => audited(changes(), (service) => service !== 'kubernetes').filter(({ requestId }) => !found.has(requestId));
+  const missing = (): Audited[] =>
+    audited(changes(), (service) => service !== "kubernetes").filter(({ requestId }) => !found.has(requestId));
   /** Lookups are rate-limited, so concurrent checks share the one in progress. */
   let lookingUp: Promise<void> | undefined;
   const lookUp = async (): Promise<void> => {
@@ -69,26 +81,38 @@ async function cloudTrailStream({ world, clock, name, changes }: ProbeContext, p
       try {
         await (lookingUp ??= lookUp().finally(() => (lookingUp = undefined)));
       } catch (error) {
-        return { value: 'unknown', why: `CloudTrail: ${messageOf(error)}` };
+        return { value: "unknown", why: `CloudTrail: ${messageOf(error)}` };
       }
-      return answer('CloudTrail', missing(), patienceMs, clock.now());
+      return answer("CloudTrail", missing(), patienceMs, clock.now());
     },
   };
 }
 
-async function kubernetesStream({ clock, name, run, changes }: ProbeContext, path: string | undefined, patienceMs: number): Promise<ProbeStream> {
+async function kubernetesStream(
+  { clock, name, run, changes }: ProbeContext,
+  path: string | undefined,
+  patienceMs: number,
+): Promise<ProbeStream> {
   const log = path === undefined ? undefined : await opened(path, `run/${run.id}`, name);
   return {
     name: `${name}/kubernetes`,
     indirect: true,
     async ask(signal) {
-      const calls = audited(changes(), (service) => service === 'kubernetes');
-      if (!log) return calls.length === 0 ? { value: 'good' } : { value: 'unknown', why: 'the environment file does not say where the audit log is: kubernetes.auditLog' };
+      const calls = audited(changes(), (service) => service === "kubernetes");
+      if (!log)
+        return calls.length === 0
+          ? { value: "good" }
+          : { value: "unknown", why: "the environment file does not say where the audit log is: kubernetes.auditLog" };
       try {
         const found = await log.read(signal);
-        return answer('the Kubernetes audit log', calls.filter(({ requestId }) => !found.has(requestId)), patienceMs, clock.now());
+        return answer(
+          "the Kubernetes audit log",
+          calls.filter(({ requestId }) => !found.has(requestId)),
+          patienceMs,
+          clock.now(),
+        );
       } catch (error) {
-        return { value: 'unknown', why: `the Kubernetes audit log: ${messageOf(error)}` };
+        return { value: "unknown", why: `the Kubernetes audit log: ${messageOf(error)}` };
       }
     },
   };
@@ -98,14 +122,20 @@ async function opened(path: string, mark: string, name: string): Promise<Awaited
   try {
     return await followAuditLog(path, mark);
   } catch (error) {
-    throw new ExpectedError(`probe ${name}: kubernetes.auditLog can't be read: ${messageOf(error)}`, undefined, { cause: error });
+    throw new ExpectedError(`probe ${name}: kubernetes.auditLog can't be read: ${messageOf(error)}`, undefined, {
+      cause: error,
+    });
   }
 }
 
 /** The calls that injected or undid faults. Refused or unanswered calls may not be logged, so they are left out. */
-function audited(changes: readonly Change[], isOfThisLog: (service: Change['service']) => boolean): Audited[] {
-  return changes.filter((change): change is Audited =>
-    isOfThisLog(change.service) && change.outcome === done && change.requestId !== null && (change.act?.during === 'inject' || change.act?.during === 'undo'),
+function audited(changes: readonly Change[], isOfThisLog: (service: Change["service"]) => boolean): Audited[] {
+  return changes.filter(
+    (change): change is Audited =>
+      isOfThisLog(change.service) &&
+      change.outcome === done &&
+      change.requestId !== null &&
+      (change.act?.during === "inject" || change.act?.during === "undo"),
   );
 }
 
@@ -113,8 +143,11 @@ function answer(log: string, missing: readonly Audited[], patienceMs: number, no
   const [overdue] = missing.filter(({ endedMs }) => nowMs - endedMs > patienceMs);
   if (overdue) {
     const { service, action, target, requestId } = overdue;
-    const call = service === 'kubernetes' ? action : `${service}:${action}`;
-    return { value: 'bad', why: `not in ${log} after ${formatDuration(patienceMs)}: ${call} of ${target} (request ${requestId})` };
+    const call = service === "kubernetes" ? action : `${service}:${action}`;
+    return {
+      value: "bad",
+      why: `not in ${log} after ${formatDuration(patienceMs)}: ${call} of ${target} (request ${requestId})`,
+    };
   }
-  return missing.length === 0 ? { value: 'good' } : { value: 'unknown', why: `not yet in ${log}` };
+  return missing.length === 0 ? { value: "good" } : { value: "unknown", why: `not yet in ${log}` };
 }

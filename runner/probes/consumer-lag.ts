@@ -1,19 +1,27 @@
-import { z } from 'zod';
-import { defineProbe } from '../kinds/index.ts';
+import { z } from "zod";
+import { defineProbe } from "../kinds/index.ts";
 
 /** Are the consumers keeping up? */
 export default defineProbe<{ topic: string; groups: string[]; atMost: number }>({
-  summary: 'watches how many events consumers have not processed yet',
-  description: 'A backlog is an outage until it is cleared: `recoversWithin` says how long that may take. With Kafka, a partition in which a group has never committed an offset counts from its first event.',
-  example: { topic: 'payments.made', groups: ['ledger'] },
+  summary: "watches how many events consumers have not processed yet",
+  description:
+    "A backlog is an outage until it is cleared: `recoversWithin` says how long that may take. With Kafka, a partition in which a group has never committed an offset counts from its first event.",
+  example: { topic: "payments.made", groups: ["ledger"] },
   schema: z.strictObject({
-    topic: z.string().min(1).describe('The consumed topic (a subject in NATS)'),
-    groups: z.array(z.string().min(1)).min(1).describe('The consumer groups (durable consumers in NATS); each gets its own stream'),
-    atMost: z.int().min(0).default(100).describe('A group is lagging if more events than this are waiting or being processed'),
+    topic: z.string().min(1).describe("The consumed topic (a subject in NATS)"),
+    groups: z
+      .array(z.string().min(1))
+      .min(1)
+      .describe("The consumer groups (durable consumers in NATS); each gets its own stream"),
+    atMost: z
+      .int()
+      .min(0)
+      .default(100)
+      .describe("A group is lagging if more events than this are waiting or being processed"),
   }),
   selects: [],
   permissions: { iam: [] },
-  needs: ['events'],
+  needs: ["events"],
   defaults: { everyMs: 500, timeoutMs: 2000 },
 
   async suits({ topic, groups }, { world }) {
@@ -31,7 +39,9 @@ export default defineProbe<{ topic: string; groups: string[]; atMost: number }>(
         async ask() {
           const backlog = await log.backlog(topic, group);
           const detail = { backlog };
-          return backlog > atMost ? { value: 'bad', why: 'events are waiting to be processed', detail } : { value: 'good', ...(backlog > 0 ? { detail } : {}) };
+          return backlog > atMost
+            ? { value: "bad", why: "events are waiting to be processed", detail }
+            : { value: "good", ...(backlog > 0 ? { detail } : {}) };
         },
       })),
       close: async () => {},

@@ -1,32 +1,33 @@
-import { z } from 'zod';
-import type { Select } from '../../scenarios/select.ts';
-import { quoted } from '../../scenarios/shell.ts';
-import { ExpectedError, type Answer, type Endpoint, type WatchedSlice, type WatchScope } from '../core/index.ts';
-import { defineProbe, describeSelect, heartbeatRule, inCluster, inNamespaces } from '../kinds/index.ts';
-import { namesOf } from './shared/few-names.ts';
-import { answerOf, countOf } from './shared/pod-tally.ts';
-import { Standings, type Standing } from './shared/standing.ts';
-import { podsIfAllowed, requireKubernetes } from './shared/watched-select.ts';
-import { watchedStream } from './shared/watched-stream.ts';
+import { z } from "zod";
+import type { Select } from "../../scenarios/select.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { ExpectedError, type Answer, type Endpoint, type WatchedSlice, type WatchScope } from "../core/index.ts";
+import { defineProbe, describeSelect, heartbeatRule, inCluster, inNamespaces } from "../kinds/index.ts";
+import { namesOf } from "./shared/few-names.ts";
+import { answerOf, countOf } from "./shared/pod-tally.ts";
+import { Standings, type Standing } from "./shared/standing.ts";
+import { podsIfAllowed, requireKubernetes } from "./shared/watched-select.ts";
+import { watchedStream } from "./shared/watched-stream.ts";
 
 /** Where would a Service send its requests? */
 export default defineProbe<{ atLeast: number }>({
-  summary: 'checks that Services have enough ready addresses',
-  description: 'Addresses of killed pods never count. An address that gets requests but does not answer is bad, however many others there are.',
-  example: { atLeast: 2, select: { namespace: 'shop', names: ['web'] } },
+  summary: "checks that Services have enough ready addresses",
+  description:
+    "Addresses of killed pods never count. An address that gets requests but does not answer is bad, however many others there are.",
+  example: { atLeast: 2, select: { namespace: "shop", names: ["web"] } },
   schema: z.strictObject({
-    atLeast: z.int().min(1).default(1).describe('How many ready addresses each Service must have'),
+    atLeast: z.int().min(1).default(1).describe("How many ready addresses each Service must have"),
   }),
-  selects: ['namespace', 'names'],
+  selects: ["namespace", "names"],
   permissions: {
     iam: [],
     rbac: [
-      inNamespaces('discovery.k8s.io', ['endpointslices'], ['list', 'watch']),
-      inCluster('', ['nodes'], ['list', 'watch']),
+      inNamespaces("discovery.k8s.io", ["endpointslices"], ["list", "watch"]),
+      inCluster("", ["nodes"], ["list", "watch"]),
     ],
-    looks: [heartbeatRule, inNamespaces('', ['pods'], ['list', 'watch'])],
+    looks: [heartbeatRule, inNamespaces("", ["pods"], ["list", "watch"])],
   },
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   asksPods: true,
   defaults: { everyMs: 500, timeoutMs: 3000 },
 
@@ -42,24 +43,36 @@ export default defineProbe<{ atLeast: number }>({
     const services = servicesOf(select, name);
     const slices = await cluster.open(scopeOf(services, select));
     requireSlices([...slices.items.values()], services, select, name);
-    const nodes = await cluster.open({ collection: 'nodes' });
+    const nodes = await cluster.open({ collection: "nodes" });
     const { heartbeats, answers } = context;
     const endpoints = (): Endpoint[] => [...slices.items.values()].flatMap((slice) => slice.endpoints);
-    const standings = new Standings(context, nodes.items, (its) => endpoints().flatMap(({ node, podUid }) => (podUid !== undefined && node === its ? [podUid] : [])));
+    const standings = new Standings(context, nodes.items, (its) =>
+      endpoints().flatMap(({ node, podUid }) => (podUid !== undefined && node === its ? [podUid] : [])),
+    );
     const there = answers && (await podsIfAllowed(context, select.namespace));
     if (there) {
       const uids = new Set(endpoints().map(({ podUid }) => podUid));
       // Their replacements are behind the Service too.
-      const workloads = new Set([...there.pods.items.values()].flatMap(({ uid, workload }) => (workload !== undefined && uids.has(uid) ? [workload] : [])));
-      answers.ask(name, there.pods, ({ uid, workload = '' }) => uids.has(uid) || workloads.has(workload));
+      const workloads = new Set(
+        [...there.pods.items.values()].flatMap(({ uid, workload }) =>
+          workload !== undefined && uids.has(uid) ? [workload] : [],
+        ),
+      );
+      answers.ask(name, there.pods, ({ uid, workload = "" }) => uids.has(uid) || workloads.has(workload));
     }
 
     const judge = () => {
       standings.takeHits();
-      const found = services.map((service) => ({ service, ...judged(readyOf(service, slices.items.values(), standings), atLeast, standings.why) }));
-      const bad = found.filter(({ value }) => value === 'bad');
-      if (bad.length > 0) return { value: 'bad' as const, why: namesOf(bad.map(({ service, why }) => `${service}: ${why}`)) };
-      return found.some(({ value }) => value === 'unknown') ? { value: 'unknown' as const, why: standings.why } : { value: 'good' as const };
+      const found = services.map((service) => ({
+        service,
+        ...judged(readyOf(service, slices.items.values(), standings), atLeast, standings.why),
+      }));
+      const bad = found.filter(({ value }) => value === "bad");
+      if (bad.length > 0)
+        return { value: "bad" as const, why: namesOf(bad.map(({ service, why }) => `${service}: ${why}`)) };
+      return found.some(({ value }) => value === "unknown")
+        ? { value: "unknown" as const, why: standings.why }
+        : { value: "good" as const };
     };
     const collections = [slices, nodes, ...[heartbeats, answers].filter((one) => one !== undefined)];
     return { streams: [watchedStream({ name, clock, timeoutMs, collections, judge, hit })], close: async () => {} };
@@ -73,16 +86,27 @@ function servicesOf(select: Select | undefined, probe: string): string[] {
   return services;
 }
 
-function scopeOf(services: readonly string[], { namespace }: Select): WatchScope<'endpointslices'> {
-  return { collection: 'endpointslices', namespace, labelSelector: `kubernetes.io/service-name in (${services.join(',')})` };
+function scopeOf(services: readonly string[], { namespace }: Select): WatchScope<"endpointslices"> {
+  return {
+    collection: "endpointslices",
+    namespace,
+    labelSelector: `kubernetes.io/service-name in (${services.join(",")})`,
+  };
 }
 
 /** @throws ExpectedError when a Service has none */
-function requireSlices(slices: readonly WatchedSlice[], services: readonly string[], select: Select, probe: string): void {
+function requireSlices(
+  slices: readonly WatchedSlice[],
+  services: readonly string[],
+  select: Select,
+  probe: string,
+): void {
   const missing = services.filter((service) => !slices.some((slice) => slice.service === service));
   if (missing.length === 0) return;
-  const expose = `kubectl expose deployment ${quoted(missing[0]!)}${typeof select.namespace === 'string' ? ` --namespace ${quoted(select.namespace)}` : ''} --port <port>`;
-  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector, for a Deployment with ${expose}`);
+  const expose = `kubectl expose deployment ${quoted(missing[0]!)}${typeof select.namespace === "string" ? ` --namespace ${quoted(select.namespace)}` : ""} --port <port>`;
+  throw new ExpectedError(
+    `probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector, for a Deployment with ${expose}`,
+  );
 }
 
 /** The standing of each endpoint that gets requests. Deduplicated, since a dual-stack pod is in two slices. */
@@ -91,14 +115,18 @@ function readyOf(service: string, slices: Iterable<WatchedSlice>, standings: Sta
   for (const slice of slices) {
     if (slice.service !== service) continue;
     for (const { address, podUid, node, ready: isReady } of slice.endpoints) {
-      if (isReady) ready.set(podUid ?? address, podUid === undefined ? 'ready' : standings.pod({ uid: podUid, node, ready: true }));
+      if (isReady)
+        ready.set(
+          podUid ?? address,
+          podUid === undefined ? "ready" : standings.pod({ uid: podUid, node, ready: true }),
+        );
     }
   }
   return [...ready.values()];
 }
 
 function judged(all: readonly Standing[], atLeast: number, whyUnknown: string): Answer {
-  const lost = all.filter((one) => one === 'silent' || one === 'away').length;
-  if (lost > 0) return { value: 'bad', why: `${lost} of ${all.length} ready endpoints do not answer` };
-  return answerOf(countOf(all), atLeast, 'ready', whyUnknown);
+  const lost = all.filter((one) => one === "silent" || one === "away").length;
+  if (lost > 0) return { value: "bad", why: `${lost} of ${all.length} ready endpoints do not answer` };
+  return answerOf(countOf(all), atLeast, "ready", whyUnknown);
 }

@@ -1,25 +1,32 @@
-import { z } from 'zod';
-import { rate } from '../../scenarios/values.ts';
-import { historyFileName, type OperationRecord } from '../consistency/index.ts';
-import { ExpectedError, messageOf, seeded, seedFor, type Answer } from '../core/index.ts';
-import { defineProbe } from '../kinds/index.ts';
-import { HistoryWriter } from './consistency-workload/history-writer.ts';
-import { Workload } from './consistency-workload/workload.ts';
-import { dialTimeoutMs, folderUndo, ownFolder } from './shared/etcd-keys.ts';
+import { z } from "zod";
+import { rate } from "../../scenarios/values.ts";
+import { historyFileName, type OperationRecord } from "../consistency/index.ts";
+import { ExpectedError, messageOf, seeded, seedFor, type Answer } from "../core/index.ts";
+import { defineProbe } from "../kinds/index.ts";
+import { HistoryWriter } from "./consistency-workload/history-writer.ts";
+import { Workload } from "./consistency-workload/workload.ts";
+import { dialTimeoutMs, folderUndo, ownFolder } from "./shared/etcd-keys.ts";
 
 /** Is etcd consistent? The recorded history is judged after the run. */
 export default defineProbe<{ clients: number; keys: number; rate: number }>({
-  summary: 'records what etcd answers, to check its consistency',
-  description: 'Good while operations are answered. The SLO `consistent: true` judges what was recorded.',
-  example: { rate: '20/s' },
+  summary: "records what etcd answers, to check its consistency",
+  description: "Good while operations are answered. The SLO `consistent: true` judges what was recorded.",
+  example: { rate: "20/s" },
   schema: z.strictObject({
-    clients: z.int().min(1).max(64).default(8).describe('How many clients use etcd at the same time, each through one member'),
-    keys: z.int().min(1).max(64).default(5).describe('How many keys the clients share; fewer keys mean more conflicts'),
-    rate: rate.default(50).describe('The total rate of operations of all clients, up to the `etcd.maxRate` of the environment'),
+    clients: z
+      .int()
+      .min(1)
+      .max(64)
+      .default(8)
+      .describe("How many clients use etcd at the same time, each through one member"),
+    keys: z.int().min(1).max(64).default(5).describe("How many keys the clients share; fewer keys mean more conflicts"),
+    rate: rate
+      .default(50)
+      .describe("The total rate of operations of all clients, up to the `etcd.maxRate` of the environment"),
   }),
   selects: [],
   permissions: { iam: [] },
-  needs: ['etcd'],
+  needs: ["etcd"],
   etcdRate: ({ rate: perSecond }) => perSecond,
   records: true,
   defaults: { everyMs: 1000, timeoutMs: 2000 },
@@ -39,7 +46,13 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
     let workload: Workload;
     try {
       workload = await Workload.start({
-        fleet, prefix: own.prefix, clients, keys, perSecond, timeoutMs, clock,
+        fleet,
+        prefix: own.prefix,
+        clients,
+        keys,
+        perSecond,
+        timeoutMs,
+        clock,
         rng: seeded(seedFor(0, run.id)),
         async begin(head) {
           const file = (writer = await HistoryWriter.create(openFile, head, world.mask));
@@ -71,16 +84,16 @@ function tally(): { count(record: OperationRecord): void; answer(): Answer } {
   let why: string | undefined;
   return {
     count(record) {
-      counts[record.is ?? 'ok'] += 1;
+      counts[record.is ?? "ok"] += 1;
       if (record.is !== undefined) why = record.why;
     },
     answer() {
       const { ok, failed, ambiguous } = counts;
-      const reason = why ?? 'no operation has completed';
+      const reason = why ?? "no operation has completed";
       counts = { ok: 0, failed: 0, ambiguous: 0 };
       why = undefined;
-      if (ok === 0) return { value: 'bad', why: reason };
-      return failed + ambiguous === 0 ? { value: 'good' } : { value: 'good', detail: { ok, failed, ambiguous } };
+      if (ok === 0) return { value: "bad", why: reason };
+      return failed + ambiguous === 0 ? { value: "good" } : { value: "good", detail: { ok, failed, ambiguous } };
     },
   };
 }

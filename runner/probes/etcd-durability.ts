@@ -1,8 +1,8 @@
-import { z } from 'zod';
-import { messageOf, type Answer } from '../core/index.ts';
-import { defineProbe } from '../kinds/index.ts';
-import type { EtcdMemberClient } from '../platform/index.ts';
-import { askAny, dialTimeoutMs, folderUndo, ownKeys } from './shared/etcd-keys.ts';
+import { z } from "zod";
+import { messageOf, type Answer } from "../core/index.ts";
+import { defineProbe } from "../kinds/index.ts";
+import type { EtcdMemberClient } from "../platform/index.ts";
+import { askAny, dialTimeoutMs, folderUndo, ownKeys } from "./shared/etcd-keys.ts";
 
 const hedgeMs = 200;
 /** The whole ledger is read on every check. It stops growing at this size, but is still checked. */
@@ -11,13 +11,13 @@ const digits = 8;
 
 /** Is every write that was acknowledged still there? */
 export default defineProbe({
-  summary: 'checks that every acknowledged etcd write can be read',
-  description: 'Keeps a numbered ledger in etcd. Unknown while nothing can be read.',
-  example: { every: '1s' },
+  summary: "checks that every acknowledged etcd write can be read",
+  description: "Keeps a numbered ledger in etcd. Unknown while nothing can be read.",
+  example: { every: "1s" },
   schema: z.strictObject({}),
   selects: [],
   permissions: { iam: [] },
-  needs: ['etcd'],
+  needs: ["etcd"],
   defaults: { everyMs: 500, timeoutMs: 2000 },
 
   async open(_spec, context) {
@@ -26,9 +26,12 @@ export default defineProbe({
     await fleet.warm(dialTimeoutMs);
     const { members } = fleet;
     const own = await ownKeys(fleet, context);
-    const keyOf = (entry: number): string => String(entry).padStart(digits, '0');
+    const keyOf = (entry: number): string => String(entry).padStart(digits, "0");
     const acknowledged = new Set<number>();
-    /** By entry: how many times in a row it was missing. One member may return stale data; once all have missed it, it is lost. */
+    /**
+     * By entry: how many times in a row it was missing. One member may return stale data; once all have missed it, it
+     * is lost.
+     */
     const missed = new Map<number, number>();
     let asked = 0;
 
@@ -36,7 +39,10 @@ export default defineProbe({
     const silent = new Set<string>();
     const inTurn = (first: number): EtcdMemberClient[] => {
       const turned = members.map((_, index) => members[(first + index) % members.length]!);
-      return [...turned.filter(({ name: one }) => !silent.has(one)), ...turned.filter(({ name: one }) => silent.has(one))];
+      return [
+        ...turned.filter(({ name: one }) => !silent.has(one)),
+        ...turned.filter(({ name: one }) => silent.has(one)),
+      ];
     };
     const heard = async <T>(member: EtcdMemberClient, answer: Promise<T>): Promise<T> => {
       silent.add(member.name);
@@ -47,13 +53,14 @@ export default defineProbe({
 
     /** Takes less than half of the timeout, leaving the rest for the read. */
     const append = async (entry: number): Promise<string> => {
-      if (entry > mostEntries) return '';
+      if (entry > mostEntries) return "";
       try {
-        await askAny({ members: inTurn(entry), first: 0, hedgeMs, timeoutMs: timeoutMs * 0.4, clock }, (member, leftMs) =>
-          heard(member, own.put(member, keyOf(entry), run.id, leftMs)),
+        await askAny(
+          { members: inTurn(entry), first: 0, hedgeMs, timeoutMs: timeoutMs * 0.4, clock },
+          (member, leftMs) => heard(member, own.put(member, keyOf(entry), run.id, leftMs)),
         );
         acknowledged.add(entry);
-        return '';
+        return "";
       } catch (error) {
         return messageOf(error);
       }
@@ -68,23 +75,29 @@ export default defineProbe({
       const leftMs = timeoutMs - (clock.now() - startMs);
       let found: Set<string>;
       try {
-        const keys = await askAny({ members: inTurn(first), first: 0, hedgeMs, timeoutMs: leftMs * 0.9, clock }, (member, ms) =>
-          heard(member, member.keys(own.folder, ms)),
+        const keys = await askAny(
+          { members: inTurn(first), first: 0, hedgeMs, timeoutMs: leftMs * 0.9, clock },
+          (member, ms) => heard(member, member.keys(own.folder, ms)),
         );
         found = new Set(keys);
       } catch (error) {
-        return { value: 'unknown', why: `the ledger can't be read: ${messageOf(error)}` };
+        return { value: "unknown", why: `the ledger can't be read: ${messageOf(error)}` };
       }
       const missing = expected.filter((entry) => !found.has(own.folder + keyOf(entry))).sort((a, b) => a - b);
       for (const entry of missed.keys()) if (!missing.includes(entry)) missed.delete(entry);
       for (const entry of missing) missed.set(entry, (missed.get(entry) ?? 0) + 1);
       const isLost = [...missed.values()].some((times) => times > members.length);
       if (missing.length > 0) {
-        const more = missing.length > 1 ? ' and later ones' : '';
-        return { value: 'bad', why: `entry ${missing[0]}${more} acknowledged but missing`, detail: { missing: missing.length, entries: expected.length }, ...(isLost ? { forGood: true } : {}) };
+        const more = missing.length > 1 ? " and later ones" : "";
+        return {
+          value: "bad",
+          why: `entry ${missing[0]}${more} acknowledged but missing`,
+          detail: { missing: missing.length, entries: expected.length },
+          ...(isLost ? { forGood: true } : {}),
+        };
       }
       // Failed writes are for a write probe to judge: nothing that was acknowledged is lost.
-      return notWritten === '' ? { value: 'good' } : { value: 'good', detail: { write: notWritten } };
+      return notWritten === "" ? { value: "good" } : { value: "good", detail: { write: notWritten } };
     };
     return { streams: [{ name, indirect: true, ask }], close: () => own.close() };
   },

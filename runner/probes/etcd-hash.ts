@@ -1,19 +1,19 @@
-import { z } from 'zod';
-import { messageOf, type Answer } from '../core/index.ts';
-import { defineProbe } from '../kinds/index.ts';
-import type { EtcdHash } from '../platform/index.ts';
-import { EtcdVoters } from './shared/etcd-voters.ts';
-import { namesOf } from './shared/few-names.ts';
+import { z } from "zod";
+import { messageOf, type Answer } from "../core/index.ts";
+import { defineProbe } from "../kinds/index.ts";
+import type { EtcdHash } from "../platform/index.ts";
+import { EtcdVoters } from "./shared/etcd-voters.ts";
+import { namesOf } from "./shared/few-names.ts";
 
 /** Do all members hold the same data? */
 export default defineProbe({
-  summary: 'checks that all etcd voters have the same data',
-  description: 'Compares their hashes at the same revision. Unknown while a voter is down.',
-  example: { every: '2s' },
+  summary: "checks that all etcd voters have the same data",
+  description: "Compares their hashes at the same revision. Unknown while a voter is down.",
+  example: { every: "2s" },
   schema: z.strictObject({}),
   selects: [],
   permissions: { iam: [] },
-  needs: ['etcd'],
+  needs: ["etcd"],
   defaults: { everyMs: 1000, timeoutMs: 2000 },
 
   async open(_spec, context) {
@@ -25,21 +25,24 @@ export default defineProbe({
     const ask = async (): Promise<Answer> => {
       const answers = await Promise.all(voters.now().map((voter) => voters.ask(voter, roundMs)));
       const silent = answers.filter(({ status }) => !status).map(({ voter }) => voter.name);
-      if (silent.length > 0) return { value: 'unknown', why: `can't compare without ${namesOf(silent)}` };
+      if (silent.length > 0) return { value: "unknown", why: `can't compare without ${namesOf(silent)}` };
       // Every member has reached the lowest revision.
       const revision = Math.min(...answers.map(({ status }) => status!.revision));
       const hashes = await Promise.all(
         answers.map(async ({ voter }) => {
           try {
-            return { name: voter.name, hash: await voter.client!.hash(revision, roundMs), why: '' };
+            return { name: voter.name, hash: await voter.client!.hash(revision, roundMs), why: "" };
           } catch (error) {
             return { name: voter.name, hash: undefined, why: messageOf(error) };
           }
         }),
       );
       const failed = hashes.find(({ hash }) => !hash);
-      if (failed) return { value: 'unknown', why: `${failed.name} returned no hash: ${failed.why}` };
-      return compare(hashes.map(({ name: member, hash }) => ({ member, ...hash! })), revision);
+      if (failed) return { value: "unknown", why: `${failed.name} returned no hash: ${failed.why}` };
+      return compare(
+        hashes.map(({ name: member, hash }) => ({ member, ...hash! })),
+        revision,
+      );
     };
     return { streams: [{ name, indirect: true, ask }], close: async () => {} };
   },
@@ -47,11 +50,14 @@ export default defineProbe({
 
 function compare(hashes: readonly (EtcdHash & { member: string })[], revision: number): Answer {
   if (new Set(hashes.map(({ compactRevision }) => compactRevision)).size > 1) {
-    return { value: 'unknown', why: 'a compaction is in progress: hashes are not comparable' };
+    return { value: "unknown", why: "a compaction is in progress: hashes are not comparable" };
   }
   const members = new Map<string, string[]>();
   for (const { member, hash } of hashes) members.set(hash, [...(members.get(hash) ?? []), member]);
-  if (members.size <= 1) return { value: 'good' };
-  const few = [...members.values()].sort((a, b) => b.length - a.length).slice(1).flat();
-  return { value: 'bad', why: `data differs from the majority: ${namesOf(few)}`, detail: { revision } };
+  if (members.size <= 1) return { value: "good" };
+  const few = [...members.values()]
+    .sort((a, b) => b.length - a.length)
+    .slice(1)
+    .flat();
+  return { value: "bad", why: `data differs from the majority: ${namesOf(few)}`, detail: { revision } };
 }

@@ -1,31 +1,29 @@
-import { z } from 'zod';
-import { duration } from '../../scenarios/schema.ts';
-import { messageOf, scheduleOnceRead, slackMs, type Answer } from '../core/index.ts';
-import { defineProbe } from '../kinds/index.ts';
-import { noRoute } from '../platform/index.ts';
-import { EtcdVoters, type Voter } from './shared/etcd-voters.ts';
-import { agreedOn, LeaderHistory, mostVotes, type Vote } from './shared/leadership.ts';
-import { majorityProspect } from './shared/prospects.ts';
+import { z } from "zod";
+import { duration } from "../../scenarios/schema.ts";
+import { messageOf, scheduleOnceRead, slackMs, type Answer } from "../core/index.ts";
+import { defineProbe } from "../kinds/index.ts";
+import { noRoute } from "../platform/index.ts";
+import { EtcdVoters, type Voter } from "./shared/etcd-voters.ts";
+import { agreedOn, LeaderHistory, mostVotes, type Vote } from "./shared/leadership.ts";
+import { majorityProspect } from "./shared/prospects.ts";
 
 /**
- * How long to wait, once all others have answered, for members that missed the previous check. One that has just come back must be heard, but
- * a lost majority must be reported quickly.
+ * How long to wait, once all others have answered, for members that missed the previous check. One that has just come
+ * back must be heard, but a lost majority must be reported quickly.
  */
 const patienceMs = 250;
 
 /** Does a majority of voters agree on a leader and a term? */
 export default defineProbe<{ election: number }>({
-  summary: 'checks that a majority of etcd agrees on leader and term',
-  description: 'The leader must be part of that majority.',
-  example: { timeout: '2s', election: '10s' },
+  summary: "checks that a majority of etcd agrees on leader and term",
+  description: "The leader must be part of that majority.",
+  example: { timeout: "2s", election: "10s" },
   schema: z.strictObject({
-    election: duration
-      .default(0)
-      .describe('How long a majority may be without a leader and still count as good'),
+    election: duration.default(0).describe("How long a majority may be without a leader and still count as good"),
   }),
   selects: [],
   permissions: { iam: [] },
-  needs: ['etcd'],
+  needs: ["etcd"],
   defaults: { everyMs: 100, timeoutMs: 1000 },
 
   foresee: ({ election }, foresight) => majorityProspect(foresight, election === 0),
@@ -55,13 +53,16 @@ export default defineProbe<{ election: number }>({
         const agreed = agreedOn(votes, majority);
         leaders.saw(agreed, startMs, arrivedMs);
         if (agreed) {
-          resolve({ value: 'good' });
+          resolve({ value: "good" });
           return;
         }
-        if (votes.length >= majority && startMs - leaders.agreedMs < election) resolve({ value: 'good', why: 'election' });
-        else if (votes.length >= majority) resolve({ value: 'bad', why: 'a majority answers, but has no common leader' });
-        else if (votes.length === 0 && whys.every(isCutOff)) resolve({ value: 'unknown', why: 'this machine has no network' });
-        else resolve({ value: 'bad', why: `fewer than ${majority} of ${asked.length} voters answer` });
+        if (votes.length >= majority && startMs - leaders.agreedMs < election)
+          resolve({ value: "good", why: "election" });
+        else if (votes.length >= majority)
+          resolve({ value: "bad", why: "a majority answers, but has no common leader" });
+        else if (votes.length === 0 && whys.every(isCutOff))
+          resolve({ value: "unknown", why: "this machine has no network" });
+        else resolve({ value: "bad", why: `fewer than ${majority} of ${asked.length} voters answer` });
       };
       const look = (): void => {
         if (concluded) return;
@@ -73,7 +74,9 @@ export default defineProbe<{ election: number }>({
         const onlySilent = [...pending].every(({ id }) => silent.has(id));
         if (onlySilent || votes.length >= majority) {
           takeBack?.();
-          const giveUpMs = onlySilent ? Math.min(arrivedMs + patienceMs, startMs + timeoutMs / 2) : startMs + timeoutMs / 2;
+          const giveUpMs = onlySilent
+            ? Math.min(arrivedMs + patienceMs, startMs + timeoutMs / 2)
+            : startMs + timeoutMs / 2;
           takeBack = scheduleOnceRead(clock, giveUpMs, conclude);
         }
       };
@@ -90,7 +93,7 @@ export default defineProbe<{ election: number }>({
         }
         look();
       };
-      Promise.all(asked.map(askOne)).catch((error: unknown) => resolve({ value: 'unknown', why: messageOf(error) }));
+      Promise.all(asked.map(askOne)).catch((error: unknown) => resolve({ value: "unknown", why: messageOf(error) }));
       return promise;
     };
     return { streams: [{ name: context.name, ask }], close: async () => {} };

@@ -1,26 +1,32 @@
-import { z } from 'zod';
-import { duration } from '../../scenarios/schema.ts';
-import { slackMs } from '../core/index.ts';
-import { defineProbe, type ProbeContext, type ProbeStream } from '../kinds/index.ts';
-import type { EtcdFleet } from '../platform/index.ts';
-import { throughAnyMember } from './shared/any-member.ts';
-import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from './shared/etcd-keys.ts';
-import { majorityProspect, refusalProspect } from './shared/prospects.ts';
+import { z } from "zod";
+import { duration } from "../../scenarios/schema.ts";
+import { slackMs } from "../core/index.ts";
+import { defineProbe, type ProbeContext, type ProbeStream } from "../kinds/index.ts";
+import type { EtcdFleet } from "../platform/index.ts";
+import { throughAnyMember } from "./shared/any-member.ts";
+import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "./shared/etcd-keys.ts";
+import { majorityProspect, refusalProspect } from "./shared/prospects.ts";
 
 /** Can a client write? */
-export default defineProbe<{ hedge?: number | undefined; via: 'any' | 'each' }>({
-  summary: 'checks that a quorum of etcd acknowledges a small write',
-  example: { every: '20ms' },
+export default defineProbe<{ hedge?: number | undefined; via: "any" | "each" }>({
+  summary: "checks that a quorum of etcd acknowledges a small write",
+  example: { every: "20ms" },
   schema: z.strictObject({
     via: z
-      .enum(['any', 'each'])
-      .default('any')
-      .describe('`any` writes like a client that fails over, starting with a different member each time; `each` writes through every member, with one stream per member'),
-    hedge: duration.optional().describe('With `via: any`: how long to wait for a member before also trying the next. By default, all are tried as soon as an answer takes longer than usual'),
+      .enum(["any", "each"])
+      .default("any")
+      .describe(
+        "`any` writes like a client that fails over, starting with a different member each time; `each` writes through every member, with one stream per member",
+      ),
+    hedge: duration
+      .optional()
+      .describe(
+        "With `via: any`: how long to wait for a member before also trying the next. By default, all are tried as soon as an answer takes longer than usual",
+      ),
   }),
   selects: [],
   permissions: { iam: [] },
-  needs: ['etcd'],
+  needs: ["etcd"],
   defaults: { everyMs: 100, timeoutMs: 1000 },
 
   foresee: (_spec, foresight) => refusalProspect(foresight) ?? majorityProspect(foresight, true),
@@ -29,7 +35,10 @@ export default defineProbe<{ hedge?: number | undefined; via: 'any' | 'each' }>(
     const fleet = await context.world.etcd();
     await fleet.warm(dialTimeoutMs);
     const keys = await ownKeys(fleet, context);
-    const streams = spec.via === 'each' ? eachMember(fleet, keys, context) : [{ name: context.name, ask: throughAnyMember(fleet.members, keys, spec.hedge, context) }];
+    const streams =
+      spec.via === "each"
+        ? eachMember(fleet, keys, context)
+        : [{ name: context.name, ask: throughAnyMember(fleet.members, keys, spec.hedge, context) }];
     return { streams, close: () => keys.close() };
   },
   ...folderUndo,
@@ -41,7 +50,7 @@ function eachMember(fleet: EtcdFleet, keys: OwnKeys, { name, run, timeoutMs }: P
       name: `${name}/${member.name}`,
       async ask() {
         await keys.put(member, member.name, run.id, timeoutMs + slackMs);
-        return { value: 'good' };
+        return { value: "good" };
       },
     };
   });

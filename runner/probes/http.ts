@@ -1,20 +1,29 @@
-import { z } from 'zod';
-import { goesThroughProxy, notThroughProxy, requestSchema, requestShape } from '../../scenarios/traffic.ts';
-import { percentage, rate } from '../../scenarios/values.ts';
-import { ExpectedError, type Answer } from '../core/index.ts';
-import { defineProbe, inCluster, vantageSchema } from '../kinds/index.ts';
-import { hostsOfRequest, valueOfWindow, type RequestWindow, type Sender } from '../platform/index.ts';
-import { matchingNodes } from './shared/watched-select.ts';
-import { nodeSenders } from './traffic/node-proxies.ts';
-import { requireRequests } from './traffic/requests-in-window.ts';
+import { z } from "zod";
+import { goesThroughProxy, notThroughProxy, requestSchema, requestShape } from "../../scenarios/traffic.ts";
+import { percentage, rate } from "../../scenarios/values.ts";
+import { ExpectedError, type Answer } from "../core/index.ts";
+import { defineProbe, inCluster, vantageSchema } from "../kinds/index.ts";
+import { hostsOfRequest, valueOfWindow, type RequestWindow, type Sender } from "../platform/index.ts";
+import { matchingNodes } from "./shared/watched-select.ts";
+import { nodeSenders } from "./traffic/node-proxies.ts";
+import { requireRequests } from "./traffic/requests-in-window.ts";
 
 const schema = z.strictObject({
   ...requestShape,
-  rate: rate.prefault('10/s').describe('The request rate, such as `50/s` or `30/m`; at least one request per `every`'),
-  badAbove: percentage.prefault('0%').describe('The share of failed requests above which a window is bad'),
-  via: z.enum(['direct', 'node-local']).default('direct').describe('`node-local` sends through the proxy on each selected node, as a service there would. If a node is lost, another one takes over its requests'),
-  proxyPort: z.int().min(1).max(65_535).default(4140).describe('The port of the proxies, with `via: node-local`'),
-  from: vantageSchema.default('outside').describe('Where firedrill itself runs: `outside`, `{ zone: eu-west-1a }` or `{ node: worker-1 }`. `plan` and `run` warn if that will be hit'),
+  rate: rate.prefault("10/s").describe("The request rate, such as `50/s` or `30/m`; at least one request per `every`"),
+  badAbove: percentage.prefault("0%").describe("The share of failed requests above which a window is bad"),
+  via: z
+    .enum(["direct", "node-local"])
+    .default("direct")
+    .describe(
+      "`node-local` sends through the proxy on each selected node, as a service there would. If a node is lost, another one takes over its requests",
+    ),
+  proxyPort: z.int().min(1).max(65_535).default(4140).describe("The port of the proxies, with `via: node-local`"),
+  from: vantageSchema
+    .default("outside")
+    .describe(
+      "Where firedrill itself runs: `outside`, `{ zone: eu-west-1a }` or `{ node: worker-1 }`. `plan` and `run` warn if that will be hit",
+    ),
 });
 type Spec = z.output<typeof schema>;
 
@@ -22,20 +31,29 @@ const defaults = { everyMs: 100, timeoutMs: 1000 };
 
 /** Do requests succeed, and how fast? */
 export default defineProbe<Spec>({
-  summary: 'sends HTTP requests at a constant rate',
-  description: 'Each window of length `every` gives one answer: bad if more than `badAbove` of its requests failed.',
-  example: { url: 'http://shop.example.com/health', rate: '50/s' },
+  summary: "sends HTTP requests at a constant rate",
+  description: "Each window of length `every` gives one answer: bad if more than `badAbove` of its requests failed.",
+  example: { url: "http://shop.example.com/health", rate: "50/s" },
   schema,
-  selects: ['names', 'labels', 'zone', 'notZone'],
+  selects: ["names", "labels", "zone", "notZone"],
   permissions: { iam: [] },
-  asks: ({ via }) => (via === 'node-local' ? { needs: ['kubernetes'], permissions: { iam: [], rbac: [inCluster('', ['nodes'], ['list', 'watch'])] } } : {}),
-  traffic: (spec) => ({ hosts: hostsOfRequest(spec, spec.via === 'node-local' || spec.proxy !== undefined), perSecond: spec.rate }),
-  changes: ({ method }) => (method === 'GET' ? undefined : `sends ${method} requests`),
+  asks: ({ via }) =>
+    via === "node-local"
+      ? { needs: ["kubernetes"], permissions: { iam: [], rbac: [inCluster("", ["nodes"], ["list", "watch"])] } }
+      : {},
+  traffic: (spec) => ({
+    hosts: hostsOfRequest(spec, spec.via === "node-local" || spec.proxy !== undefined),
+    perSecond: spec.rate,
+  }),
+  changes: ({ method }) => (method === "GET" ? undefined : `sends ${method} requests`),
   defaults,
 
   suits(spec, { name, inventory }) {
     check(spec, name);
-    const nodes = spec.via === 'node-local' && inventory.kubernetes ? matchingNodes(inventory.kubernetes.nodes, spec.select ?? {}, name).length : 1;
+    const nodes =
+      spec.via === "node-local" && inventory.kubernetes
+        ? matchingNodes(inventory.kubernetes.nodes, spec.select ?? {}, name).length
+        : 1;
     share(spec, nodes, name);
   },
 
@@ -45,7 +63,10 @@ export default defineProbe<Spec>({
     const shape = requestSchema.keyof().options;
     const request = Object.fromEntries(shape.map((key) => [key, spec[key]])) as z.output<typeof requestSchema>;
     const through = (proxy: string | undefined): Sender => http.sender({ ...request, proxy });
-    const senders = spec.via === 'node-local' ? await nodeSenders({ ...spec, through }, context) : [{ name: context.name, sender: through(spec.proxy) }];
+    const senders =
+      spec.via === "node-local"
+        ? await nodeSenders({ ...spec, through }, context)
+        : [{ name: context.name, sender: through(spec.proxy) }];
     const perSecond = share(spec, senders.length, context.name);
     const answerOf = (window: RequestWindow): Answer => valueOfWindow(window, spec.badAbove);
     return { streams: [], requests: senders.map((each) => ({ ...each, perSecond, answerOf })), close: async () => {} };
@@ -57,15 +78,24 @@ export default defineProbe<Spec>({
  *
  * @throws ExpectedError when some windows would have no request
  */
-function share({ rate: all, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined }, nodes: number, name: string): number {
+function share(
+  { rate: all, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined },
+  nodes: number,
+  name: string,
+): number {
   const perSecond = all / nodes;
-  requireRequests(name, perSecond, everyMs, nodes > 1 ? ` for each of ${nodes} nodes` : '');
+  requireRequests(name, perSecond, everyMs, nodes > 1 ? ` for each of ${nodes} nodes` : "");
   return perSecond;
 }
 
 function check({ url, via, proxy, select }: Spec & { select?: object | undefined }, name: string): void {
-  const proxied = via === 'node-local' || proxy !== undefined;
-  if (proxied && !goesThroughProxy(url)) throw new ExpectedError(`probe ${name}: ${notThroughProxy}; use http, or remove via and proxy`);
-  if (via === 'node-local' && proxy !== undefined) throw new ExpectedError(`probe ${name}: via: node-local already uses each node's proxy; remove proxy`);
-  if (via !== 'node-local' && select !== undefined) throw new ExpectedError(`probe ${name}: select only chooses the nodes for via: node-local; add that, or remove select`);
+  const proxied = via === "node-local" || proxy !== undefined;
+  if (proxied && !goesThroughProxy(url))
+    throw new ExpectedError(`probe ${name}: ${notThroughProxy}; use http, or remove via and proxy`);
+  if (via === "node-local" && proxy !== undefined)
+    throw new ExpectedError(`probe ${name}: via: node-local already uses each node's proxy; remove proxy`);
+  if (via !== "node-local" && select !== undefined)
+    throw new ExpectedError(
+      `probe ${name}: select only chooses the nodes for via: node-local; add that, or remove select`,
+    );
 }

@@ -1,37 +1,46 @@
-import { z } from 'zod';
-import { ExpectedError, messageOf, shortName, type Answer, type Instance } from '../core/index.ts';
-import { defineProbe, describeSelect, matchInstances } from '../kinds/index.ts';
-import type { PlatformView } from '../platform/index.ts';
-import { namesOf } from './shared/few-names.ts';
-import { GroupSizes } from './shared/group-sizes.ts';
-import { eachProspect } from './shared/prospects.ts';
-import { withoutKilled } from './shared/terminated-targets.ts';
+import { z } from "zod";
+import { ExpectedError, messageOf, shortName, type Answer, type Instance } from "../core/index.ts";
+import { defineProbe, describeSelect, matchInstances } from "../kinds/index.ts";
+import type { PlatformView } from "../platform/index.ts";
+import { namesOf } from "./shared/few-names.ts";
+import { GroupSizes } from "./shared/group-sizes.ts";
+import { eachProspect } from "./shared/prospects.ts";
+import { withoutKilled } from "./shared/terminated-targets.ts";
 
 /** Is every machine that was running at the start still running, or replaced? */
 export default defineProbe({
-  summary: 'checks that as many EC2 instances are up as at the start',
-  description: 'Replacements with the same group or name count; with `zone`, only those in the same zone.',
-  example: { select: { role: 'etcd' } },
+  summary: "checks that as many EC2 instances are up as at the start",
+  description: "Replacements with the same group or name count; with `zone`, only those in the same zone.",
+  example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
-  selects: ['role', 'zone', 'notZone', 'tags', 'names'],
-  permissions: { iam: ['ec2:DescribeInstances'] },
+  selects: ["role", "zone", "notZone", "tags", "names"],
+  permissions: { iam: ["ec2:DescribeInstances"] },
   defaults: { everyMs: 500, timeoutMs: 5000 },
 
   suits({ select = {} }, { name, inventory }) {
-    if (matchInstances(inventory, select).length === 0) throw new ExpectedError(`probe ${name}: select ${describeSelect(select)} matches no running instance`);
+    if (matchInstances(inventory, select).length === 0)
+      throw new ExpectedError(`probe ${name}: select ${describeSelect(select)} matches no running instance`);
   },
 
-  foresee: ({ select = {} }, foresight) => eachProspect(new Set(matchInstances(foresight.inventory, select).map(({ id }) => id)), foresight, () => false),
+  foresee: ({ select = {} }, foresight) =>
+    eachProspect(new Set(matchInstances(foresight.inventory, select).map(({ id }) => id)), foresight, () => false),
 
   async open(spec, context) {
     const { name, platform, hit, world } = context;
     const select = spec.select ?? {};
-    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`);
+    if (!platform)
+      throw new ExpectedError(
+        `probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`,
+      );
     const first = platform.latest() ?? { instances: [], groups: [] };
-    const inPlace = ({ zone }: Instance): boolean => (select.zone === undefined || zone === select.zone) && (select.notZone === undefined || zone !== select.notZone);
-    const before = first.instances.filter((instance) => ['pending', 'running'].includes(instance.state) && inPlace(instance));
+    const inPlace = ({ zone }: Instance): boolean =>
+      (select.zone === undefined || zone === select.zone) && (select.notZone === undefined || zone !== select.notZone);
+    const before = first.instances.filter(
+      (instance) => ["pending", "running"].includes(instance.state) && inPlace(instance),
+    );
     const selected = new Set(matchInstances({ ...nothing, instances: first.instances }, select).map(({ id }) => id));
-    if (selected.size === 0) throw new ExpectedError(`probe ${name}: select ${describeSelect(select)} matches no running instance`);
+    if (selected.size === 0)
+      throw new ExpectedError(`probe ${name}: select ${describeSelect(select)} matches no running instance`);
     const sizes = new GroupSizes(context);
     sizes.saw(first.groups, []);
 
@@ -40,15 +49,20 @@ export default defineProbe({
       try {
         view = await platform.next(signal);
       } catch (error) {
-        return { value: 'unknown', why: `AWS: ${messageOf(error)}` };
+        return { value: "unknown", why: `AWS: ${messageOf(error)}` };
       }
       sizes.saw(view.groups, platform.activities());
       return withoutKilled(hit(), (killed) => {
         const terminated = new Set(killed.map(({ id }) => id));
-        const running = view.instances.filter((instance) => instance.state === 'running' && !terminated.has(instance.id) && inPlace(instance));
+        const running = view.instances.filter(
+          (instance) => instance.state === "running" && !terminated.has(instance.id) && inPlace(instance),
+        );
         const missing = notReplaced(before, running, { selected, fewer: (group) => sizes.fewer(group) });
-        if (missing.length === 0) return { value: 'good' };
-        return { value: 'bad', why: `not running${typeof select.zone === 'string' ? ` in ${select.zone}` : ''}: ${namesOf([...new Set(missing.map((one) => shortName(one.name)))])}` };
+        if (missing.length === 0) return { value: "good" };
+        return {
+          value: "bad",
+          why: `not running${typeof select.zone === "string" ? ` in ${select.zone}` : ""}: ${namesOf([...new Set(missing.map((one) => shortName(one.name)))])}`,
+        };
       });
     };
     return { streams: [{ name, indirect: true, ask }], close: async () => {} };
@@ -58,25 +72,34 @@ export default defineProbe({
 const nothing = { groups: [], volumes: [], etcd: undefined };
 
 /**
- * The selected machines that are no longer running and have no replacement: a new machine of the same group or, since groups may be replaced
- * too, of the same name.
+ * The selected machines that are no longer running and have no replacement: a new machine of the same group or, since
+ * groups may be replaced too, of the same name.
  *
  * @param fewer by how many instances someone has scaled a group down
  */
-function notReplaced(before: readonly Instance[], running: readonly Instance[], { selected, fewer }: { readonly selected: ReadonlySet<string>; fewer(group: string): number }): Instance[] {
-  const [there, known] = [running, before].map((some) => new Set(some.map(({ id }) => id))) as [Set<string>, Set<string>];
+function notReplaced(
+  before: readonly Instance[],
+  running: readonly Instance[],
+  { selected, fewer }: { readonly selected: ReadonlySet<string>; fewer(group: string): number },
+): Instance[] {
+  const [there, known] = [running, before].map((some) => new Set(some.map(({ id }) => id))) as [
+    Set<string>,
+    Set<string>,
+  ];
   const fresh = running.filter(({ id }) => !known.has(id));
   const take = (isIt: (one: Instance) => boolean): boolean => {
     const index = fresh.findIndex(isIt);
     return index >= 0 && fresh.splice(index, 1).length > 0;
   };
   // Replacements can't be attributed among identical machines, so the unselected ones get theirs first.
-  const gone = before.filter(({ id }) => !there.has(id)).sort((a, b) => Number(selected.has(a.id)) - Number(selected.has(b.id)));
+  const gone = before
+    .filter(({ id }) => !there.has(id))
+    .sort((a, b) => Number(selected.has(a.id)) - Number(selected.has(b.id)));
   const left = gone
     .filter(({ group }) => group === undefined || !take((one) => one.group === group))
     .filter(({ name }) => !take((one) => one.name === name));
   const spared = new Map<string, number>();
-  return left.filter(({ id, group = '' }) => {
+  return left.filter(({ id, group = "" }) => {
     const count = spared.get(group) ?? 0;
     spared.set(group, count + 1);
     return count >= fewer(group) && selected.has(id);

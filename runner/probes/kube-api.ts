@@ -1,30 +1,41 @@
-import { z } from 'zod';
-import { quoted } from '../../scenarios/shell.ts';
-import { ExpectedError, messageOf, slackMs, type Answer } from '../core/index.ts';
-import { defineProbe, inOwnNamespace, ownNamespace, type ProbeContext } from '../kinds/index.ts';
-import { inFewWords, isGone, isPassing, KubernetesFailure, type KubernetesConnection, type KubernetesRequest } from '../platform/index.ts';
-import { annotationOf, environmentKey, ownershipTagKeys } from '../recovery/index.ts';
-import { requireKubernetes, requireNamespace } from './shared/watched-select.ts';
+import { z } from "zod";
+import { quoted } from "../../scenarios/shell.ts";
+import { ExpectedError, messageOf, slackMs, type Answer } from "../core/index.ts";
+import { defineProbe, inOwnNamespace, ownNamespace, type ProbeContext } from "../kinds/index.ts";
+import {
+  inFewWords,
+  isGone,
+  isPassing,
+  KubernetesFailure,
+  type KubernetesConnection,
+  type KubernetesRequest,
+} from "../platform/index.ts";
+import { annotationOf, environmentKey, ownershipTagKeys } from "../recovery/index.ts";
+import { requireKubernetes, requireNamespace } from "./shared/watched-select.ts";
 
 const openDeadlineMs = 10_000;
 const cleanDeadlineMs = 5_000;
 
 /** Does the API answer, all the way through to its storage? */
 export default defineProbe<{ namespace?: string }>({
-  summary: 'checks that the Kubernetes API answers reads and writes',
-  description: 'Reads and writes its own Lease, as two streams: `<name>/read` and `<name>/write`.',
-  example: { every: '250ms' },
+  summary: "checks that the Kubernetes API answers reads and writes",
+  description: "Reads and writes its own Lease, as two streams: `<name>/read` and `<name>/write`.",
+  example: { every: "250ms" },
   schema: z.strictObject({
-    namespace: z.string().min(1).optional().describe('The namespace of its Lease; defaults to the first one that the environment allows, or else `default`'),
+    namespace: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("The namespace of its Lease; defaults to the first one that the environment allows, or else `default`"),
   }),
   selects: [],
   permissions: {
     iam: [],
-    rbac: [inOwnNamespace('coordination.k8s.io', ['leases'], ['get', 'create', 'patch', 'delete'])],
+    rbac: [inOwnNamespace("coordination.k8s.io", ["leases"], ["get", "create", "patch", "delete"])],
     // Lets a sweep find what a dead run left behind.
-    looks: [inOwnNamespace('coordination.k8s.io', ['leases'], ['list'])],
+    looks: [inOwnNamespace("coordination.k8s.io", ["leases"], ["list"])],
   },
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   defaults: { everyMs: 500, timeoutMs: 2000 },
 
   suits({ namespace }, { name, inventory, world }) {
@@ -37,21 +48,27 @@ export default defineProbe<{ namespace?: string }>({
     const { connection } = await world.kubernetes();
     const namespace = spec.namespace ?? ownNamespace(world.environment);
     const lease = leaseCalls(connection, namespace, context);
-    const removed = await context.leaves(`the Lease ${lease.id} in namespace ${namespace}`, { namespace, lease: lease.id });
+    const removed = await context.leaves(`the Lease ${lease.id} in namespace ${namespace}`, {
+      namespace,
+      lease: lease.id,
+    });
     const remove = async (): Promise<void> => {
       try {
         removed(true, await removeLease(connection, namespace, lease.id));
       } catch (error) {
         removed(false, messageOf(error));
-        context.note(`the Lease ${lease.id} in namespace ${namespace} could not be deleted (${messageOf(error)}); delete it with: ${removal(namespace, lease.id)}`);
+        context.note(
+          `the Lease ${lease.id} in namespace ${namespace} could not be deleted (${messageOf(error)}); delete it with: ${removal(namespace, lease.id)}`,
+        );
       }
     };
     try {
       await lease.make();
     } catch (error) {
       const refused = error instanceof KubernetesFailure && !isPassing(error);
-      // Without a clear rejection, it may have been created anyway: no answer, or the API server timed out waiting for etcd.
-      if (refused) removed(true, 'it was not created');
+      // Without a clear rejection, it may have been created anyway: no answer, or the API server timed out waiting for
+      // etcd.
+      if (refused) removed(true, "it was not created");
       else await remove();
       if (!(error instanceof KubernetesFailure)) throw error;
       throw new ExpectedError(`probe ${name}: ${error.message}`, error.exitCode, { cause: error });
@@ -77,23 +94,28 @@ export default defineProbe<{ namespace?: string }>({
 /** Its name includes the run id, so it can't be anyone else's. */
 async function removeLease(connection: KubernetesConnection, namespace: string, name: string): Promise<string> {
   try {
-    await connection.request({ verb: 'delete', resource: 'leases', namespace, name, path: `${leasesIn(namespace)}/${name}`, method: 'DELETE' }, { deadlineMs: cleanDeadlineMs });
+    await connection.request(
+      { verb: "delete", resource: "leases", namespace, name, path: `${leasesIn(namespace)}/${name}`, method: "DELETE" },
+      { deadlineMs: cleanDeadlineMs },
+    );
   } catch (error) {
     if (!isGone(error)) throw error;
   }
   return `deleted the Lease ${name} in namespace ${namespace}`;
 }
 
-const removal = (namespace: string, name: string): string => `kubectl -n ${quoted(namespace)} delete lease ${quoted(name)}`;
+const removal = (namespace: string, name: string): string =>
+  `kubectl -n ${quoted(namespace)} delete lease ${quoted(name)}`;
 
-const leasesIn = (namespace: string): string => `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`;
+const leasesIn = (namespace: string): string =>
+  `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`;
 
 async function answered(call: () => Promise<unknown>): Promise<Answer> {
   try {
     await call();
-    return { value: 'good' };
+    return { value: "good" };
   } catch (error) {
-    return { value: 'bad', why: inFewWords(error) };
+    return { value: "bad", why: inFewWords(error) };
   }
 }
 
@@ -101,24 +123,57 @@ async function answered(call: () => Promise<unknown>): Promise<Answer> {
 function leaseCalls(connection: KubernetesConnection, namespace: string, { run, name, clock, world }: ProbeContext) {
   const folder = leasesIn(namespace);
   // A DNS subdomain: at most 253 lowercase letters, digits, '-' and '.', starting and ending with a letter or digit.
-  const id = `firedrill-${run.id}-${name}`.toLowerCase().replaceAll(/[^a-z0-9-]/g, '-').slice(0, 253).replace(/-+$/, '');
-  const call = (verb: string): Pick<KubernetesRequest, 'verb' | 'resource' | 'namespace' | 'name' | 'path'> =>
-    ({ verb, resource: 'leases', namespace, name: id, path: `${folder}/${id}` });
+  const id = `firedrill-${run.id}-${name}`
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9-]/g, "-")
+    .slice(0, 253)
+    .replace(/-+$/, "");
+  const call = (verb: string): Pick<KubernetesRequest, "verb" | "resource" | "namespace" | "name" | "path"> => ({
+    verb,
+    resource: "leases",
+    namespace,
+    name: id,
+    path: `${folder}/${id}`,
+  });
   let writes = 0;
   const body = () => {
     writes += 1;
     // A write that changes nothing is answered without being stored.
-    return { holderIdentity: `firedrill ${run.id} ${writes}`, renewTime: new Date(clock.wall()).toISOString().replace('Z', '000Z') };
+    return {
+      holderIdentity: `firedrill ${run.id} ${writes}`,
+      renewTime: new Date(clock.wall()).toISOString().replace("Z", "000Z"),
+    };
   };
   return {
     id,
     async make(): Promise<void> {
-      const annotations = { [annotationOf(ownershipTagKeys.run)]: run.id, [annotationOf(ownershipTagKeys.drill)]: run.drill, [environmentKey]: world.environment.name };
-      const object = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: id, namespace, annotations }, spec: body() };
-      await connection.request({ ...call('create'), path: folder, method: 'POST', body: object }, { deadlineMs: openDeadlineMs });
+      const annotations = {
+        [annotationOf(ownershipTagKeys.run)]: run.id,
+        [annotationOf(ownershipTagKeys.drill)]: run.drill,
+        [environmentKey]: world.environment.name,
+      };
+      const object = {
+        apiVersion: "coordination.k8s.io/v1",
+        kind: "Lease",
+        metadata: { name: id, namespace, annotations },
+        spec: body(),
+      };
+      await connection.request(
+        { ...call("create"), path: folder, method: "POST", body: object },
+        { deadlineMs: openDeadlineMs },
+      );
     },
-    read: (signal: AbortSignal, deadlineMs: number) => connection.request(call('get'), { signal, deadlineMs }),
+    read: (signal: AbortSignal, deadlineMs: number) => connection.request(call("get"), { signal, deadlineMs }),
     write: (signal: AbortSignal, deadlineMs: number) =>
-      connection.request({ ...call('patch'), isProbing: true, method: 'PATCH', contentType: 'application/merge-patch+json', body: { spec: body() } }, { signal, deadlineMs }),
+      connection.request(
+        {
+          ...call("patch"),
+          isProbing: true,
+          method: "PATCH",
+          contentType: "application/merge-patch+json",
+          body: { spec: body() },
+        },
+        { signal, deadlineMs },
+      ),
   };
 }

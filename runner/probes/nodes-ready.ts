@@ -1,24 +1,33 @@
-import { z } from 'zod';
-import type { Select } from '../../scenarios/select.ts';
-import type { WatchedNode } from '../core/index.ts';
-import { defineProbe, heartbeatRule, inCluster, matchesNode } from '../kinds/index.ts';
-import { answerOf, countOf } from './shared/pod-tally.ts';
-import { eachProspect } from './shared/prospects.ts';
-import { Standings } from './shared/standing.ts';
-import { atLeastSchema, labelSelectorOf, matchingNodes, requireKubernetes, wantedOfThoseThere, type AtLeast } from './shared/watched-select.ts';
-import { watchedStream } from './shared/watched-stream.ts';
+import { z } from "zod";
+import type { Select } from "../../scenarios/select.ts";
+import type { WatchedNode } from "../core/index.ts";
+import { defineProbe, heartbeatRule, inCluster, matchesNode } from "../kinds/index.ts";
+import { answerOf, countOf } from "./shared/pod-tally.ts";
+import { eachProspect } from "./shared/prospects.ts";
+import { Standings } from "./shared/standing.ts";
+import {
+  atLeastSchema,
+  labelSelectorOf,
+  matchingNodes,
+  requireKubernetes,
+  wantedOfThoseThere,
+  type AtLeast,
+} from "./shared/watched-select.ts";
+import { watchedStream } from "./shared/watched-stream.ts";
 
 /** Are as many nodes ready as when the run began? */
 export default defineProbe<{ atLeast?: AtLeast }>({
-  summary: 'checks that as many nodes are ready as at the start',
-  description: 'Lost nodes never count, but their replacements do.',
-  example: { atLeast: '80%' },
+  summary: "checks that as many nodes are ready as at the start",
+  description: "Lost nodes never count, but their replacements do.",
+  example: { atLeast: "80%" },
   schema: z.strictObject({
-    atLeast: atLeastSchema.optional().describe('How many nodes must be ready, such as `5` or `80%`; defaults to as many as at the start'),
+    atLeast: atLeastSchema
+      .optional()
+      .describe("How many nodes must be ready, such as `5` or `80%`; defaults to as many as at the start"),
   }),
-  selects: ['names', 'labels', 'zone', 'notZone'],
-  permissions: { iam: [], rbac: [inCluster('', ['nodes'], ['list', 'watch'])], looks: [heartbeatRule] },
-  needs: ['kubernetes'],
+  selects: ["names", "labels", "zone", "notZone"],
+  permissions: { iam: [], rbac: [inCluster("", ["nodes"], ["list", "watch"])], looks: [heartbeatRule] },
+  needs: ["kubernetes"],
   asksPods: true,
   defaults: { everyMs: 500, timeoutMs: 3000 },
 
@@ -26,12 +35,24 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     matchingNodes(inventory.kubernetes!.nodes, select, name);
   },
 
-  foresee: ({ select = {} }, foresight) => eachProspect(new Set(foresight.inventory.kubernetes?.nodes.filter((node) => matchesNode(node, select)).flatMap(({ uid, instanceId = uid }) => [uid, instanceId])), foresight, ({ silenced, kind }) => silenced === true && kind !== 'process'),
+  foresee: ({ select = {} }, foresight) =>
+    eachProspect(
+      new Set(
+        foresight.inventory.kubernetes?.nodes
+          .filter((node) => matchesNode(node, select))
+          .flatMap(({ uid, instanceId = uid }) => [uid, instanceId]),
+      ),
+      foresight,
+      ({ silenced, kind }) => silenced === true && kind !== "process",
+    ),
 
   async open(spec, context) {
     const { name, clock, timeoutMs, hit } = context;
     const select: Select = spec.select ?? {};
-    const nodes = await requireKubernetes(context).open({ collection: 'nodes', labelSelector: labelSelectorOf(select.labels) });
+    const nodes = await requireKubernetes(context).open({
+      collection: "nodes",
+      labelSelector: labelSelectorOf(select.labels),
+    });
     const isMeant = (node: WatchedNode): boolean => matchesNode(node, select);
     const meant = matchingNodes([...nodes.items.values()], select, name);
     const wanted = wantedOfThoseThere(spec.atLeast, meant.filter(({ ready }) => ready).length);
@@ -40,8 +61,25 @@ export default defineProbe<{ atLeast?: AtLeast }>({
 
     const judge = () => {
       standings.takeHits();
-      return answerOf(countOf([...nodes.items.values()].filter(isMeant).map((node) => standings.node(node))), wanted, 'ready', standings.why);
+      return answerOf(
+        countOf([...nodes.items.values()].filter(isMeant).map((node) => standings.node(node))),
+        wanted,
+        "ready",
+        standings.why,
+      );
     };
-    return { streams: [watchedStream({ name, clock, timeoutMs, collections: [nodes, ...(heartbeats ? [heartbeats] : [])], judge, hit })], close: async () => {} };
+    return {
+      streams: [
+        watchedStream({
+          name,
+          clock,
+          timeoutMs,
+          collections: [nodes, ...(heartbeats ? [heartbeats] : [])],
+          judge,
+          hit,
+        }),
+      ],
+      close: async () => {},
+    };
   },
 });

@@ -1,23 +1,22 @@
-import { z } from 'zod';
-import { defineProbe, inCluster, inNamespaces } from '../kinds/index.ts';
-import { Standings } from './shared/standing.ts';
-import { requireKubernetes, requireNamespace } from './shared/watched-select.ts';
-import { watchedStream } from './shared/watched-stream.ts';
+import { z } from "zod";
+import { defineProbe, inCluster, inNamespaces } from "../kinds/index.ts";
+import { Standings } from "./shared/standing.ts";
+import { requireKubernetes, requireNamespace } from "./shared/watched-select.ts";
+import { watchedStream } from "./shared/watched-stream.ts";
 
-/** Are the killed pods really gone? A pod stuck in Terminating keeps its volumes, its name and its place on the node. */
+/**
+ * Are the killed pods really gone? A pod stuck in Terminating keeps its volumes, its name and its place on the node.
+ */
 export default defineProbe({
-  summary: 'checks that killed pods are gone, not stuck Terminating',
-  example: { select: { namespace: 'shop' } },
+  summary: "checks that killed pods are gone, not stuck Terminating",
+  example: { select: { namespace: "shop" } },
   schema: z.strictObject({}),
-  selects: ['namespace'],
+  selects: ["namespace"],
   permissions: {
     iam: [],
-    rbac: [
-      inNamespaces('', ['pods'], ['list', 'watch']),
-      inCluster('', ['nodes'], ['list', 'watch']),
-    ],
+    rbac: [inNamespaces("", ["pods"], ["list", "watch"]), inCluster("", ["nodes"], ["list", "watch"])],
   },
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   defaults: { everyMs: 500, timeoutMs: 3000 },
 
   suits({ select }, { name, inventory }) {
@@ -28,18 +27,25 @@ export default defineProbe({
   async open(spec, context) {
     const { name, clock, timeoutMs, hit } = context;
     const cluster = requireKubernetes(context);
-    const pods = await cluster.open({ collection: 'pods', namespace: spec.select?.namespace });
-    const nodes = await cluster.open({ collection: 'nodes' });
+    const pods = await cluster.open({ collection: "pods", namespace: spec.select?.namespace });
+    const nodes = await cluster.open({ collection: "nodes" });
     // Whether they answer doesn't matter here.
-    const standings = new Standings({ clock, hit }, nodes.items, (node) => [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])));
+    const standings = new Standings({ clock, hit }, nodes.items, (node) =>
+      [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])),
+    );
 
     const judge = () => {
       standings.takeHits();
       const all = [...pods.items.values()].map((pod) => ({ pod, standing: standings.pod(pod) }));
-      const still = all.flatMap(({ pod, standing }) => (standing === 'killed' ? [pod.name] : [])).sort();
-      if (still.length > 0) return { value: 'bad' as const, why: `not gone yet: ${still.join(', ')}` };
-      return all.some(({ standing }) => standing === 'unknown') ? { value: 'unknown' as const, why: standings.why } : { value: 'good' as const };
+      const still = all.flatMap(({ pod, standing }) => (standing === "killed" ? [pod.name] : [])).sort();
+      if (still.length > 0) return { value: "bad" as const, why: `not gone yet: ${still.join(", ")}` };
+      return all.some(({ standing }) => standing === "unknown")
+        ? { value: "unknown" as const, why: standings.why }
+        : { value: "good" as const };
     };
-    return { streams: [watchedStream({ name, clock, timeoutMs, collections: [pods, nodes], judge, hit })], close: async () => {} };
+    return {
+      streams: [watchedStream({ name, clock, timeoutMs, collections: [pods, nodes], judge, hit })],
+      close: async () => {},
+    };
   },
 });

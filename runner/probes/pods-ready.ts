@@ -1,42 +1,72 @@
-import { z } from 'zod';
-import type { Select } from '../../scenarios/select.ts';
-import { ExpectedError, matchesPattern, matchesPatterns, messageOf, type ClusterWatch, type WatchedCollection, type WatchedNode, type WatchedPod, type WatchedWorkload } from '../core/index.ts';
-import { defineProbe, describeSelect, heartbeatRule, inCluster, inNamespaces, matchPods, type ProbeContext } from '../kinds/index.ts';
-import { answerOf, isAlive, PodTally, type Count } from './shared/pod-tally.ts';
-import { podsProspect } from './shared/prospects.ts';
-import { atLeastSchema, labelSelectorOf, requireKubernetes, wantedOfThoseThere, type AtLeast } from './shared/watched-select.ts';
-import { wantedSince } from './shared/wanted-since.ts';
-import { watchedStream } from './shared/watched-stream.ts';
+import { z } from "zod";
+import type { Select } from "../../scenarios/select.ts";
+import {
+  ExpectedError,
+  matchesPattern,
+  matchesPatterns,
+  messageOf,
+  type ClusterWatch,
+  type WatchedCollection,
+  type WatchedNode,
+  type WatchedPod,
+  type WatchedWorkload,
+} from "../core/index.ts";
+import {
+  defineProbe,
+  describeSelect,
+  heartbeatRule,
+  inCluster,
+  inNamespaces,
+  matchPods,
+  type ProbeContext,
+} from "../kinds/index.ts";
+import { answerOf, isAlive, PodTally, type Count } from "./shared/pod-tally.ts";
+import { podsProspect } from "./shared/prospects.ts";
+import {
+  atLeastSchema,
+  labelSelectorOf,
+  requireKubernetes,
+  wantedOfThoseThere,
+  type AtLeast,
+} from "./shared/watched-select.ts";
+import { wantedSince } from "./shared/wanted-since.ts";
+import { watchedStream } from "./shared/watched-stream.ts";
 
 /** Are enough pods ready, not counting killed ones? */
 export default defineProbe<{ atLeast?: AtLeast }>({
-  summary: 'checks that workloads have all their pods ready',
-  description: 'Killed pods never count, but their replacements do.',
-  example: { select: { namespace: 'shop', owner: 'deployment/web' } },
+  summary: "checks that workloads have all their pods ready",
+  description: "Killed pods never count, but their replacements do.",
+  example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     atLeast: atLeastSchema
       .optional()
-      .describe('How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their workloads at the start'),
+      .describe(
+        "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their workloads at the start",
+      ),
   }),
-  selects: ['namespace', 'labels', 'owner', 'node', 'zone', 'notZone'],
+  selects: ["namespace", "labels", "owner", "node", "zone", "notZone"],
   permissions: {
     iam: [],
     rbac: [
-      inNamespaces('', ['pods'], ['list', 'watch']),
-      inNamespaces('apps', ['deployments', 'statefulsets', 'daemonsets'], ['list']),
-      inCluster('', ['nodes'], ['list', 'watch']),
+      inNamespaces("", ["pods"], ["list", "watch"]),
+      inNamespaces("apps", ["deployments", "statefulsets", "daemonsets"], ["list"]),
+      inCluster("", ["nodes"], ["list", "watch"]),
     ],
-    looks: [heartbeatRule, inNamespaces('apps', ['deployments', 'statefulsets', 'daemonsets'], ['watch'])],
+    looks: [heartbeatRule, inNamespaces("apps", ["deployments", "statefulsets", "daemonsets"], ["watch"])],
   },
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   asksPods: true,
   defaults: { everyMs: 500, timeoutMs: 3000 },
 
   async suits({ select = {}, atLeast }, { name, inventory, kubernetes }) {
-    if (typeof atLeast === 'number' || matchPods(inventory.kubernetes!, select).length > 0) return;
+    if (typeof atLeast === "number" || matchPods(inventory.kubernetes!, select).length > 0) return;
     if ((await desiredBy(kubernetes!, select)) > 0) return;
     // The inventory only has the namespaces that faults hit.
-    const pods = await kubernetes!.list({ collection: 'pods', namespace: select.namespace, labelSelector: labelSelectorOf(select.labels) });
+    const pods = await kubernetes!.list({
+      collection: "pods",
+      namespace: select.namespace,
+      labelSelector: labelSelectorOf(select.labels),
+    });
     const zones = zonesOf(inventory.kubernetes!.nodes);
     if (!pods.some((pod) => isAlive(pod) && matches(pod, select, zones))) throw nothingMeant(select, name);
   },
@@ -48,20 +78,27 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const cluster = requireKubernetes(context);
     const select: Select = spec.select ?? {};
     const { namespace, labels } = select;
-    const pods = await cluster.open({ collection: 'pods', namespace, labelSelector: labelSelectorOf(labels) });
-    const nodes = await cluster.open({ collection: 'nodes' });
-    const meant = [...pods.items.values()].filter((pod) => isAlive(pod) && matches(pod, select, zonesOf(nodes.items.values())));
-    const workloads = typeof spec.atLeast === 'number' || isPlace(select) ? undefined : await follow(context, select);
+    const pods = await cluster.open({ collection: "pods", namespace, labelSelector: labelSelectorOf(labels) });
+    const nodes = await cluster.open({ collection: "nodes" });
+    const meant = [...pods.items.values()].filter(
+      (pod) => isAlive(pod) && matches(pod, select, zonesOf(nodes.items.values())),
+    );
+    const workloads = typeof spec.atLeast === "number" || isPlace(select) ? undefined : await follow(context, select);
     // Pods that are normally set apart count if there are no others.
     const onlyApart = meant.length > 0 && meant.every(({ apart }) => apart);
     const counts = (pod: WatchedPod): boolean => onlyApart || !pod.apart;
     const before = meant.filter((pod) => pod.ready && counts(pod));
     const most = workloads && mostOf(workloads, before);
     const first = most ? sum([...most().values()]) : 0;
-    if (meant.length === 0 && first === 0 && typeof spec.atLeast !== 'number') throw nothingMeant(select, name);
+    if (meant.length === 0 && first === 0 && typeof spec.atLeast !== "number") throw nothingMeant(select, name);
     let zones = zonesOf(nodes.items.values());
     const end = nodes.onChange(() => (zones = zonesOf(nodes.items.values())));
-    const tally = new PodTally({ context, pods, nodes, keyOf: (pod) => (counts(pod) && matches(pod, select, zones) ? keyOf(pod) : undefined) });
+    const tally = new PodTally({
+      context,
+      pods,
+      nodes,
+      keyOf: (pod) => (counts(pod) && matches(pod, select, zones) ? keyOf(pod) : undefined),
+    });
 
     const judge = () => {
       const of = tally.counts();
@@ -71,10 +108,19 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       const count = { good: sum(counted.map(({ good }) => good)), unknown: sum(counted.map(({ unknown }) => unknown)) };
       const there = desired ? sum([...desired.values()]) : before.length;
       const wanted = first > 0 && there === 0 ? 0 : wantedOfThoseThere(spec.atLeast, there);
-      return answerOf(count, wanted, 'ready', tally.why);
+      return answerOf(count, wanted, "ready", tally.why);
     };
     return {
-      streams: [watchedStream({ name, clock, timeoutMs, collections: [...tally.collections, ...(workloads?.collections ?? [])], judge, hit })],
+      streams: [
+        watchedStream({
+          name,
+          clock,
+          timeoutMs,
+          collections: [...tally.collections, ...(workloads?.collections ?? [])],
+          judge,
+          hit,
+        }),
+      ],
       async close() {
         end();
         tally.close();
@@ -84,18 +130,20 @@ export default defineProbe<{ atLeast?: AtLeast }>({
 });
 
 function nothingMeant(select: Select, probe: string): ExpectedError {
-  return new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no pod, and no workload that would create one`);
+  return new ExpectedError(
+    `probe ${probe}: select ${describeSelect(select)} matches no pod, and no workload that would create one`,
+  );
 }
 
 type Zones = ReadonlyMap<string | undefined, string>;
 
 /** A pod's zone is its node's. */
-function zonesOf(nodes: Iterable<Pick<WatchedNode, 'name' | 'zone'>>): Zones {
+function zonesOf(nodes: Iterable<Pick<WatchedNode, "name" | "zone">>): Zones {
   return new Map([...nodes].map(({ name, zone }) => [name, zone]));
 }
 
 function matches(pod: WatchedPod, { labels = {}, owner, node, zone, notZone }: Select, zones: Zones): boolean {
-  if (owner !== undefined && !matchesPattern(pod.workload ?? '', owner)) return false;
+  if (owner !== undefined && !matchesPattern(pod.workload ?? "", owner)) return false;
   if (node !== undefined && pod.node !== node) return false;
   if (!matchesPatterns(pod.labels, labels)) return false;
   const itsZone = zones.get(pod.node);
@@ -105,10 +153,10 @@ function matches(pod: WatchedPod, { labels = {}, owner, node, zone, notZone }: S
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
 
 /** The workload that a pod counts towards, whatever its version; pods without one count together. */
-function keyOf({ namespace, workload, labels }: Pick<WatchedPod, 'namespace' | 'workload' | 'labels'>): string {
-  if (workload === undefined) return '';
+function keyOf({ namespace, workload, labels }: Pick<WatchedPod, "namespace" | "workload" | "labels">): string {
+  if (workload === undefined) return "";
   // Argo Rollouts creates a ReplicaSet for each version, as a Deployment does.
-  const version = `-${labels['rollouts-pod-template-hash']}`;
+  const version = `-${labels["rollouts-pod-template-hash"]}`;
   return `${namespace} ${workload.endsWith(version) ? workload.slice(0, -version.length) : workload}`;
 }
 
@@ -122,13 +170,15 @@ function add(counts: Map<string, number>, pod: WatchedPod): void {
 }
 
 /**
- * The most pods that count per workload, so that a surplus can't hide a shortfall elsewhere: its desired replicas or, for kinds that we don't
- * read, the number ready at the start. Bare pods only count if there is no workload that we read.
+ * The most pods that count per workload, so that a surplus can't hide a shortfall elsewhere: its desired replicas or,
+ * for kinds that we don't read, the number ready at the start. Bare pods only count if there is no workload that we
+ * read.
  */
 function mostOf({ wanted }: Followed, ready: readonly WatchedPod[]): () => ReadonlyMap<string, number> {
   const workloads = wanted();
   const others = new Map<string, number>();
-  for (const pod of ready) if (workloads.size === 0 || (pod.workload !== undefined && !workloads.has(keyOf(pod)))) add(others, pod);
+  for (const pod of ready)
+    if (workloads.size === 0 || (pod.workload !== undefined && !workloads.has(keyOf(pod)))) add(others, pod);
   return () => new Map([...wanted(), ...others]);
 }
 
@@ -137,16 +187,24 @@ function isPlace({ node, zone, notZone }: Select): boolean {
   return node !== undefined || zone !== undefined || notZone !== undefined;
 }
 
-const collectionsOf = ({ owner }: Select) => (['deployments', 'statefulsets', 'daemonsets'] as const).filter((one) => owner === undefined || one === `${owner.split('/')[0]}s`);
+const collectionsOf = ({ owner }: Select) =>
+  (["deployments", "statefulsets", "daemonsets"] as const).filter(
+    (one) => owner === undefined || one === `${owner.split("/")[0]}s`,
+  );
 
 function isMeant({ ref, podLabels }: WatchedWorkload, { labels = {}, owner }: Select): boolean {
   return (owner === undefined || matchesPattern(ref, owner)) && matchesPatterns(podLabels, labels);
 }
 
-/** The total desired replicas of the matching workloads; 0 when selecting by node or zone, which workloads don't specify. */
-async function desiredBy(cluster: Pick<ClusterWatch, 'list'>, select: Select): Promise<number> {
+/**
+ * The total desired replicas of the matching workloads; 0 when selecting by node or zone, which workloads don't
+ * specify.
+ */
+async function desiredBy(cluster: Pick<ClusterWatch, "list">, select: Select): Promise<number> {
   if (isPlace(select)) return 0;
-  const lists = await Promise.all(collectionsOf(select).map((collection) => cluster.list({ collection, namespace: select.namespace })));
+  const lists = await Promise.all(
+    collectionsOf(select).map((collection) => cluster.list({ collection, namespace: select.namespace })),
+  );
   return sum(lists.flat().flatMap((workload) => (isMeant(workload, select) ? [workload.desired] : [])));
 }
 
@@ -156,17 +214,32 @@ interface Followed {
   wanted(): ReadonlyMap<string, number>;
 }
 
-/** Follows the desired replicas as others scale them; keeps the initial values if these credentials may list but not watch. */
+/**
+ * Follows the desired replicas as others scale them; keeps the initial values if these credentials may list but not
+ * watch.
+ */
 async function follow(context: ProbeContext, select: Select): Promise<Followed> {
   const cluster = requireKubernetes(context);
   const scopes = collectionsOf(select).map((collection) => ({ collection, namespace: select.namespace }));
-  const entries = (all: readonly WatchedWorkload[], desired = (one: WatchedWorkload): number => one.desired): Map<string, number> =>
+  const entries = (
+    all: readonly WatchedWorkload[],
+    desired = (one: WatchedWorkload): number => one.desired,
+  ): Map<string, number> =>
     new Map(all.map((workload) => [`${workload.namespace} ${workload.ref}`, desired(workload)]));
   try {
     const collections = await Promise.all(scopes.map((scope) => cluster.open(scope)));
-    const atFirst = collections.flatMap(({ items }) => [...items.values()]).filter((workload) => isMeant(workload, select));
+    const atFirst = collections
+      .flatMap(({ items }) => [...items.values()])
+      .filter((workload) => isMeant(workload, select));
     const since = wantedSince(atFirst, context);
-    return { collections, wanted: () => entries(atFirst.map((first) => collections.flatMap(({ items }) => items.get(first.uid) ?? [])[0] ?? first), since) };
+    return {
+      collections,
+      wanted: () =>
+        entries(
+          atFirst.map((first) => collections.flatMap(({ items }) => items.get(first.uid) ?? [])[0] ?? first),
+          since,
+        ),
+    };
   } catch (error) {
     context.note(`probe ${context.name} uses the replica counts from the start of the run: ${messageOf(error)}`);
     const lists = await Promise.all(scopes.map((scope) => cluster.list(scope)));

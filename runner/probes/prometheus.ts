@@ -1,24 +1,24 @@
-import { z } from 'zod';
-import { defineProbe } from '../kinds/index.ts';
-import { compared, comparisonSchema, monitoring } from './shared/monitoring.ts';
+import { z } from "zod";
+import { defineProbe } from "../kinds/index.ts";
+import { compared, comparisonSchema, monitoring } from "./shared/monitoring.ts";
 
 const schema = z.strictObject({
-  query: z.string().min(1).describe('A PromQL expression, evaluated at the time of each check'),
+  query: z.string().min(1).describe("A PromQL expression, evaluated at the time of each check"),
   is: comparisonSchema,
 });
 type Spec = z.output<typeof schema>;
 
 /** What does Prometheus say? */
 export default defineProbe<Spec>({
-  summary: 'compares the result of a PromQL query with a number',
-  description: 'Good while every value satisfies `is`. Unknown if there is no data.',
-  example: { query: 'sum(up{job="shop"})', is: '>= 3' },
+  summary: "compares the result of a PromQL query with a number",
+  description: "Good while every value satisfies `is`. Unknown if there is no data.",
+  example: { query: 'sum(up{job="shop"})', is: ">= 3" },
   schema,
   selects: [],
   permissions: { iam: [] },
-  needs: ['prometheus'],
+  needs: ["prometheus"],
   defaults: { everyMs: 1000, timeoutMs: 2000 },
-  ...monitoring<Spec>('Prometheus', async ({ query, is }, { world }) => {
+  ...monitoring<Spec>("Prometheus", async ({ query, is }, { world }) => {
     const prometheus = await world.prometheus();
     return { ask: async (signal) => compared(await prometheus.query(query, signal), is) };
   }),

@@ -1,18 +1,26 @@
-import { z } from 'zod';
-import type { Select } from '../../scenarios/select.ts';
-import { dataVolumes, ExpectedError, messageOf, shortName, type Answer, type Instance, type Volume } from '../core/index.ts';
-import { defineProbe, describeSelect, matchInstances } from '../kinds/index.ts';
-import { namesOf } from './shared/few-names.ts';
-import { withoutKilled } from './shared/terminated-targets.ts';
+import { z } from "zod";
+import type { Select } from "../../scenarios/select.ts";
+import {
+  dataVolumes,
+  ExpectedError,
+  messageOf,
+  shortName,
+  type Answer,
+  type Instance,
+  type Volume,
+} from "../core/index.ts";
+import { defineProbe, describeSelect, matchInstances } from "../kinds/index.ts";
+import { namesOf } from "./shared/few-names.ts";
+import { withoutKilled } from "./shared/terminated-targets.ts";
 
 /** Is every data volume attached to a running machine? */
 export default defineProbe({
-  summary: 'checks that data volumes are attached to running instances',
-  description: 'Watches the volumes that the selected instances had when the run began.',
-  example: { select: { role: 'etcd' } },
+  summary: "checks that data volumes are attached to running instances",
+  description: "Watches the volumes that the selected instances had when the run began.",
+  example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
-  selects: ['role', 'zone', 'notZone', 'tags', 'names'],
-  permissions: { iam: ['ec2:DescribeInstances', 'ec2:DescribeVolumes'] },
+  selects: ["role", "zone", "notZone", "tags", "names"],
+  permissions: { iam: ["ec2:DescribeInstances", "ec2:DescribeVolumes"] },
   defaults: { everyMs: 1000, timeoutMs: 5000 },
 
   suits({ select = {} }, { name, inventory }) {
@@ -21,7 +29,10 @@ export default defineProbe({
 
   async open(spec, { name, platform, hit, world }) {
     const select = spec.select ?? {};
-    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`);
+    if (!platform)
+      throw new ExpectedError(
+        `probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`,
+      );
     const known = volumesOf(platform.latest()?.instances ?? [], select, name);
 
     const ask = async (signal: AbortSignal): Promise<Answer> => {
@@ -30,18 +41,22 @@ export default defineProbe({
       try {
         const [seen, view] = await Promise.all([platform.nextVolumes(signal), platform.next(signal)]);
         volumes = seen;
-        running = new Set(view.instances.filter(({ state }) => state === 'running').map(({ id }) => id));
+        running = new Set(view.instances.filter(({ state }) => state === "running").map(({ id }) => id));
       } catch (error) {
-        return { value: 'unknown', why: `AWS: ${messageOf(error)}` };
+        return { value: "unknown", why: `AWS: ${messageOf(error)}` };
       }
       return withoutKilled(hit(), (killed) => {
         const terminated = new Set(killed.map(({ id }) => id));
         const isAttached = (id: string): boolean => {
           const attachment = volumes.find((volume) => volume.id === id)?.attachment;
-          return attachment?.state === 'attached' && running.has(attachment.instanceId) && !terminated.has(attachment.instanceId);
+          return (
+            attachment?.state === "attached" &&
+            running.has(attachment.instanceId) &&
+            !terminated.has(attachment.instanceId)
+          );
         };
         const loose = [...known].flatMap(([id, what]) => (isAttached(id) ? [] : [what]));
-        return loose.length === 0 ? { value: 'good' } : { value: 'bad', why: `not attached: ${namesOf(loose)}` };
+        return loose.length === 0 ? { value: "good" } : { value: "bad", why: `not attached: ${namesOf(loose)}` };
       });
     };
     return { streams: [{ name, indirect: true, ask }], close: async () => {} };
@@ -55,7 +70,14 @@ export default defineProbe({
  */
 function volumesOf(instances: readonly Instance[], select: Select, probe: string): Map<string, string> {
   const selected = matchInstances({ instances, groups: [], volumes: [], etcd: undefined }, select);
-  const found = new Map(selected.flatMap((instance) => dataVolumes(instance).map(({ id, device }) => [id, `${id} (${device}) of ${shortName(instance.name)}`])));
-  if (found.size === 0) throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no running instance with a data volume`);
+  const found = new Map(
+    selected.flatMap((instance) =>
+      dataVolumes(instance).map(({ id, device }) => [id, `${id} (${device}) of ${shortName(instance.name)}`]),
+    ),
+  );
+  if (found.size === 0)
+    throw new ExpectedError(
+      `probe ${probe}: select ${describeSelect(select)} matches no running instance with a data volume`,
+    );
   return found;
 }

@@ -1,81 +1,141 @@
-import { z } from 'zod';
-import type { Select } from '../../scenarios/select.ts';
-import { ExpectedError, matchesPattern, matchesPatterns, type Answer, type WatchedWorkload, type WatchScope } from '../core/index.ts';
-import { defineProbe, describeSelect, heartbeatRule, inCluster, inNamespaces } from '../kinds/index.ts';
-import { namesOf } from './shared/few-names.ts';
-import { answerOf, PodTally, type Count } from './shared/pod-tally.ts';
-import { podsProspect } from './shared/prospects.ts';
-import { atLeastSchema, countText, labelSelectorOf, podsIfAllowed, requireKubernetes, wantedOf, type AtLeast } from './shared/watched-select.ts';
-import { wantedSince } from './shared/wanted-since.ts';
-import { watchedStream } from './shared/watched-stream.ts';
+import { z } from "zod";
+import type { Select } from "../../scenarios/select.ts";
+import {
+  ExpectedError,
+  matchesPattern,
+  matchesPatterns,
+  type Answer,
+  type WatchedWorkload,
+  type WatchScope,
+} from "../core/index.ts";
+import { defineProbe, describeSelect, heartbeatRule, inCluster, inNamespaces } from "../kinds/index.ts";
+import { namesOf } from "./shared/few-names.ts";
+import { answerOf, PodTally, type Count } from "./shared/pod-tally.ts";
+import { podsProspect } from "./shared/prospects.ts";
+import {
+  atLeastSchema,
+  countText,
+  labelSelectorOf,
+  podsIfAllowed,
+  requireKubernetes,
+  wantedOf,
+  type AtLeast,
+} from "./shared/watched-select.ts";
+import { wantedSince } from "./shared/wanted-since.ts";
+import { watchedStream } from "./shared/watched-stream.ts";
 
-/** Does every workload have the replicas that it wanted at the start, according to both its controller and its pods' standing? */
+/**
+ * Does every workload have the replicas that it wanted at the start, according to both its controller and its pods'
+ * standing?
+ */
 export default defineProbe<{ atLeast?: AtLeast }>({
-  summary: 'checks that workloads have all their pods available',
-  description: 'Watches Deployments, StatefulSets and DaemonSets. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, the new count applies.',
-  example: { select: { namespace: 'shop', owner: 'deployment/web' } },
+  summary: "checks that workloads have all their pods available",
+  description:
+    "Watches Deployments, StatefulSets and DaemonSets. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, the new count applies.",
+  example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     atLeast: atLeastSchema
       .optional()
-      .describe('How many pods of each workload must be available, of any version, such as `4` or `75%`; defaults to all, on the newest version'),
+      .describe(
+        "How many pods of each workload must be available, of any version, such as `4` or `75%`; defaults to all, on the newest version",
+      ),
   }),
-  selects: ['namespace', 'labels', 'names', 'owner'],
+  selects: ["namespace", "labels", "names", "owner"],
   permissions: {
     iam: [],
-    rbac: [inNamespaces('apps', ['deployments', 'statefulsets', 'daemonsets'], ['list', 'watch'])],
-    looks: [heartbeatRule, inNamespaces('', ['pods'], ['list', 'watch']), inCluster('', ['nodes'], ['list', 'watch'])],
+    rbac: [inNamespaces("apps", ["deployments", "statefulsets", "daemonsets"], ["list", "watch"])],
+    looks: [heartbeatRule, inNamespaces("", ["pods"], ["list", "watch"]), inCluster("", ["nodes"], ["list", "watch"])],
   },
-  needs: ['kubernetes'],
+  needs: ["kubernetes"],
   asksPods: true,
   defaults: { everyMs: 500, timeoutMs: 3000 },
 
   async suits({ select = {} }, { name, kubernetes }) {
     const lists = await Promise.all(scopesOf(select).map((scope) => kubernetes!.list(scope)));
-    requireSome(lists.flat().filter((workload) => matches(workload, select)), select, name);
+    requireSome(
+      lists.flat().filter((workload) => matches(workload, select)),
+      select,
+      name,
+    );
   },
 
   // A workload's labels are not those of its pods.
-  foresee: ({ select = {}, atLeast }, foresight) => (select.labels || select.names ? undefined : podsProspect(select, atLeast, foresight)),
+  foresee: ({ select = {}, atLeast }, foresight) =>
+    select.labels || select.names ? undefined : podsProspect(select, atLeast, foresight),
 
   async open(spec, context) {
     const { name, clock, timeoutMs, hit } = context;
     const select: Select = spec.select ?? {};
     const cluster = requireKubernetes(context);
     const collections = await Promise.all(scopesOf(select).map((scope) => cluster.open(scope)));
-    const meant = (): WatchedWorkload[] => collections.flatMap(({ items }) => [...items.values()]).filter((workload) => matches(workload, select));
+    const meant = (): WatchedWorkload[] =>
+      collections.flatMap(({ items }) => [...items.values()]).filter((workload) => matches(workload, select));
     const atFirst = requireSome(meant(), select, name);
     const wants = wantedSince(atFirst, context);
     const refs = new Set(atFirst.map(keyOf));
     const there = await podsIfAllowed(context, select.namespace);
-    const tally = there && new PodTally({ context, ...there, keyOf: ({ namespace, workload = '' }) => [`${namespace} ${workload}`].find((key) => refs.has(key)) });
+    const tally =
+      there &&
+      new PodTally({
+        context,
+        ...there,
+        keyOf: ({ namespace, workload = "" }) => [`${namespace} ${workload}`].find((key) => refs.has(key)),
+      });
 
     const judge = () => {
       const now = meant();
       const counts = tally?.counts();
-      const gone = atFirst.filter((first) => !now.some((workload) => keyOf(workload) === keyOf(first))).map(({ ref }) => `${ref} is gone`);
-      const found = now.map((workload) => stateOf({ ...workload, desired: wants(workload) }, spec.atLeast, counts && (counts.get(keyOf(workload)) ?? { good: 0, unknown: 0 }), tally?.why));
-      const complaints = [...gone, ...found.flatMap(({ value, why = '' }) => (value === 'bad' ? [why] : []))];
-      if (complaints.length > 0) return { value: 'bad' as const, why: namesOf(complaints) };
-      return found.find(({ value }) => value === 'unknown') ?? { value: 'good' as const };
+      const gone = atFirst
+        .filter((first) => !now.some((workload) => keyOf(workload) === keyOf(first)))
+        .map(({ ref }) => `${ref} is gone`);
+      const found = now.map((workload) =>
+        stateOf(
+          { ...workload, desired: wants(workload) },
+          spec.atLeast,
+          counts && (counts.get(keyOf(workload)) ?? { good: 0, unknown: 0 }),
+          tally?.why,
+        ),
+      );
+      const complaints = [...gone, ...found.flatMap(({ value, why = "" }) => (value === "bad" ? [why] : []))];
+      if (complaints.length > 0) return { value: "bad" as const, why: namesOf(complaints) };
+      return found.find(({ value }) => value === "unknown") ?? { value: "good" as const };
     };
-    return { streams: [watchedStream({ name, clock, timeoutMs, collections: [...collections, ...(tally?.collections ?? [])], judge, hit })], close: async () => tally?.close() };
+    return {
+      streams: [
+        watchedStream({
+          name,
+          clock,
+          timeoutMs,
+          collections: [...collections, ...(tally?.collections ?? [])],
+          judge,
+          hit,
+        }),
+      ],
+      close: async () => tally?.close(),
+    };
   },
 });
 
-function scopesOf({ namespace, labels, owner }: Select): WatchScope<'deployments' | 'statefulsets' | 'daemonsets'>[] {
-  const all = ['deployments', 'statefulsets', 'daemonsets'] as const;
-  const wanted = all.filter((collection) => owner === undefined || collection === `${owner.split('/')[0]}s`);
+function scopesOf({ namespace, labels, owner }: Select): WatchScope<"deployments" | "statefulsets" | "daemonsets">[] {
+  const all = ["deployments", "statefulsets", "daemonsets"] as const;
+  const wanted = all.filter((collection) => owner === undefined || collection === `${owner.split("/")[0]}s`);
   return wanted.map((collection) => ({ collection, namespace, labelSelector: labelSelectorOf(labels) }));
 }
 
 /** @throws ExpectedError when the selection matches nothing */
 function requireSome(workloads: readonly WatchedWorkload[], select: Select, probe: string): readonly WatchedWorkload[] {
   if (workloads.length > 0) return workloads;
-  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no Deployment, StatefulSet or DaemonSet`);
+  throw new ExpectedError(
+    `probe ${probe}: select ${describeSelect(select)} matches no Deployment, StatefulSet or DaemonSet`,
+  );
 }
 
 function matches({ name, ref, labels: its }: WatchedWorkload, { names, labels = {}, owner }: Select): boolean {
-  return (names === undefined || names.includes(name)) && (owner === undefined || matchesPattern(ref, owner)) && matchesPatterns(its, labels);
+  return (
+    (names === undefined || names.includes(name)) &&
+    (owner === undefined || matchesPattern(ref, owner)) &&
+    matchesPatterns(its, labels)
+  );
 }
 
 function keyOf({ namespace, ref }: WatchedWorkload): string {
@@ -83,15 +143,20 @@ function keyOf({ namespace, ref }: WatchedWorkload): string {
 }
 
 /** @param count its pods by standing; undefined if we may not watch them */
-function stateOf({ ref, desired, updated, all, ready, available, observed }: WatchedWorkload, atLeast: AtLeast | undefined, count: Count | undefined, whyUnknown = ''): Answer {
-  const bad = (what: string): Answer => ({ value: 'bad', why: `${ref}: ${what}` });
-  if (!observed) return bad('its controller has not processed the latest change');
+function stateOf(
+  { ref, desired, updated, all, ready, available, observed }: WatchedWorkload,
+  atLeast: AtLeast | undefined,
+  count: Count | undefined,
+  whyUnknown = "",
+): Answer {
+  const bad = (what: string): Answer => ({ value: "bad", why: `${ref}: ${what}` });
+  if (!observed) return bad("its controller has not processed the latest change");
   const wanted = wantedOf(atLeast, desired);
-  if (atLeast === undefined && updated < desired) return bad(countText(updated, desired, 'up to date'));
+  if (atLeast === undefined && updated < desired) return bad(countText(updated, desired, "up to date"));
   // As in `kubectl rollout status`: the ready pods may be the old ones.
   if (atLeast === undefined && all > updated) return bad(`${all - updated} still on an older version`);
-  if (ready < wanted) return bad(countText(ready, wanted, 'ready'));
-  if (available < wanted) return bad(countText(available, wanted, 'available'));
-  const stands = answerOf(count ?? { good: available, unknown: 0 }, wanted, 'ready', whyUnknown);
-  return stands.value === 'bad' ? bad(stands.why!) : stands;
+  if (ready < wanted) return bad(countText(ready, wanted, "ready"));
+  if (available < wanted) return bad(countText(available, wanted, "available"));
+  const stands = answerOf(count ?? { good: available, unknown: 0 }, wanted, "ready", whyUnknown);
+  return stands.value === "bad" ? bad(stands.why!) : stands;
 }

@@ -1,11 +1,11 @@
-import { messageOf } from '../core/index.ts';
-import { resources, type KubernetesObject, type World } from '../platform/index.ts';
-import { annotationOf } from './ownership-annotations.ts';
-import { ownershipTagKeys } from './ownership-tags.ts';
-import { listReadable, type Found } from './readable-namespaces.ts';
+import { messageOf } from "../core/index.ts";
+import { resources, type KubernetesObject, type World } from "../platform/index.ts";
+import { annotationOf } from "./ownership-annotations.ts";
+import { ownershipTagKeys } from "./ownership-tags.ts";
+import { listReadable, type Found } from "./readable-namespaces.ts";
 
 /** Set on the Leases of `kube-api` probes: a Lease from another environment may belong to a live run. */
-export const environmentKey = 'firedrill.dev/environment';
+export const environmentKey = "firedrill.dev/environment";
 
 /** A Lease of a probe that nobody renews any more. */
 export interface LeftLease {
@@ -30,7 +30,8 @@ interface Lease extends KubernetesObject {
 const abandonedMs = 60 * 60_000;
 
 /**
- * Deletes the Leases left by the probes of dead runs. The caller holds the environment's lock, so none of its runs is alive.
+ * Deletes the Leases left by the probes of dead runs. The caller holds the environment's lock, so none of its runs is
+ * alive.
  *
  * @param nowMs UTC
  * @returns the reason, if these credentials may not list them
@@ -40,11 +41,11 @@ export async function deleteLeftLeases(world: World, nowMs: number): Promise<Lef
   if (!kubernetes) return { leases: [] };
   const client = await world.kubernetes();
   const keep = ({ metadata = {}, spec }: Lease): LeftLease | undefined => {
-    const { name = '', namespace = '', annotations = {} } = metadata;
+    const { name = "", namespace = "", annotations = {} } = metadata;
     const run = annotations[annotationOf(ownershipTagKeys.run)];
     const its = annotations[environmentKey];
-    const isLeft = its === undefined ? nowMs - Date.parse(spec?.renewTime ?? '') > abandonedMs : its === environment;
-    return run !== undefined && name.startsWith('firedrill-') && isLeft ? { name, namespace, run } : undefined;
+    const isLeft = its === undefined ? nowMs - Date.parse(spec?.renewTime ?? "") > abandonedMs : its === environment;
+    return run !== undefined && name.startsWith("firedrill-") && isLeft ? { name, namespace, run } : undefined;
   };
   let look: Found<LeftLease>;
   try {
@@ -57,7 +58,7 @@ export async function deleteLeftLeases(world: World, nowMs: number): Promise<Lef
       try {
         const ref = { resource: resources.leases, namespace: lease.namespace, name: lease.name };
         const object = await client.find<Lease>(ref);
-        if (object) await client.remove(ref, object.metadata?.uid ?? '');
+        if (object) await client.remove(ref, object.metadata?.uid ?? "");
         return lease;
       } catch (error) {
         return { ...lease, failure: messageOf(error) };

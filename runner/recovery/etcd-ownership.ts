@@ -1,9 +1,9 @@
-import { z } from 'zod';
-import { quoted } from '../../scenarios/shell.ts';
-import type { Environment } from '../environment/index.ts';
-import { anyMember, isOwnAlarm, type World } from '../platform/index.ts';
+import { z } from "zod";
+import { quoted } from "../../scenarios/shell.ts";
+import type { Environment } from "../environment/index.ts";
+import { anyMember, isOwnAlarm, type World } from "../platform/index.ts";
 
-export const etcdAlarm = 'etcd-alarm';
+export const etcdAlarm = "etcd-alarm";
 
 const answersWithinMs = 3_000;
 const tagsSchema = z.record(z.string(), z.string());
@@ -15,33 +15,40 @@ export interface SeenAlarm {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-const folderOf = ({ etcd }: Pick<Environment, 'etcd'>): string => `${etcd?.prefix ?? ''}alarms/`;
+const folderOf = ({ etcd }: Pick<Environment, "etcd">): string => `${etcd?.prefix ?? ""}alarms/`;
 
 /** The key with the ownership tags of an alarm. */
-export function alarmKey(environment: Pick<Environment, 'etcd'>, id: string): string {
+export function alarmKey(environment: Pick<Environment, "etcd">, id: string): string {
   return `${folderOf(environment)}${id}`;
 }
 
 /**
- * Alarms that faults raised and didn't clear: every tagged one, active or not, and every active one that looks like ours, without tags if those are
- * gone. A user who can't read keys can't have tagged any.
+ * Alarms that faults raised and didn't clear: every tagged one, active or not, and every active one that looks like
+ * ours, without tags if those are gone. A user who can't read keys can't have tagged any.
  */
 export async function alarmsLeft(world: World): Promise<SeenAlarm[]> {
   const { environment } = world;
   const fleet = await world.etcd();
   const folder = folderOf(environment);
   try {
-    const { rows } = await anyMember(fleet, (member) => member.store(folder).range('', '\u{ffff}', {}, answersWithinMs));
+    const { rows } = await anyMember(fleet, (member) =>
+      member.store(folder).range("", "\u{ffff}", {}, answersWithinMs),
+    );
     const marked = rows.map(([id, value]) => ({ id, tags: tagsIn(value) }));
     const standing = (await anyMember(fleet, (member) => member.alarms(answersWithinMs))).filter(isOwnAlarm);
-    return [...marked, ...standing.filter(({ memberId }) => !marked.some(({ id }) => id === memberId)).map(({ memberId }) => ({ id: memberId, tags: {} }))];
+    return [
+      ...marked,
+      ...standing
+        .filter(({ memberId }) => !marked.some(({ id }) => id === memberId))
+        .map(({ memberId }) => ({ id: memberId, tags: {} })),
+    ];
   } catch (error) {
     if (/permission denied/.test(String(error))) return [];
     throw error;
   }
 }
 
-function tagsIn(value: string): SeenAlarm['tags'] {
+function tagsIn(value: string): SeenAlarm["tags"] {
   try {
     return tagsSchema.safeParse(JSON.parse(value)).data ?? {};
   } catch (error) {
@@ -51,8 +58,19 @@ function tagsIn(value: string): SeenAlarm['tags'] {
 }
 
 /** An `etcdctl` command line to run by hand; it prompts for the password. */
-export function etcdctl({ etcd }: Pick<Environment, 'etcd'>, ...words: readonly string[]): string {
+export function etcdctl({ etcd }: Pick<Environment, "etcd">, ...words: readonly string[]): string {
   const { endpoints = [], tls = {}, username } = etcd ?? {};
-  const files = [['--cacert', tls.ca], ['--cert', tls.cert], ['--key', tls.key], ['--user', username]] as const;
-  return ['etcdctl', '--endpoints', endpoints.join(','), ...files.flatMap(([flag, value]) => (value === undefined ? [] : [flag, quoted(value)])), ...words].join(' ');
+  const files = [
+    ["--cacert", tls.ca],
+    ["--cert", tls.cert],
+    ["--key", tls.key],
+    ["--user", username],
+  ] as const;
+  return [
+    "etcdctl",
+    "--endpoints",
+    endpoints.join(","),
+    ...files.flatMap(([flag, value]) => (value === undefined ? [] : [flag, quoted(value)])),
+    ...words,
+  ].join(" ");
 }

@@ -1,5 +1,5 @@
-import { anyMember, type World } from '../platform/index.ts';
-import { etcdctl } from './etcd-ownership.ts';
+import { anyMember, type World } from "../platform/index.ts";
+import { etcdctl } from "./etcd-ownership.ts";
 
 const answersWithinMs = 5_000;
 
@@ -12,16 +12,20 @@ export interface LeftKeys {
 }
 
 /**
- * Finds the keys that probes left in etcd, by run. The keys don't name their environment, and others may use this etcd with the same prefix, so only a
- * human can tell whether the run is dead.
+ * Finds the keys that probes left in etcd, by run. The keys don't name their environment, and others may use this etcd
+ * with the same prefix, so only a human can tell whether the run is dead.
  *
  * @throws Error when etcd can't be queried
  */
-export async function findLeftKeys({ environment, etcd }: Pick<World, 'environment' | 'etcd'>): Promise<LeftKeys[]> {
+export async function findLeftKeys({ environment, etcd }: Pick<World, "environment" | "etcd">): Promise<LeftKeys[]> {
   const { prefix } = environment.etcd ?? {};
   if (prefix === undefined) return [];
   const keys = await anyMember(await etcd(), (member) => member.keys(prefix, answersWithinMs));
   // Each probe of a run has its own folder; the alarms of all runs share one.
   const runs = keys.flatMap((key) => /^([^/]+)\/[^/]+\//.exec(key.slice(prefix.length))?.[1] ?? []);
-  return [...Map.groupBy(runs, (run) => run)].map(([run, { length }]) => ({ run, count: length, todo: etcdctl(environment, 'del', '--prefix', `${prefix}${run}/`) }));
+  return [...Map.groupBy(runs, (run) => run)].map(([run, { length }]) => ({
+    run,
+    count: length,
+    todo: etcdctl(environment, "del", "--prefix", `${prefix}${run}/`),
+  }));
 }

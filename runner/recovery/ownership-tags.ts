@@ -1,27 +1,36 @@
-import { z } from 'zod';
-import { quoted } from '../../scenarios/shell.ts';
-import { shortName, type Clock, type Group } from '../core/index.ts';
-import type { FaultContext, InjectContext, TaggedResource, PlanContext } from '../kinds/index.ts';
-import { codeOf, type World } from '../platform/index.ts';
+import { z } from "zod";
+import { quoted } from "../../scenarios/shell.ts";
+import { shortName, type Clock, type Group } from "../core/index.ts";
+import type { FaultContext, InjectContext, TaggedResource, PlanContext } from "../kinds/index.ts";
+import { codeOf, type World } from "../platform/index.ts";
 
 type Tags = Readonly<Record<string, string>>;
 
 /** The tags of everything that a run creates or changes: an undo finds its things by them, and touches nothing else. */
 export const ownershipTagKeys = {
-  run: 'firedrill:run',
-  drill: 'firedrill:drill',
+  run: "firedrill:run",
+  drill: "firedrill:drill",
   /** The fault's id in the drill: one run may have several faults of a kind. */
-  fault: 'firedrill:fault',
+  fault: "firedrill:fault",
   /** UTC: after this time, anyone who finds the resource may treat it as left over. */
-  expires: 'firedrill:expires',
-  /** How to restore it without a journal: {@link Note} as JSON. A value too long for one tag continues in `firedrill:undo.2`, … */
-  undo: 'firedrill:undo',
+  expires: "firedrill:expires",
+  /**
+   * How to restore it without a journal: {@link Note} as JSON. A value too long for one tag continues in
+   * `firedrill:undo.2`, …
+   */
+  undo: "firedrill:undo",
 } as const;
 
-/** How long a fault may still be active after its planned end, in milliseconds: time for recovery, undo and a human to look. */
+/**
+ * How long a fault may still be active after its planned end, in milliseconds: time for recovery, undo and a human to
+ * look.
+ */
 const graceMs = 2 * 60 * 60_000;
 
-/** What {@link ownershipTagKeys.undo} holds. A change of its shape, or of what a kind leaves, is a new version or a new kind. */
+/**
+ * What {@link ownershipTagKeys.undo} holds. A change of its shape, or of what a kind leaves, is a new version or a new
+ * kind.
+ */
 const noteSchema = z.strictObject({
   v: z.literal(1),
   kind: z.string(),
@@ -39,14 +48,25 @@ const longestValue = 256;
 const mostTags = 50;
 
 /** What is known while something is marked. */
-export type TagContext = Pick<InjectContext, 'run' | 'clock' | 'kind' | 'world'>;
+export type TagContext = Pick<InjectContext, "run" | "clock" | "kind" | "world">;
 
 /**
  * @param lastsMs how long the fault is to last, as far as the drill says
  * @param left what an undo needs to know about this resource and can't read from it later
  */
-export function ownershipTagsFor(fault: string, lastsMs: number, left: object, { run, clock, kind, world }: TagContext): Tags {
-  const note: Note = { v: 1, kind, environment: world.environment.name, since: new Date(clock.wall()).toISOString(), left };
+export function ownershipTagsFor(
+  fault: string,
+  lastsMs: number,
+  left: object,
+  { run, clock, kind, world }: TagContext,
+): Tags {
+  const note: Note = {
+    v: 1,
+    kind,
+    environment: world.environment.name,
+    since: new Date(clock.wall()).toISOString(),
+    left,
+  };
   return {
     [ownershipTagKeys.run]: run.id,
     [ownershipTagKeys.drill]: run.drill,
@@ -58,23 +78,33 @@ export function ownershipTagsFor(fault: string, lastsMs: number, left: object, {
 
 /** The same, where values have a maximum length: the overflow continues in the next tag. */
 export function inTags(marks: Tags): Tags {
-  const text = marks[ownershipTagKeys.undo] ?? '';
-  const parts = text.match(new RegExp(`.{1,${longestValue}}`, 'g')) ?? [];
-  return { ...marks, ...Object.fromEntries(parts.map((part, index) => [index === 0 ? ownershipTagKeys.undo : `${ownershipTagKeys.undo}.${index + 1}`, part])) };
+  const text = marks[ownershipTagKeys.undo] ?? "";
+  const parts = text.match(new RegExp(`.{1,${longestValue}}`, "g")) ?? [];
+  return {
+    ...marks,
+    ...Object.fromEntries(
+      parts.map((part, index) => [index === 0 ? ownershipTagKeys.undo : `${ownershipTagKeys.undo}.${index + 1}`, part]),
+    ),
+  };
 }
 
 /** No spaces, which might get trimmed, and no characters that count as two. */
 function asciiJson(value: object): string {
-  return JSON.stringify(value).replaceAll(/[^!-~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return JSON.stringify(value).replaceAll(
+    /[^!-~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }
 
 /** An objection if the ownership tags would exceed AWS's limit of tags per resource; otherwise none. */
 export function noRoomFor(name: string, tags: Tags | undefined, left: object, environment: string): string[] {
-  const had = Object.keys(tags ?? {}).filter((key) => !key.startsWith('aws:')).length;
-  const note: Note = { v: 1, kind: 'k'.repeat(40), environment, since: new Date(0).toISOString(), left };
+  const had = Object.keys(tags ?? {}).filter((key) => !key.startsWith("aws:")).length;
+  const note: Note = { v: 1, kind: "k".repeat(40), environment, since: new Date(0).toISOString(), left };
   const needed = Object.keys(ownershipTagKeys).length - 1 + Math.ceil(asciiJson(note).length / longestValue);
   if (had + needed <= mostTags) return [];
-  return [`${name} has ${had} tags, and ${needed} more are needed to record how to undo the fault; AWS allows ${mostTags}: select fewer targets at a time, or remove tags`];
+  return [
+    `${name} has ${had} tags, and ${needed} more are needed to record how to undo the fault; AWS allows ${mostTags}: select fewer targets at a time, or remove tags`,
+  ];
 }
 
 /** What the ownership tags of one resource say. */
@@ -90,12 +120,16 @@ export interface Mark {
 export function ownershipOf(tags: Tags): Mark | undefined {
   const marks = ownershipTagsAmong(tags);
   if (Object.keys(marks).length === 0) return undefined;
-  const { [ownershipTagKeys.run]: run = '', [ownershipTagKeys.drill]: drill = '', [ownershipTagKeys.fault]: fault = '' } = marks;
-  return { run, drill, fault, note: run === '' || fault === '' ? undefined : noteIn(marks) };
+  const {
+    [ownershipTagKeys.run]: run = "",
+    [ownershipTagKeys.drill]: drill = "",
+    [ownershipTagKeys.fault]: fault = "",
+  } = marks;
+  return { run, drill, fault, note: run === "" || fault === "" ? undefined : noteIn(marks) };
 }
 
 function noteIn(marks: Tags): Note | undefined {
-  let text = '';
+  let text = "";
   for (let part = 1; ; part += 1) {
     const more = marks[part === 1 ? ownershipTagKeys.undo : `${ownershipTagKeys.undo}.${part}`];
     if (more === undefined) break;
@@ -114,7 +148,11 @@ function noteIn(marks: Tags): Note | undefined {
  *
  * @throws if one has a different type, or doesn't match the schema
  */
-export function readLeft<T>(things: readonly TaggedResource[], type: string, schema: z.ZodType<T>): (Omit<TaggedResource, 'left'> & { readonly left: T })[] {
+export function readLeft<T>(
+  things: readonly TaggedResource[],
+  type: string,
+  schema: z.ZodType<T>,
+): (Omit<TaggedResource, "left"> & { readonly left: T })[] {
   return things.map((thing) => {
     if (thing.type !== type) throw new Error(`${thing.type} ${thing.name} is not what this kind marks (${type})`);
     return { ...thing, left: schema.parse(thing.left) };
@@ -122,12 +160,12 @@ export function readLeft<T>(things: readonly TaggedResource[], type: string, sch
 }
 
 /** Whether something carries the ownership tags of this fault of this run. */
-export function isTaggedBy(tags: Tags | undefined, fault: string, { run }: Pick<FaultContext, 'run'>): boolean {
+export function isTaggedBy(tags: Tags | undefined, fault: string, { run }: Pick<FaultContext, "run">): boolean {
   return tags?.[ownershipTagKeys.run] === run.id && tags[ownershipTagKeys.fault] === fault;
 }
 
 /** The filters that find what carries them. */
-export function ownershipFilter(fault: string, { run }: Pick<FaultContext, 'run'>): Record<string, readonly string[]> {
+export function ownershipFilter(fault: string, { run }: Pick<FaultContext, "run">): Record<string, readonly string[]> {
   return { [`tag:${ownershipTagKeys.run}`]: [run.id], [`tag:${ownershipTagKeys.fault}`]: [fault] };
 }
 
@@ -150,10 +188,13 @@ export function alreadyTagged(name: string, tags: Tags | undefined): string | un
 }
 
 /**
- * Looks at the AWS resources that a fault will change. AWS keeps reporting a run's tags and resources after everything was restored, so objections
- * are rechecked for a while.
+ * Looks at the AWS resources that a fault will change. AWS keeps reporting a run's tags and resources after everything
+ * was restored, so objections are rechecked for a while.
  */
-export async function waitOutStaleTags<T extends { readonly marked: readonly string[] }>({ again }: Pick<PlanContext, 'again'>, look: () => Promise<T>): Promise<T> {
+export async function waitOutStaleTags<T extends { readonly marked: readonly string[] }>(
+  { again }: Pick<PlanContext, "again">,
+  look: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     const found = await look();
     if (found.marked.length === 0 || !(await again?.())) return found;
@@ -166,12 +207,18 @@ const settlesMs = 3_000;
 const visibleWithinMs = 15_000;
 const lookAgainMs = 300;
 
-/** The pause before the next poll grows with the time waited: a delay of seconds is noticed at once, and one of minutes costs few calls. */
+/**
+ * The pause before the next poll grows with the time waited: a delay of seconds is noticed at once, and one of minutes
+ * costs few calls.
+ */
 export function pauseMs(sinceMs: number, clock: Clock): number {
   return Math.min(5_000, Math.max(lookAgainMs, (clock.now() - sinceMs) / 20));
 }
 
-/** How many polls in a row may fail: starting over after each failure would never finish if every third response is lost. */
+/**
+ * How many polls in a row may fail: starting over after each failure would never finish if every third response is
+ * lost.
+ */
 const mostFailures = 3;
 
 /**
@@ -179,9 +226,14 @@ const mostFailures = 3;
  *
  * @throws the poll's error, after several failures in a row
  */
-export async function lookUntilFound<T>(clock: Clock, signal: AbortSignal, look: () => Promise<T[]>, forMs = settlesMs): Promise<T[]> {
+export async function lookUntilFound<T>(
+  clock: Clock,
+  signal: AbortSignal,
+  look: () => Promise<T[]>,
+  forMs = settlesMs,
+): Promise<T[]> {
   const sinceMs = clock.now();
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     try {
       const found = await look();
       failures = 0;
@@ -201,7 +253,7 @@ export async function onceVisible<T>(clock: Clock, signal: AbortSignal, call: ()
     try {
       return await call();
     } catch (error) {
-      if (!codeOf(error).includes('NotFound') || clock.now() >= untilMs) throw error;
+      if (!codeOf(error).includes("NotFound") || clock.now() >= untilMs) throw error;
     }
     await clock.sleep(lookAgainMs, signal);
   }
@@ -213,7 +265,7 @@ export async function onceVisible<T>(clock: Clock, signal: AbortSignal, call: ()
  * @throws the reason of the signal or of a stopping run; an Error with `otherwise` after `forMs`
  */
 export async function waitUntil(
-  { clock, signal, stopping, awaits }: Pick<FaultContext, 'clock' | 'signal' | 'stopping' | 'awaits'>,
+  { clock, signal, stopping, awaits }: Pick<FaultContext, "clock" | "signal" | "stopping" | "awaits">,
   forMs: number,
   otherwise: string,
   isSo: () => Promise<boolean>,
@@ -229,7 +281,10 @@ export async function waitUntil(
 }
 
 /** Groups as they are now, with an objection for each that a run has marked. */
-export async function liveGroups(names: readonly string[], world: World): Promise<{ live: Omit<Group, 'roles'>[]; marked: string[] }> {
+export async function liveGroups(
+  names: readonly string[],
+  world: World,
+): Promise<{ live: Omit<Group, "roles">[]; marked: string[] }> {
   const live = await (await world.autoScaling()).groups({ names });
   return { live, marked: live.flatMap(({ name, tags }) => alreadyTagged(`group ${shortName(name)}`, tags) ?? []) };
 }

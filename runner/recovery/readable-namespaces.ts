@@ -1,5 +1,11 @@
-import { fewAtOnce } from '../core/index.ts';
-import { KubernetesFailure, type KubernetesClient, type KubernetesObject, type Resource, type World } from '../platform/index.ts';
+import { fewAtOnce } from "../core/index.ts";
+import {
+  KubernetesFailure,
+  type KubernetesClient,
+  type KubernetesObject,
+  type Resource,
+  type World,
+} from "../platform/index.ts";
 
 /** The objects of a kind that were kept. */
 export interface Found<T> {
@@ -15,12 +21,16 @@ const atOnce = 8;
 const readable = new WeakMap<KubernetesClient, Map<string, readonly string[]>>();
 
 /**
- * Searches all objects of a kind, in all namespaces. If the credentials can't list cluster-wide, it searches each namespace that they can list: they
- * can't have changed anything in the others.
+ * Searches all objects of a kind, in all namespaces. If the credentials can't list cluster-wide, it searches each
+ * namespace that they can list: they can't have changed anything in the others.
  *
  * @throws KubernetesFailure: 403 when they can't list this kind anywhere
  */
-export async function listReadable<T extends KubernetesObject, Kept>({ environment, kubernetes }: Pick<World, 'environment' | 'kubernetes'>, resource: Resource, keep: (object: T) => Kept | undefined): Promise<Found<Kept>> {
+export async function listReadable<T extends KubernetesObject, Kept>(
+  { environment, kubernetes }: Pick<World, "environment" | "kubernetes">,
+  resource: Resource,
+  keep: (object: T) => Kept | undefined,
+): Promise<Found<Kept>> {
   const client = await kubernetes();
   const known = readable.get(client) ?? new Map<string, readonly string[]>();
   readable.set(client, known);
@@ -35,14 +45,18 @@ export async function listReadable<T extends KubernetesObject, Kept>({ environme
   }
   const places = known.get(resource.name) ?? (await allNamespaces(client, environment.kubernetes?.namespaces, refusal));
   const lists = new Map<string, readonly Kept[]>();
-  const failures = await fewAtOnce(places.map((namespace) => ({ namespace })), atOnce, async ({ namespace }) => {
-    try {
-      lists.set(namespace, await client.all(resource, { namespace }, keep));
-    } catch (error) {
-      if (!isForbidden(error)) throw error;
-      refusal = error;
-    }
-  });
+  const failures = await fewAtOnce(
+    places.map((namespace) => ({ namespace })),
+    atOnce,
+    async ({ namespace }) => {
+      try {
+        lists.set(namespace, await client.all(resource, { namespace }, keep));
+      } catch (error) {
+        if (!isForbidden(error)) throw error;
+        refusal = error;
+      }
+    },
+  );
   if (failures.length > 0) throw failures[0];
   if (lists.size === 0) throw refusal;
   const only = [...lists.keys()].sort();
@@ -50,7 +64,11 @@ export async function listReadable<T extends KubernetesObject, Kept>({ environme
   return { found: only.flatMap((namespace) => lists.get(namespace)!), only };
 }
 
-async function allNamespaces(client: KubernetesClient, allowed: readonly string[] | undefined, refusal: unknown): Promise<readonly string[]> {
+async function allNamespaces(
+  client: KubernetesClient,
+  allowed: readonly string[] | undefined,
+  refusal: unknown,
+): Promise<readonly string[]> {
   try {
     return (await client.namespaces()).map(({ name }) => name);
   } catch (error) {

@@ -1,13 +1,23 @@
-import { actsOf } from '../../scenarios/acts.ts';
-import { readdir, readFile } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
-import { quoted } from '../../scenarios/shell.ts';
-import { exitCodes, ExpectedError, messageOf, Refused, time, type Clock, type UndoRecord } from '../core/index.ts';
-import { maxFaultDurationMs, platformKey, type Environment } from '../environment/index.ts';
-import { journalFileName, openJournal, parseJournal, readOnce, recordChanges, type Entry, type EntryBodies, type Journal, type JournalOptions } from '../journal/index.ts';
-import { needsOf, type Kinds } from '../kinds/index.ts';
-import { askAws, awsRefusals, isPassing, KubernetesFailure, pauseAfter, type World } from '../platform/index.ts';
-import { arrivesWithinMs, undoFault, type Undone } from './undo.ts';
+import { actsOf } from "../../scenarios/acts.ts";
+import { readdir, readFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { quoted } from "../../scenarios/shell.ts";
+import { exitCodes, ExpectedError, messageOf, Refused, time, type Clock, type UndoRecord } from "../core/index.ts";
+import { maxFaultDurationMs, platformKey, type Environment } from "../environment/index.ts";
+import {
+  journalFileName,
+  openJournal,
+  parseJournal,
+  readOnce,
+  recordChanges,
+  type Entry,
+  type EntryBodies,
+  type Journal,
+  type JournalOptions,
+} from "../journal/index.ts";
+import { needsOf, type Kinds } from "../kinds/index.ts";
+import { askAws, awsRefusals, isPassing, KubernetesFailure, pauseAfter, type World } from "../platform/index.ts";
+import { arrivesWithinMs, undoFault, type Undone } from "./undo.ts";
 
 /** A fault whose undo record was written, but whose undo was never verified. */
 export interface OpenFault {
@@ -37,23 +47,23 @@ export interface Leftover {
 /** What a journal says of a run that may have left something broken. */
 export interface LeftRun {
   readonly folder: string;
-  readonly started: EntryBodies['run.started'];
+  readonly started: EntryBodies["run.started"];
   /** In the order of their injection. */
   readonly open: readonly OpenFault[];
   /** These don't block other runs; they are deleted when the run is recovered. */
   readonly leftovers: readonly Leftover[];
   /** Targets that others had not brought back by the end of the run; no undo does that. */
   readonly missing: readonly string[];
-  readonly last: Pick<Entry, 'seq' | 't' | 'at'>;
+  readonly last: Pick<Entry, "seq" | "t" | "at">;
   /** The outcome of the notifications that something is still broken. */
   readonly told: readonly Notification[];
 }
 
-type Notification = Extract<Entry, { type: 'notification' }>;
+type Notification = Extract<Entry, { type: "notification" }>;
 
 /** A run that died while writing the first line of its journal, which is before anything is broken. */
 export class NotBegun extends ExpectedError {
-  override readonly name = 'NotBegun';
+  override readonly name = "NotBegun";
   readonly run: string;
 
   /** @param run the run's name, by its folder */
@@ -73,7 +83,7 @@ export async function readLeftRun(folder: string): Promise<LeftRun> {
   const path = join(folder, journalFileName);
   let text: string;
   try {
-    text = await readFile(path, 'utf8');
+    text = await readFile(path, "utf8");
   } catch (error) {
     throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the folder of a run`);
   }
@@ -88,31 +98,44 @@ export async function readLeftRun(folder: string): Promise<LeftRun> {
  */
 export function leftRunIn(text: string, folder: string): LeftRun {
   const path = join(folder, journalFileName);
-  if (!text.includes('\n') && (text === '' || text.startsWith('{'))) throw new NotBegun(basename(folder));
+  if (!text.includes("\n") && (text === "" || text.startsWith("{"))) throw new NotBegun(basename(folder));
   const entries = parseJournal(text, path);
-  const started = entries.find((entry) => entry.type === 'run.started');
+  const started = entries.find((entry) => entry.type === "run.started");
   const last = entries.at(-1);
-  if (!started || !last) throw new ExpectedError(`${path} does not identify a run, so nothing can be recovered from it`);
-  return { folder, started, open: openFaults(entries, started), leftovers: leftoversOf(entries), missing: entries.findLast((entry) => entry.type === 'returned')?.missing ?? [], last: { seq: last.seq, t: last.t, at: last.at }, told: entries.filter((entry): entry is Notification => entry.type === 'notification' && entry.about === 'broken') };
+  if (!started || !last)
+    throw new ExpectedError(`${path} does not identify a run, so nothing can be recovered from it`);
+  return {
+    folder,
+    started,
+    open: openFaults(entries, started),
+    leftovers: leftoversOf(entries),
+    missing: entries.findLast((entry) => entry.type === "returned")?.missing ?? [],
+    last: { seq: last.seq, t: last.t, at: last.at },
+    told: entries.filter((entry): entry is Notification => entry.type === "notification" && entry.about === "broken"),
+  };
 }
 
 /** What a run has broken and not undone, from the entries of its journal about faults. */
-export function openFaults(entries: readonly Entry[], { scenario, environment }: Pick<EntryBodies['run.started'], 'scenario' | 'environment'>): OpenFault[] {
+export function openFaults(
+  entries: readonly Entry[],
+  { scenario, environment }: Pick<EntryBodies["run.started"], "scenario" | "environment">,
+): OpenFault[] {
   const open = new Map<string, OpenFault>();
   for (const entry of entries) {
-    if (entry.type === 'fault.intent' && entry.undo) {
+    if (entry.type === "fault.intent" && entry.undo) {
       const { fault: id, kind, says, undo: record } = entry;
       const spec = actsOf(scenario).find((one) => one.id === id);
       const endsAtMs = entry.t + maxFaultDurationMs(spec, scenario, environment);
       open.set(id, { id, kind, says, record, since: entry.at, endsAtMs, isCutShort: true });
     }
-    const injected = entry.type === 'fault.injected' ? open.get(entry.fault) : undefined;
+    const injected = entry.type === "fault.injected" ? open.get(entry.fault) : undefined;
     if (injected) open.set(injected.id, { ...injected, isCutShort: false });
-    const amended = entry.type === 'fault.amended' ? open.get(entry.fault) : undefined;
-    if (entry.type === 'fault.amended' && amended) open.set(entry.fault, { ...amended, record: entry.undo });
-    const left = entry.type === 'fault.undone' ? open.get(entry.fault) : undefined;
-    if (entry.type === 'fault.undone' && entry.verified) open.delete(entry.fault);
-    else if (entry.type === 'fault.undone' && left) open.set(entry.fault, { ...left, tried: { at: entry.at, said: entry.said } });
+    const amended = entry.type === "fault.amended" ? open.get(entry.fault) : undefined;
+    if (entry.type === "fault.amended" && amended) open.set(entry.fault, { ...amended, record: entry.undo });
+    const left = entry.type === "fault.undone" ? open.get(entry.fault) : undefined;
+    if (entry.type === "fault.undone" && entry.verified) open.delete(entry.fault);
+    else if (entry.type === "fault.undone" && left)
+      open.set(entry.fault, { ...left, tried: { at: entry.at, said: entry.said } });
   }
   return [...open.values()];
 }
@@ -120,15 +143,16 @@ export function openFaults(entries: readonly Entry[], { scenario, environment }:
 function leftoversOf(entries: readonly Entry[]): Leftover[] {
   const left = new Map<string, Leftover>();
   for (const entry of entries) {
-    if (entry.type === 'probe.leaves') left.set(entry.probe, { id: entry.probe, kind: entry.kind, says: entry.says, record: entry.undo });
-    if (entry.type === 'probe.cleaned' && entry.verified) left.delete(entry.probe);
+    if (entry.type === "probe.leaves")
+      left.set(entry.probe, { id: entry.probe, kind: entry.kind, says: entry.says, record: entry.undo });
+    if (entry.type === "probe.cleaned" && entry.verified) left.delete(entry.probe);
   }
   return [...left.values()];
 }
 
 /**
- * The runs in a folder of runs that have left something open, newest first. Folders without a journal that can be read are
- * left out.
+ * The runs in a folder of runs that have left something open, newest first. Folders without a journal that can be read
+ * are left out.
  *
  * @param out the folder of runs; a missing one counts as empty
  * @param environment only runs on this platform; all when left out
@@ -136,9 +160,13 @@ function leftoversOf(entries: readonly Entry[]): Leftover[] {
 export async function leftRuns(out: string, environment?: Environment): Promise<LeftRun[]> {
   const found: LeftRun[] = [];
   const names = await runNames(out);
-  const left = await readOnce<boolean>(out, 'left');
+  const left = await readOnce<boolean>(out, "left");
   for (const name of names) {
-    const hasLeft = await left.of(name, async (folder) => (await mayHaveUndo(join(folder, journalFileName))) && (await readLeftRun(folder)).open.length > 0);
+    const hasLeft = await left.of(
+      name,
+      async (folder) =>
+        (await mayHaveUndo(join(folder, journalFileName))) && (await readLeftRun(folder)).open.length > 0,
+    );
     if (!hasLeft) continue;
     const run = await readLeftRun(join(out, name));
     const here = environment === undefined || platformKey(environment) === platformKey(run.started.environment);
@@ -152,9 +180,12 @@ export async function leftRuns(out: string, environment?: Environment): Promise<
 export async function runNames(out: string): Promise<string[]> {
   try {
     const entries = await readdir(out, { withFileTypes: true });
-    return entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort().reverse();
+    return entries
+      .flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
+      .sort()
+      .reverse();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
     throw new ExpectedError(`${out} can't be searched for runs: ${messageOf(error)}`);
   }
 }
@@ -163,9 +194,11 @@ export async function runNames(out: string): Promise<string[]> {
 async function mayHaveUndo(path: string): Promise<boolean> {
   try {
     const bytes = await readFile(path);
-    return bytes.includes('"type":"run.started"') && bytes.includes('"type":"fault.intent"') && bytes.includes('"undo":{');
+    return (
+      bytes.includes('"type":"run.started"') && bytes.includes('"type":"fault.intent"') && bytes.includes('"undo":{')
+    );
   } catch (error) {
-    if (['ENOENT', 'EACCES', 'EISDIR', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return false;
+    if (["ENOENT", "EACCES", "EISDIR", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
     throw error;
   }
 }
@@ -178,36 +211,50 @@ export interface RecoverInput {
   /** Who does it, for the journal: `firedrill recover`. */
   readonly by: string;
   /** Opens its journal for appending; by default the file in its folder. */
-  readonly openSink?: JournalOptions['openSink'];
+  readonly openSink?: JournalOptions["openSink"];
   /** Called as each fault and response is undone, then for each probe whose leftovers are removed. */
-  onUndone(what: { readonly of: 'fault' | 'response' | 'probe'; readonly id: string; readonly kind: string }, undone: Undone): void;
+  onUndone(
+    what: { readonly of: "fault" | "response" | "probe"; readonly id: string; readonly kind: string },
+    undone: Undone,
+  ): void;
   /** A line for people. */
   note(text: string): void;
 }
 
 /**
- * Undoes what a dead run has left open, last first, and appends it to that run's journal. The caller holds the lock of the
- * environment, and has made sure that this is the run's platform. A second time there is nothing left to do.
+ * Undoes what a dead run has left open, last first, and appends it to that run's journal. The caller holds the lock of
+ * the environment, and has made sure that this is the run's platform. A second time there is nothing left to do.
  *
  * @returns what could not be undone, with what a human must do
  * @throws ExpectedError when this is another account or cluster (exit 3), or the journal can't be written
  */
 export async function recover(input: RecoverInput): Promise<string[]> {
-  const { run: { open }, kinds, clock, by, onUndone, note } = input;
+  const {
+    run: { open },
+    kinds,
+    clock,
+    by,
+    onUndone,
+    note,
+  } = input;
   const beganMs = clock.now();
   const left: string[] = [];
   await goingOn(input, { faults: open }, async (journal, undo) => {
-    journal.append('phase', { phase: 'undo' });
+    journal.append("phase", { phase: "undo" });
     const cutShort = open.filter(({ isCutShort }) => isCutShort).map(({ id }) => id);
-    if (cutShort.length > 0) note(`the run died while injecting ${cutShort.join(', ')}: the undo starts in ${time(arrivesWithinMs)}, since its last call may still be in flight`);
-    // In reverse order, except for those that must be waited for. Responses come after all faults: they keep customers away from what is broken.
+    if (cutShort.length > 0)
+      note(
+        `the run died while injecting ${cutShort.join(", ")}: the undo starts in ${time(arrivesWithinMs)}, since its last call may still be in flight`,
+      );
+    // In reverse order, except for those that must be waited for. Responses come after all faults: they keep customers
+    // away from what is broken.
     const responds = ({ kind }: OpenFault): boolean => kinds.faults[kind]?.responds === true;
     const turnOf = (fault: OpenFault): number => 2 * Number(responds(fault)) + Number(fault.isCutShort);
     for (const fault of open.toReversed().sort((a, b) => turnOf(a) - turnOf(b))) {
-      const undone = await undo('fault', fault, fault.isCutShort ? beganMs : undefined);
-      journal.append('fault.undone', { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });
+      const undone = await undo("fault", fault, fault.isCutShort ? beganMs : undefined);
+      journal.append("fault.undone", { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });
       await journal.commit();
-      const of = responds(fault) ? 'response' : 'fault';
+      const of = responds(fault) ? "response" : "fault";
       onUndone({ of, ...fault }, undone);
       if (!undone.verified) left.push(`${of} ${fault.id}: ${undone.said}`);
     }
@@ -215,37 +262,56 @@ export async function recover(input: RecoverInput): Promise<string[]> {
   return left;
 }
 
-/** Waits until the last calls from a dead run's probes must have arrived. They kept writing until it died, just after its last journal entry. */
+/**
+ * Waits until the last calls from a dead run's probes must have arrived. They kept writing until it died, just after
+ * its last journal entry.
+ */
 export async function probesAreSilent({ leftovers, last }: LeftRun, clock: Clock): Promise<void> {
   if (leftovers.length > 0) await clock.sleep(arrivesWithinMs - Math.max(0, clock.wall() - Date.parse(last.at)));
 }
 
 /**
- * Deletes what the probes of a dead run left, once {@link probesAreSilent}. That is harmless and touches nobody else's data, so it needs no lock:
- * other runs can continue.
+ * Deletes what the probes of a dead run left, once {@link probesAreSilent}. That is harmless and touches nobody else's
+ * data, so it needs no lock: other runs can continue.
  *
  * @returns what could not be deleted
  * @throws as {@link recover}
  */
 export async function deleteLeftovers(input: RecoverInput): Promise<string[]> {
-  const { run: { leftovers }, by, onUndone } = input;
+  const {
+    run: { leftovers },
+    by,
+    onUndone,
+  } = input;
   const left: string[] = [];
-  await goingOn(input, { probes: Object.fromEntries(leftovers.map((leftover) => [leftover.id, leftover])) }, async (journal, undo) => {
-    for (const leftover of leftovers) {
-      const cleaned = await undo('probe', leftover);
-      journal.append('probe.cleaned', { probe: leftover.id, verified: cleaned.verified, said: `${cleaned.said} (by ${by})` });
-      await journal.commit();
-      onUndone({ of: 'probe', ...leftover }, cleaned);
-      if (!cleaned.verified) left.push(`probe ${leftover.id}: ${cleaned.said}`);
-    }
-  });
+  await goingOn(
+    input,
+    { probes: Object.fromEntries(leftovers.map((leftover) => [leftover.id, leftover])) },
+    async (journal, undo) => {
+      for (const leftover of leftovers) {
+        const cleaned = await undo("probe", leftover);
+        journal.append("probe.cleaned", {
+          probe: leftover.id,
+          verified: cleaned.verified,
+          said: `${cleaned.said} (by ${by})`,
+        });
+        await journal.commit();
+        onUndone({ of: "probe", ...leftover }, cleaned);
+        if (!cleaned.verified) left.push(`probe ${leftover.id}: ${cleaned.said}`);
+      }
+    },
+  );
   return left;
 }
 
-type Undo = (of: 'fault' | 'probe', what: Leftover, cutShortMs?: number) => Promise<Undone>;
+type Undo = (of: "fault" | "probe", what: Leftover, cutShortMs?: number) => Promise<Undone>;
 
 /** Continues the journal of a dead run, on that run's platform; does nothing if nothing is left. */
-async function goingOn({ run, world, kinds, clock, openSink }: RecoverInput, left: Parameters<typeof needsOf>[0], work: (journal: Journal, undo: Undo) => Promise<void>): Promise<void> {
+async function goingOn(
+  { run, world, kinds, clock, openSink }: RecoverInput,
+  left: Parameters<typeof needsOf>[0],
+  work: (journal: Journal, undo: Undo) => Promise<void>,
+): Promise<void> {
   const { started, folder, last } = run;
   if ((left.faults ?? Object.values(left.probes ?? {})).length === 0) return;
   await requireAccount(world);
@@ -254,8 +320,12 @@ async function goingOn({ run, world, kinds, clock, openSink }: RecoverInput, lef
   recordChanges(world, journal);
   try {
     await work(journal, async (of, { id, kind: name, record }, cutShortMs) => {
-      const kind = of === 'fault' ? kinds.faults[name] : kinds.probes[name];
-      if (!kind) return { verified: false, said: `this firedrill has no ${of} of kind ${name}; use the version that ran it: ${started.firedrill}` };
+      const kind = of === "fault" ? kinds.faults[name] : kinds.probes[name];
+      if (!kind)
+        return {
+          verified: false,
+          said: `this firedrill has no ${of} of kind ${name}; use the version that ran it: ${started.firedrill}`,
+        };
       return undoFault({
         id,
         fault: kind,
@@ -265,7 +335,7 @@ async function goingOn({ run, world, kinds, clock, openSink }: RecoverInput, lef
         run: { id: started.run, drill: started.scenario.name },
         timeoutMs: started.scenario.recovery.undoTimeout,
         cutShortMs,
-        note: (text) => journal.append('note', { text }),
+        note: (text) => journal.append("note", { text }),
       });
     });
   } finally {
@@ -298,27 +368,35 @@ async function requireCluster(world: World, clock: Clock): Promise<void> {
     try {
       return await checkCluster(world);
     } catch (error) {
-      forbiddenMs = error instanceof KubernetesFailure && error.status === 403 ? (forbiddenMs ?? clock.now()) : undefined;
+      forbiddenMs =
+        error instanceof KubernetesFailure && error.status === 403 ? (forbiddenMs ?? clock.now()) : undefined;
       if (forbiddenMs === undefined ? !isPassing(error) : clock.now() - forbiddenMs >= readsRolesWithinMs) throw error;
       await clock.sleep(pauseAfter(error, askAgainAfterMs));
     }
   }
 }
 
-/** @throws WrongCluster when the environment file names another one; KubernetesFailure when the API doesn't say which it is */
+/**
+ * @throws WrongCluster when the environment file names another one; KubernetesFailure when the API doesn't say which it
+ *   is
+ */
 export async function checkCluster(world: World): Promise<void> {
   const { clusterUid: named, context } = world.environment.kubernetes ?? {};
   if (named === undefined) return;
   const uid = await (await world.kubernetes()).clusterUid();
-  if (uid !== named) throw new WrongCluster(`refused: context ${context} leads to Kubernetes cluster ${uid}, the environment file names ${named}`, exitCodes.refused);
+  if (uid !== named)
+    throw new WrongCluster(
+      `refused: context ${context} leads to Kubernetes cluster ${uid}, the environment file names ${named}`,
+      exitCodes.refused,
+    );
 }
 
 export class WrongCluster extends ExpectedError {
-  override readonly name = 'WrongCluster';
+  override readonly name = "WrongCluster";
 }
 
 /** How to undo what a run has left, in one line. */
 export function howToRecover({ folder, open, started }: LeftRun): string {
-  const faults = open.map(({ id }) => id).join(', ');
-  return `run ${started.run} did not undo fault${open.length === 1 ? '' : 's'} ${faults}; recover with: firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`;
+  const faults = open.map(({ id }) => id).join(", ");
+  return `run ${started.run} did not undo fault${open.length === 1 ? "" : "s"} ${faults}; recover with: firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`;
 }

@@ -1,12 +1,12 @@
-import { z } from 'zod';
-import type { UndoRecord } from '../core/index.ts';
-import type { FaultContext } from '../kinds/index.ts';
-import { codeOf } from '../platform/index.ts';
-import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from './ownership-tags.ts';
+import { z } from "zod";
+import type { UndoRecord } from "../core/index.ts";
+import type { FaultContext } from "../kinds/index.ts";
+import { codeOf } from "../platform/index.ts";
+import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from "./ownership-tags.ts";
 
 /**
- * How long AWS may return stale data: its guide to EC2's eventual consistency retries for up to five minutes. Until then, a missing tag, state or
- * resource proves nothing.
+ * How long AWS may return stale data: its guide to EC2's eventual consistency retries for up to five minutes. Until
+ * then, a missing tag, state or resource proves nothing.
  */
 export const lateMs = 5 * 60_000;
 
@@ -18,10 +18,10 @@ type Tags = Readonly<Record<string, string>>;
 /** The reported state of a resource that an injection may have changed. */
 export type Standing =
   /** As the injection left it. */
-  | 'ours'
-  | 'as before'
+  | "ours"
+  | "as before"
   /** In transition, or not reported: the next poll will tell. */
-  | 'between'
+  | "between"
   /** Changed by somebody else, or gone: it is left alone, with this message. `expected`: the plan predicted it. */
   | { readonly left: string; readonly expected?: boolean };
 
@@ -35,7 +35,7 @@ export interface Restoring<T> {
    * @param looks `as before` if it is reported as unchanged although it was changed
    * @returns what was done; undefined when it could not be done just now
    */
-  restore(thing: T, looks: 'ours' | 'as before'): Promise<string | undefined>;
+  restore(thing: T, looks: "ours" | "as before"): Promise<string | undefined>;
   /** The message if it was not restored. */
   readonly otherwise: string;
   /** How long each must be reported as restored, if the call only starts the restoration. */
@@ -46,12 +46,16 @@ export interface Restoring<T> {
 const showsWithinMs = 5_000;
 
 /**
- * Restores each resource that an injection changed to its recorded original. A changed resource that looks unchanged is restored anyway.
+ * Restores each resource that an injection changed to its recorded original. A changed resource that looks unchanged is
+ * restored anyway.
  *
  * @returns what was done with each, if there is anything to report
  * @throws Error with `otherwise`
  */
-export async function restoreAll<T>(context: FaultContext, { things, look, restore, otherwise, steadyMs = 0 }: Restoring<T>): Promise<string[]> {
+export async function restoreAll<T>(
+  context: FaultContext,
+  { things, look, restore, otherwise, steadyMs = 0 }: Restoring<T>,
+): Promise<string[]> {
   const { clock } = context;
   const said = new Map<T, string>();
   const changed = new Map<T, string>();
@@ -63,18 +67,18 @@ export async function restoreAll<T>(context: FaultContext, { things, look, resto
     const standings = await look();
     let settled = true;
     for (const [index, thing] of things.entries()) {
-      const standing = standings[index] ?? 'between';
+      const standing = standings[index] ?? "between";
       changed.delete(thing);
-      if (typeof standing === 'object') {
+      if (typeof standing === "object") {
         said.set(thing, standing.left);
         if (!standing.expected) changed.set(thing, standing.left);
         continue;
       }
-      if (standing === 'as before' && restored.has(thing)) continue;
+      if (standing === "as before" && restored.has(thing)) continue;
       settled = false;
       // The response may predate the change, or the restoration.
-      const toldSinceMs = standing === 'ours' ? (restored.get(thing) ?? -Infinity) : startMs;
-      if (standing === 'between' || clock.now() - toldSinceMs < showsWithinMs) continue;
+      const toldSinceMs = standing === "ours" ? (restored.get(thing) ?? -Infinity) : startMs;
+      if (standing === "between" || clock.now() - toldSinceMs < showsWithinMs) continue;
       const done = await restore(thing, standing);
       if (done === undefined) continue;
       restored.set(thing, clock.now());
@@ -88,7 +92,8 @@ export async function restoreAll<T>(context: FaultContext, { things, look, resto
 }
 
 /**
- * The tags that an injection puts on each resource it changes, by resource id. Empty before it starts; missing from journals that don't record them.
+ * The tags that an injection puts on each resource it changes, by resource id. Empty before it starts; missing from
+ * journals that don't record them.
  */
 export const tagsRecord = z.record(z.string(), z.record(z.string(), z.string())).optional();
 type Marks = z.output<typeof tagsRecord>;
@@ -99,7 +104,7 @@ export function markedIn(record: UndoRecord): string[] {
 }
 
 /** The message for an injection that never got as far as tagging anything, and so changed nothing. */
-export const notBegun = 'nothing to undo: nothing had been changed yet';
+export const notBegun = "nothing to undo: nothing had been changed yet";
 
 /**
  * Removes the ownership tags: those recorded in the journal, visible yet or not; otherwise the visible ones.
@@ -111,8 +116,14 @@ export async function removeOwnershipTags(
   things: readonly { readonly id: string; readonly tags?: Tags | undefined }[],
   untag: (ids: readonly string[], tags: Tags) => Promise<void>,
 ): Promise<void> {
-  const marked = things.map(({ id, tags }) => ({ id, tags: marks?.[id] ?? ownershipTagsAmong(tags) })).filter(({ tags }) => Object.keys(tags).length > 0);
-  for (const [, alike] of Map.groupBy(marked, ({ tags }) => JSON.stringify(tags))) await untag(alike.map(({ id }) => id), alike[0]!.tags);
+  const marked = things
+    .map(({ id, tags }) => ({ id, tags: marks?.[id] ?? ownershipTagsAmong(tags) }))
+    .filter(({ tags }) => Object.keys(tags).length > 0);
+  for (const [, alike] of Map.groupBy(marked, ({ tags }) => JSON.stringify(tags)))
+    await untag(
+      alike.map(({ id }) => id),
+      alike[0]!.tags,
+    );
 }
 
 /**
@@ -120,7 +131,13 @@ export async function removeOwnershipTags(
  *
  * @param own the ownership tags that the injection set, if the journal has them: any older tags are stale reads
  */
-export function taggedByAnother(name: string, tags: Tags | undefined, own: Tags | undefined, fault: string, context: FaultContext): string | undefined {
+export function taggedByAnother(
+  name: string,
+  tags: Tags | undefined,
+  own: Tags | undefined,
+  fault: string,
+  context: FaultContext,
+): string | undefined {
   const mark = ownershipOf(tags ?? {});
   if (mark === undefined || isTaggedBy(tags, fault, context)) return undefined;
   const ownSince = ownershipOf(own ?? {})?.note?.since;
@@ -128,7 +145,9 @@ export function taggedByAnother(name: string, tags: Tags | undefined, own: Tags 
   return `${name} carries the tags of run ${mark.run}: left as it is`;
 }
 
-/** How long to look for a resource that an injection creates. Nothing is attached to it until its id is in the journal. */
+/**
+ * How long to look for a resource that an injection creates. Nothing is attached to it until its id is in the journal.
+ */
 const showsUpWithinMs = 15_000;
 
 /**
@@ -137,7 +156,11 @@ const showsUpWithinMs = 15_000;
  * @param known from the journal: empty if nothing had been created yet, undefined if the journal doesn't say
  * @param look finds it by its name and its tags, which may show up late
  */
-export async function ownIds(known: readonly string[] | undefined, look: () => Promise<readonly { readonly id: string }[]>, { clock, signal }: FaultContext): Promise<string[]> {
+export async function ownIds(
+  known: readonly string[] | undefined,
+  look: () => Promise<readonly { readonly id: string }[]>,
+  { clock, signal }: FaultContext,
+): Promise<string[]> {
   if (known && known.length > 0) return [...known];
   const found = await lookUntilFound(clock, signal, async () => [...(await look())], known ? showsUpWithinMs : lateMs);
   return [...new Set(found.map(({ id }) => id))];
@@ -163,14 +186,17 @@ const strangersLeaveWithinMs = 60_000;
 const goneForMs = 3_000;
 
 /**
- * Restores the originals and deletes what the injection created, retrying until that works. AWS refuses to delete a resource that is in use, so a
- * successful deletion proves what a possibly stale description can't.
+ * Restores the originals and deletes what the injection created, retrying until that works. AWS refuses to delete a
+ * resource that is in use, so a successful deletion proves what a possibly stale description can't.
  */
-export async function removeOnceFree({ ids, restore, remove, otherwise, strangers }: Removal, { clock, signal, awaits }: FaultContext): Promise<void> {
+export async function removeOnceFree(
+  { ids, restore, remove, otherwise, strangers }: Removal,
+  { clock, signal, awaits }: FaultContext,
+): Promise<void> {
   const left = new Set(ids);
   const missingMs = new Map<string, number>();
   const startMs = clock.now();
-  for (let inUse = false; ; ) {
+  for (let inUse = false; ;) {
     await restore(inUse);
     inUse = false;
     for (const id of left) {
@@ -179,11 +205,11 @@ export async function removeOnceFree({ ids, restore, remove, otherwise, stranger
         left.delete(id);
       } catch (error) {
         const code = codeOf(error);
-        if (code.includes('NotFound')) {
+        if (code.includes("NotFound")) {
           const sinceMs = missingMs.get(id) ?? clock.now();
           missingMs.set(id, sinceMs);
           if (clock.now() - sinceMs >= goneForMs) left.delete(id);
-        } else if (code === 'DependencyViolation') inUse = true;
+        } else if (code === "DependencyViolation") inUse = true;
         else throw error;
       }
     }

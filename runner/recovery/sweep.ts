@@ -1,11 +1,11 @@
-import { quoted } from '../../scenarios/shell.ts';
-import { listed, messageOf, type Clock, type UndoRecord } from '../core/index.ts';
-import type { Fault, Kinds } from '../kinds/index.ts';
-import type { World } from '../platform/index.ts';
-import { checkCluster, requireAccount } from './recover.ts';
-import { lateMs } from './restore.ts';
-import { findTaggedResources, nameOf, untagByHand, type Look, type SeenThing } from './tagged-resources.ts';
-import { undoFault, type Undone } from './undo.ts';
+import { quoted } from "../../scenarios/shell.ts";
+import { listed, messageOf, type Clock, type UndoRecord } from "../core/index.ts";
+import type { Fault, Kinds } from "../kinds/index.ts";
+import type { World } from "../platform/index.ts";
+import { checkCluster, requireAccount } from "./recover.ts";
+import { lateMs } from "./restore.ts";
+import { findTaggedResources, nameOf, untagByHand, type Look, type SeenThing } from "./tagged-resources.ts";
+import { undoFault, type Undone } from "./undo.ts";
 
 /** What one fault of one run has left on the platform, according to its ownership tags. */
 export interface FoundFault {
@@ -32,14 +32,21 @@ export interface Swept {
   readonly undone: readonly FoundFault[];
   readonly forHuman: readonly ForHuman[];
   /** Resources whose tags name another environment; they were left alone. */
-  readonly elsewhere: readonly { readonly environment: string; readonly run: string; readonly things: readonly string[] }[];
+  readonly elsewhere: readonly {
+    readonly environment: string;
+    readonly run: string;
+    readonly things: readonly string[];
+  }[];
 }
 
 export interface SweepInput {
   readonly world: World;
   readonly kinds: Kinds;
   readonly clock: Clock;
-  /** Dead runs that broke something, and when they were last known to be alive (UTC): the sweep waits for their tags to show up. */
+  /**
+   * Dead runs that broke something, and when they were last known to be alive (UTC): the sweep waits for their tags to
+   * show up.
+   */
   readonly died?: readonly { readonly run: string; readonly renewed: string }[];
   /** Called for each fault once it is undone, or its undo has failed. */
   onUndone(found: FoundFault, undone: Undone): void;
@@ -49,7 +56,10 @@ export interface SweepInput {
 /** AWS is only eventually consistent: nothing new must show up for this long before the sweep is done. */
 const quietForMs = 3_000;
 const lookAgainMs = 1_000;
-/** How long to retry a part of the platform that doesn't answer. A fault that was just undone may have made it unreachable. */
+/**
+ * How long to retry a part of the platform that doesn't answer. A fault that was just undone may have made it
+ * unreachable.
+ */
 const answersWithinMs = 30_000;
 /** How long AWS may still report ownership tags on a restored resource; after that it is restored again. */
 const tagsGoWithinMs = 15_000;
@@ -57,9 +67,9 @@ const tagsGoWithinMs = 15_000;
 const mostTries = 3;
 
 /**
- * Finds everything in this environment that carries our ownership tags, whatever the run, and restores it, last injected first,
- * until a search finds nothing more. The caller holds the environment's lock, so no run of it is alive. A second time there
- * is nothing left to do.
+ * Finds everything in this environment that carries our ownership tags, whatever the run, and restores it, last
+ * injected first, until a search finds nothing more. The caller holds the environment's lock, so no run of it is alive.
+ * A second time there is nothing left to do.
  *
  * @throws ExpectedError when this is another account or cluster (exit 3); nothing was touched then
  */
@@ -71,15 +81,22 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
   const againMs = new Map<string, number>();
   const startMs = clock.now();
   let hasToldWhere = false;
-  const missing = new Map(world.environment.aws ? died.map(({ run, renewed }) => [run, Date.parse(renewed) + lateMs]) : []);
+  const missing = new Map(
+    world.environment.aws ? died.map(({ run, renewed }) => [run, Date.parse(renewed) + lateMs]) : [],
+  );
   let hasToldWhom = false;
   let quietSinceMs: number | undefined;
   /** Restored by this sweep, or created so long ago that AWS would report it by now. */
   const isDeleted = ({ onlyTags, id, mark: { note } }: SeenThing): boolean =>
-    onlyTags === true && ([...undone.values()].some(({ things }) => things.some((thing) => thing.id === id)) || clock.wall() - Date.parse(note?.since ?? '') >= lateMs);
+    onlyTags === true &&
+    ([...undone.values()].some(({ things }) => things.some((thing) => thing.id === id)) ||
+      clock.wall() - Date.parse(note?.since ?? "") >= lateMs);
   for (;;) {
     const look = await findTaggedResources(world, () => checkCluster(world));
-    if (look.only && !hasToldWhere) note(`Kubernetes was searched in namespace${look.only.length === 1 ? '' : 's'} ${listed(look.only, 10)} only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials`);
+    if (look.only && !hasToldWhere)
+      note(
+        `Kubernetes was searched in namespace${look.only.length === 1 ? "" : "s"} ${listed(look.only, 10)} only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials`,
+      );
     hasToldWhere ||= look.only !== undefined;
     const sorted = sortOut({ ...look, seen: look.seen.filter((thing) => !isDeleted(thing)) }, world, kinds);
     for (const { found } of sorted.found) missing.delete(found.run);
@@ -88,11 +105,26 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
     for (const { key, found, fault, record } of open) {
       tries.set(key, (tries.get(key) ?? 0) + 1);
       const run = { id: found.run, drill: found.drill };
-      const result = await undoFault({ id: found.fault, fault, record, world, clock, run, timeoutMs: undefined, cutShortMs: undefined, note });
+      const result = await undoFault({
+        id: found.fault,
+        fault,
+        record,
+        world,
+        clock,
+        run,
+        timeoutMs: undefined,
+        cutShortMs: undefined,
+        note,
+      });
       onUndone(found, result);
       againMs.set(key, clock.now() + tagsGoWithinMs);
       if (result.verified) undone.set(key, found);
-      else notUndone.set(key, { what: titleOf(found), why: 'it could not be undone', todo: 'follow the instructions on its line' });
+      else
+        notUndone.set(key, {
+          what: titleOf(found),
+          why: "it could not be undone",
+          todo: "follow the instructions on its line",
+        });
     }
     const nowMs = clock.now();
     if (left.length > 0) quietSinceMs = undefined;
@@ -104,10 +136,18 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
     hasToldWhom ||= awaited.length > 0;
     if (isQuiet && awaited.length === 0) {
       const stuck = sorted.found.filter(({ key }) => !notUndone.has(key)).map(({ found }) => stillTagged(found, world));
-      const unseen = look.unseen.map(({ what, why }) => ({ what, why: `could not be searched: ${why}`, todo: 'make it reachable or grant access (firedrill permissions), then sweep again' }));
+      const unseen = look.unseen.map(({ what, why }) => ({
+        what,
+        why: `could not be searched: ${why}`,
+        todo: "make it reachable or grant access (firedrill permissions), then sweep again",
+      }));
       const forHuman = [...notUndone.values(), ...stuck, ...sorted.strange, ...unseen];
       const marked = new Set(sorted.found.map(({ key }) => key));
-      return { undone: [...undone].flatMap(([key, found]) => (marked.has(key) ? [] : [found])), forHuman, elsewhere: sorted.elsewhere };
+      return {
+        undone: [...undone].flatMap(([key, found]) => (marked.has(key) ? [] : [found])),
+        forHuman,
+        elsewhere: sorted.elsewhere,
+      };
     }
     await clock.sleep(lookAgainMs);
   }
@@ -116,7 +156,7 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
 /** Tags on something that was just broken may not be visible yet. */
 function stillToCome(awaited: readonly (readonly [run: string, untilMs: number])[]): string {
   const until = new Date(Math.max(...awaited.map(([, untilMs]) => untilMs))).toISOString().slice(11, 19);
-  return `nothing found yet of what run ${awaited.map(([run]) => run).join(', ')} broke: AWS may report tags up to ${lateMs / 60_000} minutes late, so the search continues until ${until} UTC`;
+  return `nothing found yet of what run ${awaited.map(([run]) => run).join(", ")} broke: AWS may report tags up to ${lateMs / 60_000} minutes late, so the search continues until ${until} UTC`;
 }
 
 interface Undoable {
@@ -131,15 +171,19 @@ interface Sorted {
   /** What can be undone, last injected first. */
   readonly found: readonly Undoable[];
   readonly strange: readonly ForHuman[];
-  readonly elsewhere: Swept['elsewhere'];
+  readonly elsewhere: Swept["elsewhere"];
 }
 
 function sortOut({ seen }: Look, world: World, kinds: Kinds): Sorted {
   const { environment } = world;
   const found: Undoable[] = [];
   const strange: ForHuman[] = [];
-  const isElsewhere = ({ mark }: SeenThing): boolean => mark.note !== undefined && mark.note.environment !== environment.name;
-  const groups = Map.groupBy(seen.filter((thing) => !isElsewhere(thing)), ({ mark: { run, fault, note } }) => JSON.stringify([run, fault, note?.kind]));
+  const isElsewhere = ({ mark }: SeenThing): boolean =>
+    mark.note !== undefined && mark.note.environment !== environment.name;
+  const groups = Map.groupBy(
+    seen.filter((thing) => !isElsewhere(thing)),
+    ({ mark: { run, fault, note } }) => JSON.stringify([run, fault, note?.kind]),
+  );
   for (const [key, things] of groups) {
     const kind = things[0]!.mark.note?.kind;
     const fault = kind !== undefined && Object.hasOwn(kinds.faults, kind) ? kinds.faults[kind] : undefined;
@@ -153,15 +197,24 @@ function sortOut({ seen }: Look, world: World, kinds: Kinds): Sorted {
     try {
       const { run, drill, fault: id } = readable[0]!.mark;
       const record = recordOf(readable, fault);
-      const since = readable.map(({ mark }) => mark.note!.since).sort().at(-1)!;
+      const since = readable
+        .map(({ mark }) => mark.note!.since)
+        .sort()
+        .at(-1)!;
       found.push({ key, found: { run, drill, fault: id, kind, since, things: readable }, fault, record });
     } catch (error) {
       for (const thing of readable) strange.push(notUnderstood(thing, messageOf(error), world));
     }
   }
   found.sort((a, b) => compare(b.found.since, a.found.since) || compare(b.found.run, a.found.run));
-  const others = Map.groupBy(seen.filter(isElsewhere), ({ mark }) => JSON.stringify([mark.note!.environment, mark.run]));
-  const elsewhere = [...others.values()].map((things) => ({ environment: things[0]!.mark.note!.environment, run: things[0]!.mark.run, things: things.map(nameOf) }));
+  const others = Map.groupBy(seen.filter(isElsewhere), ({ mark }) =>
+    JSON.stringify([mark.note!.environment, mark.run]),
+  );
+  const elsewhere = [...others.values()].map((things) => ({
+    environment: things[0]!.mark.note!.environment,
+    run: things[0]!.mark.run,
+    things: things.map(nameOf),
+  }));
   return { found, strange, elsewhere };
 }
 
@@ -171,27 +224,33 @@ function compare(a: string, b: string): number {
 
 function recordOf(things: readonly SeenThing[], fault: Fault): UndoRecord {
   const id = things[0]!.mark.fault;
-  return fault.fromTags!(id, things.map(({ mark, ...thing }) => ({ ...thing, left: mark.note!.left })));
+  return fault.fromTags!(
+    id,
+    things.map(({ mark, ...thing }) => ({ ...thing, left: mark.note!.left })),
+  );
 }
 
 /** Each resource is tried on its own: one that was edited must not keep the others broken. */
 function whyNotUnderstood(thing: SeenThing, fault: Fault | undefined): string | undefined {
   const { note } = thing.mark;
-  if (!note) return "its ownership tags can't be read: another version of firedrill wrote them, or somebody has edited them";
-  if (!fault?.undo || !fault.fromTags) return `this firedrill can't undo a fault of kind ${note.kind}: another version injected it`;
+  if (!note)
+    return "its ownership tags can't be read: another version of firedrill wrote them, or somebody has edited them";
+  if (!fault?.undo || !fault.fromTags)
+    return `this firedrill can't undo a fault of kind ${note.kind}: another version injected it`;
   try {
     recordOf([thing], fault);
     return undefined;
   } catch (error) {
-    return `its ownership tags lack what this firedrill needs to undo kind ${note.kind}: another version wrote them, or somebody has edited them (${messageOf(error).replaceAll(/\s+/g, ' ').slice(0, 200)})`;
+    return `its ownership tags lack what this firedrill needs to undo kind ${note.kind}: another version wrote them, or somebody has edited them (${messageOf(error).replaceAll(/\s+/g, " ").slice(0, 200)})`;
   }
 }
 
 function notUnderstood(thing: SeenThing, why: string, { environment }: World): ForHuman {
   const { run, fault } = thing.mark;
-  const journal = run === '' ? '' : ` from its journal (firedrill recover ${quoted(run)}), with the version that ran it,`;
+  const journal =
+    run === "" ? "" : ` from its journal (firedrill recover ${quoted(run)}), with the version that ran it,`;
   return {
-    what: `${nameOf(thing)} (run ${run || 'unknown'}, fault ${fault || 'unknown'})`,
+    what: `${nameOf(thing)} (run ${run || "unknown"}, fault ${fault || "unknown"})`,
     why,
     todo: `restore it${journal} or by hand; then remove the ownership tags: ${untagByHand(thing, environment)}`,
   };
@@ -200,8 +259,8 @@ function notUnderstood(thing: SeenThing, why: string, { environment }: World): F
 function stillTagged(found: FoundFault, { environment }: World): ForHuman {
   return {
     what: titleOf(found),
-    why: `it was undone, but ${found.things.map(nameOf).join(', ')} still carries the ownership tags`,
-    todo: `check that it is healthy, then remove the ownership tags: ${found.things.map((thing) => untagByHand(thing, environment)).join('; ')}`,
+    why: `it was undone, but ${found.things.map(nameOf).join(", ")} still carries the ownership tags`,
+    todo: `check that it is healthy, then remove the ownership tags: ${found.things.map((thing) => untagByHand(thing, environment)).join("; ")}`,
   };
 }
 

@@ -1,18 +1,33 @@
-import { quoted } from '../../scenarios/shell.ts';
-import { exitCodes, ExpectedError, messageOf } from '../core/index.ts';
-import type { Environment } from '../environment/index.ts';
-import type { TaggedResource, Permissions } from '../kinds/index.ts';
-import { chaosKinds, chaosResource, groupOf, isDenied, isGone, isPassing, KubernetesFailure, onMachineByHand, reachedMachines, resources, restoringCommand, type Ec2Client, type Resource, type World } from '../platform/index.ts';
-import { awsCommand } from './aws-command.ts';
-import { alarmKey, alarmsLeft, etcdAlarm, etcdctl } from './etcd-ownership.ts';
-import { annotationOf, cameBack, kubectl, tagsOf } from './ownership-annotations.ts';
-import { ownershipTagKeys, ownershipOf, ownershipTagsAmong, type Mark } from './ownership-tags.ts';
-import { listReadable } from './readable-namespaces.ts';
-import { removeRuleByHand, ruleAt, rulesOfWebAcls, webAclRule } from './web-acl-rules.ts';
-import { activeShifts, cancelShiftByHand, zonalShift } from './zonal-shifts.ts';
+import { quoted } from "../../scenarios/shell.ts";
+import { exitCodes, ExpectedError, messageOf } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import type { TaggedResource, Permissions } from "../kinds/index.ts";
+import {
+  chaosKinds,
+  chaosResource,
+  groupOf,
+  isDenied,
+  isGone,
+  isPassing,
+  KubernetesFailure,
+  onMachineByHand,
+  reachedMachines,
+  resources,
+  restoringCommand,
+  type Ec2Client,
+  type Resource,
+  type World,
+} from "../platform/index.ts";
+import { awsCommand } from "./aws-command.ts";
+import { alarmKey, alarmsLeft, etcdAlarm, etcdctl } from "./etcd-ownership.ts";
+import { annotationOf, cameBack, kubectl, tagsOf } from "./ownership-annotations.ts";
+import { ownershipTagKeys, ownershipOf, ownershipTagsAmong, type Mark } from "./ownership-tags.ts";
+import { listReadable } from "./readable-namespaces.ts";
+import { removeRuleByHand, ruleAt, rulesOfWebAcls, webAclRule } from "./web-acl-rules.ts";
+import { activeShifts, cancelShiftByHand, zonalShift } from "./zonal-shifts.ts";
 
 /** Something that carries at least one of our ownership tags. */
-export interface SeenThing extends Omit<TaggedResource, 'left'> {
+export interface SeenThing extends Omit<TaggedResource, "left"> {
   readonly mark: Mark;
   /** The keys of its ownership tags, as tags. */
   readonly keys: readonly string[];
@@ -36,18 +51,24 @@ export interface Look {
 }
 
 /** What may carry ownership tags in Kubernetes: everything that faults change, and what they could change one day. */
-const kinds = ['nodes', 'pods', 'deployments', 'statefulsets', 'daemonsets', 'networkpolicies'] as const;
+const kinds = ["nodes", "pods", "deployments", "statefulsets", "daemonsets", "networkpolicies"] as const;
 
 /** The permissions needed to search everywhere. All are read-only. */
-export const discoveryPermissions: Required<Pick<Permissions, 'iam' | 'rbac'>> = {
-  iam: ['autoscaling:DescribeAutoScalingGroups', 'ec2:DescribeInstances', 'ec2:DescribeTags'],
-  rbac: kinds.map((kind) => ({ apiGroups: [groupOf(resources[kind])], resources: [kind], verbs: ['list'], namespaced: kind !== 'nodes' })),
+export const discoveryPermissions: Required<Pick<Permissions, "iam" | "rbac">> = {
+  iam: ["autoscaling:DescribeAutoScalingGroups", "ec2:DescribeInstances", "ec2:DescribeTags"],
+  rbac: kinds.map((kind) => ({
+    apiGroups: [groupOf(resources[kind])],
+    resources: [kind],
+    verbs: ["list"],
+    namespaced: kind !== "nodes",
+  })),
 };
 
-const autoScalingGroup = 'auto-scaling-group';
+const autoScalingGroup = "auto-scaling-group";
 
 /**
- * Searches the whole platform for ownership tags, from any run. Parts that can't be searched are reported, and the rest is searched anyway.
+ * Searches the whole platform for ownership tags, from any run. Parts that can't be searched are reported, and the rest
+ * is searched anyway.
  *
  * @param sameCluster throws if this isn't the cluster named in the environment file; called before anything is listed
  * @throws the ExpectedError of `sameCluster`, if it is a refusal
@@ -55,22 +76,33 @@ const autoScalingGroup = 'auto-scaling-group';
 export async function findTaggedResources(world: World, sameCluster: () => Promise<void>): Promise<Look> {
   const { aws, commands, etcd, kubernetes, reach } = world.environment;
   // etcd goes first: loading the other clients keeps this process busy for longer than etcd's timeout.
-  const inEtcd = etcd ? [await part('etcd alarms', () => seenInEtcd(world))] : [];
+  const inEtcd = etcd ? [await part("etcd alarms", () => seenInEtcd(world))] : [];
   const looks = await Promise.all([
-    ...(aws ? [part('EC2', () => seenInEc2(world)), part('Auto Scaling Groups', () => seenInAutoScaling(world)), part('web ACLs', () => seenInWebAcls(world)), part('zonal shifts', () => seenShifts(world))] : []),
+    ...(aws
+      ? [
+          part("EC2", () => seenInEc2(world)),
+          part("Auto Scaling Groups", () => seenInAutoScaling(world)),
+          part("web ACLs", () => seenInWebAcls(world)),
+          part("zonal shifts", () => seenShifts(world)),
+        ]
+      : []),
     ...(kubernetes ? [seenInKubernetes(world, sameCluster)] : []),
     ...(reach ? [seenOnMachines(world)] : []),
-    ...(commands ? [part('commands started on this machine', () => begunHere(world))] : []),
+    ...(commands ? [part("commands started on this machine", () => begunHere(world))] : []),
   ]);
   return together([...looks, ...inEtcd]);
 }
 
 function together(looks: readonly Look[]): Look {
   const only = new Set(looks.flatMap((look) => look.only ?? []));
-  return { seen: looks.flatMap(({ seen }) => seen), unseen: looks.flatMap(({ unseen }) => unseen), ...(only.size > 0 ? { only: [...only].sort() } : {}) };
+  return {
+    seen: looks.flatMap(({ seen }) => seen),
+    unseen: looks.flatMap(({ unseen }) => unseen),
+    ...(only.size > 0 ? { only: [...only].sort() } : {}),
+  };
 }
 
-async function part(what: string, look: () => Promise<SeenThing[] | Omit<Look, 'unseen'>>): Promise<Look> {
+async function part(what: string, look: () => Promise<SeenThing[] | Omit<Look, "unseen">>): Promise<Look> {
   try {
     const found = await look();
     return { ...(Array.isArray(found) ? { seen: found } : found), unseen: [] };
@@ -81,34 +113,42 @@ async function part(what: string, look: () => Promise<SeenThing[] | Omit<Look, '
   }
 }
 
-function seenAs(thing: Omit<TaggedResource, 'left'>, tags: Readonly<Record<string, string>>): SeenThing[] {
+function seenAs(thing: Omit<TaggedResource, "left">, tags: Readonly<Record<string, string>>): SeenThing[] {
   const mark = ownershipOf(tags);
   return mark ? [{ ...thing, mark, keys: Object.keys(ownershipTagsAmong(tags)) }] : [];
 }
 
-const gone: readonly string[] = ['shutting-down', 'terminated'];
+const gone: readonly string[] = ["shutting-down", "terminated"];
 
 async function seenInEc2(world: World): Promise<SeenThing[]> {
   const ec2 = await world.ec2();
-  const seen = (await ec2.tagged(['firedrill:*'])).flatMap(({ id, type, tags }) => seenAs({ type, id, name: id }, tags));
+  const seen = (await ec2.tagged(["firedrill:*"])).flatMap(({ id, type, tags }) =>
+    seenAs({ type, id, name: id }, tags),
+  );
   // EC2 remembers a dead machine's tags for an hour; there is nothing to undo on it.
-  const machines = await ec2.instances({ ids: seen.flatMap(({ type, id }) => (type === 'instance' ? [id] : [])) });
+  const machines = await ec2.instances({ ids: seen.flatMap(({ type, id }) => (type === "instance" ? [id] : [])) });
   const alive = new Set(machines.flatMap(({ id, state }) => (gone.includes(state) ? [] : [id])));
   const there = await thereInEc2(ec2, seen);
   return seen
-    .filter(({ type, id }) => type !== 'instance' || alive.has(id))
-    .map((thing) => (there.get(thing.type)?.has(thing.id) ?? true ? thing : { ...thing, onlyTags: true as const }));
+    .filter(({ type, id }) => type !== "instance" || alive.has(id))
+    .map((thing) => ((there.get(thing.type)?.has(thing.id) ?? true) ? thing : { ...thing, onlyTags: true as const }));
 }
 
-/** The ids that still exist, by type, for volumes and resources that faults create. Tags of deleted resources linger for a while. */
+/**
+ * The ids that still exist, by type, for volumes and resources that faults create. Tags of deleted resources linger for
+ * a while.
+ */
 async function thereInEc2(ec2: Ec2Client, seen: readonly SeenThing[]): Promise<Map<string, ReadonlySet<string>>> {
-  const marked = { 'tag-key': [ownershipTagKeys.run] };
+  const marked = { "tag-key": [ownershipTagKeys.run] };
   const types = new Set(seen.map(({ type }) => type));
   const looks = {
-    'security-group': () => ec2.securityGroups(marked),
-    'network-acl': () => ec2.networkAcls(marked),
-    'launch-template': () => ec2.launchTemplates(marked),
-    volume: async () => (await ec2.volumes({ ids: seen.flatMap(({ type, id }) => (type === 'volume' ? [id] : [])) })).filter(({ state }) => !['deleting', 'deleted'].includes(state)),
+    "security-group": () => ec2.securityGroups(marked),
+    "network-acl": () => ec2.networkAcls(marked),
+    "launch-template": () => ec2.launchTemplates(marked),
+    volume: async () =>
+      (await ec2.volumes({ ids: seen.flatMap(({ type, id }) => (type === "volume" ? [id] : [])) })).filter(
+        ({ state }) => !["deleting", "deleted"].includes(state),
+      ),
   };
   const there = new Map<string, ReadonlySet<string>>();
   for (const [type, look] of Object.entries(looks)) {
@@ -134,7 +174,7 @@ async function seenInWebAcls(world: World): Promise<SeenThing[]> {
 
 /** An alarm that has lost its ownership tags is still recognized by its id, and a human needs to know about it. */
 async function seenInEtcd(world: World): Promise<SeenThing[]> {
-  const unmarked = { mark: { run: '', drill: '', fault: '', note: undefined }, keys: [] };
+  const unmarked = { mark: { run: "", drill: "", fault: "", note: undefined }, keys: [] };
   return (await alarmsLeft(world)).flatMap(({ id, tags }) => {
     const thing = { type: etcdAlarm, id, name: id };
     const marked = seenAs(thing, tags);
@@ -146,43 +186,58 @@ async function seenShifts(world: World): Promise<SeenThing[]> {
   return (await activeShifts(world)).flatMap(({ id, name, tags }) => seenAs({ type: zonalShift, id, name }, tags));
 }
 
-const machine = 'machine';
+const machine = "machine";
 
 /** Changes that machines revert by themselves when their time is up. */
 async function seenOnMachines(world: World): Promise<Look> {
   const client = await world.machines();
   const looks = (await reachedMachines(world)).map((one) =>
-    part(`${machine} ${one.name}`, async () => (await client.marks(one)).flatMap(({ key, tags }) => seenAs({ type: machine, id: one.id, name: one.name }, tags).map((seen) => ({ ...seen, keys: [key] })))),
+    part(`${machine} ${one.name}`, async () =>
+      (await client.marks(one)).flatMap(({ key, tags }) =>
+        seenAs({ type: machine, id: one.id, name: one.name }, tags).map((seen) => ({ ...seen, keys: [key] })),
+      ),
+    ),
   );
   return together(await Promise.all(looks));
 }
 
-const command = 'command';
+const command = "command";
 
 /** Only a command's undo knows what it changed; this machine just records that it was started. */
 async function begunHere(world: World): Promise<SeenThing[]> {
-  return (await (await world.commands()).marks()).flatMap(({ path, tags }) => seenAs({ type: command, id: path, name: path }, tags));
+  return (await (await world.commands()).marks()).flatMap(({ path, tags }) =>
+    seenAs({ type: command, id: path, name: path }, tags),
+  );
 }
 
 async function seenInKubernetes(world: World, sameCluster: () => Promise<void>): Promise<Look> {
-  const which = await part('Kubernetes', async () => {
+  const which = await part("Kubernetes", async () => {
     await sameCluster();
     return [];
   });
   if (which.unseen.length > 0) return which;
-  const look = async (resource: Resource): Promise<Omit<Look, 'unseen'>> => {
-    const { found, ...where } = await listReadable(world, resource, ({ metadata: { uid = '', name = '', namespace, annotations, labels } = {} }) => {
-      const seen = cameBack({ annotations, labels }) ? [] : seenAs({ type: resource.name, id: uid, name, namespace }, tagsOf(annotations));
-      return seen[0];
-    });
+  const look = async (resource: Resource): Promise<Omit<Look, "unseen">> => {
+    const { found, ...where } = await listReadable(
+      world,
+      resource,
+      ({ metadata: { uid = "", name = "", namespace, annotations, labels } = {} }) => {
+        const seen = cameBack({ annotations, labels })
+          ? []
+          : seenAs({ type: resource.name, id: uid, name, namespace }, tagsOf(annotations));
+        return seen[0];
+      },
+    );
     return { seen: found, ...where };
   };
   const looks = kinds.map((kind) => part(`Kubernetes ${kind}`, () => look(resources[kind])));
-  return together(await Promise.all([...looks, part('Chaos Mesh objects', () => lookThroughChaos(look))]));
+  return together(await Promise.all([...looks, part("Chaos Mesh objects", () => lookThroughChaos(look))]));
 }
 
-/** If one of its kinds is unknown, Chaos Mesh isn't installed; credentials that can't list a kind can't have created any. */
-async function lookThroughChaos(look: (resource: Resource) => Promise<Omit<Look, 'unseen'>>): Promise<SeenThing[]> {
+/**
+ * If one of its kinds is unknown, Chaos Mesh isn't installed; credentials that can't list a kind can't have created
+ * any.
+ */
+async function lookThroughChaos(look: (resource: Resource) => Promise<Omit<Look, "unseen">>): Promise<SeenThing[]> {
   const seen: SeenThing[] = [];
   for (const kind of chaosKinds) {
     try {
@@ -196,23 +251,32 @@ async function lookThroughChaos(look: (resource: Resource) => Promise<Omit<Look,
 }
 
 /** Its display name. */
-export function nameOf({ type, name, namespace }: Pick<SeenThing, 'type' | 'name' | 'namespace'>): string {
-  return `${type} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
+export function nameOf({ type, name, namespace }: Pick<SeenThing, "type" | "name" | "namespace">): string {
+  return `${type} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
 }
 
 /** The command to remove the ownership tags by hand, once everything is fixed. */
 export function untagByHand({ type, id, name, namespace, keys }: SeenThing, environment: Environment): string {
-  if (type === machine) return keys.map((key) => onMachineByHand(environment, { id, name }, restoringCommand(key))).join('; ');
+  if (type === machine)
+    return keys.map((key) => onMachineByHand(environment, { id, name }, restoringCommand(key))).join("; ");
   if (type === command) return `rm ${quoted(id)}`;
-  if (type === etcdAlarm) return etcdctl(environment, ...(keys.length > 0 ? ['del', alarmKey(environment, id)] : ['alarm', 'disarm']));
+  if (type === etcdAlarm)
+    return etcdctl(environment, ...(keys.length > 0 ? ["del", alarmKey(environment, id)] : ["alarm", "disarm"]));
   if (type === zonalShift) return cancelShiftByHand(environment, id);
   if (type === webAclRule) return removeRuleByHand(environment, ruleAt(id).acl, ruleAt(id).rule);
   if ([...kinds, ...chaosKinds.map((kind) => chaosResource(kind).name)].includes(type)) {
-    return kubectl(environment, ...(namespace === undefined ? [] : ['-n', namespace]), 'annotate', type, name, ...keys.map((key) => `${annotationOf(key)}-`));
+    return kubectl(
+      environment,
+      ...(namespace === undefined ? [] : ["-n", namespace]),
+      "annotate",
+      type,
+      name,
+      ...keys.map((key) => `${annotationOf(key)}-`),
+    );
   }
   if (type === autoScalingGroup) {
     const tags = keys.map((key) => `ResourceId=${id},ResourceType=${autoScalingGroup},Key=${key}`);
-    return awsCommand(environment, 'autoscaling', 'delete-tags', '--tags', ...tags);
+    return awsCommand(environment, "autoscaling", "delete-tags", "--tags", ...tags);
   }
-  return awsCommand(environment, 'ec2', 'delete-tags', '--resources', id, '--tags', ...keys.map((key) => `Key=${key}`));
+  return awsCommand(environment, "ec2", "delete-tags", "--resources", id, "--tags", ...keys.map((key) => `Key=${key}`));
 }

@@ -1,6 +1,6 @@
-import { DeadlineExceeded, messageOf, withDeadline, type Clock, type UndoRecord } from '../core/index.ts';
-import { undoMs, type Fault, type FaultContext } from '../kinds/index.ts';
-import { actFor, isConflict, type World } from '../platform/index.ts';
+import { DeadlineExceeded, messageOf, withDeadline, type Clock, type UndoRecord } from "../core/index.ts";
+import { undoMs, type Fault, type FaultContext } from "../kinds/index.ts";
+import { actFor, isConflict, type World } from "../platform/index.ts";
 
 /** The pause between two attempts at one undo. */
 const retryAfterMs = 500;
@@ -15,14 +15,17 @@ export interface UndoInput {
   /** The fault's id in the drill. */
   readonly id: string;
   /** Of a fault, or of a probe that leaves something. */
-  readonly fault: Pick<Fault, 'undo' | 'undoWithinMs' | 'byHand'>;
+  readonly fault: Pick<Fault, "undo" | "undoWithinMs" | "byHand">;
   readonly record: UndoRecord;
   readonly world: World;
   readonly clock: Clock;
-  readonly run: FaultContext['run'];
+  readonly run: FaultContext["run"];
   /** How long all attempts may take together, in milliseconds: the drill's `recovery.undoTimeout`. */
   readonly timeoutMs: number | undefined;
-  /** If the run undoes the injection itself: when it began, and whether it was seen to take effect (undefined if that can't be observed). */
+  /**
+   * If the run undoes the injection itself: when it began, and whether it was seen to take effect (undefined if that
+   * can't be observed).
+   */
   readonly injection?: { readonly beganMs: number; readonly isSeen: boolean | undefined };
   /** When the injection stopped making requests, if it was cut short: its last call may still be in flight. */
   readonly cutShortMs: number | undefined;
@@ -43,26 +46,39 @@ export interface Undone {
 }
 
 /**
- * Restores what a fault broke, retrying until its own deadline. If the injection was cut short, first waits for its requests to take effect. Doesn't
- * wait for probes or other undos. Never throws: a failed undo is a result.
+ * Restores what a fault broke, retrying until its own deadline. If the injection was cut short, first waits for its
+ * requests to take effect. Doesn't wait for probes or other undos. Never throws: a failed undo is a result.
  */
-export async function undoFault({ id, fault, record, world, clock, run, timeoutMs = undoMs(fault, record), note, lives = () => {}, injection, cutShortMs }: UndoInput): Promise<Undone> {
+export async function undoFault({
+  id,
+  fault,
+  record,
+  world,
+  clock,
+  run,
+  timeoutMs = undoMs(fault, record),
+  note,
+  lives = () => {},
+  injection,
+  cutShortMs,
+}: UndoInput): Promise<Undone> {
   if (!fault.undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
   // An earlier undo would miss that call, and remove the ownership tags needed to find its effect.
   if (cutShortMs !== undefined) await clock.sleep(cutShortMs + arrivesWithinMs - clock.now());
   const startMs = clock.now();
   const untilMs = startMs + timeoutMs;
-  let failure = '';
+  let failure = "";
   let awaited: string | undefined;
   let conflicts = 0;
   const ended = new Set<string>();
   // What a later attempt finds already ended may be the work of the previous attempt.
   let isFirst = true;
-  const hadEnded: FaultContext['hadEnded'] = (what, { endsItselfAfterMs = Infinity, isToldLate } = {}) => {
+  const hadEnded: FaultContext["hadEnded"] = (what, { endsItselfAfterMs = Infinity, isToldLate } = {}) => {
     // Nobody can have ended a fault that never took effect.
     if (!isFirst || !injection || injection.isSeen === false) return;
     const lastedMs = startMs - injection.beganMs;
-    if (lastedMs < endsItselfAfterMs && (!isToldLate || (injection.isSeen && lastedMs >= toldWithinMs))) ended.add(what);
+    if (lastedMs < endsItselfAfterMs && (!isToldLate || (injection.isSeen && lastedMs >= toldWithinMs)))
+      ended.add(what);
   };
   const awaits = (what: string | undefined): void => void (awaited = what);
   while (clock.now() < untilMs) {
@@ -71,9 +87,27 @@ export async function undoFault({ id, fault, record, world, clock, run, timeoutM
     const notAsBefore = (what: string): void => void changed.add(what);
     try {
       const said = await withDeadline(clock, untilMs - clock.now(), `undo of ${id}`, (signal) =>
-        actFor({ fault: id, during: 'undo' }, () => fault.undo!(record, { world, clock, run, signal, note, awaits, notAsBefore, hadEnded, lives, spare: () => {} })),
+        actFor({ fault: id, during: "undo" }, () =>
+          fault.undo!(record, {
+            world,
+            clock,
+            run,
+            signal,
+            note,
+            awaits,
+            notAsBefore,
+            hadEnded,
+            lives,
+            spare: () => {},
+          }),
+        ),
       );
-      return { verified: true, said, ...(changed.size > 0 ? { notAsBefore: [...changed] } : {}), ...(ended.size > 0 ? { hadEnded: [...ended] } : {}) };
+      return {
+        verified: true,
+        said,
+        ...(changed.size > 0 ? { notAsBefore: [...changed] } : {}),
+        ...(ended.size > 0 ? { hadEnded: [...ended] } : {}),
+      };
     } catch (error) {
       isFirst = false;
       conflicts = isConflict(error) ? conflicts + 1 : 0;
@@ -82,12 +116,12 @@ export async function undoFault({ id, fault, record, world, clock, run, timeoutM
       const isOver = error instanceof DeadlineExceeded;
       // A timeout says less than what was being waited for, or how the previous attempt failed.
       const said = (isOver ? awaited : undefined) ?? messageOf(error);
-      if (isOver && awaited === undefined && failure !== '') continue;
-      if (said !== failure) note(`undo of ${id} failed${isOver ? '' : ', trying again'}: ${said}`);
+      if (isOver && awaited === undefined && failure !== "") continue;
+      if (said !== failure) note(`undo of ${id} failed${isOver ? "" : ", trying again"}: ${said}`);
       failure = said;
     }
     await clock.sleep(retryAfterMs);
   }
   const commands = fault.byHand?.(record, world.environment, run) ?? [];
-  return { verified: false, said: commands.length === 0 ? failure : `${failure}; by hand: ${commands.join('; ')}` };
+  return { verified: false, said: commands.length === 0 ? failure : `${failure}; by hand: ${commands.join("; ")}` };
 }

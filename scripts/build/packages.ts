@@ -1,77 +1,114 @@
-import { globSync, readFileSync } from 'node:fs';
-import { builtinModules, createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import type { OnLoadResult, Plugin } from 'esbuild';
-import protobuf from 'protobufjs';
-import { led } from '../../runner/platform/clients/kubernetes-library.ts';
+import { globSync, readFileSync } from "node:fs";
+import { builtinModules, createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import type { OnLoadResult, Plugin } from "esbuild";
+import protobuf from "protobufjs";
+import { led } from "../../runner/platform/clients/kubernetes-library.ts";
 
-const clients = 'runner/platform/clients';
+const clients = "runner/platform/clients";
 const isBuiltIn = new Set(builtinModules);
-const builtIn = (path: string): string | undefined => [path.replace(/^node:/, ''), path].find((name) => isBuiltIn.has(name));
+const builtIn = (path: string): string | undefined =>
+  [path.replace(/^node:/, ""), path].find((name) => isBuiltIn.has(name));
 
 /**
- * How packages are bundled: only what is used of each, and without any files that they would look for next to themselves.
+ * How packages are bundled: only what is used of each, and without any files that they would look for next to
+ * themselves.
  *
  * @param root the checkout
  */
 export const packages = (root: string): Plugin => ({
-  name: 'packages',
+  name: "packages",
   setup({ onResolve, onLoad, resolve }) {
-    const require = createRequire(join(root, 'package.json'));
+    const require = createRequire(join(root, "package.json"));
 
     // Node's built-in modules are loaded where something uses them; `require` would not exist.
     onResolve({ filter: /^(node:)?[a-z][\w/]*$/ }, ({ path, kind }) => {
       const name = builtIn(path);
       if (name === undefined) return null;
-      return kind === 'require-call' ? { path: name, namespace: 'built-in' } : { path: `node:${name.replace(/^node:/, '')}`, external: true, sideEffects: false };
+      return kind === "require-call"
+        ? { path: name, namespace: "built-in" }
+        : { path: `node:${name.replace(/^node:/, "")}`, external: true, sideEffects: false };
     });
-    onLoad({ filter: /./, namespace: 'built-in' }, ({ path }) => ({ contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});` }));
+    onLoad({ filter: /./, namespace: "built-in" }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
+    }));
 
     // The browser build, which reads and writes text, without support for Node's streams.
-    onResolve({ filter: /^yaml$/ }, () => ({ path: join(root, 'node_modules/yaml/browser/dist/index.js') }));
+    onResolve({ filter: /^yaml$/ }, () => ({ path: join(root, "node_modules/yaml/browser/dist/index.js") }));
     // zod's messages in fifty languages; this program speaks one.
-    onResolve({ filter: /^\.\.\/locales\/index\.js$/ }, ({ resolveDir }) => ({ path: join(resolveDir, '../locales/en.js') }));
+    onResolve({ filter: /^\.\.\/locales\/index\.js$/ }, ({ resolveDir }) => ({
+      path: join(resolveDir, "../locales/en.js"),
+    }));
 
     // Its WebAssembly module, inlined instead of read from a file next to it.
-    onResolve({ filter: /^@platformatic\/wasm-utils$/ }, ({ kind, resolveDir }) => resolve('@platformatic/wasm-utils/bundled', { kind, resolveDir }));
+    onResolve({ filter: /^@platformatic\/wasm-utils$/ }, ({ kind, resolveDir }) =>
+      resolve("@platformatic/wasm-utils/bundled", { kind, resolveDir }),
+    );
 
     // And of the rest what is used, without its registries of schemas.
-    onResolve({ filter: /^\.\.?\/.+\.js$/ }, ({ path, importer, resolveDir }) => (importer.includes('/@platformatic/kafka/dist/') ? { path: join(resolveDir, path), sideEffects: false } : null));
+    onResolve({ filter: /^\.\.?\/.+\.js$/ }, ({ path, importer, resolveDir }) =>
+      importer.includes("/@platformatic/kafka/dist/") ? { path: join(resolveDir, path), sideEffects: false } : null,
+    );
 
     // Lazily loaded packages export only the names that the sources use: AWS's clients have hundreds more commands, and
     // CommonJS would come without any.
     let words: ReadonlySet<string> | undefined;
-    onResolve({ filter: /^(@aws-sdk\/client-.+|@aws-sdk\/core\/protocols|@grpc\/grpc-js|etcd3)$/ }, ({ path, kind }) => (kind === 'dynamic-import' ? { path, namespace: 'used', sideEffects: false } : null));
-    onLoad({ filter: /./, namespace: 'used' }, ({ path }): OnLoadResult => {
-      words ??= new Set(globSync(`${clients}/*.ts`, { cwd: root }).flatMap((file) => readFileSync(join(root, file), 'utf8').match(/\w+/g) ?? []));
+    onResolve({ filter: /^(@aws-sdk\/client-.+|@aws-sdk\/core\/protocols|@grpc\/grpc-js|etcd3)$/ }, ({ path, kind }) =>
+      kind === "dynamic-import" ? { path, namespace: "used", sideEffects: false } : null,
+    );
+    onLoad({ filter: /./, namespace: "used" }, ({ path }): OnLoadResult => {
+      words ??= new Set(
+        globSync(`${clients}/*.ts`, { cwd: root }).flatMap(
+          (file) => readFileSync(join(root, file), "utf8").match(/\w+/g) ?? [],
+        ),
+      );
       const all = require(path) as object;
       const used = Object.keys(all).filter((name) => words!.has(name) && !(`${name}Client` in all));
-      return { contents: `export { ${used.join(', ')} } from ${JSON.stringify(path)};`, resolveDir: root };
+      return { contents: `export { ${used.join(", ")} } from ${JSON.stringify(path)};`, resolveDir: root };
     });
 
     // And only the schemas that these commands need: with a computed key, none could be left out.
     onLoad({ filter: /\/@aws-sdk\/.+\/schemas\/schemas_\d+\.js$/ }, ({ path }) => {
-      const text = readFileSync(path, 'utf8');
-      const names = new Map([...text.matchAll(/^const (\w+) = (".*");$/gm)].map(([, name = '', value = '']) => [name, value]));
+      const text = readFileSync(path, "utf8");
+      const names = new Map(
+        [...text.matchAll(/^const (\w+) = (".*");$/gm)].map(([, name = "", value = ""]) => [name, value]),
+      );
       const contents = text.replaceAll(/\[(\w+)\](?=:)/g, (key, name: string) => names.get(name) ?? key);
-      // Load balancers have a class for each of their errors, which are most of that client. Without one, an error has the code as its name.
-      return { contents: path.includes('/client-elastic-load-balancing-v2/') ? contents.replaceAll(/^n0_registry\.registerError\(.+\);$/gm, '') : contents };
+      // Load balancers have a class for each of their errors, which are most of that client. Without one, an error has
+      // the code as its name.
+      return {
+        contents: path.includes("/client-elastic-load-balancing-v2/")
+          ? contents.replaceAll(/^n0_registry\.registerError\(.+\);$/gm, "")
+          : contents,
+      };
     });
 
     // As kubernetes-library.ts redirects the library's imports in a checkout.
-    onResolve({ filter: new RegExp(`^(${Object.keys(led).join('|')})$`) }, ({ path, importer }) => {
+    onResolve({ filter: new RegExp(`^(${Object.keys(led).join("|")})$`) }, ({ path, importer }) => {
       const [, file] = /\/@kubernetes\/client-node\/dist\/(.+)$/.exec(importer) ?? [];
       const less = led[path]!;
       return file?.endsWith(less.from) ? { path: join(root, clients, `${less.to}.ts`) } : null;
     });
     onResolve({ filter: /^(undici|socks)/ }, ({ path, importer, kind, pluginData }) =>
-      pluginData !== 'resolved' && importer.endsWith('/kubernetes-transports.ts') ? resolve(path, { kind, resolveDir: dirname(require.resolve('@kubernetes/client-node')), pluginData: 'resolved' }) : null,
+      pluginData !== "resolved" && importer.endsWith("/kubernetes-transports.ts")
+        ? resolve(path, {
+            kind,
+            resolveDir: dirname(require.resolve("@kubernetes/client-node")),
+            pluginData: "resolved",
+          })
+        : null,
     );
 
     // It would read its protobuf messages from files next to it, which takes longer than the rest of its start-up.
     onLoad({ filter: /\/etcd3\/lib\/connection-pool\.js$/ }, ({ path }) => {
-      const messages = etcdMessages(join(dirname(path), '../proto/rpc.proto'));
-      return { contents: replaced(readFileSync(path, 'utf8'), 'loadSync)(`${__dirname}/../proto/rpc.proto`', `fromJSON)(${JSON.stringify(messages)}`) };
+      const messages = etcdMessages(join(dirname(path), "../proto/rpc.proto"));
+      return {
+        contents: replaced(
+          readFileSync(path, "utf8"),
+          "loadSync)(`${__dirname}/../proto/rpc.proto`",
+          `fromJSON)(${JSON.stringify(messages)}`,
+        ),
+      };
     });
   },
 });

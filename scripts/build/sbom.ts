@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 
 interface Manifest {
   readonly name: string;
@@ -9,7 +9,7 @@ interface Manifest {
   readonly license?: string;
 }
 
-interface Installed extends Omit<Manifest, 'name'> {
+interface Installed extends Omit<Manifest, "name"> {
   readonly integrity?: string;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly peerDependencies?: Readonly<Record<string, string>>;
@@ -22,46 +22,72 @@ interface Installed extends Omit<Manifest, 'name'> {
  * @param folders of those that are in the package, such as `node_modules/zod`
  */
 export function softwareBill(root: string, folders: readonly string[]): string {
-  const read = <T>(file: string): T => JSON.parse(readFileSync(join(root, file), 'utf8')) as T;
-  const own = read<Manifest & { devDependencies: object }>('package.json');
+  const read = <T>(file: string): T => JSON.parse(readFileSync(join(root, file), "utf8")) as T;
+  const own = read<Manifest & { devDependencies: object }>("package.json");
   // npm's record of what it has installed.
-  const { packages } = read<{ packages: Readonly<Record<string, Installed>> }>('node_modules/.package-lock.json');
+  const { packages } = read<{ packages: Readonly<Record<string, Installed>> }>("node_modules/.package-lock.json");
   const refOf = (folder: string): string => `${nameOf(folder)}@${packages[folder]!.version}`;
   /** A package's dependencies that are in the bundle, resolved as Node would. */
   const askedBy = (folder: string, names: object): string[] =>
     Object.keys(names).flatMap((name) => {
-      for (let above = folder; ; above = above.slice(0, above.lastIndexOf('node_modules/'))) {
+      for (let above = folder; ; above = above.slice(0, above.lastIndexOf("node_modules/"))) {
         const found = `${above}node_modules/${name}`;
         if (packages[found]) return folders.includes(found) ? [refOf(found)] : [];
-        if (above === '') return [];
+        if (above === "") return [];
       }
     });
 
-  const components = new Map(folders.map((folder) => [refOf(folder), component('library', { ...packages[folder]!, name: nameOf(folder) }, packages[folder]!.integrity)]));
-  const links = new Map(folders.map((folder) => [refOf(folder), askedBy(`${folder}/`, { ...packages[folder]!.dependencies, ...packages[folder]!.peerDependencies })]));
+  const components = new Map(
+    folders.map((folder) => [
+      refOf(folder),
+      component("library", { ...packages[folder]!, name: nameOf(folder) }, packages[folder]!.integrity),
+    ]),
+  );
+  const links = new Map(
+    folders.map((folder) => [
+      refOf(folder),
+      askedBy(`${folder}/`, { ...packages[folder]!.dependencies, ...packages[folder]!.peerDependencies }),
+    ]),
+  );
   const bom = {
-    metadata: { lifecycles: [{ phase: 'build' }], component: component('application', own) },
+    metadata: { lifecycles: [{ phase: "build" }], component: component("application", own) },
     components: [...components.values()],
-    dependencies: [[`${own.name}@${own.version}`, askedBy('', own.devDependencies)] as const, ...links].map(([ref, dependsOn]) => ({ ref, dependsOn })),
+    dependencies: [[`${own.name}@${own.version}`, askedBy("", own.devDependencies)] as const, ...links].map(
+      ([ref, dependsOn]) => ({ ref, dependsOn }),
+    ),
   };
-  const digest = createHash('sha256').update(JSON.stringify(bom)).digest('hex');
+  const digest = createHash("sha256").update(JSON.stringify(bom)).digest("hex");
   // A UUID of version 8: derived from the content.
   const serialNumber = `urn:uuid:${digest.slice(0, 8)}-${digest.slice(8, 12)}-8${digest.slice(13, 16)}-a${digest.slice(17, 20)}-${digest.slice(20, 32)}`;
-  const head = { $schema: 'http://cyclonedx.org/schema/bom-1.5.schema.json', bomFormat: 'CycloneDX', specVersion: '1.5', serialNumber, version: 1 };
+  const head = {
+    $schema: "http://cyclonedx.org/schema/bom-1.5.schema.json",
+    bomFormat: "CycloneDX",
+    specVersion: "1.5",
+    serialNumber,
+    version: 1,
+  };
   return `${JSON.stringify({ ...head, ...bom }, null, 2)}\n`;
 }
 
-const nameOf = (folder: string): string => folder.slice(folder.lastIndexOf('node_modules/') + 'node_modules/'.length);
+const nameOf = (folder: string): string => folder.slice(folder.lastIndexOf("node_modules/") + "node_modules/".length);
 
 function component(type: string, { name, version, description, license }: Manifest, integrity?: string): object {
   return {
     type,
-    'bom-ref': `${name}@${version}`,
+    "bom-ref": `${name}@${version}`,
     name,
     version,
     ...(description === undefined ? {} : { description }),
-    ...(integrity === undefined ? {} : { hashes: [{ alg: 'SHA-512', content: Buffer.from(integrity.replace('sha512-', ''), 'base64').toString('hex') }] }),
-    ...(license === undefined ? {} : { licenses: [/ /.test(license) ? { expression: license } : { license: { id: license } }] }),
-    purl: `pkg:npm/${name.replace('@', '%40')}@${version}`,
+    ...(integrity === undefined
+      ? {}
+      : {
+          hashes: [
+            { alg: "SHA-512", content: Buffer.from(integrity.replace("sha512-", ""), "base64").toString("hex") },
+          ],
+        }),
+    ...(license === undefined
+      ? {}
+      : { licenses: [/ /.test(license) ? { expression: license } : { license: { id: license } }] }),
+    purl: `pkg:npm/${name.replace("@", "%40")}@${version}`,
   };
 }

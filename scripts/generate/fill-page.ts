@@ -17,8 +17,13 @@ const end = (name: string): string => `<!-- end of ${name} -->\n`;
  */
 export function fillPage(page: string, parts: readonly Part[]): string {
   const known = new Set(parts.map(({ name }) => name));
-  const stray = [...page.matchAll(/^<!-- ([\w-]+): made by/gm)].map(([, name = '']) => name).find((name) => !known.has(name));
-  if (stray !== undefined) throw new Error(`nothing makes the part ${stray} any more; delete it from the page, with the text that belongs to it`);
+  const stray = [...page.matchAll(/^<!-- ([\w-]+): made by/gm)]
+    .map(([, name = ""]) => name)
+    .find((name) => !known.has(name));
+  if (stray !== undefined)
+    throw new Error(
+      `nothing makes the part ${stray} any more; delete it from the page, with the text that belongs to it`,
+    );
   return parts.reduce(fillPart, page);
 }
 
@@ -27,9 +32,10 @@ function fillPart(page: string, { name, text, besides }: Part): string {
   const from = page.indexOf(begin(name));
   const to = page.indexOf(end(name), from);
   if (from >= 0 && to >= 0) return `${page.slice(0, from)}${made}${page.slice(to + end(name).length)}`;
-  if (from >= 0 || besides === undefined) throw new Error(`the page has no place for the part ${name}; write it there: ${begin(name)}${end(name)}`);
+  if (from >= 0 || besides === undefined)
+    throw new Error(`the page has no place for the part ${name}; write it there: ${begin(name)}${end(name)}`);
   const chapter = page.indexOf(end(besides));
-  const next = page.indexOf('\n## ', chapter);
+  const next = page.indexOf("\n## ", chapter);
   const at = next < 0 ? page.length : next;
   return `${page.slice(0, at)}\n### ${name}\n\n${made}${page.slice(at)}`;
 }

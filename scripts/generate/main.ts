@@ -1,12 +1,12 @@
 // Writes all files that are generated from the code: schema/ and the reference parts of docs/.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { generatedFiles } from './generated-files.ts';
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { generatedFiles } from "./generated-files.ts";
 
-const root = resolve(import.meta.dirname, '../..');
+const root = resolve(import.meta.dirname, "../..");
 for (const { path, text } of await generatedFiles(root)) {
   const file = join(root, path);
-  if (existsSync(file) && readFileSync(file, 'utf8') === text) continue;
+  if (existsSync(file) && readFileSync(file, "utf8") === text) continue;
   writeFileSync(file, text);
   process.stdout.write(`${path} is up to date now\n`);
 }

@@ -1,24 +1,34 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { drillsFor, sabotaged } from '../e2e/catalogue-drills.ts';
-import { clusterUnderTest } from '../e2e/cluster-under-test.ts';
-import { expectExit } from '../e2e/firedrill.ts';
-import { newerNats } from '../e2e/newer-nats.ts';
-import { expectToFail, runToVerdict } from '../e2e/run-to-verdict.ts';
-import { sharedEventsLab } from '../e2e/shared-lab.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { drillsFor, sabotaged } from "../e2e/catalogue-drills.ts";
+import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
+import { expectExit } from "../e2e/firedrill.ts";
+import { newerNats } from "../e2e/newer-nats.ts";
+import { expectToFail, runToVerdict } from "../e2e/run-to-verdict.ts";
+import { sharedEventsLab } from "../e2e/shared-lab.ts";
 
-const drills = await drillsFor('events');
+const drills = await drillsFor("events");
 
-describe('drills of events, in the lab', function () {
-  this.timeout('15m');
+describe("drills of events, in the lab", function () {
+  this.timeout("15m");
   const cluster = clusterUnderTest(sharedEventsLab);
 
   const [, program] = newerNats;
   if (program !== undefined) {
-    it('are over brokers that run the nats-server which the lab was given', async () => {
-      const { stdout } = await expectExit(0, 'lab', 'exec', '--lab', cluster.lab, '--', 'curl', '--silent', 'http://nats-0.nats.events.svc.cluster.local:8222/varz');
+    it("are over brokers that run the nats-server which the lab was given", async () => {
+      const { stdout } = await expectExit(
+        0,
+        "lab",
+        "exec",
+        "--lab",
+        cluster.lab,
+        "--",
+        "curl",
+        "--silent",
+        "http://nats-0.nats.events.svc.cluster.local:8222/varz",
+      );
       const { version } = JSON.parse(stdout) as { version: string };
-      assert.equal(`nats-server: v${version}`, execFileSync(program, ['--version'], { encoding: 'utf8' }).trim());
+      assert.equal(`nats-server: v${version}`, execFileSync(program, ["--version"], { encoding: "utf8" }).trim());
     });
   }
 
@@ -26,12 +36,13 @@ describe('drills of events, in the lab', function () {
     it(`${drill} is held`, async () => {
       await runToVerdict(0, { lab: cluster.lab, runs: cluster.runs, drill });
       const { slos, faults } = cluster.runs.report();
-      assert.ok(slos.every((slo) => slo.verdict === 'held'));
+      assert.ok(slos.every((slo) => slo.verdict === "held"));
       assert.ok(faults.every(({ open, error }) => !open && error === null));
     });
   }
 
   for (const one of sabotaged(drills)) {
-    it(`${one.drill.name} does not pass under ${one.sabotage.join(' and ')}, for that reason`, () => expectToFail(one, cluster));
+    it(`${one.drill.name} does not pass under ${one.sabotage.join(" and ")}, for that reason`, () =>
+      expectToFail(one, cluster));
   }
 });

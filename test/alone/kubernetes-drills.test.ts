@@ -1,25 +1,30 @@
-import assert from 'node:assert/strict';
-import { drillsFor, sabotaged, setAll } from '../e2e/catalogue-drills.ts';
-import { clusterUnderTest } from '../e2e/cluster-under-test.ts';
-import { expectToFail, runToVerdict } from '../e2e/run-to-verdict.ts';
+import assert from "node:assert/strict";
+import { drillsFor, sabotaged, setAll } from "../e2e/catalogue-drills.ts";
+import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
+import { expectToFail, runToVerdict } from "../e2e/run-to-verdict.ts";
 
 /** What has to be seen on the way back of each pod, where a drill kills nothing else. */
-const ofPods = ['fault', 'gone', 'replacement created', 'scheduled', 'started', 'ready'];
+const ofPods = ["fault", "gone", "replacement created", "scheduled", "started", "ready"];
 
-const drills = await drillsFor('kubernetes');
+const drills = await drillsFor("kubernetes");
 
-describe('drills of Kubernetes, in the lab', function () {
-  this.timeout('10m');
+describe("drills of Kubernetes, in the lab", function () {
+  this.timeout("10m");
   const cluster = clusterUnderTest();
 
   for (const drill of drills) {
     it(`${drill.name} is held, and what was killed was replaced`, async () => {
-      await runToVerdict(0, { lab: cluster.lab, runs: cluster.runs, drill: drill.name, set: setAll(drill, '-after', '5s') });
+      await runToVerdict(0, {
+        lab: cluster.lab,
+        runs: cluster.runs,
+        drill: drill.name,
+        set: setAll(drill, "-after", "5s"),
+      });
       const { slos, faults, waterfall } = cluster.runs.report();
-      assert.ok(slos.every((slo) => slo.verdict === 'held'));
+      assert.ok(slos.every((slo) => slo.verdict === "held"));
       assert.ok(faults.every(({ open, error }) => !open && error === null));
-      const steps = faults.every(({ targets }) => targets.every(({ kind }) => kind === 'pod')) ? ofPods : [];
-      const killed = waterfall.filter((recovery) => recovery.steps.some(({ step }) => step === 'replacement created'));
+      const steps = faults.every(({ targets }) => targets.every(({ kind }) => kind === "pod")) ? ofPods : [];
+      const killed = waterfall.filter((recovery) => recovery.steps.some(({ step }) => step === "replacement created"));
       for (const { target, whole, steps: taken } of steps.length > 0 ? killed : []) {
         assert.ok(whole, `${target} was replaced`);
         for (const step of steps) assert.ok(taken.find((one) => one.step === step)?.at, `${target}: ${step} was seen`);
@@ -29,6 +34,7 @@ describe('drills of Kubernetes, in the lab', function () {
   }
 
   for (const one of sabotaged(drills)) {
-    it(`${one.drill.name} does not pass under ${one.sabotage.join(' and ')}, for that reason`, () => expectToFail(one, cluster));
+    it(`${one.drill.name} does not pass under ${one.sabotage.join(" and ")}, for that reason`, () =>
+      expectToFail(one, cluster));
   }
 });

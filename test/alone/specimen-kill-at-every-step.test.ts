@@ -1,12 +1,12 @@
-import { accountOf, expectAccount } from '../e2e/account.ts';
-import { clusterOf, expectCluster } from '../e2e/cluster-state.ts';
-import { killAtEveryStep } from '../e2e/every-step.ts';
-import { sharedSpecimenLab } from '../e2e/shared-lab.ts';
-import { undoableFaults } from '../e2e/undoable-faults.ts';
+import { accountOf, expectAccount } from "../e2e/account.ts";
+import { clusterOf, expectCluster } from "../e2e/cluster-state.ts";
+import { killAtEveryStep } from "../e2e/every-step.ts";
+import { sharedSpecimenLab } from "../e2e/shared-lab.ts";
+import { undoableFaults } from "../e2e/undoable-faults.ts";
 
-describe('a run on the specimen that is killed with SIGKILL at any of its steps leaves nothing that recover does not put back', function () {
-  this.timeout('20m');
-  for (const { kind, line } of undoableFaults('specimen')) {
+describe("a run on the specimen that is killed with SIGKILL at any of its steps leaves nothing that recover does not put back", function () {
+  this.timeout("20m");
+  for (const { kind, line } of undoableFaults("specimen")) {
     it(kind, async () => {
       const lab = await sharedSpecimenLab();
       const [cluster, account] = [await clusterOf(lab), await accountOf(lab)];
@@ -14,7 +14,12 @@ describe('a run on the specimen that is killed with SIGKILL at any of its steps 
         await expectCluster(lab, cluster);
         await expectAccount(lab, account);
       };
-      await killAtEveryStep({ lab, fault: line, probe: 'kind: nodes-ready, every: 200ms, timeout: 10s', expectAsBefore });
+      await killAtEveryStep({
+        lab,
+        fault: line,
+        probe: "kind: nodes-ready, every: 200ms, timeout: 10s",
+        expectAsBefore,
+      });
     });
   }
 });

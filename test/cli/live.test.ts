@@ -1,44 +1,80 @@
-import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { stripVTControlCharacters } from 'node:util';
-import { Chalk } from 'chalk';
-import { outageTeller } from '../../cli/live/outages.ts';
-import { drawBoard } from '../../cli/live/board.ts';
-import { follow, newProgress } from '../../cli/live/progress.ts';
-import { lineTeller, turnLine } from '../../reports/words/live-lines.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import type { Entry, EntryBodies, EntryType, RawObservation } from '../../runner/journal/journal.ts';
-import { sampleEnvironment } from '../runner/sample-platform.ts';
-import { sampleScenario } from '../runner/sample-scenario.ts';
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { stripVTControlCharacters } from "node:util";
+import { Chalk } from "chalk";
+import { outageTeller } from "../../cli/live/outages.ts";
+import { drawBoard } from "../../cli/live/board.ts";
+import { follow, newProgress } from "../../cli/live/progress.ts";
+import { lineTeller, turnLine } from "../../reports/words/live-lines.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import type { Entry, EntryBodies, EntryType, RawObservation } from "../../runner/journal/journal.ts";
+import { sampleEnvironment } from "../runner/sample-platform.ts";
+import { sampleScenario } from "../runner/sample-scenario.ts";
 
 let seq = 0;
 function entry<T extends EntryType>(t: number, type: T, body: EntryBodies[T]): Entry {
   return { seq: seq++, at: new Date(Date.UTC(2026, 0, 2) + t).toISOString(), t, type, ...body } as unknown as Entry;
 }
 
-const target = { kind: 'instance' as const, name: 'peer-3', id: 'i-3', zone: 'eu-west-1a', roles: ['etcd'], group: 'peer-3', etcdMember: '3' };
+const target = {
+  kind: "instance" as const,
+  name: "peer-3",
+  id: "i-3",
+  zone: "eu-west-1a",
+  roles: ["etcd"],
+  group: "peer-3",
+  etcdMember: "3",
+};
 const story = [
-  entry(0, 'run.started', {
-    version: 1, run: 'run-1', firedrill: '0.1.0', node: '24', command: 'firedrill run drill', seed: 7,
-    scenario: sampleScenario(), source: 'drill', environment: sampleEnvironment(),
+  entry(0, "run.started", {
+    version: 1,
+    run: "run-1",
+    firedrill: "0.1.0",
+    node: "24",
+    command: "firedrill run drill",
+    seed: 7,
+    scenario: sampleScenario(),
+    source: "drill",
+    environment: sampleEnvironment(),
   }),
-  entry(1, 'phase', { phase: 'baseline' }),
-  entry(1_000, 'observations', { probe: 'writes', stream: 'writes', raw: [[900, 910, 'g'], [950, 960, 'g']] }),
-  entry(2_000, 'phase', { phase: 'inject' }),
-  entry(2_000, 'fault.intent', { fault: 'member', kind: 'etcd-member-kill', says: 'kill peer-3', sum: '9 - 1', targets: [target], undo: null }),
-  entry(2_100, 'fault.injected', { fault: 'member' }),
-  entry(2_500, 'observations', { probe: 'writes', stream: 'writes', raw: [[2_200, 2_400, 'b', 'no leader']] }),
-  entry(3_000, 'milestone', { facet: 'instance', subject: 'peer-3', state: 'terminated', notYet: 2_900, seen: 3_000, source: 'ec2' }),
+  entry(1, "phase", { phase: "baseline" }),
+  entry(1_000, "observations", {
+    probe: "writes",
+    stream: "writes",
+    raw: [
+      [900, 910, "g"],
+      [950, 960, "g"],
+    ],
+  }),
+  entry(2_000, "phase", { phase: "inject" }),
+  entry(2_000, "fault.intent", {
+    fault: "member",
+    kind: "etcd-member-kill",
+    says: "kill peer-3",
+    sum: "9 - 1",
+    targets: [target],
+    undo: null,
+  }),
+  entry(2_100, "fault.injected", { fault: "member" }),
+  entry(2_500, "observations", { probe: "writes", stream: "writes", raw: [[2_200, 2_400, "b", "no leader"]] }),
+  entry(3_000, "milestone", {
+    facet: "instance",
+    subject: "peer-3",
+    state: "terminated",
+    notYet: 2_900,
+    seen: 3_000,
+    source: "ec2",
+  }),
 ];
 
-describe('the live view', () => {
+describe("the live view", () => {
   const board = (entries: readonly Entry[], columns = 100) => {
     const progress = newProgress();
     for (const item of entries) follow(progress, item);
     return drawBoard(progress, entries.at(-1)!.t, columns, new Chalk({ level: 0 }));
   };
 
-  it('shows phase, time since the first fault, what each probe says, what was hit and what is missing', () => {
+  it("shows phase, time since the first fault, what each probe says, what was hit and what is missing", () => {
     const view = board(story);
     assert.match(view, /^A drill {2}drill · seed 7\nbreaking {2}3\.0 s {3}t\+1\.0 s since the first fault/);
     assert.match(view, /writes .*▁.*█.* bad {2}no leader/);
@@ -46,81 +82,141 @@ describe('the live view', () => {
     assert.match(view, /not back yet {2}peer-3 \(instance terminated\)/);
   });
 
-  it('says when nothing is missing any more', () => {
-    const back = entry(4_000, 'milestone', { facet: 'member', subject: 'peer-3', state: 'up', notYet: 3_900, seen: 4_000, source: 'etcd' });
+  it("says when nothing is missing any more", () => {
+    const back = entry(4_000, "milestone", {
+      facet: "member",
+      subject: "peer-3",
+      state: "up",
+      notYet: 3_900,
+      seen: 4_000,
+      source: "etcd",
+    });
     assert.match(board([...story, back]), /everything that was hit is back/);
   });
 
   const stopped = (undo: Record<string, unknown> | null) => {
-    const process = { ...target, kind: 'process' as const, name: 'etcd on m3', id: 'm3/etcd' };
-    return [...story.slice(0, 4), entry(2_000, 'fault.intent', { fault: 'stop', kind: 'process-pause', says: 'stop etcd on m3', sum: '', targets: [process], undo })];
+    const process = { ...target, kind: "process" as const, name: "etcd on m3", id: "m3/etcd" };
+    return [
+      ...story.slice(0, 4),
+      entry(2_000, "fault.intent", {
+        fault: "stop",
+        kind: "process-pause",
+        says: "stop etcd on m3",
+        sum: "",
+        targets: [process],
+        undo,
+      }),
+    ];
   };
-  const member = (state: string, seen: number) => entry(seen, 'milestone', { facet: 'member', subject: 'm3', state, notYet: seen - 100, seen, source: 'etcd' });
-  const undone = entry(5_000, 'fault.undone', { fault: 'stop', verified: true, said: 'it continues' });
+  const member = (state: string, seen: number) =>
+    entry(seen, "milestone", { facet: "member", subject: "m3", state, notYet: seen - 100, seen, source: "etcd" });
+  const undone = entry(5_000, "fault.undone", { fault: "stop", verified: true, said: "it continues" });
   const returns: [string, Entry[]][] = [
-    ['its member answers', [...stopped(null), member('down', 3_000), member('up', 4_000)]],
-    ['the run has looked', [...stopped(null), entry(5_000, 'returned', { missing: [] })]],
-    ['it was restored, and nobody saw it missing', [...stopped({}), undone]],
-    ['the run was interrupted and restored it', [...stopped({}), member('down', 3_000), undone, entry(5_100, 'run.ended', { outcome: 'interrupted', reason: 'Ctrl-C' })]],
+    ["its member answers", [...stopped(null), member("down", 3_000), member("up", 4_000)]],
+    ["the run has looked", [...stopped(null), entry(5_000, "returned", { missing: [] })]],
+    ["it was restored, and nobody saw it missing", [...stopped({}), undone]],
+    [
+      "the run was interrupted and restored it",
+      [
+        ...stopped({}),
+        member("down", 3_000),
+        undone,
+        entry(5_100, "run.ended", { outcome: "interrupted", reason: "Ctrl-C" }),
+      ],
+    ],
   ];
-  for (const [once, entries] of returns) it(`says that a process is back once ${once}`, () => assert.match(board(entries), /everything that was hit is back/));
+  for (const [once, entries] of returns)
+    it(`says that a process is back once ${once}`, () =>
+      assert.match(board(entries), /everything that was hit is back/));
 
-  it('says that a process is missing while its member is silent', () => {
-    assert.match(board([...stopped({}), member('down', 3_000), undone]), /not back yet {2}etcd on m3 \(member down\)/);
+  it("says that a process is missing while its member is silent", () => {
+    assert.match(board([...stopped({}), member("down", 3_000), undone]), /not back yet {2}etcd on m3 \(member down\)/);
   });
 
-  it('knows what has come for pods and machines that were lost, whatever it is called', () => {
-    const entries = parseJournal(readFileSync(new URL('../journals/node-loss.ndjson', import.meta.url), 'utf8'), 'node-loss');
+  it("knows what has come for pods and machines that were lost, whatever it is called", () => {
+    const entries = parseJournal(
+      readFileSync(new URL("../journals/node-loss.ndjson", import.meta.url), "utf8"),
+      "node-loss",
+    );
     assert.match(board(entries), /everything that was hit is back/);
-    const before = entries.slice(0, entries.findIndex((one) => one.type === 'milestone' && one.facet === 'pod' && one.state === 'ready' && one.seen > 12_000));
+    const before = entries.slice(
+      0,
+      entries.findIndex(
+        (one) => one.type === "milestone" && one.facet === "pod" && one.state === "ready" && one.seen > 12_000,
+      ),
+    );
     assert.match(board(before, 200), /not back yet {2}agent-4wdls .* web-69bc4ccb7c-9vjfx/);
   });
 
-  it('never wraps a line', () => {
+  it("never wraps a line", () => {
     for (const columns of [20, 40, 60]) {
-      assert.ok(board(story, columns).split('\n').every((line) => stripVTControlCharacters(line).length <= columns));
+      assert.ok(
+        board(story, columns)
+          .split("\n")
+          .every((line) => stripVTControlCharacters(line).length <= columns),
+      );
     }
   });
 
-  it('is a line for each thing worth one on a pipe', () => {
+  it("is a line for each thing worth one on a pipe", () => {
     const tell = lineTeller();
-    const lines = story.map((item) => tell(item, item.t >= 2_000 ? 2_000 : undefined)).filter((line) => line !== undefined);
+    const lines = story
+      .map((item) => tell(item, item.t >= 2_000 ? 2_000 : undefined))
+      .filter((line) => line !== undefined);
     assert.deepEqual(lines, [
-      '2026-01-02T00:00:00.000Z  run run-1: A drill (seed 7, environment staging)',
-      '2026-01-02T00:00:00.001Z  phase: baseline',
-      '2026-01-02T00:00:02.000Z t+0.0s  phase: inject',
-      '2026-01-02T00:00:02.000Z t+0.0s  fault member: kill peer-3 [9 - 1]',
-      '2026-01-02T00:00:02.100Z t+0.1s  fault member: injected',
-      '2026-01-02T00:00:03.000Z t+1.0s  peer-3: instance terminated',
+      "2026-01-02T00:00:00.000Z  run run-1: A drill (seed 7, environment staging)",
+      "2026-01-02T00:00:00.001Z  phase: baseline",
+      "2026-01-02T00:00:02.000Z t+0.0s  phase: inject",
+      "2026-01-02T00:00:02.000Z t+0.0s  fault member: kill peer-3 [9 - 1]",
+      "2026-01-02T00:00:02.100Z t+0.1s  fault member: injected",
+      "2026-01-02T00:00:03.000Z t+1.0s  peer-3: instance terminated",
     ]);
   });
 
-  it('tells what is done about a fault as a response', () => {
+  it("tells what is done about a fault as a response", () => {
     const tell = lineTeller();
-    const shift = { fault: 'shift', kind: 'zonal-shift', says: 'move traffic away from eu-west-1a', sum: '', targets: [], undo: {}, respondsTo: 'zone' };
-    const lines = [entry(0, 'fault.intent', shift), entry(0, 'fault.undone', { fault: 'shift', verified: true, said: 'traffic is back' })].map((item) => tell(item, 0));
+    const shift = {
+      fault: "shift",
+      kind: "zonal-shift",
+      says: "move traffic away from eu-west-1a",
+      sum: "",
+      targets: [],
+      undo: {},
+      respondsTo: "zone",
+    };
+    const lines = [
+      entry(0, "fault.intent", shift),
+      entry(0, "fault.undone", { fault: "shift", verified: true, said: "traffic is back" }),
+    ].map((item) => tell(item, 0));
     assert.deepEqual(lines, [
-      '2026-01-02T00:00:00.000Z t+0.0s  response shift to zone: move traffic away from eu-west-1a',
-      '2026-01-02T00:00:00.000Z t+0.0s  response shift: undone: traffic is back',
+      "2026-01-02T00:00:00.000Z t+0.0s  response shift to zone: move traffic away from eu-west-1a",
+      "2026-01-02T00:00:00.000Z t+0.0s  response shift: undone: traffic is back",
     ]);
   });
 
-  it('says once what a fault did to many targets alike', () => {
+  it("says once what a fault did to many targets alike", () => {
     const tell = lineTeller();
-    const effect = (id: string, says: string) => tell(entry(2_200, 'fault.effect', { fault: 'space', id, took: true, says, notYet: 2_000, seen: 2_200 }), 2_000);
-    assert.deepEqual([effect('1', 'etcd refuses writes'), effect('2', 'etcd refuses writes'), effect('3', 'etcd gives no answer')], [
-      '2026-01-02T00:00:02.200Z t+0.2s  fault space: etcd refuses writes',
-      undefined,
-      '2026-01-02T00:00:02.200Z t+0.2s  fault space: etcd gives no answer',
-    ]);
+    const effect = (id: string, says: string) =>
+      tell(entry(2_200, "fault.effect", { fault: "space", id, took: true, says, notYet: 2_000, seen: 2_200 }), 2_000);
+    assert.deepEqual(
+      [effect("1", "etcd refuses writes"), effect("2", "etcd refuses writes"), effect("3", "etcd gives no answer")],
+      [
+        "2026-01-02T00:00:02.200Z t+0.2s  fault space: etcd refuses writes",
+        undefined,
+        "2026-01-02T00:00:02.200Z t+0.2s  fault space: etcd gives no answer",
+      ],
+    );
   });
 
-  it('tells who watches others of what is down at once, and once', () => {
+  it("tells who watches others of what is down at once, and once", () => {
     const turns = outageTeller();
     const tell = (one: Entry): string[] => turns(one).map(turnLine);
-    const say = (...raw: RawObservation[]): string[] => tell(entry(0, 'observations', { probe: 'writes', stream: 'writes', raw }));
-    assert.deepEqual(say([0, 10, 'g'], [100, 110, 'b', 'no leader'], [200, 210, 'b', 'no leader']), ['DOWN: writes: no leader']);
-    assert.deepEqual(say([300, 310, 'g'], [400, 410, 'b', 'timeout'], [2_100, 2_110, 'g']), []);
-    assert.deepEqual(say([3_200, 3_210, 'g']), ['back: writes, after about 2 s']);
+    const say = (...raw: RawObservation[]): string[] =>
+      tell(entry(0, "observations", { probe: "writes", stream: "writes", raw }));
+    assert.deepEqual(say([0, 10, "g"], [100, 110, "b", "no leader"], [200, 210, "b", "no leader"]), [
+      "DOWN: writes: no leader",
+    ]);
+    assert.deepEqual(say([300, 310, "g"], [400, 410, "b", "timeout"], [2_100, 2_110, "g"]), []);
+    assert.deepEqual(say([3_200, 3_210, "g"]), ["back: writes, after about 2 s"]);
   });
 });

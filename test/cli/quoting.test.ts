@@ -1,75 +1,128 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { forCiLog, guardLog, tellCi } from '../../cli/ci-log.ts';
-import { optionIn, shellWords } from '../../cli/shell-words.ts';
-import { drillCommand } from '../../reports/forecast/words.ts';
-import { escaped } from '../../reports/words/markdown.ts';
-import type { Risk } from '../../runner/forecast/index.ts';
-import { groupsThatCannotReplace } from '../../runner/forecast/risks/machines.ts';
-import type { Notice } from '../../runner/notifying/notice.ts';
-import { slackMessage } from '../../runner/notifying/slack.ts';
-import { quoted } from '../../scenarios/shell.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { forCiLog, guardLog, tellCi } from "../../cli/ci-log.ts";
+import { optionIn, shellWords } from "../../cli/shell-words.ts";
+import { drillCommand } from "../../reports/forecast/words.ts";
+import { escaped } from "../../reports/words/markdown.ts";
+import type { Risk } from "../../runner/forecast/index.ts";
+import { groupsThatCannotReplace } from "../../runner/forecast/risks/machines.ts";
+import type { Notice } from "../../runner/notifying/notice.ts";
+import { slackMessage } from "../../runner/notifying/slack.ts";
+import { quoted } from "../../scenarios/shell.ts";
 
-const root = join(import.meta.dirname, '../..');
+const root = join(import.meta.dirname, "../..");
 
-describe('text from the platform', () => {
-  it('is one word to a shell', () => {
-    const names = ['web$(echo x)', 'etcd; echo x; #', "it's", '`echo x`', 'two\nlines', '*', '~', ''];
-    assert.deepEqual(execFileSync('sh', ['-c', `printf '%s\\0' ${names.map(quoted).join(' ')}`], { encoding: 'utf8' }).split('\0').slice(0, -1), names);
-    assert.equal(drillCommand({ proof: { drill: 'pod-kill-zone', set: { service: 'a b' } } } as unknown as Risk), "firedrill run pod-kill-zone --set 'service=a b'");
+describe("text from the platform", () => {
+  it("is one word to a shell", () => {
+    const names = ["web$(echo x)", "etcd; echo x; #", "it's", "`echo x`", "two\nlines", "*", "~", ""];
+    assert.deepEqual(
+      execFileSync("sh", ["-c", `printf '%s\\0' ${names.map(quoted).join(" ")}`], { encoding: "utf8" })
+        .split("\0")
+        .slice(0, -1),
+      names,
+    );
+    assert.equal(
+      drillCommand({ proof: { drill: "pod-kill-zone", set: { service: "a b" } } } as unknown as Risk),
+      "firedrill run pod-kill-zone --set 'service=a b'",
+    );
   });
 
-  it('is in no command of a forecast if it could run something once its quotes are lost', () => {
-    assert.match(drillCommand({ proof: { drill: 'pod-kill-zone', set: { service: 'web$(echo x)' } } } as unknown as Risk)!, /^# pod-kill-zone: no command is given[^$]*$/);
-    const fixOf = (name: string): string => groupsThatCannotReplace({ snapshot: { groups: [{ name, suspended: ['Launch'], machines: [] }] } } as never)[0]!.fix;
-    assert.match(fixOf('etcd; echo x'), /^Resume the group's processes \(no command is given/);
-    assert.match(fixOf('old (blue)'), /^aws autoscaling resume-processes --auto-scaling-group-name 'old \(blue\)';/);
+  it("is in no command of a forecast if it could run something once its quotes are lost", () => {
+    assert.match(
+      drillCommand({ proof: { drill: "pod-kill-zone", set: { service: "web$(echo x)" } } } as unknown as Risk)!,
+      /^# pod-kill-zone: no command is given[^$]*$/,
+    );
+    const fixOf = (name: string): string =>
+      groupsThatCannotReplace({ snapshot: { groups: [{ name, suspended: ["Launch"], machines: [] }] } } as never)[0]!
+        .fix;
+    assert.match(fixOf("etcd; echo x"), /^Resume the group's processes \(no command is given/);
+    assert.match(fixOf("old (blue)"), /^aws autoscaling resume-processes --auto-scaling-group-name 'old \(blue\)';/);
   });
 
-  it('is never taken for an option of a recorded command', () => {
-    const command = shellWords(['firedrill', 'run', 'd', '--set', "a=it's --env theirs.yaml ", '--env', "Sam's env.yaml", '--', '--lab', 'theirs']);
-    assert.deepEqual([optionIn(command, '--env'), optionIn(command, '--lab')], ["Sam's env.yaml", undefined]);
+  it("is never taken for an option of a recorded command", () => {
+    const command = shellWords([
+      "firedrill",
+      "run",
+      "d",
+      "--set",
+      "a=it's --env theirs.yaml ",
+      "--env",
+      "Sam's env.yaml",
+      "--",
+      "--lab",
+      "theirs",
+    ]);
+    assert.deepEqual([optionIn(command, "--env"), optionIn(command, "--lab")], ["Sam's env.yaml", undefined]);
   });
 
-  it('is quoted in each command that is printed to be pasted', () => {
-    const bare = /(firedrill recover|(firedrill|kubectl|aws|etcdctl) [^`;]*--(out|env|break|run|set|prefix|namespace|[\w-]+-name)) ([\w.]+=)?\$\{(?!quoted\(|shellWords\(|runId \? quoted)/;
+  it("is quoted in each command that is printed to be pasted", () => {
+    const bare =
+      /(firedrill recover|(firedrill|kubectl|aws|etcdctl) [^`;]*--(out|env|break|run|set|prefix|namespace|[\w-]+-name)) ([\w.]+=)?\$\{(?!quoted\(|shellWords\(|runId \? quoted)/;
     // What emit writes is made of names that it has checked or chosen.
-    const lines = globSync('{cli,runner,reports}/**/*.ts', { cwd: root, exclude: ['cli/emit/**'] }).flatMap((file) => readFileSync(join(root, file), 'utf8').split('\n').map((line) => `${file}: ${line}`));
-    assert.deepEqual(lines.filter((line) => bare.test(line)), []);
+    const lines = globSync("{cli,runner,reports}/**/*.ts", { cwd: root, exclude: ["cli/emit/**"] }).flatMap((file) =>
+      readFileSync(join(root, file), "utf8")
+        .split("\n")
+        .map((line) => `${file}: ${line}`),
+    );
+    assert.deepEqual(
+      lines.filter((line) => bare.test(line)),
+      [],
+    );
   });
 
-  it('is no command to a CI system, and JSON stays what it was', () => {
-    const commands = ['::add-mask::held', '  ::error file=a::b', 'x\r::stop-commands::y', 'pod ##[error]x', '###[group]', '##vso[task.setvariable variable=a]b', "##teamcity[buildStatus status='SUCCESS']", 'section_end:1:step'];
+  it("is no command to a CI system, and JSON stays what it was", () => {
+    const commands = [
+      "::add-mask::held",
+      "  ::error file=a::b",
+      "x\r::stop-commands::y",
+      "pod ##[error]x",
+      "###[group]",
+      "##vso[task.setvariable variable=a]b",
+      "##teamcity[buildStatus status='SUCCESS']",
+      "section_end:1:step",
+    ];
     for (const command of commands) assert.doesNotMatch(forCiLog(command), /^\s*::|##(vso|teamcity)?\[|section_end:/m);
     assert.deepEqual(JSON.parse(forCiLog(JSON.stringify(commands, null, 2))), commands);
-    for (const harmless of ['::1 is down', '## Title', 'arn:aws:iam::1:role/x']) assert.equal(forCiLog(harmless), harmless);
+    for (const harmless of ["::1 is down", "## Title", "arn:aws:iam::1:role/x"])
+      assert.equal(forCiLog(harmless), harmless);
   });
 
   it("is broken up in a log, where firedrill's own commands are not", () => {
     const written: unknown[] = [];
     const stream = { write: (chunk: unknown) => written.push(chunk) > 0 };
     guardLog(stream);
-    stream.write('::error::theirs');
-    tellCi(stream, '::error::ours');
-    assert.deepEqual(written, ['\\u003a:error::theirs', '::error::ours']);
+    stream.write("::error::theirs");
+    tellCi(stream, "::error::ours");
+    assert.deepEqual(written, ["\\u003a:error::theirs", "::error::ours"]);
   });
 
-  it('mentions nobody in a chat, where only the report is a link', () => {
-    const hostile = '@channel <!here> https://evil.example www.evil.example [a](b)';
-    const report = 'https://reports.example/a_b/report.html';
+  it("mentions nobody in a chat, where only the report is a link", () => {
+    const hostile = "@channel <!here> https://evil.example www.evil.example [a](b)";
+    const report = "https://reports.example/a_b/report.html";
     const notice: Notice = {
-      id: 'r/verdict', about: 'verdict', at: '', run: { id: 'r', drill: 'd', title: hostile, environment: hostile, seed: 1 }, says: `${hostile} Report: ${report}`,
-      verdict: { value: 'held', exitCode: 0, headline: hostile, command: '', report, slos: [{ name: hostile, verdict: 'held', objective: '', measured: hostile }] },
+      id: "r/verdict",
+      about: "verdict",
+      at: "",
+      run: { id: "r", drill: "d", title: hostile, environment: hostile, seed: 1 },
+      says: `${hostile} Report: ${report}`,
+      verdict: {
+        value: "held",
+        exitCode: 0,
+        headline: hostile,
+        command: "",
+        report,
+        slos: [{ name: hostile, verdict: "held", objective: "", measured: hostile }],
+      },
     };
     const { body } = slackMessage(notice);
     assert.ok(body.includes(`Report: <${report}>`));
-    assert.doesNotMatch(body.replaceAll(`<${report}>`, ''), /@channel|<!|:\/\/|www\.|\]\(/);
+    assert.doesNotMatch(body.replaceAll(`<${report}>`, ""), /@channel|<!|:\/\/|www\.|\]\(/);
     assert.equal(body.match(/"mrkdwn"/g)!.length, body.match(/"verbatim":true/g)!.length);
   });
 
-  it('is no link in Markdown', () => {
-    assert.equal(escaped('WWW.evil.example'), 'WWW&#46;evil.example');
+  it("is no link in Markdown", () => {
+    assert.equal(escaped("WWW.evil.example"), "WWW&#46;evil.example");
   });
 });

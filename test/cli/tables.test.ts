@@ -1,91 +1,192 @@
-import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { baselineText } from '../../cli/baseline-text.ts';
-import { reportOf } from '../../cli/judged-run.ts';
-import { labStatusText } from '../../cli/lab-status-text.ts';
-import { statusText } from '../../cli/status/text.ts';
-import { planText } from '../../cli/plan.ts';
-import { listText } from '../../cli/reference/list.ts';
-import { plainStyle } from '../../reports/format.ts';
-import { forecastText } from '../../reports/forecast/text.ts';
-import { gateText } from '../../reports/gate/text.ts';
-import { comparisonText } from '../../reports/past/comparison.ts';
-import { historyText } from '../../reports/past/history-text.ts';
-import { trendText } from '../../reports/past/trend-text.ts';
-import text from '../../reports/text.ts';
-import { notComparedInWords } from '../../reports/words/gate.ts';
-import { drillBaseline, type Baseline } from '../../runner/campaigns/gate/baseline.ts';
-import { compareWith } from '../../runner/campaigns/gate/compare.ts';
-import { compareRuns } from '../../runner/campaigns/past/compare.ts';
-import { listingOf } from '../../runner/campaigns/past/listing.ts';
-import { summaryOf } from '../../runner/campaigns/past/summary.ts';
-import { trendOf } from '../../runner/campaigns/past/trend.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { forecast } from '../../runner/forecast/report.ts';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { platformWith } from '../runner/forecast/sound-platform.ts';
-import { endedRun, gateDrill, gateResult } from '../runner/campaigns/gate/sample-gate.ts';
-import { sampleScenario } from '../runner/sample-scenario.ts';
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { baselineText } from "../../cli/baseline-text.ts";
+import { reportOf } from "../../cli/judged-run.ts";
+import { labStatusText } from "../../cli/lab-status-text.ts";
+import { statusText } from "../../cli/status/text.ts";
+import { planText } from "../../cli/plan.ts";
+import { listText } from "../../cli/reference/list.ts";
+import { plainStyle } from "../../reports/format.ts";
+import { forecastText } from "../../reports/forecast/text.ts";
+import { gateText } from "../../reports/gate/text.ts";
+import { comparisonText } from "../../reports/past/comparison.ts";
+import { historyText } from "../../reports/past/history-text.ts";
+import { trendText } from "../../reports/past/trend-text.ts";
+import text from "../../reports/text.ts";
+import { notComparedInWords } from "../../reports/words/gate.ts";
+import { drillBaseline, type Baseline } from "../../runner/campaigns/gate/baseline.ts";
+import { compareWith } from "../../runner/campaigns/gate/compare.ts";
+import { compareRuns } from "../../runner/campaigns/past/compare.ts";
+import { listingOf } from "../../runner/campaigns/past/listing.ts";
+import { summaryOf } from "../../runner/campaigns/past/summary.ts";
+import { trendOf } from "../../runner/campaigns/past/trend.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { forecast } from "../../runner/forecast/report.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { platformWith } from "../runner/forecast/sound-platform.ts";
+import { endedRun, gateDrill, gateResult } from "../runner/campaigns/gate/sample-gate.ts";
+import { sampleScenario } from "../runner/sample-scenario.ts";
 
-const storedIn = (folder: string): string[] => readdirSync(join(import.meta.dirname, '..', folder)).filter((name) => !name.endsWith('.json')).map((name) => join(import.meta.dirname, '..', folder, name));
+const storedIn = (folder: string): string[] =>
+  readdirSync(join(import.meta.dirname, "..", folder))
+    .filter((name) => !name.endsWith(".json"))
+    .map((name) => join(import.meta.dirname, "..", folder, name));
 
-const zone = 'eu-west-1a';
-const state = { zone, instanceId: 'i-0c3da26cc2b0c9c7b', address: '10.200.1.10' };
+const zone = "eu-west-1a";
+const state = { zone, instanceId: "i-0c3da26cc2b0c9c7b", address: "10.200.1.10" };
 const lab = {
-  name: 'lab', timing: 'fast', ready: true, whole: false, clusterId: 'c1', etcd: { version: '3.5.16', program: '/opt/etcd/etcd' }, sabotage: [], sshConfig: null,
-  members: [{ ...state, name: 'peer-1', healthy: true, leader: true, trouble: null }, { ...state, name: 'peer-2', healthy: false, leader: false, trouble: 'it does not answer on its address' }],
+  name: "lab",
+  timing: "fast",
+  ready: true,
+  whole: false,
+  clusterId: "c1",
+  etcd: { version: "3.5.16", program: "/opt/etcd/etcd" },
+  sabotage: [],
+  sshConfig: null,
+  members: [
+    { ...state, name: "peer-1", healthy: true, leader: true, trouble: null },
+    { ...state, name: "peer-2", healthy: false, leader: false, trouble: "it does not answer on its address" },
+  ],
   kubernetes: {
-    clusterUid: 'u1', whole: false, trouble: 'one of three pods of shop/web is not ready', apiServer: { version: 'v1.36.2', assets: '/kube' }, kubeconfig: '/k', context: 'lab-lab', auditLog: '/audit', specimen: true, events: false,
-    nodes: [{ ...state, name: 'ip-10-200-1-10.eu-west-1.compute.internal', ready: true, unschedulable: true }],
-    pods: [{ namespace: 'shop', name: 'web-69bc4ccb7c-9vjfx', node: 'ip-10-200-1-10.eu-west-1.compute.internal', address: '10.200.7.3', ready: true, terminating: false, phase: 'Running' }],
+    clusterUid: "u1",
+    whole: false,
+    trouble: "one of three pods of shop/web is not ready",
+    apiServer: { version: "v1.36.2", assets: "/kube" },
+    kubeconfig: "/k",
+    context: "lab-lab",
+    auditLog: "/audit",
+    specimen: true,
+    events: false,
+    nodes: [{ ...state, name: "ip-10-200-1-10.eu-west-1.compute.internal", ready: true, unschedulable: true }],
+    pods: [
+      {
+        namespace: "shop",
+        name: "web-69bc4ccb7c-9vjfx",
+        node: "ip-10-200-1-10.eu-west-1.compute.internal",
+        address: "10.200.7.3",
+        ready: true,
+        terminating: false,
+        phase: "Running",
+      },
+    ],
   },
 } as unknown as Parameters<typeof labStatusText>[0];
 
-const run = '20261123T102133Z-service-pod-kill-under-load-1a2b';
+const run = "20261123T102133Z-service-pod-kill-under-load-1a2b";
 const status: Parameters<typeof statusText>[0] = {
-  last: [{ run, drill: 'service-pod-kill-under-load', verdict: 'inconclusive', exitCode: 4, at: '2026-11-23T10:21:33Z', says: '' }],
+  last: [
+    {
+      run,
+      drill: "service-pod-kill-under-load",
+      verdict: "inconclusive",
+      exitCode: 4,
+      at: "2026-11-23T10:21:33Z",
+      says: "",
+    },
+  ],
   underWay: [run],
-  breaking: [{ run, fault: 'cut', says: 'cuts off peer-1, peer-2 and peer-3' }],
-  elsewhere: [{ run, environment: 'staging', folder: `/home/sam/runs/${run}`, underWay: true }],
-  broken: [{ what: `run ${run} has left fault cut (cuts off peer-1, peer-2 and peer-3) not undone`, todo: `firedrill recover ${run} --out runs`, since: '2026-11-23T10:21:33Z' }],
+  breaking: [{ run, fault: "cut", says: "cuts off peer-1, peer-2 and peer-3" }],
+  elsewhere: [{ run, environment: "staging", folder: `/home/sam/runs/${run}`, underWay: true }],
+  broken: [
+    {
+      what: `run ${run} has left fault cut (cuts off peer-1, peer-2 and peer-3) not undone`,
+      todo: `firedrill recover ${run} --out runs`,
+      since: "2026-11-23T10:21:33Z",
+    },
+  ],
   unknown: [],
 };
 
-describe('what commands print', () => {
+describe("what commands print", () => {
   let runs: readonly JudgedRun[];
   let kinds: Awaited<ReturnType<typeof loadKinds>>;
 
   before(async () => {
     kinds = await loadKinds();
-    runs = (await Promise.all([...storedIn('journals'), ...storedIn('released/stored')].map((path) => reportOf(path)))).map(({ run }) => run);
+    runs = (
+      await Promise.all([...storedIn("journals"), ...storedIn("released/stored")].map((path) => reportOf(path)))
+    ).map(({ run }) => run);
   });
 
   /** Each table of the command line, of the stored runs. */
   function printed(columns: number | undefined): Record<string, string> {
     const style = { ...plainStyle, ...(columns === undefined ? {} : { columns }) };
     const summaries = runs.map(summaryOf);
-    const own = runs.filter(({ run }) => run.drill === 'etcd-zone-plus-one');
+    const own = runs.filter(({ run }) => run.drill === "etcd-zone-plus-one");
     const sides = own.map((run) => ({ name: run.run.id, runs: [summaryOf(run)] }));
     const drills = [...new Set(runs.map(({ run }) => run.drill))].map((name) => gateDrill(name, { repeat: 2 }));
-    const ended = runs.map((judged) => endedRun(drills.find(({ name }) => name === judged.run.drill)!, judged.verdict.exitCode, { judged }));
-    const baseline: Baseline = { schemaVersion: 1, drills: { 'etcd-zone-plus-one': { ...drillBaseline(own, 'm'), accepted: [{ on: '2026-12-01', what: 'every group is whole again (recovery) is slower by 1.2 s', why: 'the new instance type boots later' }] } } };
-    const compared = compareWith(baseline, 'firedrill.baseline.json', drills, ended);
-    const gate = gateResult({ runs: ended, notRun: [{ drill: drills[0]!, round: 2, why: 'the time for the whole was over' }], notWhole: ['group peer-3.etcd3.eu-west-1.i.lab.example.com has 0 of 1 in service'], comparison: { ...compared, missing: compared.missing.map(({ drill, because }) => ({ drill, why: notComparedInWords(because) })) } });
-    const { plan } = runs.find(({ run }) => run.drill === 'node-loss')!;
+    const ended = runs.map((judged) =>
+      endedRun(
+        drills.find(({ name }) => name === judged.run.drill)!,
+        judged.verdict.exitCode,
+        { judged },
+      ),
+    );
+    const baseline: Baseline = {
+      schemaVersion: 1,
+      drills: {
+        "etcd-zone-plus-one": {
+          ...drillBaseline(own, "m"),
+          accepted: [
+            {
+              on: "2026-12-01",
+              what: "every group is whole again (recovery) is slower by 1.2 s",
+              why: "the new instance type boots later",
+            },
+          ],
+        },
+      },
+    };
+    const compared = compareWith(baseline, "firedrill.baseline.json", drills, ended);
+    const gate = gateResult({
+      runs: ended,
+      notRun: [{ drill: drills[0]!, round: 2, why: "the time for the whole was over" }],
+      notWhole: ["group peer-3.etcd3.eu-west-1.i.lab.example.com has 0 of 1 in service"],
+      comparison: {
+        ...compared,
+        missing: compared.missing.map(({ drill, because }) => ({ drill, why: notComparedInWords(because) })),
+      },
+    });
+    const { plan } = runs.find(({ run }) => run.drill === "node-loss")!;
     return {
-      history: historyText(listingOf(summaries.map((summary) => ({ summary, folder: summary.run, hasPage: true, problems: [] })), { odd: [{ folder: 'photos', why: 'it has no journal: it is not a firedrill run, or was refused before it began' }] }, {}), style),
+      history: historyText(
+        listingOf(
+          summaries.map((summary) => ({ summary, folder: summary.run, hasPage: true, problems: [] })),
+          {
+            odd: [
+              { folder: "photos", why: "it has no journal: it is not a firedrill run, or was refused before it began" },
+            ],
+          },
+          {},
+        ),
+        style,
+      ),
       compare: comparisonText(compareRuns(sides)[0]!, columns),
-      'compare, two sides': comparisonText(compareRuns(sides.slice(0, 2))[0]!, columns),
-      trend: trendText(trendOf('etcd-zone-plus-one', summaries.filter(({ drill }) => drill === 'etcd-zone-plus-one')), style),
-      forecast: forecastText(forecast(platformWith(({ pods }) => pods.forEach((pod) => (pod.node = 'node-0')))), style),
+      "compare, two sides": comparisonText(compareRuns(sides.slice(0, 2))[0]!, columns),
+      trend: trendText(
+        trendOf(
+          "etcd-zone-plus-one",
+          summaries.filter(({ drill }) => drill === "etcd-zone-plus-one"),
+        ),
+        style,
+      ),
+      forecast: forecastText(forecast(platformWith(({ pods }) => pods.forEach((pod) => (pod.node = "node-0")))), style),
       gate: gateText(gate, style),
-      'baseline show': baselineText(baseline, columns),
-      'lab status': labStatusText(lab, columns),
+      "baseline show": baselineText(baseline, columns),
+      "lab status": labStatusText(lab, columns),
       status: statusText(status, columns),
-      list: listText(Object.entries(kinds.faults).map(([name, { summary }]) => ({ name, summary })), columns),
-      plan: planText(sampleScenario(), environmentSchema.parse({ name: 'staging' }), { plan: plan!, refusals: [], warnings: [] }, { columns }),
+      list: listText(
+        Object.entries(kinds.faults).map(([name, { summary }]) => ({ name, summary })),
+        columns,
+      ),
+      plan: planText(
+        sampleScenario(),
+        environmentSchema.parse({ name: "staging" }),
+        { plan: plan!, refusals: [], warnings: [] },
+        { columns },
+      ),
       ...Object.fromEntries(runs.map((run) => [`report of ${run.run.id}`, text.render(run, style)])),
     };
   }
@@ -94,20 +195,37 @@ describe('what commands print', () => {
     it(`fits a terminal of ${columns} columns, and breaks no name of a run that somebody may copy`, () => {
       const all = printed(columns);
       // A command that is to be copied stays in one line.
-      for (const [what, told] of Object.entries(all)) assert.deepEqual(told.split('\n').filter((line) => line.length > columns && !/^ +drill +firedrill run /.test(line)), [], what);
-      for (const { run } of runs) assert.ok(all['history']!.includes(` ${run.id}\n`), run.id);
+      for (const [what, told] of Object.entries(all))
+        assert.deepEqual(
+          told.split("\n").filter((line) => line.length > columns && !/^ +drill +firedrill run /.test(line)),
+          [],
+          what,
+        );
+      for (const { run } of runs) assert.ok(all["history"]!.includes(` ${run.id}\n`), run.id);
     });
   }
 
-  it('says beforehand of which fault nobody can see whether it takes effect', () => {
-    const { plan } = runs.find(({ run: { drill } }) => drill === 'node-loss')!;
-    const faults = plan!.faults.map((fault) => ({ ...fault, unobservable: 'no pod there has a shell' }));
-    const told = planText(sampleScenario(), environmentSchema.parse({ name: 'staging' }), { plan: { ...plan!, faults }, refusals: [] }, { columns: undefined });
-    assert.match(told, /^ +whether it takes effect can't be seen from outside, so a probed service has to notice it: no pod there has a shell$/m);
+  it("says beforehand of which fault nobody can see whether it takes effect", () => {
+    const { plan } = runs.find(({ run: { drill } }) => drill === "node-loss")!;
+    const faults = plan!.faults.map((fault) => ({ ...fault, unobservable: "no pod there has a shell" }));
+    const told = planText(
+      sampleScenario(),
+      environmentSchema.parse({ name: "staging" }),
+      { plan: { ...plan!, faults }, refusals: [] },
+      { columns: undefined },
+    );
+    assert.match(
+      told,
+      /^ +whether it takes effect can't be seen from outside, so a probed service has to notice it: no pod there has a shell$/m,
+    );
   });
 
-  it('has a line for each run where it goes into a pipe', () => {
+  it("has a line for each run where it goes into a pipe", () => {
     const { history } = printed(undefined);
-    for (const { run, verdict } of runs) assert.match(history!, new RegExp(`^\\d{4}-\\d\\d-\\d\\d .* ${run.drill} .* ${verdict.value} .* ${run.id}$`, 'm'));
+    for (const { run, verdict } of runs)
+      assert.match(
+        history!,
+        new RegExp(`^\\d{4}-\\d\\d-\\d\\d .* ${run.drill} .* ${verdict.value} .* ${run.id}$`, "m"),
+      );
   });
 });

@@ -1,26 +1,52 @@
-import { EtcdFailure } from '../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdFleet, EtcdMemberClient } from '../../runner/platform/clients/etcd.ts';
-import type { FakeAws } from '../runner/faults/fake-aws.ts';
+import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/clients/etcd.ts";
+import type { FakeAws } from "../runner/faults/fake-aws.ts";
 
 /** The nine members on the machines of a platform in memory: each answers while its machine runs. */
 export function fakeEtcd(aws: FakeAws): EtcdFleet {
-  const machines = [...aws.instances.values()].map(({ id, name }) => ({ id, name, memberId: id.replace(/^i-(.*)$/, '$1$1$1') }));
-  const listed = machines.map(({ name, memberId }) => ({ id: memberId, name: name.split('.')[0]!, learner: false, clientUrls: [`http://${name}:2379`] }));
-  const runs = (id: string): boolean => aws.instances.get(id)?.state === 'running';
+  const machines = [...aws.instances.values()].map(({ id, name }) => ({
+    id,
+    name,
+    memberId: id.replace(/^i-(.*)$/, "$1$1$1"),
+  }));
+  const listed = machines.map(({ name, memberId }) => ({
+    id: memberId,
+    name: name.split(".")[0]!,
+    learner: false,
+    clientUrls: [`http://${name}:2379`],
+  }));
+  const runs = (id: string): boolean => aws.instances.get(id)?.state === "running";
   const statusOf = ({ id, memberId }: (typeof machines)[number]) => {
-    if (!runs(id)) return new EtcdFailure('silent', 'no answer');
-    const leader = aws.isCutOff(id) ? undefined : machines.find((one) => runs(one.id) && !aws.isCutOff(one.id))!.memberId;
-    return { leader, term: 4, raftIndex: 100, dbSizeBytes: 1_000, version: '3.5.16', clusterId: 'cafe', memberId, revision: 7 };
+    if (!runs(id)) return new EtcdFailure("silent", "no answer");
+    const leader = aws.isCutOff(id)
+      ? undefined
+      : machines.find((one) => runs(one.id) && !aws.isCutOff(one.id))!.memberId;
+    return {
+      leader,
+      term: 4,
+      raftIndex: 100,
+      dbSizeBytes: 1_000,
+      version: "3.5.16",
+      clusterId: "cafe",
+      memberId,
+      revision: 7,
+    };
   };
   /** What is written, and alarms, are the same at all of them. */
   const whileRunning = (id: string): Partial<EtcdMemberClient> => {
     const { alarms, setNoSpace, put, deletePrefix, keys, store } = aws.etcd.fleet().members[0]!;
-    const runningOnly = <Rest extends unknown[], Given>(call: (...given: Rest) => Promise<Given>) => async (...given: Rest): Promise<Given> => {
-      if (!runs(id)) throw new EtcdFailure('silent', 'no answer');
-      return call(...given);
-    };
+    const runningOnly =
+      <Rest extends unknown[], Given>(call: (...given: Rest) => Promise<Given>) =>
+      async (...given: Rest): Promise<Given> => {
+        if (!runs(id)) throw new EtcdFailure("silent", "no answer");
+        return call(...given);
+      };
     return {
-      alarms: runningOnly(alarms), setNoSpace: runningOnly(setNoSpace), put: runningOnly(put), deletePrefix: runningOnly(deletePrefix), keys: runningOnly(keys),
+      alarms: runningOnly(alarms),
+      setNoSpace: runningOnly(setNoSpace),
+      put: runningOnly(put),
+      deletePrefix: runningOnly(deletePrefix),
+      keys: runningOnly(keys),
       store(prefix) {
         const { range, txn, ...rest } = store(prefix);
         return { ...rest, range: runningOnly(range), txn: runningOnly(txn) };
@@ -32,7 +58,7 @@ export function fakeEtcd(aws: FakeAws): EtcdFleet {
       ...whileRunning(machine.id),
       host: machine.name,
       port: 2379,
-      name: machine.name.split('.')[0]!,
+      name: machine.name.split(".")[0]!,
       async status() {
         const status = statusOf(machine);
         if (status instanceof EtcdFailure) throw status;

@@ -1,28 +1,33 @@
-import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
-import { drillWithFault } from '../../runner/kinds/example-drill.ts';
-import type { Fault } from '../../runner/kinds/fault.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { targetPolicyRefusals } from '../../runner/planning/target-policy.ts';
-import { fileJsonSchema } from '../../scenarios/json-schema.ts';
-import { keysOf } from '../../scenarios/keys.ts';
-import { loadScenario } from '../../scenarios/load.ts';
-import { faultBase } from '../../scenarios/schema.ts';
-import { selectSchema } from '../../scenarios/select.ts';
-import { FakeAws } from '../runner/faults/fake-aws.ts';
-import { underTest } from '../runner/faults/fault-under-test.ts';
-import { sampleEnvironment } from '../runner/sample-platform.ts';
-import { neededKeys, someTargets } from './some-targets.ts';
+import assert from "node:assert/strict";
+import { readdir } from "node:fs/promises";
+import { drillWithFault } from "../../runner/kinds/example-drill.ts";
+import type { Fault } from "../../runner/kinds/fault.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { targetPolicyRefusals } from "../../runner/planning/target-policy.ts";
+import { fileJsonSchema } from "../../scenarios/json-schema.ts";
+import { keysOf } from "../../scenarios/keys.ts";
+import { loadScenario } from "../../scenarios/load.ts";
+import { faultBase } from "../../scenarios/schema.ts";
+import { selectSchema } from "../../scenarios/select.ts";
+import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { underTest } from "../runner/faults/fault-under-test.ts";
+import { sampleEnvironment } from "../runner/sample-platform.ts";
+import { neededKeys, someTargets } from "./some-targets.ts";
 
 const { faults, probes } = await loadKinds();
 
 /** Kinds that have an undo and that a sweep can't find, with the reason. */
 const withoutJournal: Readonly<Record<string, string>> = {};
 
-describe('every kind of fault', () => {
-  it('is a file in runner/faults/ by the name of the kind', async () => {
-    const files = (await readdir(new URL('../../runner/faults/', import.meta.url))).filter((file) => file.endsWith('.ts') && file !== 'index.ts').sort();
-    assert.deepEqual(Object.keys(faults), files.map((file) => file.replace(/\.ts$/, '')));
+describe("every kind of fault", () => {
+  it("is a file in runner/faults/ by the name of the kind", async () => {
+    const files = (await readdir(new URL("../../runner/faults/", import.meta.url)))
+      .filter((file) => file.endsWith(".ts") && file !== "index.ts")
+      .sort();
+    assert.deepEqual(
+      Object.keys(faults),
+      files.map((file) => file.replace(/\.ts$/, "")),
+    );
     for (const kind of Object.keys(faults)) assert.match(kind, /^[a-z][a-z0-9]*(-[a-z0-9]+)*$/);
   });
 
@@ -34,62 +39,92 @@ describe('every kind of fault', () => {
 function honours(kind: string, fault: Fault): void {
   const aZone = someTargets(fault);
 
-  it('says what it does in a line that fits into a list of 80 columns', () => {
+  it("says what it does in a line that fits into a list of 80 columns", () => {
     assert.match(fault.summary, /^[a-z].{20,58}[^.]$/);
-    assert.match(fault.description ?? 'None.', /^[A-Z].*\.$/);
+    assert.match(fault.description ?? "None.", /^[A-Z].*\.$/);
   });
 
-  it('has an example that loads as a whole drill, and that can be planned', async () => {
-    const drill = loadScenario(drillWithFault({ faults, probes }, kind), { file: kind, vocabulary: { faults, probes } });
+  it("has an example that loads as a whole drill, and that can be planned", async () => {
+    const drill = loadScenario(drillWithFault({ faults, probes }, kind), {
+      file: kind,
+      vocabulary: { faults, probes },
+    });
     const [spec] = fault.responds ? drill.respond! : drill.faults;
     assert.equal(spec!.kind, kind);
     const { select, ...own } = fault.example;
-    const plan = await underTest(fault).plan({ ...own, select: select?.zone === 'any' ? { ...select, zone: 'eu-west-1b' } : select });
+    const plan = await underTest(fault).plan({
+      ...own,
+      select: select?.zone === "any" ? { ...select, zone: "eu-west-1b" } : select,
+    });
     assert.deepEqual(plan.objections, []);
   });
 
-  it('adds only keys that all faults do not have, explains each, and refuses others', () => {
-    assert.deepEqual(Object.keys(fault.schema.shape).filter((key) => key in faultBase.shape), []);
-    assert.deepEqual(keysOf(fileJsonSchema(fault.schema, kind)).filter(({ description }) => description.length < 10), []);
+  it("adds only keys that all faults do not have, explains each, and refuses others", () => {
+    assert.deepEqual(
+      Object.keys(fault.schema.shape).filter((key) => key in faultBase.shape),
+      [],
+    );
+    assert.deepEqual(
+      keysOf(fileJsonSchema(fault.schema, kind)).filter(({ description }) => description.length < 10),
+      [],
+    );
     assert.doesNotThrow(() => fault.schema.parse(neededKeys(fault)));
     assert.equal(fault.schema.safeParse({ ...neededKeys(fault), nosuchkey: 1 }).success, false);
   });
 
-  it('selects by words of the one vocabulary', () => {
-    assert.deepEqual(fault.selects.filter((key) => !(key in selectSchema.shape)), []);
+  it("selects by words of the one vocabulary", () => {
+    assert.deepEqual(
+      fault.selects.filter((key) => !(key in selectSchema.shape)),
+      [],
+    );
   });
 
-  it('lists the AWS actions that it needs, as IAM writes them, each once, or the rules of RBAC', () => {
+  it("lists the AWS actions that it needs, as IAM writes them, each once, or the rules of RBAC", () => {
     const { iam, rbac = [] } = fault.permissions;
-    assert.ok(iam.length > 0 || rbac.length > 0 || fault.needs?.some((one) => one === 'reach' || one === 'etcd'), 'or what its login may do');
-    if (fault.needs?.includes('kubernetes')) assert.ok(rbac.length > 0);
+    assert.ok(
+      iam.length > 0 || rbac.length > 0 || fault.needs?.some((one) => one === "reach" || one === "etcd"),
+      "or what its login may do",
+    );
+    if (fault.needs?.includes("kubernetes")) assert.ok(rbac.length > 0);
     for (const { resources, verbs } of rbac) assert.ok(resources.length > 0 && verbs.length > 0);
     for (const action of iam) assert.match(action, /^[a-z0-9-]+:[A-Z][A-Za-z0-9]+$/);
     assert.equal(new Set(iam).size, iam.length);
   });
 
-  it('asks for no change that it has no permission for', async () => {
+  it("asks for no change that it has no permission for", async () => {
     const one = underTest(fault);
     const plan = await one.plan(aZone);
     await one.inject(plan);
     if (plan.undo) await one.undo(plan);
-    const allowed = new Set(fault.permissions.iam.map((action) => action.split(':')[1]));
+    const allowed = new Set(fault.permissions.iam.map((action) => action.split(":")[1]));
     // Auto Scaling's DeleteTags and EC2's are two permissions of one name; both are listed where they are used.
-    const asked = new Set(one.aws.changes.filter((change) => /^[A-Z]/.test(change)).map((change) => change.split(' ')[0]!));
-    assert.deepEqual([...asked].filter((action) => !allowed.has(action)), []);
-    const rules = [...(fault.permissions.rbac ?? []), ...(fault.permissions.looks ?? [])].flatMap(({ resources, verbs }) => resources.flatMap((resource) => verbs.map((verb) => `${verb} ${resource}`)));
-    const used = [...one.aws.changes.filter((change) => /^[a-z]/.test(change)), ...one.aws.kubernetes.reads].map((call) => call.split(' ').slice(0, 2).join(' '));
-    assert.deepEqual(used.filter((call) => !rules.includes(call)), []);
+    const asked = new Set(
+      one.aws.changes.filter((change) => /^[A-Z]/.test(change)).map((change) => change.split(" ")[0]!),
+    );
+    assert.deepEqual(
+      [...asked].filter((action) => !allowed.has(action)),
+      [],
+    );
+    const rules = [...(fault.permissions.rbac ?? []), ...(fault.permissions.looks ?? [])].flatMap(
+      ({ resources, verbs }) => resources.flatMap((resource) => verbs.map((verb) => `${verb} ${resource}`)),
+    );
+    const used = [...one.aws.changes.filter((change) => /^[a-z]/.test(change)), ...one.aws.kubernetes.reads].map(
+      (call) => call.split(" ").slice(0, 2).join(" "),
+    );
+    assert.deepEqual(
+      used.filter((call) => !rules.includes(call)),
+      [],
+    );
   });
 
-  it('has an undo, and says what that does, exactly when its plan has a record for it, and the record survives the disk', async () => {
+  it("has an undo, and says what that does, exactly when its plan has a record for it, and the record survives the disk", async () => {
     const plan = await underTest(fault).plan(aZone);
     assert.equal(fault.undo !== undefined, plan.undo !== null);
     assert.equal(fault.undoneBy !== undefined, plan.undo !== null);
     assert.deepEqual(JSON.parse(JSON.stringify(plan.undo)), plan.undo);
   });
 
-  it('makes the record of its undo again from the marks alone, when it has an undo', async () => {
+  it("makes the record of its undo again from the marks alone, when it has an undo", async () => {
     if (withoutJournal[kind] !== undefined) return;
     assert.equal(fault.fromTags !== undefined, fault.undo !== undefined);
     if (!fault.fromTags) return;
@@ -98,11 +133,14 @@ function honours(kind: string, fault: Fault): void {
     await one.inject(plan);
     const { undone, forHuman } = await one.sweep();
     assert.deepEqual(forHuman, []);
-    assert.deepEqual(undone.map(({ run, drill, fault: id }) => ({ run, drill, id })), [{ run: 'run-1', drill: 'd', id: plan.undo!['fault'] }]);
-    assert.deepEqual((await one.sweep()).undone, [], 'a second sweep finds nothing');
+    assert.deepEqual(
+      undone.map(({ run, drill, fault: id }) => ({ run, drill, id })),
+      [{ run: "run-1", drill: "d", id: plan.undo!["fault"] }],
+    );
+    assert.deepEqual((await one.sweep()).undone, [], "a second sweep finds nothing");
   });
 
-  it('plans without a touch, says what it will do, and draws the same again', async () => {
+  it("plans without a touch, says what it will do, and draws the same again", async () => {
     const aws = new FakeAws();
     const one = underTest(fault, aws);
     const plan = await one.plan(aZone);
@@ -112,15 +150,22 @@ function honours(kind: string, fault: Fault): void {
     assert.deepEqual(await one.plan(aZone), plan);
   });
 
-  it('tells what it touches, so that an environment can hold it back', async () => {
+  it("tells what it touches, so that an environment can hold it back", async () => {
     const aws = new FakeAws();
     const plan = await underTest(fault, aws).plan(aZone);
-    const planned = { ...plan, id: 'f', kind: 'k', when: '0s' };
-    const environment = sampleEnvironment({ deny: { names: ['*'] } });
-    assert.match(targetPolicyRefusals(planned, environment, aws.inventory()).join(), /^fault f would hit \S.*, which environment staging denies \(deny\.names: \*\)/);
+    const planned = { ...plan, id: "f", kind: "k", when: "0s" };
+    const environment = sampleEnvironment({ deny: { names: ["*"] } });
+    assert.match(
+      targetPolicyRefusals(planned, environment, aws.inventory()).join(),
+      /^fault f would hit \S.*, which environment staging denies \(deny\.names: \*\)/,
+    );
   });
 
-  if (fault.selects.length > 0) it('does not take an empty selection for a plan', async () => {
-    await assert.rejects(underTest(fault).plan({ ...aZone, select: { ...aZone.select, names: ['nobody'] } }), /matches no/);
-  });
+  if (fault.selects.length > 0)
+    it("does not take an empty selection for a plan", async () => {
+      await assert.rejects(
+        underTest(fault).plan({ ...aZone, select: { ...aZone.select, names: ["nobody"] } }),
+        /matches no/,
+      );
+    });
 }

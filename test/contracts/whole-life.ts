@@ -1,24 +1,24 @@
-import { tmpdir } from 'node:os';
-import { z } from 'zod';
-import { journalWords } from '../../reports/words/journal.ts';
-import type { UndoRecord } from '../../runner/core/plan.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { Injector } from '../../runner/execution/inject.ts';
-import { openJournal } from '../../runner/journal/journal-file.ts';
-import { journalVersion, judgingRules, type Entry, type RawObservation } from '../../runner/journal/journal.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import { recordChanges } from '../../runner/journal/record-changes.ts';
-import type { JudgedFault, JudgedRun } from '../../runner/judging/judged-run.ts';
-import type { Fault } from '../../runner/kinds/fault.ts';
-import type { Kinds } from '../../runner/kinds/kinds.ts';
-import { makePlan } from '../../runner/planning/plan.ts';
-import type { World } from '../../runner/platform/world.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { judge } from '../judged.ts';
-import { FakeAws } from '../runner/faults/fake-aws.ts';
-import { sampleScenario } from '../runner/sample-scenario.ts';
-import { simulatedClock, type SimulatedClock } from '../runner/simulated-clock.ts';
-import { fakeEtcd } from './fake-etcd.ts';
+import { tmpdir } from "node:os";
+import { z } from "zod";
+import { journalWords } from "../../reports/words/journal.ts";
+import type { UndoRecord } from "../../runner/core/plan.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { Injector } from "../../runner/execution/inject.ts";
+import { openJournal } from "../../runner/journal/journal-file.ts";
+import { journalVersion, judgingRules, type Entry, type RawObservation } from "../../runner/journal/journal.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import { recordChanges } from "../../runner/journal/record-changes.ts";
+import type { JudgedFault, JudgedRun } from "../../runner/judging/judged-run.ts";
+import type { Fault } from "../../runner/kinds/fault.ts";
+import type { Kinds } from "../../runner/kinds/kinds.ts";
+import { makePlan } from "../../runner/planning/plan.ts";
+import type { World } from "../../runner/platform/world.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { judge } from "../judged.ts";
+import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { sampleScenario } from "../runner/sample-scenario.ts";
+import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";
+import { fakeEtcd } from "./fake-etcd.ts";
 
 export interface LifeInput {
   // Each kind has a spec of its own, which its schema reads here.
@@ -50,23 +50,36 @@ export interface Life {
 
 /** Something for responses to respond to. */
 const trouble: Fault = {
-  summary: 'does nothing', example: {}, schema: z.strictObject({}), selects: [], permissions: { iam: [] },
-  plan: async () => ({ targets: [], says: 'do nothing', undo: null, objections: [] }),
-  observe: async () => [{ id: 'trouble', took: true, says: 'there is trouble' }],
+  summary: "does nothing",
+  example: {},
+  schema: z.strictObject({}),
+  selects: [],
+  permissions: { iam: [] },
+  plan: async () => ({ targets: [], says: "do nothing", undo: null, objections: [] }),
+  observe: async () => [{ id: "trouble", took: true, says: "there is trouble" }],
   inject: async () => {},
 };
 
 /**
- * A drill of one fault on a platform in memory, through the real engine and the real judge, whose only probe is always good: so
- * the verdict hangs on what is known of the fault and its undo alone. What was hit is back in the end.
+ * A drill of one fault on a platform in memory, through the real engine and the real judge, whose only probe is always
+ * good: so the verdict hangs on what is known of the fault and its undo alone. What was hit is back in the end.
  */
-export async function liveThrough({ fault: kind, spec, lastsMs = 5 * 60_000, before, atLast, meanwhile, endedMeanwhile, beforeUndo }: LifeInput): Promise<Life> {
+export async function liveThrough({
+  fault: kind,
+  spec,
+  lastsMs = 5 * 60_000,
+  before,
+  atLast,
+  meanwhile,
+  endedMeanwhile,
+  beforeUndo,
+}: LifeInput): Promise<Life> {
   const clock = simulatedClock();
   const aws = new FakeAws();
   before?.(aws, clock);
   const fleet = fakeEtcd(aws);
   const world = { ...aws.world(), etcd: async () => fleet, mask: createMask(), onChange: () => {} } as World;
-  const run = { id: 'run-1', drill: 'drill' };
+  const run = { id: "run-1", drill: "drill" };
   let toUndo: UndoRecord | undefined;
   // oxlint-disable-next-line typescript/no-explicit-any
   const fault: Fault<any> = {
@@ -85,46 +98,106 @@ export async function liveThrough({ fault: kind, spec, lastsMs = 5 * 60_000, bef
   };
   const kinds: Kinds = { faults: { k: fault, trouble }, probes: {} };
   const { select, ...own } = spec;
-  const one = { id: 'f', kind: 'k', at: 0, select, ...(fault.undo ? { for: lastsMs } : {}), ...fault.schema.parse(own) };
-  const parts = (fault.responds ? { faults: [{ id: 'trouble', kind: 'trouble' }], respond: [{ ...one, after: 'trouble' }] } : { faults: [one] }) as Pick<Scenario, 'faults' | 'respond'>;
+  const one = {
+    id: "f",
+    kind: "k",
+    at: 0,
+    select,
+    ...(fault.undo ? { for: lastsMs } : {}),
+    ...fault.schema.parse(own),
+  };
+  const parts = (
+    fault.responds
+      ? { faults: [{ id: "trouble", kind: "trouble" }], respond: [{ ...one, after: "trouble" }] }
+      : { faults: [one] }
+  ) as Pick<Scenario, "faults" | "respond">;
   const scenario = sampleScenario({
-    probes: { p: { kind: 'any', every: 1_000, timeout: 2_000 } },
+    probes: { p: { kind: "any", every: 1_000, timeout: 2_000 } },
     ...parts,
-    limits: { quorumLoss: 'expected', podsOfWorkload: 'all', bystanders: ['etcd'] },
-    slos: [{ name: 'all is well', probe: 'p', always: true }],
+    limits: { quorumLoss: "expected", podsOfWorkload: "all", bystanders: ["etcd"] },
+    slos: [{ name: "all is well", probe: "p", always: true }],
   });
   const inventory = aws.inventory();
   const plan = await makePlan({ scenario, world, kinds, inventory, seed: 1 });
 
   const written: string[] = [];
-  const openSink = async () => ({ write: async (text: string) => void written.push(text), sync: async () => {}, close: async () => {} });
+  const openSink = async () => ({
+    write: async (text: string) => void written.push(text),
+    sync: async () => {},
+    close: async () => {},
+  });
   const journal = await openJournal({ folder: tmpdir(), clock, mask: world.mask, openSink });
-  journal.append('run.started', { version: journalVersion, rules: judgingRules, run: run.id, firedrill: '0', node: '0', command: 'firedrill run drill', seed: 1, scenario, source: 'drill', environment: world.environment });
-  journal.append('plan', { plan });
+  journal.append("run.started", {
+    version: journalVersion,
+    rules: judgingRules,
+    run: run.id,
+    firedrill: "0",
+    node: "0",
+    command: "firedrill run drill",
+    seed: 1,
+    scenario,
+    source: "drill",
+    environment: world.environment,
+  });
+  journal.append("plan", { plan });
   recordChanges(world, journal);
   const stopping = new AbortController();
-  const injector = new Injector({ scenario, plan, inventory, world, kinds, seed: 1, journal, words: journalWords, clock, run, stopping: stopping.signal, whole: async () => {}, notUndone: () => {} });
+  const injector = new Injector({
+    scenario,
+    plan,
+    inventory,
+    world,
+    kinds,
+    seed: 1,
+    journal,
+    words: journalWords,
+    clock,
+    run,
+    stopping: stopping.signal,
+    whole: async () => {},
+    notUndone: () => {},
+  });
 
   if (meanwhile) clock.schedule(clock.now() + lastsMs / 2, () => meanwhile(aws, clock));
   const ended = Promise.withResolvers<void>();
-  const end = async (): Promise<void> => void (await kind.undo!(toUndo!, { world, clock, run, signal: stopping.signal, note: () => {}, spare: () => {} }));
+  const end = async (): Promise<void> =>
+    void (await kind.undo!(toUndo!, { world, clock, run, signal: stopping.signal, note: () => {}, spare: () => {} }));
   if (endedMeanwhile) clock.schedule(clock.now() + lastsMs / 2, () => void end().then(ended.resolve, ended.reject));
-  journal.append('phase', { phase: 'inject' });
-  const broke = await clock.until(injector.injectAll().then(() => injector.effectsSeen(stopping.signal)).then(() => undefined, (error: unknown) => String(error)));
+  journal.append("phase", { phase: "inject" });
+  const broke = await clock.until(
+    injector
+      .injectAll()
+      .then(() => injector.effectsSeen(stopping.signal))
+      .then(
+        () => undefined,
+        (error: unknown) => String(error),
+      ),
+  );
   if (endedMeanwhile) await clock.until(ended.promise);
   await clock.until(injector.undoAll());
-  journal.append('phase', { phase: 'recover' });
+  journal.append("phase", { phase: "recover" });
   await clock.advance(5_000);
   await clock.until(injector.stopLooking());
   const endMs = journal.runTime(clock.now());
-  const raw = Array.from({ length: Math.ceil(endMs / 1_000) }, (_, index): RawObservation => [index * 1_000, index * 1_000 + 1, 'g']);
-  journal.append('observations', { probe: 'p', stream: 'p', raw });
-  journal.append('returned', { missing: [] });
-  journal.append('phase', { phase: 'done' });
+  const raw = Array.from({ length: Math.ceil(endMs / 1_000) }, (_, index): RawObservation => [
+    index * 1_000,
+    index * 1_000 + 1,
+    "g",
+  ]);
+  journal.append("observations", { probe: "p", stream: "p", raw });
+  journal.append("returned", { missing: [] });
+  journal.append("phase", { phase: "done" });
   const left = injector.leftBroken();
-  journal.append('run.ended', left.length > 0 ? { outcome: 'not-undone', reason: journalWords.ending({ code: 'not-undone', faults: left }) } : broke === undefined ? { outcome: 'finished', reason: 'every probe was good again' } : { outcome: 'failed', reason: broke });
+  journal.append(
+    "run.ended",
+    left.length > 0
+      ? { outcome: "not-undone", reason: journalWords.ending({ code: "not-undone", faults: left }) }
+      : broke === undefined
+        ? { outcome: "finished", reason: "every probe was good again" }
+        : { outcome: "failed", reason: broke },
+  );
   await journal.close();
-  const entries = [...parseJournal(written.join(''), 'journal')];
+  const entries = [...parseJournal(written.join(""), "journal")];
   const judged = judge(entries);
   return { run: judged, done: fault.responds ? judged.responses?.given[0] : judged.faults[0], aws, entries };
 }

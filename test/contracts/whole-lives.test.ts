@@ -1,92 +1,120 @@
-import assert from 'node:assert/strict';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { delayKeys } from '../../runner/faults/shared/mesh-delay.ts';
-import type { FakeAws } from '../runner/faults/fake-aws.ts';
-import { someTargets } from './some-targets.ts';
-import { liveThrough, type Life } from './whole-life.ts';
+import assert from "node:assert/strict";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import { someTargets } from "./some-targets.ts";
+import { liveThrough, type Life } from "./whole-life.ts";
 
 const { faults } = await loadKinds();
 
 /** As EC2 says it. */
 function notAllowed(what: string): Error {
-  return Object.assign(new Error(`You are not authorized to perform this operation: ${what}`), { name: 'UnauthorizedOperation' });
+  return Object.assign(new Error(`You are not authorized to perform this operation: ${what}`), {
+    name: "UnauthorizedOperation",
+  });
 }
 
 /** Others replace all machines, disks and groups, all pods and workloads: what has the same name is another. */
 function replaceAll(aws: FakeAws): void {
-  for (const instance of aws.instances.values()) instance.state = 'terminated';
+  for (const instance of aws.instances.values()) instance.state = "terminated";
   aws.balancers.forEach((one, index) => aws.balancers.splice(index, 1, { ...one, arn: `${one.arn}-next` }));
   for (const things of [aws.volumes, aws.interfaces, aws.groups]) things.clear();
   for (const [key, object] of aws.kubernetes.objects) {
-    const [resource = ''] = key.split(' ');
-    if (resource !== 'nodes' && resource !== 'namespaces') aws.kubernetes.put(resource, { ...structuredClone(object), metadata: { ...structuredClone(object.metadata), uid: `${object.metadata.uid}-next`, annotations: {} } });
+    const [resource = ""] = key.split(" ");
+    if (resource !== "nodes" && resource !== "namespaces")
+      aws.kubernetes.put(resource, {
+        ...structuredClone(object),
+        metadata: { ...structuredClone(object.metadata), uid: `${object.metadata.uid}-next`, annotations: {} },
+      });
   }
 }
 
-/** Kinds whose undo loses nothing when others replace all machines, disks, groups, pods and workloads meanwhile, with the reason. */
+/**
+ * Kinds whose undo loses nothing when others replace all machines, disks, groups, pods and workloads meanwhile, with
+ * the reason.
+ */
 const outlives: Readonly<Record<string, string>> = {
-  command: 'only its own program knows what it has changed',
-  'edge-rule': 'its rule is in a web ACL, which nobody has replaced',
-  'fis-experiment': 'a machine that is stopped is replaced by its group, as the plan foretells',
-  'instance-stop': 'a machine that is stopped is replaced by its group, as the plan foretells',
-  'node-drain': 'it cordons nodes, which nobody has replaced; its pods are to be replaced',
-  'zone-partition': 'it changes subnets, which nobody has replaced',
+  command: "only its own program knows what it has changed",
+  "edge-rule": "its rule is in a web ACL, which nobody has replaced",
+  "fis-experiment": "a machine that is stopped is replaced by its group, as the plan foretells",
+  "instance-stop": "a machine that is stopped is replaced by its group, as the plan foretells",
+  "node-drain": "it cordons nodes, which nobody has replaced; its pods are to be replaced",
+  "zone-partition": "it changes subnets, which nobody has replaced",
 };
 
 /** What somebody else makes of the very thing that a kind has changed, while the fault lasts. */
 const edits: Readonly<Record<string, (aws: FakeAws) => void>> = {
-  'asg-launch-failure': (aws) => aws.groups.forEach((group) => (group.launchTemplate = { id: 'lt-theirs', version: '1' })),
-  'chaos-mesh': (aws) => takeMarks(aws, 'networkchaos'),
-  'container-signal': (aws) => takeMarks(aws, 'pods'),
-  'cpu-throttle': ({ kubernetes }) =>
+  "asg-launch-failure": (aws) =>
+    aws.groups.forEach((group) => (group.launchTemplate = { id: "lt-theirs", version: "1" })),
+  "chaos-mesh": (aws) => takeMarks(aws, "networkchaos"),
+  "container-signal": (aws) => takeMarks(aws, "pods"),
+  "cpu-throttle": ({ kubernetes }) =>
     eachPod(kubernetes, (pod) => {
-      pod.spec.containers[0].resources.limits.cpu = '321m';
-      pod.status.containerStatuses[0].resources.limits.cpu = '321m';
+      pod.spec.containers[0].resources.limits.cpu = "321m";
+      pod.status.containerStatuses[0].resources.limits.cpu = "321m";
     }),
-  'daemon-stop': (aws) => takeMarks(aws, 'pods'),
-  'deployment-scale': ({ kubernetes }) => kubernetes.put('deployments', { ...kubernetes.get('deployments', 'web'), spec: { ...kubernetes.get('deployments', 'web').spec, replicas: 3 } }),
-  'etcd-space': ({ etcd }) => etcd.outOfSpace.add('beef'),
-  'instance-isolate': (aws) => aws.interfaces.forEach((one) => (one.groups = ['sg-theirs'])),
-  'instance-stop': (aws) => aws.instances.forEach((one) => (one.tags = { ...one.tags, 'firedrill:run': 'theirs', 'firedrill:fault': 'f' })),
-  'mesh-latency': ({ kubernetes }) => eachPod(kubernetes, (pod) => (pod.metadata.annotations = { ...pod.metadata.annotations, [delayKeys.delay]: '{"ms":7}' })),
-  'network-deny': (aws) => takeMarks(aws, 'networkpolicies'),
-  'node-drain': (aws) => takeMarks(aws, 'nodes'),
-  'volume-detach': (aws) => aws.volumes.forEach((one) => one.attachment ?? Object.assign(one, { state: 'in-use', attachment: { instanceId: 'i-9', state: 'attached', device: '/dev/sdz' } })),
-  'zone-partition': (aws) => {
-    const ours = [...aws.acls.values()].find(({ id }) => id !== 'acl-main')!;
-    aws.acls.set('acl-theirs', { ...aws.acls.get('acl-main')!, id: 'acl-theirs', ties: ours.ties });
+  "daemon-stop": (aws) => takeMarks(aws, "pods"),
+  "deployment-scale": ({ kubernetes }) =>
+    kubernetes.put("deployments", {
+      ...kubernetes.get("deployments", "web"),
+      spec: { ...kubernetes.get("deployments", "web").spec, replicas: 3 },
+    }),
+  "etcd-space": ({ etcd }) => etcd.outOfSpace.add("beef"),
+  "instance-isolate": (aws) => aws.interfaces.forEach((one) => (one.groups = ["sg-theirs"])),
+  "instance-stop": (aws) =>
+    aws.instances.forEach((one) => (one.tags = { ...one.tags, "firedrill:run": "theirs", "firedrill:fault": "f" })),
+  "mesh-latency": ({ kubernetes }) =>
+    eachPod(
+      kubernetes,
+      (pod) => (pod.metadata.annotations = { ...pod.metadata.annotations, [delayKeys.delay]: '{"ms":7}' }),
+    ),
+  "network-deny": (aws) => takeMarks(aws, "networkpolicies"),
+  "node-drain": (aws) => takeMarks(aws, "nodes"),
+  "volume-detach": (aws) =>
+    aws.volumes.forEach(
+      (one) =>
+        one.attachment ??
+        Object.assign(one, {
+          state: "in-use",
+          attachment: { instanceId: "i-9", state: "attached", device: "/dev/sdz" },
+        }),
+    ),
+  "zone-partition": (aws) => {
+    const ours = [...aws.acls.values()].find(({ id }) => id !== "acl-main")!;
+    aws.acls.set("acl-theirs", { ...aws.acls.get("acl-main")!, id: "acl-theirs", ties: ours.ties });
     ours.ties = {};
   },
 };
 
 /** Kinds that somebody else may end before their time, with the reason. */
 const mayEnd: Readonly<Record<string, string>> = {
-  'fis-experiment': 'AWS ends it by itself, as its template says',
-  'zonal-shift': 'it is a response, and breaks nothing',
+  "fis-experiment": "AWS ends it by itself, as its template says",
+  "zonal-shift": "it is a response, and breaks nothing",
 };
 
-const onMachine = 'it adds a process, a rule or a file of its own to a machine, or stops what runs there: others can only end that';
-const onlyEnds = 'others can only end it, which is what its undo does';
+const onMachine =
+  "it adds a process, a rule or a file of its own to a machine, or stops what runs there: others can only end that";
+const onlyEnds = "others can only end it, which is what its undo does";
 
 /** Kinds of which nobody can make something else, with the reason. */
 const noEdits: Readonly<Record<string, string>> = {
-  'asg-suspend': onlyEnds,
-  'clock-skew': "it is set right by the machine's own count of time, whatever others have set",
-  command: 'only its own program knows what it has changed',
-  'cpu-pressure': onMachine,
-  'disk-fail': onMachine,
-  'disk-fill': onMachine,
-  'disk-slow': onMachine,
-  'dns-failure': onMachine,
-  'edge-rule': 'its marks are part of its rule: who changes them makes another',
-  'fis-experiment': onlyEnds,
-  'memory-pressure': onMachine,
-  'network-cut': onMachine,
-  'network-slow': onMachine,
-  'process-pause': onMachine,
-  'service-stop': onMachine,
-  'zonal-shift': onlyEnds,
-  'zone-power-loss': onlyEnds,
+  "asg-suspend": onlyEnds,
+  "clock-skew": "it is set right by the machine's own count of time, whatever others have set",
+  command: "only its own program knows what it has changed",
+  "cpu-pressure": onMachine,
+  "disk-fail": onMachine,
+  "disk-fill": onMachine,
+  "disk-slow": onMachine,
+  "dns-failure": onMachine,
+  "edge-rule": "its marks are part of its rule: who changes them makes another",
+  "fis-experiment": onlyEnds,
+  "memory-pressure": onMachine,
+  "network-cut": onMachine,
+  "network-slow": onMachine,
+  "process-pause": onMachine,
+  "service-stop": onMachine,
+  "zonal-shift": onlyEnds,
+  "zone-power-loss": onlyEnds,
 };
 
 /** Somebody writes the annotations anew, without ours: what the fault has done to the objects stays. */
@@ -96,86 +124,134 @@ function takeMarks({ kubernetes }: FakeAws, resource: string): void {
 
 /** What people set, without what only marks a thing as ours. */
 function settings({ groups, interfaces, volumes, kubernetes, acls, etcd }: FakeAws): unknown {
-  const pods = [...kubernetes.objects].filter(([key]) => key.startsWith('pods ')).map(([, pod]) => [pod.spec, pod.metadata.annotations?.[delayKeys.delay]]);
-  return structuredClone([[...groups.values()].map(({ launchTemplate }) => launchTemplate), [...interfaces.values()].map((one) => one.groups), kubernetes.get('deployments', 'web').spec.replicas, acls.get('acl-theirs')?.ties, [...volumes.values()].map(({ attachment }) => attachment?.instanceId), etcd.outOfSpace.has('beef'), pods]);
+  const pods = [...kubernetes.objects]
+    .filter(([key]) => key.startsWith("pods "))
+    .map(([, pod]) => [pod.spec, pod.metadata.annotations?.[delayKeys.delay]]);
+  return structuredClone([
+    [...groups.values()].map(({ launchTemplate }) => launchTemplate),
+    [...interfaces.values()].map((one) => one.groups),
+    kubernetes.get("deployments", "web").spec.replicas,
+    acls.get("acl-theirs")?.ties,
+    [...volumes.values()].map(({ attachment }) => attachment?.instanceId),
+    etcd.outOfSpace.has("beef"),
+    pods,
+  ]);
 }
 
-function eachPod(kubernetes: FakeAws['kubernetes'], change: (pod: ReturnType<FakeAws['kubernetes']['get']>) => void): void {
+function eachPod(
+  kubernetes: FakeAws["kubernetes"],
+  change: (pod: ReturnType<FakeAws["kubernetes"]["get"]>) => void,
+): void {
   for (const [key, object] of kubernetes.objects) {
-    if (!key.startsWith('pods ')) continue;
+    if (!key.startsWith("pods ")) continue;
     change(object);
-    kubernetes.put('pods', object);
+    kubernetes.put("pods", object);
   }
 }
 
 function isHeld({ run }: Life): boolean {
-  return run.verdict.value === 'held';
+  return run.verdict.value === "held";
 }
 
-describe('a drill on a platform where the service never suffers', () => {
+describe("a drill on a platform where the service never suffers", () => {
   for (const [kind, fault] of Object.entries(faults)) {
     describe(`with ${kind}`, () => {
       const spec = someTargets(fault);
 
-      it('is held when the fault was seen to take effect, and all was put back; a response had nothing to fix', async () => {
+      it("is held when the fault was seen to take effect, and all was put back; a response had nothing to fix", async () => {
         const { run, done } = await liveThrough({ fault, spec });
-        const isSeen = done!.effect?.value === 'seen' && !fault.responds;
-        assert.equal(run.verdict.value, isSeen ? 'held' : 'inconclusive', run.verdict.headline);
+        const isSeen = done!.effect?.value === "seen" && !fault.responds;
+        assert.equal(run.verdict.value, isSeen ? "held" : "inconclusive", run.verdict.headline);
         if (fault.responds) assert.match(run.verdict.headline, /had nothing to fix/);
         const { effect } = done!;
-        assert.ok(effect?.value === 'seen' || effect?.value === 'unobservable', 'the kind says how its effect is seen, or why it is not');
+        assert.ok(
+          effect?.value === "seen" || effect?.value === "unobservable",
+          "the kind says how its effect is seen, or why it is not",
+        );
       });
 
-      it('is not held when the platform says yes and does nothing', async () => {
-        const life = await liveThrough({ fault, spec, before: (aws) => (aws.meddle = () => 'ignored') });
+      it("is not held when the platform says yes and does nothing", async () => {
+        const life = await liveThrough({ fault, spec, before: (aws) => (aws.meddle = () => "ignored") });
         assert.ok(!isHeld(life), life.run.verdict.headline);
       });
 
-      it('is not held when others have replaced all that it was to hit', async () => {
+      it("is not held when others have replaced all that it was to hit", async () => {
         const life = await liveThrough({ fault, spec, atLast: replaceAll });
         assert.ok(!isHeld(life), life.run.verdict.headline);
       });
 
       if (!fault.undo) return;
 
-      it('is not held, and calls a human, when what breaks is allowed and what puts it back is not', async () => {
+      it("is not held, and calls a human, when what breaks is allowed and what puts it back is not", async () => {
         const { run } = await liveThrough({ fault, spec, beforeUndo: (aws) => (aws.meddle = notAllowed) });
         assert.equal(run.verdict.exitCode, 6, run.verdict.headline);
       });
 
       if (fault.leavesTrace) {
-        it('is held when it was undone before AWS told of its effect', async () => {
-          const { run } = await liveThrough({ fault, spec, lastsMs: 3_000, before: (aws, clock) => aws.tellsLate({ ms: 15_000 }, clock) });
-          assert.equal(run.verdict.value, 'held', run.verdict.headline);
+        it("is held when it was undone before AWS told of its effect", async () => {
+          const { run } = await liveThrough({
+            fault,
+            spec,
+            lastsMs: 3_000,
+            before: (aws, clock) => aws.tellsLate({ ms: 15_000 }, clock),
+          });
+          assert.equal(run.verdict.value, "held", run.verdict.headline);
         });
       }
 
-      it('leaves the same behind when AWS tells of everything four minutes late', async () => {
-        const [prompt, late] = [await liveThrough({ fault, spec }), await liveThrough({ fault, spec, before: (aws, clock) => aws.tellsLate({ ms: 240_000 }, clock) })];
+      it("leaves the same behind when AWS tells of everything four minutes late", async () => {
+        const [prompt, late] = [
+          await liveThrough({ fault, spec }),
+          await liveThrough({ fault, spec, before: (aws, clock) => aws.tellsLate({ ms: 240_000 }, clock) }),
+        ];
         assert.equal(late.done!.undone?.verified, true, late.run.verdict.headline);
         assert.deepEqual(late.aws.state(), prompt.aws.state());
       });
 
-      it(outlives[kind] ? `is restored though others have replaced all that it could: ${outlives[kind]}` : 'is not held when others have replaced meanwhile what it has hit', async () => {
-        const life = await liveThrough({ fault, spec, meanwhile: replaceAll });
-        if (outlives[kind]) assert.equal(life.done!.undone?.verified, true, life.run.verdict.headline);
-        else assert.ok(!isHeld(life), life.run.verdict.headline);
-      });
+      it(
+        outlives[kind]
+          ? `is restored though others have replaced all that it could: ${outlives[kind]}`
+          : "is not held when others have replaced meanwhile what it has hit",
+        async () => {
+          const life = await liveThrough({ fault, spec, meanwhile: replaceAll });
+          if (outlives[kind]) assert.equal(life.done!.undone?.verified, true, life.run.verdict.headline);
+          else assert.ok(!isHeld(life), life.run.verdict.headline);
+        },
+      );
 
-      it(mayEnd[kind] ? `may be ended by others before its time: ${mayEnd[kind]}` : 'is not held when others have ended it before its time', async () => {
-        const life = await liveThrough({ fault, spec, endedMeanwhile: true });
-        assert.equal(life.done!.undone?.verified, true, life.run.verdict.headline);
-        assert.equal(/^Inconclusive: Fault f was ended (early )?by somebody else/.test(life.run.verdict.headline), mayEnd[kind] === undefined, life.run.verdict.headline);
-      });
+      it(
+        mayEnd[kind]
+          ? `may be ended by others before its time: ${mayEnd[kind]}`
+          : "is not held when others have ended it before its time",
+        async () => {
+          const life = await liveThrough({ fault, spec, endedMeanwhile: true });
+          assert.equal(life.done!.undone?.verified, true, life.run.verdict.headline);
+          assert.equal(
+            /^Inconclusive: Fault f was ended (early )?by somebody else/.test(life.run.verdict.headline),
+            mayEnd[kind] === undefined,
+            life.run.verdict.headline,
+          );
+        },
+      );
 
       const edit = edits[kind];
-      if (!edit) return void it('can be ended by somebody else, and not be changed', () => assert.ok(noEdits[kind], `say in edits what others make of ${kind}, or in noEdits why they can't`));
+      if (!edit)
+        return void it("can be ended by somebody else, and not be changed", () =>
+          assert.ok(noEdits[kind], `say in edits what others make of ${kind}, or in noEdits why they can't`));
 
-      it('is not held when somebody else has changed the same thing meanwhile, and theirs stays', async () => {
+      it("is not held when somebody else has changed the same thing meanwhile, and theirs stays", async () => {
         let theirs: unknown;
-        const life = await liveThrough({ fault, spec, meanwhile: edit, beforeUndo: (aws) => (theirs ??= settings(aws)) });
+        const life = await liveThrough({
+          fault,
+          spec,
+          meanwhile: edit,
+          beforeUndo: (aws) => (theirs ??= settings(aws)),
+        });
         assert.ok(!isHeld(life), life.run.verdict.headline);
-        assert.match(life.run.verdict.headline, /^Inconclusive: (Not everything could be restored to how it was: |Fault f was ended by somebody else .*; )|^Not undone, a human is needed: .* somebody has removed its ownership tags; restore it by hand/);
+        assert.match(
+          life.run.verdict.headline,
+          /^Inconclusive: (Not everything could be restored to how it was: |Fault f was ended by somebody else .*; )|^Not undone, a human is needed: .* somebody has removed its ownership tags; restore it by hand/,
+        );
         assert.deepEqual(settings(life.aws), theirs);
       });
     });

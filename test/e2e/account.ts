@@ -1,6 +1,6 @@
-import assert from 'node:assert/strict';
-import { setTimeout as wait } from 'node:timers/promises';
-import { labNormalForm } from '../../lab/index.ts';
+import assert from "node:assert/strict";
+import { setTimeout as wait } from "node:timers/promises";
+import { labNormalForm } from "../../lab/index.ts";
 
 const settlesWithinMs = 20_000;
 

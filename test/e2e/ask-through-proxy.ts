@@ -1,9 +1,9 @@
 /**
- * A program that tests run where the lab's machines are: it sends requests through proxies, all at once, and prints what came.
- * Its argument is a list of `{ proxy, url, method?, body? }` in JSON; it prints a list of `{ status, headers, text }`, with
- * status 0 for no answer.
+ * A program that tests run where the lab's machines are: it sends requests through proxies, all at once, and prints
+ * what came. Its argument is a list of `{ proxy, url, method?, body? }` in JSON; it prints a list of `{ status,
+ * headers, text }`, with status 0 for no answer.
  */
-import { request, type IncomingHttpHeaders } from 'node:http';
+import { request, type IncomingHttpHeaders } from "node:http";
 
 export interface Asked {
   readonly proxy: string;
@@ -20,18 +20,24 @@ export interface Said {
 
 const answerWithinMs = 15_000;
 
-function ask({ proxy, url, method = 'GET', body }: Asked): Promise<Said> {
+function ask({ proxy, url, method = "GET", body }: Asked): Promise<Said> {
   return new Promise((resolve) => {
-    const [host, port] = proxy.split(':');
+    const [host, port] = proxy.split(":");
     const fail = (error: Error): void => resolve({ status: 0, headers: {}, text: error.message });
-    const headers = { host: new URL(url).host, ...(body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }) };
-    const call = request({ host, port, path: url, method, headers, agent: false, signal: AbortSignal.timeout(answerWithinMs) }, (answer) => {
-      let text = '';
-      answer.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-      answer.on('end', () => resolve({ status: answer.statusCode ?? 0, headers: answer.headers, text }));
-      answer.on('error', fail);
-    });
-    call.on('error', fail);
+    const headers = {
+      host: new URL(url).host,
+      ...(body === undefined ? {} : { "content-length": Buffer.byteLength(body) }),
+    };
+    const call = request(
+      { host, port, path: url, method, headers, agent: false, signal: AbortSignal.timeout(answerWithinMs) },
+      (answer) => {
+        let text = "";
+        answer.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
+        answer.on("end", () => resolve({ status: answer.statusCode ?? 0, headers: answer.headers, text }));
+        answer.on("error", fail);
+      },
+    );
+    call.on("error", fail);
     call.end(body);
   });
 }

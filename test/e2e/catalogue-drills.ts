@@ -1,11 +1,11 @@
-import assert from 'node:assert/strict';
-import { labFor } from '../../cli/own-lab.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
-import { catalogue, findDrill } from '../../scenarios/find.ts';
-import { loadScenario } from '../../scenarios/load.ts';
-import type { Failure, Scenario } from '../../scenarios/schema.ts';
-import type { LabSort } from './shared-lab.ts';
+import assert from "node:assert/strict";
+import { labFor } from "../../cli/own-lab.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { catalogue, findDrill } from "../../scenarios/find.ts";
+import { loadScenario } from "../../scenarios/load.ts";
+import type { Failure, Scenario } from "../../scenarios/schema.ts";
+import type { LabSort } from "./shared-lab.ts";
 
 const vocabulary = await loadKinds();
 
@@ -13,12 +13,14 @@ const vocabulary = await loadKinds();
 export const catalogueSeed = 1;
 
 /** The drills of the catalogue that need a lab of that sort, or that no lab can run. */
-export async function drillsFor(lab: LabSort | 'none'): Promise<Scenario[]> {
-  const all = await Promise.all((await catalogue()).map(async (name) => loadScenario((await findDrill(name)).text, { file: name, vocabulary })));
+export async function drillsFor(lab: LabSort | "none"): Promise<Scenario[]> {
+  const all = await Promise.all(
+    (await catalogue()).map(async (name) => loadScenario((await findDrill(name)).text, { file: name, vocabulary })),
+  );
   return all.filter((drill) => {
-    if (drill.lab === 'none') return lab === 'none';
+    if (drill.lab === "none") return lab === "none";
     const { kubernetes, specimen, events } = labFor(drill, vocabulary);
-    return lab === (events ? 'events' : specimen ? 'specimen' : kubernetes ? 'kubernetes' : 'plain');
+    return lab === (events ? "events" : specimen ? "specimen" : kubernetes ? "kubernetes" : "plain");
   });
 }
 
@@ -42,25 +44,48 @@ export function sabotaged(drills: readonly Scenario[]): SabotagedDrill[] {
 }
 
 /**
- * How long is waited for what won't come back, in milliseconds. What nobody answers is known to be down only up to when it was
- * asked: limits lie a probe's timeout and more below the recovery timeout.
+ * How long is waited for what won't come back, in milliseconds. What nobody answers is known to be down only up to when
+ * it was asked: limits lie a probe's timeout and more below the recovery timeout.
  */
-export function patienceFor(failures: readonly Failure[]): { readonly limit: '8s'; readonly timeoutMs: number; readonly undoTimeoutMs: number | undefined } {
+export function patienceFor(failures: readonly Failure[]): {
+  readonly limit: "8s";
+  readonly timeoutMs: number;
+  readonly undoTimeoutMs: number | undefined;
+} {
   const needsHuman = failures.some(({ undo }) => undo !== undefined);
   const own = failures.find(({ recoveryTimeout }) => recoveryTimeout !== undefined)?.recoveryTimeout;
-  return { limit: '8s', timeoutMs: own ?? (needsHuman ? 3_000 : 12_000), undoTimeoutMs: needsHuman ? 10_000 : undefined };
+  return {
+    limit: "8s",
+    timeoutMs: own ?? (needsHuman ? 3_000 : 12_000),
+    undoTimeoutMs: needsHuman ? 10_000 : undefined,
+  };
 }
 
 /** Expects a run to have failed for the reasons that the drill names itself. */
-export function expectReasons({ slos, verdict }: Pick<JudgedRun, 'slos' | 'verdict'>, failures: readonly Failure[]): void {
+export function expectReasons(
+  { slos, verdict }: Pick<JudgedRun, "slos" | "verdict">,
+  failures: readonly Failure[],
+): void {
   const { basis } = verdict;
-  const broken = slos.filter((slo) => slo.verdict === 'broken');
-  for (const { slo, undo, because = '' } of failures) {
+  const broken = slos.filter((slo) => slo.verdict === "broken");
+  for (const { slo, undo, because = "" } of failures) {
     const named = broken.filter(({ name }) => [slo].flat().includes(name));
-    if (undo === undefined) assert.ok(named.length > 0, `broken: ${broken.map(({ name }) => name).join(', ') || 'nothing'}; ${verdict.headline}`);
-    else assert.match(verdict.headline, new RegExp(`fault ${undo}: .*by hand: `), 'what a human must do is told');
+    if (undo === undefined)
+      assert.ok(
+        named.length > 0,
+        `broken: ${broken.map(({ name }) => name).join(", ") || "nothing"}; ${verdict.headline}`,
+      );
+    else assert.match(verdict.headline, new RegExp(`fault ${undo}: .*by hand: `), "what a human must do is told");
     // The headline also tells of responses that did nothing.
-    const told = [...named.flatMap(({ reason, cause = '' }) => [reason, cause]), ...(undo !== undefined || named.some(({ name }) => basis?.code === 'slo' && basis.slo === name) ? [verdict.headline] : [])];
-    assert.ok([because].flat().some((one) => told.some((text) => text.includes(one))), `“${[because].flat().join('”, “')}” is no reason of: ${told.join('; ')}`);
+    const told = [
+      ...named.flatMap(({ reason, cause = "" }) => [reason, cause]),
+      ...(undo !== undefined || named.some(({ name }) => basis?.code === "slo" && basis.slo === name)
+        ? [verdict.headline]
+        : []),
+    ];
+    assert.ok(
+      [because].flat().some((one) => told.some((text) => text.includes(one))),
+      `“${[because].flat().join("”, “")}” is no reason of: ${told.join("; ")}`,
+    );
   }
 }

@@ -1,10 +1,10 @@
-import assert from 'node:assert/strict';
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { parse } from 'yaml';
-import { collect, main, root, type Ended } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { collect, main, root, type Ended } from "./firedrill.ts";
 
 type Tree = { readonly [key: string]: Tree } & readonly Tree[] & string;
 
@@ -16,12 +16,16 @@ interface Template {
   readonly names: { readonly suite: string; readonly env: string; readonly baseline: string };
 }
 
-const read = (path: string): string => readFileSync(join(root, 'deploy/ci', path), 'utf8');
+const read = (path: string): string => readFileSync(join(root, "deploy/ci", path), "utf8");
 const yaml = (path: string): Tree => parse(read(path)) as Tree;
-const plain = { suite: 'SUITE', env: 'ENVIRONMENT', baseline: 'BASELINE' };
+const plain = { suite: "SUITE", env: "ENVIRONMENT", baseline: "BASELINE" };
 
 /** Replaces `${{ inputs.x }}`, `$(params.x)` and the like by what is given there. */
-function filled(env: Readonly<Record<string, string>>, pattern: RegExp, values: Readonly<Record<string, string>>): Record<string, string> {
+function filled(
+  env: Readonly<Record<string, string>>,
+  pattern: RegExp,
+  values: Readonly<Record<string, string>>,
+): Record<string, string> {
   return Object.fromEntries(
     Object.entries(env).map(([name, text]) => {
       const key = pattern.exec(text)?.[1];
@@ -34,86 +38,141 @@ function filled(env: Readonly<Record<string, string>>, pattern: RegExp, values: 
 
 /** A container of firedrill's own image, in which there is nothing but its entrypoint: no shell either. */
 function ofImage({ command, args }: Tree, parameter: RegExp, values: Readonly<Record<string, string>>): Template {
-  const [, entrypoint] = /^ENTRYPOINT (.*)$/m.exec(readFileSync(join(root, 'deploy/Dockerfile'), 'utf8'))!;
+  const [, entrypoint] = /^ENTRYPOINT (.*)$/m.exec(readFileSync(join(root, "deploy/Dockerfile"), "utf8"))!;
   assert.deepEqual(command, JSON.parse(entrypoint!));
-  const variables: Record<string, string> = { FIREDRILL: 'firedrill' };
+  const variables: Record<string, string> = { FIREDRILL: "firedrill" };
   const words = [...args!].map((word) => {
     const text = (word as string).replaceAll(parameter, (_, name: string) => {
       assert.ok(name in values, `${word} is of ${name}, which nobody declares`);
-      const variable = name.toUpperCase().replace('-', '_');
+      const variable = name.toUpperCase().replace("-", "_");
       variables[variable] = values[name]!;
       return `$${variable}`;
     });
-    return `"${text.replace(/(^|=)\/runs\b/, '$1$RUNS')}"`;
+    return `"${text.replace(/(^|=)\/runs\b/, "$1$RUNS")}"`;
   });
-  return { script: `$FIREDRILL ${words.join(' ')}`, variables, names: { suite: 'SUITE', env: 'ENV', baseline: 'BASELINE' } };
+  return {
+    script: `$FIREDRILL ${words.join(" ")}`,
+    variables,
+    names: { suite: "SUITE", env: "ENV", baseline: "BASELINE" },
+  };
 }
 
-const byName = (list: Tree): Record<string, string> => Object.fromEntries([...list].map((one) => [one['name'] as string, (one['value'] ?? one['default'] ?? '') as string]));
+const byName = (list: Tree): Record<string, string> =>
+  Object.fromEntries([...list].map((one) => [one["name"] as string, (one["value"] ?? one["default"] ?? "") as string]));
 
 const templates: Record<string, () => Template> = {
-  'the GitHub Action': () => {
-    const { inputs, runs } = yaml('github/action.yml');
-    const step = runs!['steps']![0]!;
-    assert.equal(runs!['using'], 'composite');
-    const values = Object.fromEntries(Object.entries(inputs!).map(([name, input]) => [name, input['default'] ?? '']));
+  "the GitHub Action": () => {
+    const { inputs, runs } = yaml("github/action.yml");
+    const step = runs!["steps"]![0]!;
+    assert.equal(runs!["using"], "composite");
+    const values = Object.fromEntries(Object.entries(inputs!).map(([name, input]) => [name, input["default"] ?? ""]));
     // A job without a matrix is the first of one.
-    const own = { 'strategy.job-index': '0', 'strategy.job-total': '1', ...Object.fromEntries(Object.entries(values).map(([name, value]) => [`inputs.${name}`, value])) };
-    return { script: step['run']!, variables: filled(step['env']!, /^\$\{\{ ([\w.-]+) \}\}$/, own), names: plain };
+    const own = {
+      "strategy.job-index": "0",
+      "strategy.job-total": "1",
+      ...Object.fromEntries(Object.entries(values).map(([name, value]) => [`inputs.${name}`, value])),
+    };
+    return { script: step["run"]!, variables: filled(step["env"]!, /^\$\{\{ ([\w.-]+) \}\}$/, own), names: plain };
   },
-  'the GitLab template': () => {
-    const job = yaml('gitlab.yml')['.firedrill-gate']!;
-    assert.equal(job['artifacts']!['reports']!['junit'], 'firedrill-junit.xml');
-    return { script: [...job['script']!].join('\n'), variables: Object.fromEntries(Object.entries(job['variables']!)), names: { suite: 'FIREDRILL_SUITE', env: 'FIREDRILL_ENV', baseline: 'FIREDRILL_BASELINE' } };
+  "the GitLab template": () => {
+    const job = yaml("gitlab.yml")[".firedrill-gate"]!;
+    assert.equal(job["artifacts"]!["reports"]!["junit"], "firedrill-junit.xml");
+    return {
+      script: [...job["script"]!].join("\n"),
+      variables: Object.fromEntries(Object.entries(job["variables"]!)),
+      names: { suite: "FIREDRILL_SUITE", env: "FIREDRILL_ENV", baseline: "FIREDRILL_BASELINE" },
+    };
   },
-  'the Jenkins stage': () => {
-    const text = read('Jenkinsfile');
+  "the Jenkins stage": () => {
+    const text = read("Jenkinsfile");
     const [, script] = /script: '''\n(.*?)'''/s.exec(text)!;
-    const variables = Object.fromEntries([...text.matchAll(/(?:name: '|^ {4})(\w+)(?:', defaultValue:| =) '([^']*)'/gm)].map((match) => [match[1]!, match[2]!]));
-    for (const pair of ['{}', '()']) assert.equal(text.split(pair.slice(0, 1)).length, text.split(pair.slice(1)).length, `as many on both sides: ${pair}`);
+    const variables = Object.fromEntries(
+      [...text.matchAll(/(?:name: '|^ {4})(\w+)(?:', defaultValue:| =) '([^']*)'/gm)].map((match) => [
+        match[1]!,
+        match[2]!,
+      ]),
+    );
+    for (const pair of ["{}", "()"])
+      assert.equal(
+        text.split(pair.slice(0, 1)).length,
+        text.split(pair.slice(1)).length,
+        `as many on both sides: ${pair}`,
+      );
     return { script: script!, variables, names: plain };
   },
-  'the Argo workflow template': () => {
-    const { kind, spec } = yaml('argo-workflow-template.yaml');
-    assert.equal(kind, 'WorkflowTemplate');
-    const template = [...spec!['templates']!].find(({ name }) => name === spec!['entrypoint'])!;
-    return ofImage(template['container']!, /\{\{workflow\.parameters\.([\w-]+)\}\}/g, byName(spec!['arguments']!['parameters']!));
+  "the Argo workflow template": () => {
+    const { kind, spec } = yaml("argo-workflow-template.yaml");
+    assert.equal(kind, "WorkflowTemplate");
+    const template = [...spec!["templates"]!].find(({ name }) => name === spec!["entrypoint"])!;
+    return ofImage(
+      template["container"]!,
+      /\{\{workflow\.parameters\.([\w-]+)\}\}/g,
+      byName(spec!["arguments"]!["parameters"]!),
+    );
   },
-  'the Tekton task': () => {
-    const { kind, spec } = yaml('tekton-task.yaml');
-    assert.equal(kind, 'Task');
-    const [clear, gate, receipts, after] = [...spec!['steps']!];
-    assert.deepEqual([gate!['onError'], receipts!['onError'], receipts!['args']], ['continue', 'continue', ['verify', '--receipts']]);
-    assert.deepEqual(byName(after!['env']!), { EXIT_CODE: '$(steps.step-gate.exitCode.path)', RESULT: '$(results.exit-code.path)' });
-    const { script, variables, names } = ofImage(gate!, /\$\(params\.([\w-]+)\)/g, byName(spec!['params']!));
-    return { script: `${clear!['script']!}code=0\n${script} || code=$?\nprintf %s "$code" > code\n${after!['script']!}`, variables: { ...variables, EXIT_CODE: 'code', RESULT: 'result' }, names };
+  "the Tekton task": () => {
+    const { kind, spec } = yaml("tekton-task.yaml");
+    assert.equal(kind, "Task");
+    const [clear, gate, receipts, after] = [...spec!["steps"]!];
+    assert.deepEqual(
+      [gate!["onError"], receipts!["onError"], receipts!["args"]],
+      ["continue", "continue", ["verify", "--receipts"]],
+    );
+    assert.deepEqual(byName(after!["env"]!), {
+      EXIT_CODE: "$(steps.step-gate.exitCode.path)",
+      RESULT: "$(results.exit-code.path)",
+    });
+    const { script, variables, names } = ofImage(gate!, /\$\(params\.([\w-]+)\)/g, byName(spec!["params"]!));
+    return {
+      script: `${clear!["script"]!}code=0\n${script} || code=$?\nprintf %s "$code" > code\n${after!["script"]!}`,
+      variables: { ...variables, EXIT_CODE: "code", RESULT: "result" },
+      names,
+    };
   },
 };
 
-describe('the templates for CI systems', () => {
+describe("the templates for CI systems", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-ci-'));
+    folder = mkdtempSync(join(tmpdir(), "firedrill-ci-"));
     // A platform of nothing: every drill is bad input there, and nothing is touched.
-    writeFileSync(join(folder, 'nothing.yaml'), 'name: nothing\n');
-    writeFileSync(join(folder, 'suite.yaml'), 'name: suite\ndrills:\n  - { drill: etcd-member-loss }\n');
+    writeFileSync(join(folder, "nothing.yaml"), "name: nothing\n");
+    writeFileSync(join(folder, "suite.yaml"), "name: suite\ndrills:\n  - { drill: etcd-member-loss }\n");
     // As a pull request is checked out: without the protected branch, and with another environment file than that has.
-    const git = 'git -c user.name=t -c user.email=t@example.com';
-    execFileSync('sh', ['-e', '-c', `${git} init -q -b main origin; mv nothing.yaml origin; cd origin; ${git} add .; ${git} commit -qm a; cd ..; ${git} init -q; ${git} remote add origin origin`], { cwd: folder });
-    writeFileSync(join(folder, 'nothing.yaml'), 'the file of the pull request\n');
+    const git = "git -c user.name=t -c user.email=t@example.com";
+    execFileSync(
+      "sh",
+      [
+        "-e",
+        "-c",
+        `${git} init -q -b main origin; mv nothing.yaml origin; cd origin; ${git} add .; ${git} commit -qm a; cd ..; ${git} init -q; ${git} remote add origin origin`,
+      ],
+      { cwd: folder },
+    );
+    writeFileSync(join(folder, "nothing.yaml"), "the file of the pull request\n");
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
   /** Runs a template's script as its CI system would, with the real command line for firedrill. */
   function run({ script, variables }: Template, set: Record<string, string>): Promise<Ended> {
-    const env = { ...process.env, GITHUB_OUTPUT: join(folder, 'output'), RUNS: join(folder, 'runs'), ...variables, ...set, FIREDRILL: `${process.execPath} ${main}` };
-    return collect(spawn('sh', ['-e', '-c', script], { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'] })).ended;
+    const env = {
+      ...process.env,
+      GITHUB_OUTPUT: join(folder, "output"),
+      RUNS: join(folder, "runs"),
+      ...variables,
+      ...set,
+      FIREDRILL: `${process.execPath} ${main}`,
+    };
+    return collect(spawn("sh", ["-e", "-c", script], { cwd: folder, env, stdio: ["ignore", "pipe", "pipe"] })).ended;
   }
 
-  /** An image has no shell to fetch with: Tekton's workspace comes with the branch, and Argo's files are from a ConfigMap. */
+  /**
+   * An image has no shell to fetch with: Tekton's workspace comes with the branch, and Argo's files are from a
+   * ConfigMap.
+   */
   function prepared(name: string, template: () => Template): Template {
-    if (name.includes('Tekton')) execFileSync('git', ['fetch', '--quiet', 'origin'], { cwd: folder });
-    if (name.includes('Argo')) writeFileSync(join(folder, 'nothing.yaml'), 'name: nothing\n');
+    if (name.includes("Tekton")) execFileSync("git", ["fetch", "--quiet", "origin"], { cwd: folder });
+    if (name.includes("Argo")) writeFileSync(join(folder, "nothing.yaml"), "name: nothing\n");
     return template();
   }
 
@@ -121,90 +180,140 @@ describe('the templates for CI systems', () => {
     it(`${name} runs the gate, keeps its JUnit file, and ends with its exit code`, async () => {
       const { names, ...rest } = prepared(name, template);
       // What the job has installed: npx would fetch whatever package has that name.
-      assert.equal(rest.variables['FIREDRILL'], 'firedrill');
-      const { code, stdout, stderr } = await run({ names, ...rest }, { [names.suite]: 'suite.yaml', [names.env]: 'nothing.yaml' });
+      assert.equal(rest.variables["FIREDRILL"], "firedrill");
+      const { code, stdout, stderr } = await run(
+        { names, ...rest },
+        { [names.suite]: "suite.yaml", [names.env]: "nothing.yaml" },
+      );
       assert.equal(code, 2, `${stdout}\n${stderr}`);
       assert.match(stdout, /^✗ bad input {2}etcd-member-loss .* the environment file names no etcd/m);
-      const written = ['firedrill-junit.xml', 'runs/junit.xml'].map((path) => join(folder, path)).find((path) => existsSync(path));
-      assert.match(readFileSync(written!, 'utf8'), /<testsuite name="etcd-member-loss"/);
-      if (name.includes('GitHub')) assert.equal(readFileSync(join(folder, 'output'), 'utf8'), 'artifact=firedrill-runs\nexit-code=2\n');
-      if (name.includes('Tekton')) assert.equal(readFileSync(join(folder, 'result'), 'utf8'), '2');
+      const written = ["firedrill-junit.xml", "runs/junit.xml"]
+        .map((path) => join(folder, path))
+        .find((path) => existsSync(path));
+      assert.match(readFileSync(written!, "utf8"), /<testsuite name="etcd-member-loss"/);
+      if (name.includes("GitHub"))
+        assert.equal(readFileSync(join(folder, "output"), "utf8"), "artifact=firedrill-runs\nexit-code=2\n");
+      if (name.includes("Tekton")) assert.equal(readFileSync(join(folder, "result"), "utf8"), "2");
     });
 
     it(`${name} passes the baseline on`, async () => {
       const { names, ...rest } = prepared(name, template);
-      const { code, stderr } = await run({ names, ...rest }, { [names.suite]: 'suite.yaml', [names.env]: 'nothing.yaml', [names.baseline]: 'a b.json' });
+      const { code, stderr } = await run(
+        { names, ...rest },
+        { [names.suite]: "suite.yaml", [names.env]: "nothing.yaml", [names.baseline]: "a b.json" },
+      );
       assert.equal(code, 2);
       assert.match(stderr, /^the baseline a b\.json can't be read: ENOENT/m);
     });
   }
 
-  for (const [name, variable] of Object.entries({ 'the GitHub Action': 'RECEIPTS', 'the GitLab template': 'FIREDRILL_RECEIPTS', 'the Jenkins stage': 'RECEIPTS' })) {
+  for (const [name, variable] of Object.entries({
+    "the GitHub Action": "RECEIPTS",
+    "the GitLab template": "FIREDRILL_RECEIPTS",
+    "the Jenkins stage": "RECEIPTS",
+  })) {
     it(`${name} logs and uploads receipts whatever the verdict, and doesn't pass if the upload fails`, () => {
       const { script, variables } = templates[name]!();
-      mkdirSync(join(folder, 'runs'));
-      writeFileSync(join(folder, 'firedrill'), '#!/bin/sh\n[ "$1" = verify ] || exit "$GATE"\necho a.1.x; echo b.2.y\n', { mode: 0o755 });
-      writeFileSync(join(folder, 'aws'), '#!/bin/sh\n{ echo "$*"; cat; } > uploaded\nexit "$UPLOAD"\n', { mode: 0o755 });
+      mkdirSync(join(folder, "runs"));
+      writeFileSync(
+        join(folder, "firedrill"),
+        '#!/bin/sh\n[ "$1" = verify ] || exit "$GATE"\necho a.1.x; echo b.2.y\n',
+        { mode: 0o755 },
+      );
+      writeFileSync(join(folder, "aws"), '#!/bin/sh\n{ echo "$*"; cat; } > uploaded\nexit "$UPLOAD"\n', {
+        mode: 0o755,
+      });
       const end = (GATE: string, UPLOAD: string): unknown[] => {
-        const env = { ...variables, PATH: `${folder}:${process.env['PATH']}`, GITHUB_OUTPUT: join(folder, 'output'), [variable]: 's3://receipts/', GATE, UPLOAD };
-        const { status, stdout } = spawnSync('sh', ['-e', '-c', script], { cwd: folder, env, encoding: 'utf8' });
-        return [status, stdout, readFileSync(join(folder, 'uploaded'), 'utf8')];
+        const env = {
+          ...variables,
+          PATH: `${folder}:${process.env["PATH"]}`,
+          GITHUB_OUTPUT: join(folder, "output"),
+          [variable]: "s3://receipts/",
+          GATE,
+          UPLOAD,
+        };
+        const { status, stdout } = spawnSync("sh", ["-e", "-c", script], { cwd: folder, env, encoding: "utf8" });
+        return [status, stdout, readFileSync(join(folder, "uploaded"), "utf8")];
       };
-      assert.deepEqual(end('1', '0'), [1, 'a.1.x\nb.2.y\n', 's3 cp - s3://receipts/b.2.y.txt\na.1.x\nb.2.y\n']);
-      assert.deepEqual([end('0', '0')[0], end('0', '1')[0], end('4', '1')[0]], [0, 2, 4]);
+      assert.deepEqual(end("1", "0"), [1, "a.1.x\nb.2.y\n", "s3 cp - s3://receipts/b.2.y.txt\na.1.x\nb.2.y\n"]);
+      assert.deepEqual([end("0", "0")[0], end("0", "1")[0], end("4", "1")[0]], [0, 2, 4]);
     });
   }
 
-  const junit = 'firedrill-junit.xml';
+  const junit = "firedrill-junit.xml";
   const plantings: [template: string, link: string, to: string, set?: Record<string, string>][] = [
-    ...['the GitHub Action', 'the GitLab template', 'the Jenkins stage', 'the Tekton task'].flatMap((name): typeof plantings => [[name, junit, `private/${junit}`], [name, 'runs', 'private'], [name, 'runs/a/b', 'private']]),
-    ['the GitHub Action', 'out', 'private', { JUNIT: `out/${junit}` }],
-    ['the GitHub Action', 'out/tests', 'private', { JUNIT: `./out/tests/${junit}` }],
+    ...["the GitHub Action", "the GitLab template", "the Jenkins stage", "the Tekton task"].flatMap(
+      (name): typeof plantings => [
+        [name, junit, `private/${junit}`],
+        [name, "runs", "private"],
+        [name, "runs/a/b", "private"],
+      ],
+    ),
+    ["the GitHub Action", "out", "private", { JUNIT: `out/${junit}` }],
+    ["the GitHub Action", "out/tests", "private", { JUNIT: `./out/tests/${junit}` }],
   ];
   for (const [name, link, to, set] of plantings) {
     it(`${name} removes a committed link at ${link}, also when the gate writes nothing`, () => {
       const { script, variables } = templates[name]!();
       const plant = `mkdir -p private "$(dirname ${link})"; echo secret > private/${junit}; ln -s "$PWD/${to}" ${link}; git add ${link}`;
-      execFileSync('sh', ['-e', '-c', plant], { cwd: folder });
-      const env = { ...variables, ...set, PATH: process.env['PATH'], GITHUB_OUTPUT: join(folder, 'output'), FIREDRILL: 'false' };
-      assert.equal(spawnSync('sh', ['-e', '-c', script], { cwd: folder, env }).status, 1);
+      execFileSync("sh", ["-e", "-c", plant], { cwd: folder });
+      const env = {
+        ...variables,
+        ...set,
+        PATH: process.env["PATH"],
+        GITHUB_OUTPUT: join(folder, "output"),
+        FIREDRILL: "false",
+      };
+      assert.equal(spawnSync("sh", ["-e", "-c", script], { cwd: folder, env }).status, 1);
       assert.equal(lstatSync(join(folder, link), { throwIfNoEntry: false }), undefined);
-      assert.equal(readFileSync(join(folder, 'private', junit), 'utf8'), 'secret\n');
+      assert.equal(readFileSync(join(folder, "private", junit), "utf8"), "secret\n");
     });
   }
 
-  it('the GitLab template runs a shard of parallel jobs', async () => {
-    const template = templates['the GitLab template']!();
-    const { stdout, code } = await run(template, { FIREDRILL_SUITE: 'suite.yaml', FIREDRILL_ENV: 'nothing.yaml', CI_NODE_INDEX: '2', CI_NODE_TOTAL: '2' });
+  it("the GitLab template runs a shard of parallel jobs", async () => {
+    const template = templates["the GitLab template"]!();
+    const { stdout, code } = await run(template, {
+      FIREDRILL_SUITE: "suite.yaml",
+      FIREDRILL_ENV: "nothing.yaml",
+      CI_NODE_INDEX: "2",
+      CI_NODE_TOTAL: "2",
+    });
     assert.equal(code, 0);
     assert.match(stdout, /Nothing to run/);
   });
 
-  it('the GitHub Action gives the artifact of each shard a name of its own', async () => {
-    const template = templates['the GitHub Action']!();
-    await run(template, { SUITE: 'suite.yaml', ENVIRONMENT: 'nothing.yaml', SHARD: '2/4' });
-    assert.match(readFileSync(join(folder, 'output'), 'utf8'), /^artifact=firedrill-runs-2-of-4$/m);
-    const upload = [...yaml('github/action.yml')['runs']!['steps']!].at(-1)!;
-    assert.equal(upload['with']?.['name'], '${{ steps.gate.outputs.artifact }}');
+  it("the GitHub Action gives the artifact of each shard a name of its own", async () => {
+    const template = templates["the GitHub Action"]!();
+    await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", SHARD: "2/4" });
+    assert.match(readFileSync(join(folder, "output"), "utf8"), /^artifact=firedrill-runs-2-of-4$/m);
+    const upload = [...yaml("github/action.yml")["runs"]!["steps"]!].at(-1)!;
+    assert.equal(upload["with"]?.["name"], "${{ steps.gate.outputs.artifact }}");
   });
 
-  it('the GitHub Action gives the artifact of each job of any other matrix one too', async () => {
-    const template = templates['the GitHub Action']!();
+  it("the GitHub Action gives the artifact of each job of any other matrix one too", async () => {
+    const template = templates["the GitHub Action"]!();
     const named = async (set: Record<string, string>): Promise<string> => {
-      await run(template, { SUITE: 'suite.yaml', ENVIRONMENT: 'nothing.yaml', ...set });
-      return readFileSync(join(folder, 'output'), 'utf8').split('\n').findLast((line) => line.startsWith('artifact='))!;
+      await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", ...set });
+      return readFileSync(join(folder, "output"), "utf8")
+        .split("\n")
+        .findLast((line) => line.startsWith("artifact="))!;
     };
-    assert.equal(await named({ JOB_INDEX: '0', JOB_TOTAL: '2' }), 'artifact=firedrill-runs-0');
-    assert.equal(await named({ JOB_INDEX: '3', JOB_TOTAL: '4', SHARD: '4/4' }), 'artifact=firedrill-runs-4-of-4');
-    assert.equal(await named({ JOB_INDEX: '7', JOB_TOTAL: '8', SHARD: '4/4' }), 'artifact=firedrill-runs-4-of-4-7');
-    assert.equal(await named({ JOB_INDEX: '1', JOB_TOTAL: '2', ARTIFACT: 'own' }), 'artifact=own');
+    assert.equal(await named({ JOB_INDEX: "0", JOB_TOTAL: "2" }), "artifact=firedrill-runs-0");
+    assert.equal(await named({ JOB_INDEX: "3", JOB_TOTAL: "4", SHARD: "4/4" }), "artifact=firedrill-runs-4-of-4");
+    assert.equal(await named({ JOB_INDEX: "7", JOB_TOTAL: "8", SHARD: "4/4" }), "artifact=firedrill-runs-4-of-4-7");
+    assert.equal(await named({ JOB_INDEX: "1", JOB_TOTAL: "2", ARTIFACT: "own" }), "artifact=own");
   });
 
-  it('the GitHub Action has a summary of the step, and an annotation beside the drill', async () => {
-    const template = templates['the GitHub Action']!();
-    const summary = join(folder, 'summary.md');
-    const { stdout } = await run(template, { SUITE: 'suite.yaml', ENVIRONMENT: 'nothing.yaml', GITHUB_STEP_SUMMARY: summary, GITHUB_ACTIONS: 'true' });
+  it("the GitHub Action has a summary of the step, and an annotation beside the drill", async () => {
+    const template = templates["the GitHub Action"]!();
+    const summary = join(folder, "summary.md");
+    const { stdout } = await run(template, {
+      SUITE: "suite.yaml",
+      ENVIRONMENT: "nothing.yaml",
+      GITHUB_STEP_SUMMARY: summary,
+      GITHUB_ACTIONS: "true",
+    });
     assert.match(stdout, /^::error file=suite\.yaml,line=3,title=etcd-member-loss::bad input: /m);
-    assert.match(readFileSync(summary, 'utf8'), /^## ✗ Bad input: etcd-member-loss\n/);
+    assert.match(readFileSync(summary, "utf8"), /^## ✗ Bad input: etcd-member-loss\n/);
   });
 });

@@ -1,17 +1,17 @@
-import assert from 'node:assert/strict';
-import clockSkew from '../../runner/faults/clock-skew.ts';
-import { clientOf } from '../../runner/platform/clients/machines.ts';
-import { faultHere } from './fault-here.ts';
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts';
+import assert from "node:assert/strict";
+import clockSkew from "../../runner/faults/clock-skew.ts";
+import { clientOf } from "../../runner/platform/clients/machines.ts";
+import { faultHere } from "./fault-here.ts";
+import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 // The clock of the machine that runs the tests is everybody's: it is set on a machine of its own alone.
 if (hasOwnKernel) {
-  describe('clock-skew', () => {
+  describe("clock-skew", () => {
     let machine: OwnMachine;
     before(async () => {
       const units = {
-        'chrony.service': '[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/run/shared/units/chronyd\n',
-        chronyd: '#!/bin/sh\nwhile :; do sleep 1; done\n',
+        "chrony.service": "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/run/shared/units/chronyd\n",
+        chronyd: "#!/bin/sh\nwhile :; do sleep 1; done\n",
       };
       machine = await startOwnMachine({ units });
     });
@@ -19,10 +19,17 @@ if (hasOwnKernel) {
 
     /** By how much its clock is ahead of what it was, in seconds. */
     const ahead = async (was: number): Promise<number> => (await offset()) - was;
-    const offset = async (): Promise<number> => Number(await machine.sh(`perl -MTime::HiRes=clock_gettime -e 'printf "%.3f", clock_gettime(0) - clock_gettime(1)'`));
-    const states = (): Promise<string> => machine.sh('systemctl is-active chrony.service | xargs; sed "s/.*) //; s/ .*//" /proc/$(cat /run/by-hand)/stat');
+    const offset = async (): Promise<number> =>
+      Number(
+        await machine.sh(`perl -MTime::HiRes=clock_gettime -e 'printf "%.3f", clock_gettime(0) - clock_gettime(1)'`),
+      );
+    const states = (): Promise<string> =>
+      machine.sh('systemctl is-active chrony.service | xargs; sed "s/.*) //; s/ .*//" /proc/$(cat /run/by-hand)/stat');
 
-    for (const [date, prefix] of [['GNU', ''], ['busybox', 'PATH=/run/busybox:$PATH\n']] as const) {
+    for (const [date, prefix] of [
+      ["GNU", ""],
+      ["busybox", "PATH=/run/busybox:$PATH\n"],
+    ] as const) {
       it(`sets the clock behind while nobody fixes it, and right again, by the date of ${date}`, async () => {
         await machine.sh(`systemctl start chrony
 mkdir -p /run/busybox
@@ -39,29 +46,40 @@ cp /run/shared/units/chronyd /run/ntpd
 setsid /run/ntpd > /dev/null 2>&1 < /dev/null &
 echo $! > /run/by-hand`);
         const was = await offset();
-        const machines = clientOf({ run: async (_machine, script, signal) => machine.machines.run({ id: 'it', name: 'it' }, prefix + script, signal ? { signal } : {}) });
+        const machines = clientOf({
+          run: async (_machine, script, signal) =>
+            machine.machines.run({ id: "it", name: "it" }, prefix + script, signal ? { signal } : {}),
+        });
         const fault = faultHere(clockSkew, machines);
-        const plan = await fault.plan({ behind: '10m', for: 600_000 });
+        const plan = await fault.plan({ behind: "10m", for: 600_000 });
         assert.deepEqual(plan.objections, []);
         assert.equal((await fault.observe(plan))[0]!.took, false);
 
         await fault.inject(plan);
         assert.match((await fault.observe(plan))[0]!.says, /^peer-1: the clock is -(60\d|59\d) s off$/);
-        assert.ok(Math.abs((await ahead(was)) + 600) < 10, 'ten minutes behind');
+        assert.ok(Math.abs((await ahead(was)) + 600) < 10, "ten minutes behind");
         assert.match(await states(), /^inactive\nT$/);
 
         await fault.undo(plan);
-        assert.ok(Math.abs(await ahead(was)) < 10, 'as it was');
+        assert.ok(Math.abs(await ahead(was)) < 10, "as it was");
         assert.match(await states(), /^active\nS$/);
-        await machine.sh('kill $(cat /run/by-hand)');
+        await machine.sh("kill $(cat /run/by-hand)");
       });
     }
 
-    it('refuses in a container, and without the right to set the clock', async () => {
-      const inside = (command: string) => clientOf({ run: async (one, script) => machine.machines.run(one, `${command} sh -s <<'end-of-script'\n${script}\nend-of-script`) });
-      const objections = async (command: string): Promise<string> => (await faultHere(clockSkew, inside(command)).plan()).objections.join();
-      assert.match(await objections('unshare --pid --fork --mount-proc'), /it is a container and shares the clock of its host/);
-      assert.match(await objections('setpriv --reuid nobody --clear-groups'), /not allowed to set the clock/);
+    it("refuses in a container, and without the right to set the clock", async () => {
+      const inside = (command: string) =>
+        clientOf({
+          run: async (one, script) =>
+            machine.machines.run(one, `${command} sh -s <<'end-of-script'\n${script}\nend-of-script`),
+        });
+      const objections = async (command: string): Promise<string> =>
+        (await faultHere(clockSkew, inside(command)).plan()).objections.join();
+      assert.match(
+        await objections("unshare --pid --fork --mount-proc"),
+        /it is a container and shares the clock of its host/,
+      );
+      assert.match(await objections("setpriv --reuid nobody --clear-groups"), /not allowed to set the clock/);
     });
   });
 }

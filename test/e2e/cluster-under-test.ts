@@ -1,8 +1,8 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { expectExit, RunsFolder, startFiredrill, type Ended, type Running } from './firedrill.ts';
-import { sharedKubernetesLab } from './shared-lab.ts';
-import { expectInside } from './inside-lab.ts';
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expectExit, RunsFolder, startFiredrill, type Ended, type Running } from "./firedrill.ts";
+import { sharedKubernetesLab } from "./shared-lab.ts";
+import { expectInside } from "./inside-lab.ts";
 
 /** What a drill that a test writes has besides what all of them have: lines of YAML, without their dashes. */
 export interface ClusterDrill {
@@ -17,7 +17,7 @@ export interface ClusterDrill {
 /** The lab's cluster, whole again before each test, and a folder for what is run on it. */
 export class ClusterUnderTest {
   readonly #lend: () => Promise<string>;
-  #lab = '';
+  #lab = "";
   #runs: RunsFolder | undefined;
 
   constructor(lend: () => Promise<string>) {
@@ -29,7 +29,7 @@ export class ClusterUnderTest {
   }
 
   get runs(): RunsFolder {
-    if (!this.#runs) throw new Error('there are runs only within a test');
+    if (!this.#runs) throw new Error("there are runs only within a test");
     return this.#runs;
   }
 
@@ -49,38 +49,47 @@ export class ClusterUnderTest {
   }
 
   kubectl(...args: string[]): Promise<string> {
-    return this.inside('kubectl', ...args);
+    return this.inside("kubectl", ...args);
   }
 
   async apply(...objects: object[]): Promise<void> {
-    const file = join(this.runs.drills(), 'objects.json');
-    writeFileSync(file, objects.map((object) => JSON.stringify(object)).join('\n'));
-    await this.kubectl('apply', '-f', file);
+    const file = join(this.runs.drills(), "objects.json");
+    writeFileSync(file, objects.map((object) => JSON.stringify(object)).join("\n"));
+    await this.kubectl("apply", "-f", file);
   }
 
   /** Runs a drill, by name or path, to its end. */
   run(exit: number, drill: string, ...options: string[]): Promise<Ended> {
-    return expectExit(exit, 'run', drill, '--lab', this.#lab, '--out', this.runs.path, ...options);
+    return expectExit(exit, "run", drill, "--lab", this.#lab, "--out", this.runs.path, ...options);
   }
 
   start(drill: string, ...options: string[]): Running {
-    return startFiredrill(['run', drill, '--lab', this.#lab, '--out', this.runs.path, ...options]);
+    return startFiredrill(["run", drill, "--lab", this.#lab, "--out", this.runs.path, ...options]);
   }
 
   /** Writes a drill that is quick to run. @returns its path */
-  write({ faults, probes, slos, limits = ['zones: 0', 'etcdMembersDown: 9', 'podsOfWorkload: all', 'pods: 6'], stableFor = '1s' }: ClusterDrill): string {
-    const path = join(this.runs.drills(), 'small.yaml');
-    const list = (items: readonly string[]): string => items.map((item) => `  - { ${item} }\n`).join('');
-    writeFileSync(path, `name: small
+  write({
+    faults,
+    probes,
+    slos,
+    limits = ["zones: 0", "etcdMembersDown: 9", "podsOfWorkload: all", "pods: 6"],
+    stableFor = "1s",
+  }: ClusterDrill): string {
+    const path = join(this.runs.drills(), "small.yaml");
+    const list = (items: readonly string[]): string => items.map((item) => `  - { ${item} }\n`).join("");
+    writeFileSync(
+      path,
+      `name: small
 title: Something small
 why: It is quick.
 probes:
-${probes.map((probe) => `  ${probe}\n`).join('')}baseline: { for: 1s }
+${probes.map((probe) => `  ${probe}\n`).join("")}baseline: { for: 1s }
 faults:
 ${list(faults)}slos:
-${list(slos)}limits: { ${limits.join(', ')} }
+${list(slos)}limits: { ${limits.join(", ")} }
 recovery: { timeout: 60s, stableFor: ${stableFor} }
-`);
+`,
+    );
     return path;
   }
 }
@@ -93,7 +102,7 @@ recovery: { timeout: 60s, stableFor: ${stableFor} }
 export function clusterUnderTest(lend: () => Promise<string> = sharedKubernetesLab): ClusterUnderTest {
   const cluster = new ClusterUnderTest(lend);
   beforeEach(async function () {
-    this.timeout('5m');
+    this.timeout("5m");
     await cluster.begin();
   });
   afterEach(() => cluster.end());

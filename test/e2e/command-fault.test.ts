@@ -1,37 +1,50 @@
-import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import { exitCodes } from '../../runner/core/index.ts';
-import { allowSigners, makeKey } from '../cli/approval/ssh-keys.ts';
-import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { exitCodes } from "../../runner/core/index.ts";
+import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
+import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from "./firedrill.ts";
 
 /** A service that is down while a file is there, and an environment file whose command makes that file. */
-describe('a drill that runs a command of the environment file', function () {
-  this.timeout('3m');
+describe("a drill that runs a command of the environment file", function () {
+  this.timeout("3m");
   let runs: RunsFolder;
   let folder: string;
   let server: Server;
-  const isDown = (): boolean => existsSync(join(folder, 'down'));
+  const isDown = (): boolean => existsSync(join(folder, "down"));
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-command-'));
+    folder = mkdtempSync(join(tmpdir(), "firedrill-command-"));
     server = createServer((_request, response) => void response.writeHead(isDown() ? 503 : 200).end());
-    await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
+    await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
     const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    writeFileSync(join(folder, 'down.sh'), '#!/bin/sh\ncd "$(dirname "$0")"\ntouch down\necho "the service is down"\necho "logged in with $DB_PASSWORD"\nsleep "$1"\n', { mode: 0o755 });
-    writeFileSync(join(folder, 'environment.yaml'), `name: commands
-lock: { file: '${join(folder, 'lock')}' }
+    writeFileSync(
+      join(folder, "down.sh"),
+      '#!/bin/sh\ncd "$(dirname "$0")"\ntouch down\necho "the service is down"\necho "logged in with $DB_PASSWORD"\nsleep "$1"\n',
+      { mode: 0o755 },
+    );
+    writeFileSync(
+      join(folder, "environment.yaml"),
+      `name: commands
+lock: { file: '${join(folder, "lock")}' }
 traffic: { hosts: ['${host}'], maxRate: 100/s, maxRequests: 100000 }
 commands:
   down: { run: [./down.sh, '0'], undo: [rm, -f, down], inForce: [test, -e, down] }
   slowly-down: { run: [./down.sh, '60'], undo: [rm, -f, down], timeout: 2m }
-`);
-    for (const [name, command, baseline] of [['down', 'down', '1s'], ['slowly-down', 'slowly-down', '1s'], ['late', 'down', '4s']]) {
-      writeFileSync(join(folder, `${name}.yaml`), `name: ${name}
+`,
+    );
+    for (const [name, command, baseline] of [
+      ["down", "down", "1s"],
+      ["slowly-down", "slowly-down", "1s"],
+      ["late", "down", "4s"],
+    ]) {
+      writeFileSync(
+        join(folder, `${name}.yaml`),
+        `name: ${name}
 title: Take the service down
 why: To see what it does.
 probes: { service: { kind: http, url: 'http://${host}/', rate: 20/s } }
@@ -39,7 +52,8 @@ baseline: { for: ${baseline} }
 faults: [{ id: away, kind: command, run: ${command}, for: 2s }]
 slos: [{ name: it is back, probe: service, recoversWithin: 1m }]
 recovery: { timeout: 1m, stableFor: 1s }
-`);
+`,
+      );
     }
   });
   beforeEach(() => (runs = new RunsFolder()));
@@ -48,66 +62,111 @@ recovery: { timeout: 1m, stableFor: 1s }
     server.close();
     rmSync(folder, { recursive: true });
   });
-  const start = (drill: string, ...more: string[]): Running => startFiredrill(['run', join(folder, `${drill}.yaml`), '--env', join(folder, 'environment.yaml'), '--out', runs.path, '--yes', ...more], { cwd: runs.path, env: { ...process.env, DB_PASSWORD: 'canary-4711' } });
+  const start = (drill: string, ...more: string[]): Running =>
+    startFiredrill(
+      [
+        "run",
+        join(folder, `${drill}.yaml`),
+        "--env",
+        join(folder, "environment.yaml"),
+        "--out",
+        runs.path,
+        "--yes",
+        ...more,
+      ],
+      { cwd: runs.path, env: { ...process.env, DB_PASSWORD: "canary-4711" } },
+    );
 
-  it('is held once the command took effect and was undone, and what it said is in the report', async () => {
-    expectEnded(0, ['run'], await start('down').ended);
+  it("is held once the command took effect and was undone, and what it said is in the report", async () => {
+    expectEnded(0, ["run"], await start("down").ended);
     const { faults, notes } = runs.report();
-    assert.equal(faults[0]!.effect!.says, 'test -e down says yes');
+    assert.equal(faults[0]!.effect!.says, "test -e down says yes");
     assert.match(faults[0]!.undone!.said, /^ran rm -f down$/);
-    assert.ok(notes.some(({ text }) => text === 'down: the service is down'));
-    assert.ok(notes.some(({ text }) => text === 'down: logged in with ***'));
+    assert.ok(notes.some(({ text }) => text === "down: the service is down"));
+    assert.ok(notes.some(({ text }) => text === "down: logged in with ***"));
     assert.equal(isDown(), false);
   });
 
-  it('runs in a protected environment only once two people have signed its plan', async () => {
-    const keys = ['first', 'second'].map((name) => makeKey(join(folder, 'keys'), name));
-    allowSigners(join(folder, 'signers'), ...keys.map(({ publicKey }, index) => `signer-${index} namespaces="firedrill-approval" ${publicKey}`));
-    const env = join(folder, 'protected.yaml');
-    writeFileSync(env, `${readFileSync(join(folder, 'environment.yaml'), 'utf8')}protected: true\nrequireApproval: { signers: signers, folder: approvals }\n`);
-    const drill = [join(folder, 'down.yaml'), '--env', env, '--allow-protected', 'commands'];
-    const { stdout } = await expectExit(0, 'plan', ...drill, '--out', runs.path);
-    const [, hash = ''] = /^approval .*two people.*: firedrill approve (\S+) /m.exec(stdout) ?? assert.fail(stdout);
-    const run = ['run', ...drill, '--plan', hash, '--out', runs.path, '--yes'];
+  it("runs in a protected environment only once two people have signed its plan", async () => {
+    const keys = ["first", "second"].map((name) => makeKey(join(folder, "keys"), name));
+    allowSigners(
+      join(folder, "signers"),
+      ...keys.map(({ publicKey }, index) => `signer-${index} namespaces="firedrill-approval" ${publicKey}`),
+    );
+    const env = join(folder, "protected.yaml");
+    writeFileSync(
+      env,
+      `${readFileSync(join(folder, "environment.yaml"), "utf8")}protected: true\nrequireApproval: { signers: signers, folder: approvals }\n`,
+    );
+    const drill = [join(folder, "down.yaml"), "--env", env, "--allow-protected", "commands"];
+    const { stdout } = await expectExit(0, "plan", ...drill, "--out", runs.path);
+    const [, hash = ""] = /^approval .*two people.*: firedrill approve (\S+) /m.exec(stdout) ?? assert.fail(stdout);
+    const run = ["run", ...drill, "--plan", hash, "--out", runs.path, "--yes"];
 
-    assert.match((await expectExit(0, 'approve', hash, ...drill, '--key', keys[0]!.file, '--yes')).stdout, /a second person types the same command/);
-    assert.match((await expectExit(exitCodes.refused, ...run)).stderr, /only signer-0 has signed .*requireApproval\.signatures: 1/);
-    await expectExit(0, 'approve', hash, ...drill, '--key', keys[1]!.file, '--yes');
+    assert.match(
+      (await expectExit(0, "approve", hash, ...drill, "--key", keys[0]!.file, "--yes")).stdout,
+      /a second person types the same command/,
+    );
+    assert.match(
+      (await expectExit(exitCodes.refused, ...run)).stderr,
+      /only signer-0 has signed .*requireApproval\.signatures: 1/,
+    );
+    await expectExit(0, "approve", hash, ...drill, "--key", keys[1]!.file, "--yes");
     await expectExit(0, ...run);
     const { approval } = runs.report().run;
-    assert.deepEqual([approval?.by, approval?.cosigner?.by], ['signer-1', 'signer-0']);
+    assert.deepEqual([approval?.by, approval?.cosigner?.by], ["signer-1", "signer-0"]);
   });
 
-  it('does not run a script that has changed since the plan', async () => {
-    const running = start('late');
+  it("does not run a script that has changed since the plan", async () => {
+    const running = start("late");
     await running.says(/phase: baseline/);
-    appendFileSync(join(folder, 'down.sh'), 'touch changed\n');
+    appendFileSync(join(folder, "down.sh"), "touch changed\n");
     const { stdout } = await running.ended;
     assert.match(stdout, /a script of down changed after planning/);
-    assert.equal(existsSync(join(folder, 'changed')), false);
+    assert.equal(existsSync(join(folder, "changed")), false);
   });
 
-  it('has it undone by the watchdog when firedrill is killed while the command runs', async () => {
-    const running = start('slowly-down');
+  it("has it undone by the watchdog when firedrill is killed while the command runs", async () => {
+    const running = start("slowly-down");
     while (!isDown()) await wait(50);
-    running.child.kill('SIGKILL');
+    running.child.kill("SIGKILL");
     while (isDown()) await wait(50);
     await running.ended;
     // Its watchdog still writes into its journal, and holds its lock until that is done.
-    while ((await firedrill('recover', runs.newest(), '--out', runs.path)).code !== exitCodes.held) await wait(200);
+    while ((await firedrill("recover", runs.newest(), "--out", runs.path)).code !== exitCodes.held) await wait(200);
   });
 
-  it('is not forgotten by a sweep from another machine, which sees no trace of it: that calls a human, and keeps the next drill out', async () => {
-    const running = start('down', '--no-watchdog');
+  it("is not forgotten by a sweep from another machine, which sees no trace of it: that calls a human, and keeps the next drill out", async () => {
+    const running = start("down", "--no-watchdog");
     await running.says(/fault away: injected/);
-    running.child.kill('SIGKILL');
+    running.child.kill("SIGKILL");
     await running.ended;
-    const sweep = ['recover', '--sweep', '--env', join(folder, 'environment.yaml'), '--out', join(folder, 'others')];
-    const elsewhere = startFiredrill(sweep, { env: { ...process.env, FIREDRILL_RUNTIME_DIR: join(folder, 'elsewhere') } });
+    const sweep = ["recover", "--sweep", "--env", join(folder, "environment.yaml"), "--out", join(folder, "others")];
+    const elsewhere = startFiredrill(sweep, {
+      env: { ...process.env, FIREDRILL_RUNTIME_DIR: join(folder, "elsewhere") },
+    });
     const { stdout } = expectEnded(exitCodes.notUndone, sweep, await elsewhere.ended);
-    assert.match(stdout, /^A HUMAN IS NEEDED: fault away of run \S+-down-\w+: .* carries no tags, .*; undo it on \S+: firedrill recover \S+, or by hand: cd \S+ && rm -f down; once it is undone: firedrill locks --env <file> --break \S+$/m);
+    assert.match(
+      stdout,
+      /^A HUMAN IS NEEDED: fault away of run \S+-down-\w+: .* carries no tags, .*; undo it on \S+: firedrill recover \S+, or by hand: cd \S+ && rm -f down; once it is undone: firedrill locks --env <file> --break \S+$/m,
+    );
     assert.equal(isDown(), true);
-    expectEnded(exitCodes.refused, ['run'], await startFiredrill(['run', join(folder, 'down.yaml'), '--env', join(folder, 'environment.yaml'), '--out', join(folder, 'others'), '--yes'], { cwd: runs.path }).ended);
+    expectEnded(
+      exitCodes.refused,
+      ["run"],
+      await startFiredrill(
+        [
+          "run",
+          join(folder, "down.yaml"),
+          "--env",
+          join(folder, "environment.yaml"),
+          "--out",
+          join(folder, "others"),
+          "--yes",
+        ],
+        { cwd: runs.path },
+      ).ended,
+    );
     assert.match((await expectExit(0, ...sweep)).stdout, /^undone: fault away \(command\)/m);
     assert.equal(isDown(), false);
   });

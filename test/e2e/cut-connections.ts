@@ -1,5 +1,5 @@
-import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
 /** A way to a server on loopback on which connections can be cut, as a load balancer or a dying machine does it. */
 export interface Wire {
@@ -17,7 +17,7 @@ export interface Wire {
  * @param port where connections lead at first
  * @param host where it listens
  */
-export async function openWire(port: number, host = '127.0.0.1'): Promise<Wire> {
+export async function openWire(port: number, host = "127.0.0.1"): Promise<Wire> {
   const sockets = new Set<Socket>();
   let target: number | null = port;
   let connections = 0;
@@ -27,12 +27,15 @@ export async function openWire(port: number, host = '127.0.0.1'): Promise<Wire> 
       from.resetAndDestroy();
       return;
     }
-    const to = connect(target, '127.0.0.1');
-    for (const [socket, other] of [[from, to], [to, from]] as const) {
+    const to = connect(target, "127.0.0.1");
+    for (const [socket, other] of [
+      [from, to],
+      [to, from],
+    ] as const) {
       sockets.add(socket);
       // Either end's breaking breaks the other.
-      socket.on('error', () => other.destroy());
-      socket.on('close', () => {
+      socket.on("error", () => other.destroy());
+      socket.on("close", () => {
         sockets.delete(socket);
         other.destroy();
       });
@@ -40,7 +43,7 @@ export async function openWire(port: number, host = '127.0.0.1'): Promise<Wire> 
     }
   });
   server.listen(0, host);
-  await once(server, 'listening');
+  await once(server, "listening");
   const cut = (): void => {
     for (const socket of sockets) socket.destroy();
   };
@@ -52,7 +55,7 @@ export async function openWire(port: number, host = '127.0.0.1'): Promise<Wire> 
       target = next;
     },
     async close() {
-      const closed = once(server, 'close');
+      const closed = once(server, "close");
       server.close();
       cut();
       await closed;

@@ -1,52 +1,63 @@
-import assert from 'node:assert/strict';
-import diskFill from '../../runner/faults/disk-fill.ts';
-import { faultHere } from './fault-here.ts';
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts';
+import assert from "node:assert/strict";
+import diskFill from "../../runner/faults/disk-fill.ts";
+import { faultHere } from "./fault-here.ts";
+import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 /** The machine restores itself after it: longer than a busy computer takes for a test. */
 const longMs = 15 * 60_000;
 
 // Never on this computer: a mistake would fill the disk that everybody uses. That machine can't write to it.
 if (hasOwnKernel) {
-  describe('disk-fill', () => {
+  describe("disk-fill", () => {
     let machine: OwnMachine;
     before(async () => {
-      machine = await startOwnMachine({ modules: ['drivers/block/loop'] });
-      await machine.sh('mkdir /tmp/data && truncate -s 24M /tmp/image && mkfs.ext4 -q /tmp/image && mount -o loop /tmp/image /tmp/data && mount -t tmpfs -o size=10m home /home');
+      machine = await startOwnMachine({ modules: ["drivers/block/loop"] });
+      await machine.sh(
+        "mkdir /tmp/data && truncate -s 24M /tmp/image && mkfs.ext4 -q /tmp/image && mount -o loop /tmp/image /tmp/data && mount -t tmpfs -o size=10m home /home",
+      );
     });
     after(() => machine.end());
 
-    const availableKib = async (path: string): Promise<number> => Number(await machine.sh(`df -kP ${path} | awk 'NR == 2 { print $4 }'`));
+    const availableKib = async (path: string): Promise<number> =>
+      Number(await machine.sh(`df -kP ${path} | awk 'NR == 2 { print $4 }'`));
 
-    it('leaves not a block, not even to root, and gives all of it back', async () => {
+    it("leaves not a block, not even to root, and gives all of it back", async () => {
       const fault = faultHere(diskFill, machine.machines);
-      const before = await availableKib('/tmp/data');
-      const plan = await fault.plan({ path: '/tmp/data', for: longMs });
+      const before = await availableKib("/tmp/data");
+      const plan = await fault.plan({ path: "/tmp/data", for: longMs });
       assert.deepEqual(plan.objections, []);
       await fault.inject(plan);
-      await assert.rejects(machine.sh('cat /proc/uptime > /tmp/data/file'), /No space left on device/);
+      await assert.rejects(machine.sh("cat /proc/uptime > /tmp/data/file"), /No space left on device/);
       assert.equal((await fault.observe(plan))[0]!.took, true);
       await fault.undo(plan);
-      assert.equal(await availableKib('/tmp/data'), before);
+      assert.equal(await availableKib("/tmp/data"), before);
       assert.equal((await fault.observe(plan))[0]!.took, false);
     });
 
-    it('leaves a tenth of what the system lives on, whatever the drill says', async () => {
+    it("leaves a tenth of what the system lives on, whatever the drill says", async () => {
       const fault = faultHere(diskFill, machine.machines);
-      const plan = await fault.plan({ path: '/home', for: longMs });
+      const plan = await fault.plan({ path: "/home", for: longMs });
       await fault.inject(plan);
-      assert.equal(await availableKib('/home'), 1024);
+      assert.equal(await availableKib("/home"), 1024);
       await fault.undo(plan);
     });
 
-    it('refuses what cannot be filled, and what a container may share with others', async () => {
+    it("refuses what cannot be filled, and what a container may share with others", async () => {
       const { run } = machine.machines;
-      const inContainer = { ...machine.machines, run: (where: Parameters<typeof run>[0], script: string) => run(where, `unshare --pid --fork --mount-proc sh <<'inside'\n${script}\ninside`) };
+      const inContainer = {
+        ...machine.machines,
+        run: (where: Parameters<typeof run>[0], script: string) =>
+          run(where, `unshare --pid --fork --mount-proc sh <<'inside'\n${script}\ninside`),
+      };
       const refusals: [path: string, why: RegExp, machines?: typeof inContainer][] = [
-        ['/none', /there is no folder \/none/],
-        ['/', /not allowed to write to \//],
-        ['/run', /\/run holds the scripts that restore the machine/],
-        ['/tmp/data', /this machine is a container, and \/tmp\/data may be on a disk that is shared with its host/, inContainer],
+        ["/none", /there is no folder \/none/],
+        ["/", /not allowed to write to \//],
+        ["/run", /\/run holds the scripts that restore the machine/],
+        [
+          "/tmp/data",
+          /this machine is a container, and \/tmp\/data may be on a disk that is shared with its host/,
+          inContainer,
+        ],
       ];
       for (const [path, why, machines = machine.machines] of refusals) {
         assert.match((await faultHere(diskFill, machines).plan({ path })).objections.join(), why);

@@ -1,18 +1,18 @@
-import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { setTimeout as wait } from 'node:timers/promises';
-import diskFail from '../../runner/faults/disk-fail.ts';
-import diskSlow from '../../runner/faults/disk-slow.ts';
-import type { FaultPlan } from '../../runner/core/index.ts';
-import { DiskUser } from './disk-user.ts';
-import { faultHere } from './fault-here.ts';
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { setTimeout as wait } from "node:timers/promises";
+import diskFail from "../../runner/faults/disk-fail.ts";
+import diskSlow from "../../runner/faults/disk-slow.ts";
+import type { FaultPlan } from "../../runner/core/index.ts";
+import { DiskUser } from "./disk-user.ts";
+import { faultHere } from "./fault-here.ts";
 
 /** Far longer than a disk in this computer takes, however busy it is. */
-const delay = '2s';
-const isSlow = (took: number | string): boolean => typeof took === 'number' && took >= 2_000;
+const delay = "2s";
+const isSlow = (took: number | string): boolean => typeof took === "number" && took >= 2_000;
 
-describe('a disk that is slow or fails for one process', () => {
+describe("a disk that is slow or fails for one process", () => {
   const slow = faultHere(diskSlow);
   const fail = faultHere(diskFail);
   let user: DiskUser;
@@ -31,10 +31,10 @@ describe('a disk that is slow or fails for one process', () => {
     return plan;
   };
 
-  it('delays what the process flushes, is seen by calls that it hit, and leaves the process as it was', async () => {
+  it("delays what the process flushes, is seen by calls that it hit, and leaves the process as it was", async () => {
     const begun = await slowDown();
     assert.match(begun.says, /^delay fsync of shop on peer-1 by 2s/);
-    assert.equal((await slow.observe(begun))[0]!.took, false, 'nothing was flushed yet');
+    assert.equal((await slow.observe(begun))[0]!.took, false, "nothing was flushed yet");
     const { write, fsync } = await user.ask();
     assert.ok(isSlow(fsync) && !isSlow(write), `fsync took ${fsync}, and write ${write}`);
     assert.equal((await slow.observe(begun))[0]!.took, true);
@@ -44,45 +44,50 @@ describe('a disk that is slow or fails for one process', () => {
     assert.ok(!isSlow((await user.ask()).fsync));
   });
 
-  it('hits what takes the place of the process', async () => {
+  it("hits what takes the place of the process", async () => {
     await slowDown();
     await user.restart();
     await user.until(({ fsync }) => isSlow(fsync));
   });
 
-  it('is seen while a call hangs, and over at once where strace is killed: the process lives on', async () => {
-    await slowDown({ delay: '10m' });
+  it("is seen while a call hangs, and over at once where strace is killed: the process lives on", async () => {
+    await slowDown({ delay: "10m" });
     const answer = user.ask();
     while (!(await slow.observe(plan!))[0]!.took) await Promise.race([wait(50), answer]);
-    for (const tracer of user.tracers()) process.kill(tracer, 'SIGKILL');
+    for (const tracer of user.tracers()) process.kill(tracer, "SIGKILL");
     await answer;
     assert.deepEqual(user.tracers(), []);
   });
 
-  it('delays writes to files alone, where that is asked for', async () => {
-    await slowDown({ calls: ['write'] });
+  it("delays writes to files alone, where that is asked for", async () => {
+    await slowDown({ calls: ["write"] });
     const { write, fsync } = await user.ask();
     assert.ok(isSlow(write) && !isSlow(fsync), `fsync took ${fsync}, and write ${write}`);
   });
 
-  it('refuses a process that somebody traces already', async () => {
-    const other = spawn('strace', ['-f', '-o', '/dev/null', '-p', String(user.pid)], { stdio: ['ignore', 'ignore', 'pipe'] });
-    await once(other.stderr, 'data');
+  it("refuses a process that somebody traces already", async () => {
+    const other = spawn("strace", ["-f", "-o", "/dev/null", "-p", String(user.pid)], {
+      stdio: ["ignore", "ignore", "pipe"],
+    });
+    await once(other.stderr, "data");
     const { objections } = await slow.plan({ process: { port: user.port } });
-    other.kill('SIGTERM');
-    await once(other, 'exit');
-    assert.match(objections.join(), new RegExp(`^peer-1: shop \\(${user.pid}\\) is already traced by strace \\(${other.pid}\\)$`));
+    other.kill("SIGTERM");
+    await once(other, "exit");
+    assert.match(
+      objections.join(),
+      new RegExp(`^peer-1: shop \\(${user.pid}\\) is already traced by strace \\(${other.pid}\\)$`),
+    );
   });
 
-  it('fails with the error that the drill names', async () => {
-    plan = await fail.plan({ error: 'ENOSPC', process: { port: user.port } });
+  it("fails with the error that the drill names", async () => {
+    plan = await fail.plan({ error: "ENOSPC", process: { port: user.port } });
     assert.deepEqual(plan.objections, []);
     await fail.inject(plan);
     const { write, fsync } = await user.ask();
-    assert.equal(typeof write, 'number');
-    assert.equal(fsync, 'ENOSPC');
+    assert.equal(typeof write, "number");
+    assert.equal(fsync, "ENOSPC");
     assert.equal((await fail.observe(plan))[0]!.took, true);
     await fail.undo(plan);
-    assert.equal(typeof (await user.ask()).fsync, 'number');
+    assert.equal(typeof (await user.ask()).fsync, "number");
   });
 });

@@ -1,12 +1,15 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
 
-/** Writes to a file and flushes it as often as it is asked to over HTTP, and answers with how long each took, in ms, or the error's code. */
+/**
+ * Writes to a file and flushes it as often as it is asked to over HTTP, and answers with how long each took, in ms, or
+ * the error's code.
+ */
 const program = `
 process.title = 'shop';
 const { openSync, writeSync, fdatasyncSync } = require('fs');
@@ -34,7 +37,7 @@ export class DiskUser {
   }
 
   static async start(): Promise<DiskUser> {
-    const folder = await mkdtemp(join(tmpdir(), 'disk-user-'));
+    const folder = await mkdtemp(join(tmpdir(), "disk-user-"));
     const child = startIn(folder, 0);
     return new DiskUser(folder, child, await portOf(child));
   }
@@ -61,7 +64,13 @@ export class DiskUser {
 
   /** The processes that trace it, thread by thread. */
   tracers(): number[] {
-    return [...new Set([...readFileSync(`/proc/${this.pid}/status`, 'utf8').matchAll(/^TracerPid:\s*([1-9]\d*)$/gm)].map(([, pid]) => Number(pid)))];
+    return [
+      ...new Set(
+        [...readFileSync(`/proc/${this.pid}/status`, "utf8").matchAll(/^TracerPid:\s*([1-9]\d*)$/gm)].map(([, pid]) =>
+          Number(pid),
+        ),
+      ),
+    ];
   }
 
   async stop(): Promise<void> {
@@ -70,11 +79,15 @@ export class DiskUser {
   }
 
   async #end(): Promise<void> {
-    this.#process.kill('SIGKILL');
-    await once(this.#process, 'exit');
+    this.#process.kill("SIGKILL");
+    await once(this.#process, "exit");
   }
 }
 
-const startIn = (folder: string, port: number): ChildProcess => spawn(process.execPath, ['-e', program, join(folder, 'file'), String(port)], { stdio: ['ignore', 'pipe', 'inherit'] });
+const startIn = (folder: string, port: number): ChildProcess =>
+  spawn(process.execPath, ["-e", program, join(folder, "file"), String(port)], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
 
-const portOf = async ({ stdout }: ChildProcess): Promise<number> => Number(((await once(stdout!, 'data')) as [Buffer])[0]);
+const portOf = async ({ stdout }: ChildProcess): Promise<number> =>
+  Number(((await once(stdout!, "data")) as [Buffer])[0]);

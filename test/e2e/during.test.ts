@@ -1,28 +1,37 @@
-import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expectEnded, RunsFolder, startFiredrill, type Ended } from './firedrill.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
-import { besideWitness, expectAgreement } from '../witness/beside-witness.ts';
-import { etcdWrites } from '../witness/customers.ts';
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expectEnded, RunsFolder, startFiredrill, type Ended } from "./firedrill.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { besideWitness, expectAgreement } from "../witness/beside-witness.ts";
+import { etcdWrites } from "../witness/customers.ts";
 
-describe('firedrill during', function () {
-  this.timeout('3m');
+describe("firedrill during", function () {
+  this.timeout("3m");
   let etcd: LocalEtcd;
   let runs: RunsFolder;
   let cwd: string;
   /** Stops all members for so many seconds, as an upgrade does that is too quick, and ends with a code of its own. */
-  const upgrade = (seconds: number, code: number): string[] => ['sh', '-c', `echo upgrading; pkill -STOP -f '${dataFolder()}'; sleep ${seconds}; pkill -CONT -f '${dataFolder()}'; echo done >&2; exit ${code}`];
-  const dataFolder = (): string => etcd.endpoints.map((endpoint) => `[-]-listen-client-urls ${endpoint}`).join('|');
+  const upgrade = (seconds: number, code: number): string[] => [
+    "sh",
+    "-c",
+    `echo upgrading; pkill -STOP -f '${dataFolder()}'; sleep ${seconds}; pkill -CONT -f '${dataFolder()}'; echo done >&2; exit ${code}`,
+  ];
+  const dataFolder = (): string => etcd.endpoints.map((endpoint) => `[-]-listen-client-urls ${endpoint}`).join("|");
   const during = (words: readonly string[], ...options: string[]): Promise<Ended> =>
-    startFiredrill(['during', '--env', 'environment.yaml', '--out', runs.path, ...options, '--', ...words], { cwd }).ended;
+    startFiredrill(["during", "--env", "environment.yaml", "--out", runs.path, ...options, "--", ...words], { cwd })
+      .ended;
 
   before(async () => {
     etcd = await startLocalEtcd(3);
-    cwd = mkdtempSync(join(tmpdir(), 'firedrill-during-'));
-    const { stdout } = expectEnded(0, [], await startFiredrill(['init', 'environment.yaml', '--etcd', etcd.endpoints[0]!], { cwd }).ended);
+    cwd = mkdtempSync(join(tmpdir(), "firedrill-during-"));
+    const { stdout } = expectEnded(
+      0,
+      [],
+      await startFiredrill(["init", "environment.yaml", "--etcd", etcd.endpoints[0]!], { cwd }).ended,
+    );
     assert.match(stdout, /wrote/);
   });
   beforeEach(() => (runs = new RunsFolder()));
@@ -32,29 +41,31 @@ describe('firedrill during', function () {
     rmSync(cwd, { recursive: true });
   });
 
-  it('tells how long writes were down, as a witness does, at which line of the command, and passes its output and its failure on', async () => {
-    const { ended, testimony } = await besideWitness([etcdWrites(etcd.endpoints)], () => during(upgrade(2, 3), '--objective', 'longestOutage: 30s'));
+  it("tells how long writes were down, as a witness does, at which line of the command, and passes its output and its failure on", async () => {
+    const { ended, testimony } = await besideWitness([etcdWrites(etcd.endpoints)], () =>
+      during(upgrade(2, 3), "--objective", "longestOutage: 30s"),
+    );
     const { code, stdout, stderr } = ended;
     assert.equal(code, 7, stderr);
-    assert.equal(stdout, 'upgrading\n', 'only what the command says');
+    assert.equal(stdout, "upgrading\n", "only what the command says");
     assert.match(stderr, /the command failed, with exit code 3/);
     const { slos, notes, faults } = runs.report();
-    const { min, max } = slos.find(({ probe }) => probe === 'writes')!.times![0]!.length;
+    const { min, max } = slos.find(({ probe }) => probe === "writes")!.times![0]!.length;
     // Signals take their time. How long it was at most, the witness knows.
     assert.ok(min > 1_500 && max > 2_000, `${min} to ${max} ms`);
-    expectAgreement(runs.report(), 'writes', testimony);
+    expectAgreement(runs.report(), "writes", testimony);
     const at = (line: string): number => notes.find(({ text }) => text === `command: ${line}`)!.atMs;
-    assert.ok(at('done') - at('upgrading') >= 1_990);
+    assert.ok(at("done") - at("upgrading") >= 1_990);
     assert.match(faults[0]!.effect!.says, /^it ended with 3 after [2-9]/);
   });
 
-  it('ends with 1 where an objective was missed, whatever the command says', async () => {
-    const { code, stderr } = await during(upgrade(2, 0), '--objective', 'longestOutage: 500ms');
+  it("ends with 1 where an objective was missed, whatever the command says", async () => {
+    const { code, stderr } = await during(upgrade(2, 0), "--objective", "longestOutage: 500ms");
     assert.equal(code, 1, stderr);
   });
 
-  it('observes while others work, says at once what is down, and ends on Ctrl-C with a report', async () => {
-    const running = startFiredrill(['observe', '1h', '--env', 'environment.yaml', '--out', runs.path], { cwd });
+  it("observes while others work, says at once what is down, and ends on Ctrl-C with a report", async () => {
+    const running = startFiredrill(["observe", "1h", "--env", "environment.yaml", "--out", runs.path], { cwd });
     await running.says(/nothing is broken by firedrill/);
     await etcd.pause(0);
     await etcd.pause(1);
@@ -62,19 +73,29 @@ describe('firedrill during', function () {
     etcd.resume(0);
     etcd.resume(1);
     await running.says(/back: writes, after about/);
-    running.child.kill('SIGINT');
+    running.child.kill("SIGINT");
     const { code, stdout, stderr } = await running.ended;
     assert.equal(code, 0, `${stdout}\n${stderr}`);
     const { run, measured, slos } = runs.report();
-    assert.deepEqual([run.outcome, run.drill, measured!.of], ['finished', 'observe', 'others']);
-    assert.ok(slos.find(({ probe }) => probe === 'writes')!.times![0]!.length.min > 0);
+    assert.deepEqual([run.outcome, run.drill, measured!.of], ["finished", "observe", "others"]);
+    assert.ok(slos.find(({ probe }) => probe === "writes")!.times![0]!.length.min > 0);
   });
 
-  it('takes probes and objectives from a drill, and runs nothing where the platform is not steady', async () => {
-    writeFileSync(join(cwd, 'drill.yaml'), readFileSync(join(import.meta.dirname, '../../scenarios/catalogue/etcd-leader-paused.yaml'), 'utf8').replace(/baseline: .*/, 'baseline: { for: 1s, within: 3s }').replace(/writes: .*/, 'writes: { kind: etcd-write, every: 500ms, timeout: 1ms }'));
-    const { code, stdout, stderr } = await during(['echo', 'begun'], '--drill', 'drill.yaml');
-    assert.equal(`${code} ${stdout}`, '4 ', stderr);
+  it("takes probes and objectives from a drill, and runs nothing where the platform is not steady", async () => {
+    writeFileSync(
+      join(cwd, "drill.yaml"),
+      readFileSync(join(import.meta.dirname, "../../scenarios/catalogue/etcd-leader-paused.yaml"), "utf8")
+        .replace(/baseline: .*/, "baseline: { for: 1s, within: 3s }")
+        .replace(/writes: .*/, "writes: { kind: etcd-write, every: 500ms, timeout: 1ms }"),
+    );
+    const { code, stdout, stderr } = await during(["echo", "begun"], "--drill", "drill.yaml");
+    assert.equal(`${code} ${stdout}`, "4 ", stderr);
     assert.match(stderr, /the command was not run: no steady state/);
-    assert.equal(runs.report().run.drillFile!.sha256, createHash('sha256').update(readFileSync(join(cwd, 'drill.yaml'))).digest('hex'));
+    assert.equal(
+      runs.report().run.drillFile!.sha256,
+      createHash("sha256")
+        .update(readFileSync(join(cwd, "drill.yaml")))
+        .digest("hex"),
+    );
   });
 });

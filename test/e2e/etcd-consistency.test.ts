@@ -1,137 +1,192 @@
-import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { startEtcdLayer } from '../../lab/lies/etcd-layer.ts';
-import { connect } from '../../runner/platform/clients/connect.ts';
-import { realClock as clock } from '../../runner/core/clock.ts';
-import { costOf } from '../../runner/consistency/cost.ts';
-import { checkEtcd } from '../../runner/consistency/etcd/check.ts';
-import { readHistory } from '../../runner/consistency/read-history.ts';
-import { noLimit } from '../../runner/consistency/verdict.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { openFile } from '../../runner/journal/journal-file.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import etcdConsistency from '../../runner/probes/etcd-consistency.ts';
-import type { World } from '../../runner/platform/world.ts';
-import { someEtcds } from './etcds.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { startEtcdLayer } from "../../lab/lies/etcd-layer.ts";
+import { connect } from "../../runner/platform/clients/connect.ts";
+import { realClock as clock } from "../../runner/core/clock.ts";
+import { costOf } from "../../runner/consistency/cost.ts";
+import { checkEtcd } from "../../runner/consistency/etcd/check.ts";
+import { readHistory } from "../../runner/consistency/read-history.ts";
+import { noLimit } from "../../runner/consistency/verdict.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { openFile } from "../../runner/journal/journal-file.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import etcdConsistency from "../../runner/probes/etcd-consistency.ts";
+import type { World } from "../../runner/platform/world.ts";
+import { someEtcds } from "./etcds.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 const timeoutMs = 2_000;
 /** Of the test's own questions. */
 const patienceMs = 20_000;
 
-for (const { name, program } of someEtcds) describe(`etcd-consistency on a real cluster of ${name}`, function () {
-  this.timeout(120_000);
-  let etcd: LocalEtcd;
-  let world: World;
-  let folder: string;
+for (const { name, program } of someEtcds)
+  describe(`etcd-consistency on a real cluster of ${name}`, function () {
+    this.timeout(120_000);
+    let etcd: LocalEtcd;
+    let world: World;
+    let folder: string;
 
-  before(async () => {
-    etcd = await startLocalEtcd(3, { program });
-    world = connect(environmentSchema.parse({ name: 'local', etcd: { endpoints: etcd.endpoints, clusterId: '0', prefix: 'drills/' } }), {
-      run: 'run-1', version: '0', clock, mask: createMask(),
+    before(async () => {
+      etcd = await startLocalEtcd(3, { program });
+      world = connect(
+        environmentSchema.parse({
+          name: "local",
+          etcd: { endpoints: etcd.endpoints, clusterId: "0", prefix: "drills/" },
+        }),
+        {
+          run: "run-1",
+          version: "0",
+          clock,
+          mask: createMask(),
+        },
+      );
+      folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
     });
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-history-'));
-  });
-  after(async () => {
-    await world.close();
-    await etcd.close();
-    rmSync(folder, { recursive: true });
-  });
+    after(async () => {
+      await world.close();
+      await etcd.close();
+      rmSync(folder, { recursive: true });
+    });
 
-  it('records what members that are killed, stopped and compacted have said, and accuses none', async () => {
-    const fleet = await world.etcd();
-    let whole = 0;
-    const left: boolean[] = [];
-    const probe = await etcdConsistency.open({ kind: 'etcd-consistency', clients: 6, keys: 4, rate: 60 }, {
-      world, clock, run: { id: 'run-1', drill: 'd' }, name: 'lies', timeoutMs,
-      platform: undefined, kubernetes: undefined, hit: () => [], changes: () => [], inForce: () => undefined, milestone: () => {}, note: (text) => assert.fail(text),
-      openFile: (name) => openFile(join(folder, name)),
-      leaves: async () => (verified) => void left.push(verified),
-      recorded: (_file, { lines }) => (whole = lines),
-      events: () => {},
-    });
-    await sleep(3_000);
-    await etcd.kill(0);
-    await sleep(2_500);
-    etcd.start(0);
-    // What is under way as a member falls silent may be reads alone: then nothing is in doubt.
-    const isInDoubt = (): boolean => readFileSync(join(folder, 'etcd-history.ndjson'), 'utf8').includes('"is":"ambiguous"');
-    for (let pauses = 1; pauses === 1 || (!isInDoubt() && pauses <= 10); pauses += 1) {
-      await etcd.pause(1);
+    it("records what members that are killed, stopped and compacted have said, and accuses none", async () => {
+      const fleet = await world.etcd();
+      let whole = 0;
+      const left: boolean[] = [];
+      const probe = await etcdConsistency.open(
+        { kind: "etcd-consistency", clients: 6, keys: 4, rate: 60 },
+        {
+          world,
+          clock,
+          run: { id: "run-1", drill: "d" },
+          name: "lies",
+          timeoutMs,
+          platform: undefined,
+          kubernetes: undefined,
+          hit: () => [],
+          changes: () => [],
+          inForce: () => undefined,
+          milestone: () => {},
+          note: (text) => assert.fail(text),
+          openFile: (name) => openFile(join(folder, name)),
+          leaves: async () => (verified) => void left.push(verified),
+          recorded: (_file, { lines }) => (whole = lines),
+          events: () => {},
+        },
+      );
+      await sleep(3_000);
+      await etcd.kill(0);
       await sleep(2_500);
-      etcd.resume(1);
-      await sleep(1_000);
-    }
-    await compact(etcd.endpoints[2]!, await write(etcd.endpoints[2]!));
-    await sleep(4_000);
-    assert.ok((await fleet.members[2]!.keys('drills/run-1/lies/', patienceMs)).length > 0);
-    await probe.close();
-
-    assert.deepEqual(left, [true]);
-    assert.deepEqual(await fleet.members[2]!.keys('drills/run-1/', patienceMs), []);
-    const read = await readHistory(join(folder, 'etcd-history.ndjson'), 'auto', noLimit);
-    assert.ok(read.kind === 'etcd');
-    const { history } = read;
-    assert.equal(whole, 1 + history.length + history.watches.length + history.hashes.length);
-    for (const { check, verdict, basis, counterexample } of checkEtcd(history, noLimit)) assert.equal(verdict, 'held', `${check}: ${basis.code}: ${JSON.stringify(counterexample)}`);
-    const cost = costOf(history, null);
-    assert.ok(cost.writes && cost.writes.aloneMs > 0 && cost.writes.besideMs > 0, JSON.stringify(cost));
-    assert.ok(cost.ok > 100 && cost.ambiguous > 0, JSON.stringify(cost));
-    assert.equal(new Set(history.watches.map(({ m }) => m)).size, 3);
-    assert.equal(history.hashes.length, 3);
-  });
-});
-
-for (const { name, program } of someEtcds) describe(`etcd-consistency with a layer that lies in front of one member of ${name}`, function () {
-  this.timeout(120_000);
-  let etcd: LocalEtcd;
-  before(async () => {
-    etcd = await startLocalEtcd(3, { program });
-  });
-  after(() => etcd.close());
-
-  for (const { lie, broken } of [
-    { lie: 'staleReads', broken: 'linearizability' },
-    { lie: 'watchGap', broken: 'watch' },
-    { lie: undefined, broken: undefined },
-  ] as const) {
-    it(lie === undefined ? 'accuses nobody where the layer is honest' : `finds ${lie}`, async () => {
-      const liar = new URL(etcd.endpoints[1]!);
-      const layer = await startEtcdLayer({ host: '127.0.0.1', port: 0, target: { host: liar.hostname, port: Number(liar.port) }, lies: { staleReads: lie === 'staleReads', watchGap: lie === 'watchGap' } });
-      const endpoints = [etcd.endpoints[0]!, `http://127.0.0.1:${layer.port}`, etcd.endpoints[2]!];
-      const run = `run-${lie ?? 'honest'}`;
-      const world = connect(environmentSchema.parse({ name: 'local', etcd: { endpoints, clusterId: '0' } }), { run, version: '0', clock, mask: createMask() });
-      const folder = mkdtempSync(join(tmpdir(), 'firedrill-history-'));
-      try {
-        const probe = await etcdConsistency.open({ kind: 'etcd-consistency', clients: 6, keys: 4, rate: 60 }, {
-          world, clock, run: { id: run, drill: 'd' }, name: 'lies', timeoutMs,
-          platform: undefined, kubernetes: undefined, hit: () => [], changes: () => [], inForce: () => undefined, milestone: () => {}, note: (text) => assert.fail(text),
-          openFile: (name) => openFile(join(folder, name)), leaves: async () => () => {}, recorded: () => {}, events: () => {},
-        });
-        await untilAnswered(join(folder, 'etcd-history.ndjson'), 100);
-        await probe.close();
-        const read = await readHistory(join(folder, 'etcd-history.ndjson'), 'auto', noLimit);
-        assert.ok(read.kind === 'etcd');
-        const findings = checkEtcd(read.history, noLimit).filter(({ verdict }) => verdict !== 'held');
-        assert.equal(findings[0]?.check, broken, JSON.stringify([findings, costOf(read.history, null)]));
-        assert.equal(findings[0]?.verdict, broken && 'broken');
-        if (lie === 'staleReads') assert.match(findings[0]!.counterexample!.blamed!.answer, /^get /);
-      } finally {
-        await world.close();
-        layer.close();
-        rmSync(folder, { recursive: true });
+      etcd.start(0);
+      // What is under way as a member falls silent may be reads alone: then nothing is in doubt.
+      const isInDoubt = (): boolean =>
+        readFileSync(join(folder, "etcd-history.ndjson"), "utf8").includes('"is":"ambiguous"');
+      for (let pauses = 1; pauses === 1 || (!isInDoubt() && pauses <= 10); pauses += 1) {
+        await etcd.pause(1);
+        await sleep(2_500);
+        etcd.resume(1);
+        await sleep(1_000);
       }
+      await compact(etcd.endpoints[2]!, await write(etcd.endpoints[2]!));
+      await sleep(4_000);
+      assert.ok((await fleet.members[2]!.keys("drills/run-1/lies/", patienceMs)).length > 0);
+      await probe.close();
+
+      assert.deepEqual(left, [true]);
+      assert.deepEqual(await fleet.members[2]!.keys("drills/run-1/", patienceMs), []);
+      const read = await readHistory(join(folder, "etcd-history.ndjson"), "auto", noLimit);
+      assert.ok(read.kind === "etcd");
+      const { history } = read;
+      assert.equal(whole, 1 + history.length + history.watches.length + history.hashes.length);
+      for (const { check, verdict, basis, counterexample } of checkEtcd(history, noLimit))
+        assert.equal(verdict, "held", `${check}: ${basis.code}: ${JSON.stringify(counterexample)}`);
+      const cost = costOf(history, null);
+      assert.ok(cost.writes && cost.writes.aloneMs > 0 && cost.writes.besideMs > 0, JSON.stringify(cost));
+      assert.ok(cost.ok > 100 && cost.ambiguous > 0, JSON.stringify(cost));
+      assert.equal(new Set(history.watches.map(({ m }) => m)).size, 3);
+      assert.equal(history.hashes.length, 3);
     });
-  }
-});
+  });
+
+for (const { name, program } of someEtcds)
+  describe(`etcd-consistency with a layer that lies in front of one member of ${name}`, function () {
+    this.timeout(120_000);
+    let etcd: LocalEtcd;
+    before(async () => {
+      etcd = await startLocalEtcd(3, { program });
+    });
+    after(() => etcd.close());
+
+    for (const { lie, broken } of [
+      { lie: "staleReads", broken: "linearizability" },
+      { lie: "watchGap", broken: "watch" },
+      { lie: undefined, broken: undefined },
+    ] as const) {
+      it(lie === undefined ? "accuses nobody where the layer is honest" : `finds ${lie}`, async () => {
+        const liar = new URL(etcd.endpoints[1]!);
+        const layer = await startEtcdLayer({
+          host: "127.0.0.1",
+          port: 0,
+          target: { host: liar.hostname, port: Number(liar.port) },
+          lies: { staleReads: lie === "staleReads", watchGap: lie === "watchGap" },
+        });
+        const endpoints = [etcd.endpoints[0]!, `http://127.0.0.1:${layer.port}`, etcd.endpoints[2]!];
+        const run = `run-${lie ?? "honest"}`;
+        const world = connect(environmentSchema.parse({ name: "local", etcd: { endpoints, clusterId: "0" } }), {
+          run,
+          version: "0",
+          clock,
+          mask: createMask(),
+        });
+        const folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
+        try {
+          const probe = await etcdConsistency.open(
+            { kind: "etcd-consistency", clients: 6, keys: 4, rate: 60 },
+            {
+              world,
+              clock,
+              run: { id: run, drill: "d" },
+              name: "lies",
+              timeoutMs,
+              platform: undefined,
+              kubernetes: undefined,
+              hit: () => [],
+              changes: () => [],
+              inForce: () => undefined,
+              milestone: () => {},
+              note: (text) => assert.fail(text),
+              openFile: (name) => openFile(join(folder, name)),
+              leaves: async () => () => {},
+              recorded: () => {},
+              events: () => {},
+            },
+          );
+          await untilAnswered(join(folder, "etcd-history.ndjson"), 100);
+          await probe.close();
+          const read = await readHistory(join(folder, "etcd-history.ndjson"), "auto", noLimit);
+          assert.ok(read.kind === "etcd");
+          const findings = checkEtcd(read.history, noLimit).filter(({ verdict }) => verdict !== "held");
+          assert.equal(findings[0]?.check, broken, JSON.stringify([findings, costOf(read.history, null)]));
+          assert.equal(findings[0]?.verdict, broken && "broken");
+          if (lie === "staleReads") assert.match(findings[0]!.counterexample!.blamed!.answer, /^get /);
+        } finally {
+          await world.close();
+          layer.close();
+          rmSync(folder, { recursive: true });
+        }
+      });
+    }
+  });
 
 /** Until the clients of the second of three members have had so many answers. */
 async function untilAnswered(path: string, count: number): Promise<void> {
   const deadline = Date.now() + 60_000;
-  const answered = (): number => readFileSync(path, 'utf8').split('\n').filter((line) => /^\{"c":[14],/.test(line) && !line.includes('"is":')).length;
+  const answered = (): number =>
+    readFileSync(path, "utf8")
+      .split("\n")
+      .filter((line) => /^\{"c":[14],/.test(line) && !line.includes('"is":')).length;
   while (answered() < count) {
     assert.ok(Date.now() < deadline, `${answered()} answers`);
     await sleep(200);
@@ -142,7 +197,7 @@ async function untilAnswered(path: string, count: number): Promise<void> {
 async function post(endpoint: string, call: string, body: object): Promise<unknown> {
   const deadline = Date.now() + 60_000;
   for (;;) {
-    const answer = await fetch(`${endpoint}/v3/kv/${call}`, { method: 'POST', body: JSON.stringify(body) });
+    const answer = await fetch(`${endpoint}/v3/kv/${call}`, { method: "POST", body: JSON.stringify(body) });
     const said = await answer.text();
     if (answer.status === 200) return JSON.parse(said);
     assert.ok(Date.now() < deadline, `${answer.status}: ${said}`);
@@ -156,10 +211,12 @@ async function post(endpoint: string, call: string, body: object): Promise<unkno
  * @returns its revision
  */
 async function write(endpoint: string): Promise<number> {
-  const { header } = (await post(endpoint, 'put', { key: btoa('compacted here'), value: '' })) as { header: { revision: string } };
+  const { header } = (await post(endpoint, "put", { key: btoa("compacted here"), value: "" })) as {
+    header: { revision: string };
+  };
   return Number(header.revision);
 }
 
 async function compact(endpoint: string, revision: number): Promise<void> {
-  await post(endpoint, 'compaction', { revision: String(revision) });
+  await post(endpoint, "compaction", { revision: String(revision) });
 }

@@ -1,173 +1,277 @@
-import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { stringify } from 'yaml';
-import { connect } from '../../runner/platform/clients/connect.ts';
-import { connectDns } from '../../runner/platform/clients/dns.ts';
-import { EtcdFailure } from '../../runner/platform/clients/etcd-failure.ts';
-import { connectEtcd } from '../../runner/platform/clients/etcd.ts';
-import { realClock as clock } from '../../runner/core/clock.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { lacksAtEtcd } from '../../runner/planning/etcd-rights.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { etcds, someEtcds } from './etcds.ts';
-import { firedrill, RunsFolder } from './firedrill.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { generateKeyPairSync } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { connect } from "../../runner/platform/clients/connect.ts";
+import { connectDns } from "../../runner/platform/clients/dns.ts";
+import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
+import { connectEtcd } from "../../runner/platform/clients/etcd.ts";
+import { realClock as clock } from "../../runner/core/clock.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { lacksAtEtcd } from "../../runner/planning/etcd-rights.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { etcds, someEtcds } from "./etcds.ts";
+import { firedrill, RunsFolder } from "./firedrill.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
-for (const { name, program, etcdctl: client } of etcds) describe(`${name} that wants a user and a password`, () => {
-  const password = 'correct horse battery staple';
-  let etcd: LocalEtcd;
-  let runs: RunsFolder;
-  const etcdctl = (...args: string[]): string =>
-    execFileSync(client, ['--endpoints', etcd.endpoints[0]!, ...args], { env: { ...process.env, ETCDCTL_API: '3' }, encoding: 'utf8', stdio: 'pipe' });
-  const plan = async (user: object) => {
-    const env = join(runs.drills(), 'environment.yaml');
-    writeFileSync(env, stringify({ name: 'locked', etcd: { endpoints: etcd.endpoints, clusterId: '0', ...user } }));
-    return firedrill('plan', 'etcd-member-loss', '--env', env);
-  };
-
-  before(async () => {
-    etcd = await startLocalEtcd(1, { program });
-    runs = new RunsFolder();
-  });
-  after(async () => {
-    runs.remove();
-    await etcd.close();
-  });
-
-  it('is not asked twice with credentials that it refuses: the user is told what to check', async () => {
-    const early = await plan({ username: 'root', password });
-    assert.equal(early.code, 2, early.stderr);
-    assert.match(early.stderr, /^etcd refuses our credentials at 127\.0\.0\.1:\d+ \(.*authentication is not enabled\); check etcd\.username and etcd\.password/);
-
-    etcdctl('user', 'add', `root:${password}`);
-    etcdctl('auth', 'enable');
-    const late = await plan({ username: 'root', password: 'Tr0ub4dor&3' });
-    assert.equal(late.code, 2, late.stderr);
-    assert.match(late.stderr, /^etcd refuses our credentials at .*authentication failed, invalid user ID or password/);
-  });
-
-  it('tells its members to whoever has the right ones', async () => {
-    const { stderr } = await plan({ username: 'root', password });
-    assert.doesNotMatch(stderr, /credentials|answers/, 'etcd was asked, and the platform has no machine to kill');
-    assert.match(stderr, /matches no etcd member on a running EC2 instance/);
-  });
-
-  it('tells its state to others than root where it tells them anything, and else says what they lack', async () => {
-    const root = ['--user', `root:${password}`];
-    etcdctl(...root, 'user', 'add', 'drills:drills-password');
-    const state = spawnSync(client, ['--endpoints', etcd.endpoints[0]!, '--user', 'drills:drills-password', 'endpoint', 'status'], { env: { ...process.env, ETCDCTL_API: '3' } });
-    const { stderr } = await plan({ username: 'drills', password: 'drills-password' });
-    assert.match(stderr, state.status === 0 ? /matches no etcd member on a running EC2 instance/ : /^etcd at 127\.0\.0\.1:\d+ gives its status only to users with the root role .*check etcd\.username/);
-  });
-
-  it('is asked beforehand for the hashes that probes need, which it tells to root alone', async () => {
-    const asked = async (username: string, secret: string) => {
-      const world = connect(environmentSchema.parse({ name: 'locked', etcd: { endpoints: etcd.endpoints, clusterId: '0', username, password: secret } }), { version: '0', clock, mask: createMask() });
-      const probe = { every: 1000, timeout: 1000 };
-      const found = await lacksAtEtcd([{ faults: [], probes: { data: { ...probe, kind: 'etcd-hash' }, lies: { ...probe, kind: 'etcd-consistency' } } }], world);
-      await world.close();
-      return found;
+for (const { name, program, etcdctl: client } of etcds)
+  describe(`${name} that wants a user and a password`, () => {
+    const password = "correct horse battery staple";
+    let etcd: LocalEtcd;
+    let runs: RunsFolder;
+    const etcdctl = (...args: string[]): string =>
+      execFileSync(client, ["--endpoints", etcd.endpoints[0]!, ...args], {
+        env: { ...process.env, ETCDCTL_API: "3" },
+        encoding: "utf8",
+        stdio: "pipe",
+      });
+    const plan = async (user: object) => {
+      const env = join(runs.drills(), "environment.yaml");
+      writeFileSync(env, stringify({ name: "locked", etcd: { endpoints: etcd.endpoints, clusterId: "0", ...user } }));
+      return firedrill("plan", "etcd-member-loss", "--env", env);
     };
-    assert.deepEqual(await asked('root', password), { shortcomings: [], warnings: [] });
-    const { shortcomings, warnings } = await asked('drills', 'drills-password');
-    assert.match(shortcomings.join('\n'), /^probe data: etcd gives the hash of its data \(HashKV\) only to users with the root role: .*, or leave the probe out$/);
-    assert.match(warnings.join('\n'), /^probe lies: cannot check that the members hold the same data, because etcd/);
 
-    const files = runs.drills();
-    writeFileSync(join(files, 'hashes.yaml'), 'name: hashes\ntitle: t\nwhy: w\nprobes: { data: { kind: etcd-hash } }\nbaseline: { for: 3s }\nfaults: []\nobserve: 1m\nrecovery: { timeout: 1m, stableFor: 3s }\nslos: [{ name: same, probe: data, always: true }]\n');
-    writeFileSync(join(files, 'drills.yaml'), stringify({ name: 'locked', etcd: { endpoints: etcd.endpoints, clusterId: '0', username: 'drills', password: 'drills-password' } }));
-    const { code, stdout } = await firedrill('doctor', join(files, 'hashes.yaml'), '--env', join(files, 'drills.yaml'));
-    assert.equal(code, 3);
-    assert.match(stdout, /^missing   probe data: etcd gives the hash/m);
-  });
+    before(async () => {
+      etcd = await startLocalEtcd(1, { program });
+      runs = new RunsFolder();
+    });
+    after(async () => {
+      runs.remove();
+      await etcd.close();
+    });
 
-  it('is asked beforehand whether alarms may be raised, which newer ones leave to root', async () => {
-    for (const [username, secret] of [['root', password], ['drills', 'drills-password']] as const) {
-      const world = connect(environmentSchema.parse({ name: 'locked', etcd: { endpoints: etcd.endpoints, clusterId: '0', username, password: secret } }), { version: '0', clock, mask: createMask() });
-      const { shortcomings } = await lacksAtEtcd([{ faults: [{ id: 'space', kind: 'etcd-space' }], probes: {} }], world);
-      const [member] = (await world.etcd()).members;
-      const [raised] = await Promise.allSettled([member!.setNoSpace('beef', true, 10_000)]);
-      if (raised.status === 'fulfilled') await member!.setNoSpace('beef', false, 10_000);
-      await world.close();
-      if (username === 'root') assert.equal(raised.status, 'fulfilled');
-      assert.match(shortcomings.join(), raised.status === 'fulfilled' ? /^$/ : /^fault space: etcd gives the right to raise and clear alarms only to users with the root role: set etcd\.username/);
-    }
-  });
-});
+    it("is not asked twice with credentials that it refuses: the user is told what to check", async () => {
+      const early = await plan({ username: "root", password });
+      assert.equal(early.code, 2, early.stderr);
+      assert.match(
+        early.stderr,
+        /^etcd refuses our credentials at 127\.0\.0\.1:\d+ \(.*authentication is not enabled\); check etcd\.username and etcd\.password/,
+      );
 
-for (const { name, program, etcdctl: client } of someEtcds) describe(`a cluster of ${name} that wants a user and a password`, () => {
-  const password = 'correct horse battery staple';
-  let etcd: LocalEtcd;
-  before(async () => {
-    etcd = await startLocalEtcd(3, { program });
-    for (const words of [['user', 'add', `root:${password}`], ['auth', 'enable']]) {
-      execFileSync(client, ['--endpoints', etcd.endpoints[0]!, ...words], { env: { ...process.env, ETCDCTL_API: '3' }, stdio: 'pipe' });
-    }
-  });
-  after(() => etcd.close());
+      etcdctl("user", "add", `root:${password}`);
+      etcdctl("auth", "enable");
+      const late = await plan({ username: "root", password: "Tr0ub4dor&3" });
+      assert.equal(late.code, 2, late.stderr);
+      assert.match(
+        late.stderr,
+        /^etcd refuses our credentials at .*authentication failed, invalid user ID or password/,
+      );
+    });
 
-  it('tells its state also while it has no quorum, which alone gives tokens, and all of it afterwards', async () => {
-    const { etcd: settings } = environmentSchema.parse({ name: 'locked', etcd: { endpoints: etcd.endpoints, clusterId: '0', username: 'root', password } });
-    const fleet = await connectEtcd(settings!, { dns: connectDns(undefined), clock, userAgent: 'firedrill/test', mask: createMask() });
-    const until = async (what: string, holds: (leaders: (string | undefined)[]) => boolean): Promise<void> => {
-      const deadline = Date.now() + 60_000;
-      for (;;) {
-        const answers = await fleet.statuses(1_000, 1_000);
-        if (holds(answers.map((answer) => (answer instanceof EtcdFailure ? 'silent' : (answer.leader ?? 'none'))))) return;
-        assert.ok(Date.now() < deadline, `${what}: ${JSON.stringify(answers)}`);
+    it("tells its members to whoever has the right ones", async () => {
+      const { stderr } = await plan({ username: "root", password });
+      assert.doesNotMatch(stderr, /credentials|answers/, "etcd was asked, and the platform has no machine to kill");
+      assert.match(stderr, /matches no etcd member on a running EC2 instance/);
+    });
+
+    it("tells its state to others than root where it tells them anything, and else says what they lack", async () => {
+      const root = ["--user", `root:${password}`];
+      etcdctl(...root, "user", "add", "drills:drills-password");
+      const state = spawnSync(
+        client,
+        ["--endpoints", etcd.endpoints[0]!, "--user", "drills:drills-password", "endpoint", "status"],
+        { env: { ...process.env, ETCDCTL_API: "3" } },
+      );
+      const { stderr } = await plan({ username: "drills", password: "drills-password" });
+      assert.match(
+        stderr,
+        state.status === 0
+          ? /matches no etcd member on a running EC2 instance/
+          : /^etcd at 127\.0\.0\.1:\d+ gives its status only to users with the root role .*check etcd\.username/,
+      );
+    });
+
+    it("is asked beforehand for the hashes that probes need, which it tells to root alone", async () => {
+      const asked = async (username: string, secret: string) => {
+        const world = connect(
+          environmentSchema.parse({
+            name: "locked",
+            etcd: { endpoints: etcd.endpoints, clusterId: "0", username, password: secret },
+          }),
+          { version: "0", clock, mask: createMask() },
+        );
+        const probe = { every: 1000, timeout: 1000 };
+        const found = await lacksAtEtcd(
+          [
+            {
+              faults: [],
+              probes: { data: { ...probe, kind: "etcd-hash" }, lies: { ...probe, kind: "etcd-consistency" } },
+            },
+          ],
+          world,
+        );
+        await world.close();
+        return found;
+      };
+      assert.deepEqual(await asked("root", password), { shortcomings: [], warnings: [] });
+      const { shortcomings, warnings } = await asked("drills", "drills-password");
+      assert.match(
+        shortcomings.join("\n"),
+        /^probe data: etcd gives the hash of its data \(HashKV\) only to users with the root role: .*, or leave the probe out$/,
+      );
+      assert.match(warnings.join("\n"), /^probe lies: cannot check that the members hold the same data, because etcd/);
+
+      const files = runs.drills();
+      writeFileSync(
+        join(files, "hashes.yaml"),
+        "name: hashes\ntitle: t\nwhy: w\nprobes: { data: { kind: etcd-hash } }\nbaseline: { for: 3s }\nfaults: []\nobserve: 1m\nrecovery: { timeout: 1m, stableFor: 3s }\nslos: [{ name: same, probe: data, always: true }]\n",
+      );
+      writeFileSync(
+        join(files, "drills.yaml"),
+        stringify({
+          name: "locked",
+          etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "drills", password: "drills-password" },
+        }),
+      );
+      const { code, stdout } = await firedrill(
+        "doctor",
+        join(files, "hashes.yaml"),
+        "--env",
+        join(files, "drills.yaml"),
+      );
+      assert.equal(code, 3);
+      assert.match(stdout, /^missing   probe data: etcd gives the hash/m);
+    });
+
+    it("is asked beforehand whether alarms may be raised, which newer ones leave to root", async () => {
+      for (const [username, secret] of [
+        ["root", password],
+        ["drills", "drills-password"],
+      ] as const) {
+        const world = connect(
+          environmentSchema.parse({
+            name: "locked",
+            etcd: { endpoints: etcd.endpoints, clusterId: "0", username, password: secret },
+          }),
+          { version: "0", clock, mask: createMask() },
+        );
+        const { shortcomings } = await lacksAtEtcd(
+          [{ faults: [{ id: "space", kind: "etcd-space" }], probes: {} }],
+          world,
+        );
+        const [member] = (await world.etcd()).members;
+        const [raised] = await Promise.allSettled([member!.setNoSpace("beef", true, 10_000)]);
+        if (raised.status === "fulfilled") await member!.setNoSpace("beef", false, 10_000);
+        await world.close();
+        if (username === "root") assert.equal(raised.status, "fulfilled");
+        assert.match(
+          shortcomings.join(),
+          raised.status === "fulfilled"
+            ? /^$/
+            : /^fault space: etcd gives the right to raise and clear alarms only to users with the root role: set etcd\.username/,
+        );
       }
-    };
-    try {
-      await until('all answer', (leaders) => leaders.every((leader) => !['silent', 'none'].includes(leader!)));
-      await Promise.all([etcd.kill(0), etcd.kill(1)]);
-      await until('the last one has no leader', ([, , last]) => last === 'none');
-      [0, 1].forEach((member) => etcd.start(member));
-      await until('all answer again', (leaders) => leaders.every((leader) => !['silent', 'none'].includes(leader!)));
-    } finally {
-      await fleet.close();
-    }
-  });
-});
-
-for (const { name, program, etcdctl: client } of etcds) describe(`${name} whose tokens are signed`, () => {
-  const password = 'correct horse battery staple';
-  let etcd: LocalEtcd;
-  let folder: string;
-  const etcdctl = (...args: string[]): string => execFileSync(client, ['--endpoints', etcd.endpoints[0]!, ...args], { env: { ...process.env, ETCDCTL_API: '3' }, encoding: 'utf8', stdio: 'pipe' });
-
-  before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-keys-'));
-    const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    writeFileSync(join(folder, 'public.pem'), publicKey.export({ type: 'spki', format: 'pem' }));
-    writeFileSync(join(folder, 'private.pem'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
-    etcd = await startLocalEtcd(1, { program, flags: ['--auth-token', `jwt,pub-key=${join(folder, 'public.pem')},priv-key=${join(folder, 'private.pem')},sign-method=RS256,ttl=10m`] });
-    etcdctl('user', 'add', `root:${password}`);
-    etcdctl('auth', 'enable');
-  });
-  after(async () => {
-    await etcd.close();
-    rmSync(folder, { recursive: true });
+    });
   });
 
-  it('takes every write while users change, by which each token goes stale: a new one is asked for', async () => {
-    const { etcd: settings } = environmentSchema.parse({ name: 'locked', etcd: { endpoints: etcd.endpoints, clusterId: '0', username: 'root', password } });
-    const fleet = await connectEtcd(settings!, { dns: connectDns(undefined), clock, userAgent: 'firedrill/test', mask: createMask() });
-    try {
-      const [member] = fleet.members;
-      await member!.put('k', '1', 20_000);
-      for (const user of ['one', 'two']) {
-        etcdctl('--user', `root:${password}`, 'user', 'add', `${user}:${user}-password`);
-        await member!.put('k', user, 20_000);
-        etcdctl('--user', `root:${password}`, 'user', 'delete', user);
-        assert.notEqual((await member!.status(20_000)).leader, undefined);
-        assert.deepEqual(await member!.keys('k', 20_000), ['k']);
+for (const { name, program, etcdctl: client } of someEtcds)
+  describe(`a cluster of ${name} that wants a user and a password`, () => {
+    const password = "correct horse battery staple";
+    let etcd: LocalEtcd;
+    before(async () => {
+      etcd = await startLocalEtcd(3, { program });
+      for (const words of [
+        ["user", "add", `root:${password}`],
+        ["auth", "enable"],
+      ]) {
+        execFileSync(client, ["--endpoints", etcd.endpoints[0]!, ...words], {
+          env: { ...process.env, ETCDCTL_API: "3" },
+          stdio: "pipe",
+        });
       }
-    } finally {
-      await fleet.close();
-    }
+    });
+    after(() => etcd.close());
+
+    it("tells its state also while it has no quorum, which alone gives tokens, and all of it afterwards", async () => {
+      const { etcd: settings } = environmentSchema.parse({
+        name: "locked",
+        etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
+      });
+      const fleet = await connectEtcd(settings!, {
+        dns: connectDns(undefined),
+        clock,
+        userAgent: "firedrill/test",
+        mask: createMask(),
+      });
+      const until = async (what: string, holds: (leaders: (string | undefined)[]) => boolean): Promise<void> => {
+        const deadline = Date.now() + 60_000;
+        for (;;) {
+          const answers = await fleet.statuses(1_000, 1_000);
+          if (holds(answers.map((answer) => (answer instanceof EtcdFailure ? "silent" : (answer.leader ?? "none")))))
+            return;
+          assert.ok(Date.now() < deadline, `${what}: ${JSON.stringify(answers)}`);
+        }
+      };
+      try {
+        await until("all answer", (leaders) => leaders.every((leader) => !["silent", "none"].includes(leader!)));
+        await Promise.all([etcd.kill(0), etcd.kill(1)]);
+        await until("the last one has no leader", ([, , last]) => last === "none");
+        [0, 1].forEach((member) => etcd.start(member));
+        await until("all answer again", (leaders) => leaders.every((leader) => !["silent", "none"].includes(leader!)));
+      } finally {
+        await fleet.close();
+      }
+    });
   });
-});
+
+for (const { name, program, etcdctl: client } of etcds)
+  describe(`${name} whose tokens are signed`, () => {
+    const password = "correct horse battery staple";
+    let etcd: LocalEtcd;
+    let folder: string;
+    const etcdctl = (...args: string[]): string =>
+      execFileSync(client, ["--endpoints", etcd.endpoints[0]!, ...args], {
+        env: { ...process.env, ETCDCTL_API: "3" },
+        encoding: "utf8",
+        stdio: "pipe",
+      });
+
+    before(async () => {
+      folder = mkdtempSync(join(tmpdir(), "firedrill-keys-"));
+      const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+      writeFileSync(join(folder, "public.pem"), publicKey.export({ type: "spki", format: "pem" }));
+      writeFileSync(join(folder, "private.pem"), privateKey.export({ type: "pkcs1", format: "pem" }));
+      etcd = await startLocalEtcd(1, {
+        program,
+        flags: [
+          "--auth-token",
+          `jwt,pub-key=${join(folder, "public.pem")},priv-key=${join(folder, "private.pem")},sign-method=RS256,ttl=10m`,
+        ],
+      });
+      etcdctl("user", "add", `root:${password}`);
+      etcdctl("auth", "enable");
+    });
+    after(async () => {
+      await etcd.close();
+      rmSync(folder, { recursive: true });
+    });
+
+    it("takes every write while users change, by which each token goes stale: a new one is asked for", async () => {
+      const { etcd: settings } = environmentSchema.parse({
+        name: "locked",
+        etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
+      });
+      const fleet = await connectEtcd(settings!, {
+        dns: connectDns(undefined),
+        clock,
+        userAgent: "firedrill/test",
+        mask: createMask(),
+      });
+      try {
+        const [member] = fleet.members;
+        await member!.put("k", "1", 20_000);
+        for (const user of ["one", "two"]) {
+          etcdctl("--user", `root:${password}`, "user", "add", `${user}:${user}-password`);
+          await member!.put("k", user, 20_000);
+          etcdctl("--user", `root:${password}`, "user", "delete", user);
+          assert.notEqual((await member!.status(20_000)).leader, undefined);
+          assert.deepEqual(await member!.keys("k", 20_000), ["k"]);
+        }
+      } finally {
+        await fleet.close();
+      }
+    });
+  });

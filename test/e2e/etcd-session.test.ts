@@ -1,44 +1,47 @@
-import assert from 'node:assert/strict';
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
-import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
+import assert from "node:assert/strict";
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
 
-describe('the connection to an etcd member that takes nothing for a while', function () {
+describe("the connection to an etcd member that takes nothing for a while", function () {
   // Longer than each wait in it: a process that hangs has to be ended here.
   this.timeout(90_000);
-  it('forgets the questions that were given up, also those whose bodies were still on their way', async () => {
+  it("forgets the questions that were given up, also those whose bodies were still on their way", async () => {
     const sessions: ServerHttp2Session[] = [];
     const held: ServerHttp2Stream[] = [];
     let takes = false;
     const answer = (stream: ServerHttp2Stream): void => {
       stream.resume();
       if (stream.destroyed) return;
-      stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
-      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+      stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
+      stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
       stream.end(Buffer.alloc(5));
     };
-    const server = createServer().on('session', (session: ServerHttp2Session) => sessions.push(session));
-    server.on('stream', (stream: ServerHttp2Stream) => {
-      stream.on('error', () => stream.destroy());
+    const server = createServer().on("session", (session: ServerHttp2Session) => sessions.push(session));
+    server.on("stream", (stream: ServerHttp2Stream) => {
+      stream.on("error", () => stream.destroy());
       if (takes) answer(stream);
       else held.push(stream);
     });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    const client = fork(join(import.meta.dirname, 'etcd-session-process.ts'), [String((server.address() as AddressInfo).port)]);
-    const said = async (): Promise<unknown> => ((await once(client, 'message', { signal: AbortSignal.timeout(20_000) })) as unknown[])[0];
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const client = fork(join(import.meta.dirname, "etcd-session-process.ts"), [
+      String((server.address() as AddressInfo).port),
+    ]);
+    const said = async (): Promise<unknown> =>
+      ((await once(client, "message", { signal: AbortSignal.timeout(20_000) })) as unknown[])[0];
     try {
-      assert.equal(await said(), 'EtcdFailure: no answer');
+      assert.equal(await said(), "EtcdFailure: no answer");
       takes = true;
       const [first, second] = held;
       second!.resume();
       answer(first!);
       const [patient, later, memoryBytes] = (await said()) as [string, string, number];
-      assert.deepEqual([patient, later], ['answered', 'answered']);
+      assert.deepEqual([patient, later], ["answered", "answered"]);
       assert.ok(memoryBytes < 300 * 1024 ** 2, `${memoryBytes} bytes`);
     } finally {
-      client.kill('SIGKILL');
+      client.kill("SIGKILL");
       for (const session of sessions) session.destroy();
       await new Promise((resolve) => server.close(resolve));
     }

@@ -1,130 +1,156 @@
-import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import { realClock } from '../../runner/core/clock.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import etcdSpace from '../../runner/faults/etcd-space.ts';
-import { connect } from '../../runner/platform/clients/connect.ts';
-import { EtcdFailure } from '../../runner/platform/clients/etcd-failure.ts';
-import type { World } from '../../runner/platform/world.ts';
-import { FakeAws } from '../runner/faults/fake-aws.ts';
-import { underTest, type UnderTest } from '../runner/faults/fault-under-test.ts';
-import { simulatedClock } from '../runner/simulated-clock.ts';
-import { someEtcds } from './etcds.ts';
-import { expectEnded, startFiredrill, type Ended, type Running } from './firedrill.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { realClock } from "../../runner/core/clock.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import etcdSpace from "../../runner/faults/etcd-space.ts";
+import { connect } from "../../runner/platform/clients/connect.ts";
+import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
+import type { World } from "../../runner/platform/world.ts";
+import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
+import { simulatedClock } from "../runner/simulated-clock.ts";
+import { someEtcds } from "./etcds.ts";
+import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 /** Whether a member takes a write; why not, if it doesn't. */
 async function write(endpoint: string, bytes = 1): Promise<string> {
-  const body = JSON.stringify({ key: btoa('theirs'), value: btoa('x'.repeat(bytes)) });
-  const { message = 'taken' } = (await (await fetch(`${endpoint}/v3/kv/put`, { method: 'POST', body })).json()) as { message?: string };
+  const body = JSON.stringify({ key: btoa("theirs"), value: btoa("x".repeat(bytes)) });
+  const { message = "taken" } = (await (await fetch(`${endpoint}/v3/kv/put`, { method: "POST", body })).json()) as {
+    message?: string;
+  };
   return message;
 }
 
-const full = 'etcdserver: mvcc: database space exceeded';
+const full = "etcdserver: mvcc: database space exceeded";
 
-for (const { name, program } of someEtcds) describe(`etcd-space on ${name}`, () => {
-  const quota = 300_000;
-  let etcd: LocalEtcd;
-  let world: World;
-  let one: UnderTest;
-  const writes = (): Promise<string[]> => Promise.all(etcd.endpoints.map((endpoint) => write(endpoint)));
+for (const { name, program } of someEtcds)
+  describe(`etcd-space on ${name}`, () => {
+    const quota = 300_000;
+    let etcd: LocalEtcd;
+    let world: World;
+    let one: UnderTest;
+    const writes = (): Promise<string[]> => Promise.all(etcd.endpoints.map((endpoint) => write(endpoint)));
 
-  before(async () => {
-    etcd = await startLocalEtcd(3, { program, flags: ['--quota-backend-bytes', String(quota)] });
-    world = connect(environmentSchema.parse({ name: 'local', etcd: { endpoints: etcd.endpoints, clusterId: '0' } }), { run: 'run-1', version: '0', clock: realClock, mask: createMask() });
-    one = underTest(etcdSpace, new FakeAws(), world, { ...simulatedClock(), ...realClock, until: <T>(promise: Promise<T>) => promise });
+    before(async () => {
+      etcd = await startLocalEtcd(3, { program, flags: ["--quota-backend-bytes", String(quota)] });
+      world = connect(environmentSchema.parse({ name: "local", etcd: { endpoints: etcd.endpoints, clusterId: "0" } }), {
+        run: "run-1",
+        version: "0",
+        clock: realClock,
+        mask: createMask(),
+      });
+      one = underTest(etcdSpace, new FakeAws(), world, {
+        ...simulatedClock(),
+        ...realClock,
+        until: <T>(promise: Promise<T>) => promise,
+      });
+    });
+    after(async () => {
+      await world.close();
+      await etcd.close();
+    });
+
+    it("makes every member refuse writes and is seen to, also after a restart, until it is undone", async () => {
+      const plan = await one.plan();
+      const seen = async () =>
+        [...new Set((await one.observe(plan)).map(({ took, says }) => `${took}: ${says}`))].join();
+      assert.equal(await seen(), "false: etcd accepts writes");
+      await one.inject(plan);
+      assert.equal(await seen(), "true: etcd refuses writes at 3 of 3 endpoints");
+      assert.deepEqual(await writes(), [full, full, full]);
+      for (const member of [0, 1, 2]) await etcd.kill(member);
+      for (const member of [0, 1, 2]) etcd.start(member);
+      while (!(await seen()).endsWith("at 3 of 3 endpoints")) await wait(100);
+      await one.undo(plan);
+      assert.deepEqual(await writes(), ["taken", "taken", "taken"]);
+      assert.match(await one.undo(plan), /^nothing to undo/);
+    });
+
+    it("leaves the alarm of a member that runs out of space meanwhile, and tells of it", async () => {
+      const fleet = await world.etcd();
+      // As before each injection of a run: connections to members that were restarted are found broken by that.
+      while ((await fleet.statuses(10_000, 10_000)).some((status) => status instanceof EtcdFailure)) await wait(50);
+      const plan = await one.plan();
+      await one.inject(plan);
+      assert.equal(await write(etcd.endpoints[1]!, quota), full);
+      assert.deepEqual(one.missed, []);
+      await one.undo(plan);
+      assert.match(
+        one.missed.join(),
+        /^etcd has raised the alarm NOSPACE at member m1: it refuses writes because it is out of space/,
+      );
+      assert.deepEqual(await writes(), [full, full, full]);
+      const left = await fleet.members[0]!.alarms(10_000);
+      assert.equal(left.length, 1);
+      await fleet.members[0]!.setNoSpace(left[0]!.memberId, false, 10_000);
+      assert.deepEqual(await writes(), ["taken", "taken", "taken"]);
+    });
   });
-  after(async () => {
-    await world.close();
-    await etcd.close();
-  });
 
-  it('makes every member refuse writes and is seen to, also after a restart, until it is undone', async () => {
-    const plan = await one.plan();
-    const seen = async () => [...new Set((await one.observe(plan)).map(({ took, says }) => `${took}: ${says}`))].join();
-    assert.equal(await seen(), 'false: etcd accepts writes');
-    await one.inject(plan);
-    assert.equal(await seen(), 'true: etcd refuses writes at 3 of 3 endpoints');
-    assert.deepEqual(await writes(), [full, full, full]);
-    for (const member of [0, 1, 2]) await etcd.kill(member);
-    for (const member of [0, 1, 2]) etcd.start(member);
-    while (!(await seen()).endsWith('at 3 of 3 endpoints')) await wait(100);
-    await one.undo(plan);
-    assert.deepEqual(await writes(), ['taken', 'taken', 'taken']);
-    assert.match(await one.undo(plan), /^nothing to undo/);
-  });
-
-  it('leaves the alarm of a member that runs out of space meanwhile, and tells of it', async () => {
-    const fleet = await world.etcd();
-    // As before each injection of a run: connections to members that were restarted are found broken by that.
-    while ((await fleet.statuses(10_000, 10_000)).some((status) => status instanceof EtcdFailure)) await wait(50);
-    const plan = await one.plan();
-    await one.inject(plan);
-    assert.equal(await write(etcd.endpoints[1]!, quota), full);
-    assert.deepEqual(one.missed, []);
-    await one.undo(plan);
-    assert.match(one.missed.join(), /^etcd has raised the alarm NOSPACE at member m1: it refuses writes because it is out of space/);
-    assert.deepEqual(await writes(), [full, full, full]);
-    const left = await fleet.members[0]!.alarms(10_000);
-    assert.equal(left.length, 1);
-    await fleet.members[0]!.setNoSpace(left[0]!.memberId, false, 10_000);
-    assert.deepEqual(await writes(), ['taken', 'taken', 'taken']);
-  });
-});
-
-describe('an etcd that firedrill makes refuse writes', function () {
-  this.timeout('4m');
+describe("an etcd that firedrill makes refuse writes", function () {
+  this.timeout("4m");
   let etcd: LocalEtcd;
   let cwd: string;
   const start = (...args: string[]): Running => startFiredrill(args, { cwd });
-  const expect = async (code: number, ...args: string[]): Promise<Ended> => expectEnded(code, args, await start(...args).ended);
+  const expect = async (code: number, ...args: string[]): Promise<Ended> =>
+    expectEnded(code, args, await start(...args).ended);
   const killed = async (...options: string[]): Promise<void> => {
-    const running = start('run', 'etcd-out-of-space', '--yes', '--set', 'room-again-after=5m', ...options);
+    const running = start("run", "etcd-out-of-space", "--yes", "--set", "room-again-after=5m", ...options);
     await running.says(/fault space: injected/);
-    assert.match((await expect(4, 'health', '--env', 'environments/default.yaml')).stdout, /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes/);
-    running.child.kill('SIGKILL');
+    assert.match(
+      (await expect(4, "health", "--env", "environments/default.yaml")).stdout,
+      /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes/,
+    );
+    running.child.kill("SIGKILL");
     await running.ended;
   };
 
   before(async () => {
     etcd = await startLocalEtcd(3);
-    cwd = mkdtempSync(join(tmpdir(), 'firedrill-space-'));
-    await expect(0, 'init', '--etcd', etcd.endpoints[0]!);
+    cwd = mkdtempSync(join(tmpdir(), "firedrill-space-"));
+    await expect(0, "init", "--etcd", etcd.endpoints[0]!);
   });
   after(async () => {
     await etcd.close();
     rmSync(cwd, { recursive: true });
   });
 
-  it('has to be one that may be without all of its members', async () => {
-    assert.match((await expect(3, 'plan', 'etcd-out-of-space')).stderr, /^refused: 3 etcd members would be down .*, limits\.etcdMembersDown is 1/);
-    const file = join(cwd, 'environments/default.yaml');
-    writeFileSync(file, readFileSync(file, 'utf8').replace('etcdMembersDown: 1', 'etcdMembersDown: 3'));
-    assert.match((await expect(0, 'plan', 'etcd-out-of-space')).stdout, /: etcd refuses all writes, for 20s$/m);
+  it("has to be one that may be without all of its members", async () => {
+    assert.match(
+      (await expect(3, "plan", "etcd-out-of-space")).stderr,
+      /^refused: 3 etcd members would be down .*, limits\.etcdMembersDown is 1/,
+    );
+    const file = join(cwd, "environments/default.yaml");
+    writeFileSync(file, readFileSync(file, "utf8").replace("etcdMembersDown: 1", "etcdMembersDown: 3"));
+    assert.match((await expect(0, "plan", "etcd-out-of-space")).stdout, /: etcd refuses all writes, for 20s$/m);
   });
 
-  it('takes them again with the end of the drill', async () => {
-    const ended = await start('run', 'etcd-out-of-space', '--yes', '--set', 'room-again-after=2s').ended;
+  it("takes them again with the end of the drill", async () => {
+    const ended = await start("run", "etcd-out-of-space", "--yes", "--set", "room-again-after=2s").ended;
     // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
     assert.ok([0, 4].includes(ended.code), ended.stdout + ended.stderr);
     assert.match(ended.stdout, /fault space: undone: .*disarmed the NOSPACE alarm/);
-    assert.equal(await write(etcd.endpoints[0]!), 'taken');
+    assert.equal(await write(etcd.endpoints[0]!), "taken");
   });
 
-  it('takes them again when firedrill is killed, by its watchdog', async () => {
+  it("takes them again when firedrill is killed, by its watchdog", async () => {
     await killed();
-    while ((await write(etcd.endpoints[0]!)) !== 'taken') await wait(100);
+    while ((await write(etcd.endpoints[0]!)) !== "taken") await wait(100);
   });
 
-  it('takes them again by a sweep, when the watchdog and the journal are gone', async () => {
-    await killed('--no-watchdog');
+  it("takes them again by a sweep, when the watchdog and the journal are gone", async () => {
+    await killed("--no-watchdog");
     assert.equal(await write(etcd.endpoints[0]!), full);
-    rmSync(join(cwd, 'runs'), { recursive: true });
-    assert.match((await expect(0, 'recover', '--sweep', '--env', 'environments/default.yaml')).stdout, /fault space .*disarmed the NOSPACE alarm/);
-    assert.equal(await write(etcd.endpoints[0]!), 'taken');
+    rmSync(join(cwd, "runs"), { recursive: true });
+    assert.match(
+      (await expect(0, "recover", "--sweep", "--env", "environments/default.yaml")).stdout,
+      /fault space .*disarmed the NOSPACE alarm/,
+    );
+    assert.equal(await write(etcd.endpoints[0]!), "taken");
   });
 });

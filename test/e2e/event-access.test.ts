@@ -1,35 +1,44 @@
-import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { createHash, createHmac } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
-import type { JetStreamManager } from '@nats-io/jetstream';
-import { credsAuthenticator, type ConnectionOptions } from '@nats-io/transport-node';
-import { realClock as clock } from '../../runner/core/clock.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { connect } from '../../runner/platform/clients/connect.ts';
-import { readStream } from '../../runner/platform/clients/nats-reader.ts';
-import { writeCertificates } from './certificates.ts';
-import type { KafkaLogin } from './kafka-sasl.ts';
-import { startMockKafka } from './local-kafka.ts';
-import { makeStream, startLocalNats } from './local-nats.ts';
-import { writeAccounts } from './nats-accounts.ts';
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { createHash, createHmac } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import type { JetStreamManager } from "@nats-io/jetstream";
+import { credsAuthenticator, type ConnectionOptions } from "@nats-io/transport-node";
+import { realClock as clock } from "../../runner/core/clock.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { connect } from "../../runner/platform/clients/connect.ts";
+import { readStream } from "../../runner/platform/clients/nats-reader.ts";
+import { writeCertificates } from "./certificates.ts";
+import type { KafkaLogin } from "./kafka-sasl.ts";
+import { startMockKafka } from "./local-kafka.ts";
+import { makeStream, startLocalNats } from "./local-nats.ts";
+import { writeAccounts } from "./nats-accounts.ts";
 
-const folder = mkdtempSync(join(tmpdir(), 'firedrill-access-'));
-await writeCertificates(folder, ['127.0.0.1', 'localhost']);
-const [ca, cert, key] = ['ca.pem', 'cert.pem', 'key.pem'].map((name) => join(folder, name)) as [string, string, string];
-const secretAccessKey = 'a-secret-of-aws';
-const aws = { region: 'eu-west-1', accountId: '123456789012', credentials: { accessKeyId: 'AKIDEXAMPLE', secretAccessKey } };
+const folder = mkdtempSync(join(tmpdir(), "firedrill-access-"));
+await writeCertificates(folder, ["127.0.0.1", "localhost"]);
+const [ca, cert, key] = ["ca.pem", "cert.pem", "key.pem"].map((name) => join(folder, name)) as [string, string, string];
+const secretAccessKey = "a-secret-of-aws";
+const aws = {
+  region: "eu-west-1",
+  accountId: "123456789012",
+  credentials: { accessKeyId: "AKIDEXAMPLE", secretAccessKey },
+};
 
-describe('an event log that asks who comes', () => {
+describe("an event log that asks who comes", () => {
   after(() => rmSync(folder, { recursive: true }));
 
   function worldOf(events: object) {
-    return connect(environmentSchema.parse({ name: 'local', aws, events: { topics: ['drills*'], ...events } }), { run: 'run-1', version: '0', clock, mask: createMask() });
+    return connect(environmentSchema.parse({ name: "local", aws, events: { topics: ["drills*"], ...events } }), {
+      run: "run-1",
+      version: "0",
+      clock,
+      mask: createMask(),
+    });
   }
 
   /** Publishes, and reads it back. */
@@ -39,7 +48,9 @@ describe('an event log that asks who comes', () => {
     const texts = Array.from({ length: 20 }, (_, n) => `event ${n}`);
     const arrived: string[] = [];
     const stopReading = await log.read(topic, (text) => arrived.push(text));
-    const answers = await Promise.all(texts.map((text, n) => new Promise((resolve) => log.publish({ topic, key: `${n}`, text }, resolve))));
+    const answers = await Promise.all(
+      texts.map((text, n) => new Promise((resolve) => log.publish({ topic, key: `${n}`, text }, resolve))),
+    );
     assert.deepEqual(new Set(answers), new Set([undefined]));
     while (arrived.length < texts.length) await sleep(20);
     assert.deepEqual(arrived.toSorted(), texts.toSorted());
@@ -54,84 +65,176 @@ describe('an event log that asks who comes', () => {
   }
 
   const accounts = writeAccounts(folder);
-  const user = { username: 'drill', password: 'what-drill-knows' };
-  const tlsFlags = ['--jetstream', '--tls', '--tlscert', cert, '--tlskey', key, '--tlscacert', ca];
+  const user = { username: "drill", password: "what-drill-knows" };
+  const tlsFlags = ["--jetstream", "--tls", "--tlscert", cert, "--tlskey", key, "--tlscacert", ca];
   const nats: { by: string; flags: readonly string[]; access: ConnectionOptions; settings: object; wrong: object }[] = [
-    { by: 'a password', flags: ['--jetstream', '--user', user.username, '--pass', user.password], access: { user: user.username, pass: user.password }, settings: user, wrong: { ...user, password: 'guessed' } },
-    { by: 'a token', flags: ['--jetstream', '--auth', 'what-it-takes'], access: { token: 'what-it-takes' }, settings: { token: 'what-it-takes' }, wrong: { token: 'guessed' } },
-    { by: 'a .creds file', flags: accounts.flags, access: { authenticator: credsAuthenticator(readFileSync(accounts.credentials)) }, settings: { credentials: accounts.credentials }, wrong: {} },
-    { by: 'TLS', flags: tlsFlags, access: { tls: { caFile: ca } }, settings: { tls: { ca } }, wrong: { tls: {} } },
-    { by: 'a certificate', flags: [...tlsFlags, '--tlsverify'], access: { tls: { caFile: ca, certFile: cert, keyFile: key } }, settings: { tls: { ca, cert, key } }, wrong: { tls: { ca } } },
+    {
+      by: "a password",
+      flags: ["--jetstream", "--user", user.username, "--pass", user.password],
+      access: { user: user.username, pass: user.password },
+      settings: user,
+      wrong: { ...user, password: "guessed" },
+    },
+    {
+      by: "a token",
+      flags: ["--jetstream", "--auth", "what-it-takes"],
+      access: { token: "what-it-takes" },
+      settings: { token: "what-it-takes" },
+      wrong: { token: "guessed" },
+    },
+    {
+      by: "a .creds file",
+      flags: accounts.flags,
+      access: { authenticator: credsAuthenticator(readFileSync(accounts.credentials)) },
+      settings: { credentials: accounts.credentials },
+      wrong: {},
+    },
+    { by: "TLS", flags: tlsFlags, access: { tls: { caFile: ca } }, settings: { tls: { ca } }, wrong: { tls: {} } },
+    {
+      by: "a certificate",
+      flags: [...tlsFlags, "--tlsverify"],
+      access: { tls: { caFile: ca, certFile: cert, keyFile: key } },
+      settings: { tls: { ca, cert, key } },
+      wrong: { tls: { ca } },
+    },
   ];
   for (const { by, flags, access, settings, wrong } of nats) {
     it(`NATS, by ${by}`, async () => {
       const local = await startLocalNats(1, flags, access);
-      await makeStream(local, 'drills', 1);
-      await expectToWork({ nats: { servers: local.servers, ...settings } }, 'drills.one');
-      await expectRefusal({ nats: { servers: local.servers, ...wrong } }, /^ExpectedError: NATS can't be reached at 127\.0\.0\.1:\d+: .+; check events\.nats in the environment file$/);
+      await makeStream(local, "drills", 1);
+      await expectToWork({ nats: { servers: local.servers, ...settings } }, "drills.one");
+      await expectRefusal(
+        { nats: { servers: local.servers, ...wrong } },
+        /^ExpectedError: NATS can't be reached at 127\.0\.0\.1:\d+: .+; check events\.nats in the environment file$/,
+      );
       await local.close();
     });
   }
 
-  it('NATS, where a place in a stream may not be deleted: that is asked for once', async () => {
-    const config = join(folder, 'permissions.conf');
-    writeFileSync(config, 'authorization: { users: [{ user: drill, password: drill, permissions: { publish: { deny: "$JS.API.CONSUMER.DELETE.>" } } }] }');
-    const local = await startLocalNats(1, ['--jetstream', '--config', config], { user: 'drill', pass: 'drill' });
-    await makeStream(local, 'drills', 1);
+  it("NATS, where a place in a stream may not be deleted: that is asked for once", async () => {
+    const config = join(folder, "permissions.conf");
+    writeFileSync(
+      config,
+      'authorization: { users: [{ user: drill, password: drill, permissions: { publish: { deny: "$JS.API.CONSUMER.DELETE.>" } } }] }',
+    );
+    const local = await startLocalNats(1, ["--jetstream", "--config", config], { user: "drill", pass: "drill" });
+    await makeStream(local, "drills", 1);
     const { manager } = local;
     const refusals: unknown[] = [];
     const watched = {
       streams: manager.streams,
       jetstream: () => manager.jetstream(),
       consumers: {
-        delete: (stream: string, name: string) => manager.consumers.delete(stream, name).catch((error: unknown) => {
-          refusals.push(error);
-          throw error;
-        }),
+        delete: (stream: string, name: string) =>
+          manager.consumers.delete(stream, name).catch((error: unknown) => {
+            refusals.push(error);
+            throw error;
+          }),
       },
     } as unknown as JetStreamManager;
-    const stop = await readStream({ manager: watched, topic: 'drills.one', stream: 'drills', clock, arrived: () => {} });
+    const stop = await readStream({
+      manager: watched,
+      topic: "drills.one",
+      stream: "drills",
+      clock,
+      arrived: () => {},
+    });
     await stop();
-    assert.match(refusals.join(), /^RequestError: Permissions Violation for Publish to "\$JS\.API\.CONSUMER\.DELETE\.drills\.[^"]+"$/);
+    assert.match(
+      refusals.join(),
+      /^RequestError: Permissions Violation for Publish to "\$JS\.API\.CONSUMER\.DELETE\.drills\.[^"]+"$/,
+    );
     await local.close();
   });
 
   const serverTls = { cert: readFileSync(cert), key: readFileSync(key), ca: readFileSync(ca) };
   const scram = (bits: 256 | 512) => ({ mechanism: `SCRAM-SHA-${bits}`, ...user }) as const;
   const kafka: { by: string; mutual?: boolean; login?: KafkaLogin; settings: object; wrong: object }[] = [
-    { by: 'TLS', settings: { tls: { ca } }, wrong: { tls: {} } },
-    { by: 'a certificate', mutual: true, settings: { tls: { ca, cert, key } }, wrong: { tls: { ca } } },
-    { by: 'SASL PLAIN', login: { mechanism: 'PLAIN', ...user }, settings: { tls: { ca }, sasl: { mechanism: 'plain', ...user } }, wrong: { tls: { ca }, sasl: { mechanism: 'plain', ...user, password: 'guessed' } } },
-    { by: 'SCRAM-SHA-256', login: scram(256), settings: { tls: { ca }, sasl: { mechanism: 'scram-sha-256', ...user } }, wrong: { tls: { ca }, sasl: { mechanism: 'scram-sha-256', ...user, password: 'guessed' } } },
-    { by: 'SCRAM-SHA-512', login: scram(512), settings: { tls: { ca }, sasl: { mechanism: 'scram-sha-512', ...user } }, wrong: { tls: { ca }, sasl: { mechanism: 'scram-sha-256', ...user } } },
-    { by: "MSK's IAM", login: { mechanism: 'OAUTHBEARER', accepts: isSignedForMsk }, settings: { tls: { ca }, sasl: { mechanism: 'aws-iam' } }, wrong: { tls: { ca } } },
+    { by: "TLS", settings: { tls: { ca } }, wrong: { tls: {} } },
+    { by: "a certificate", mutual: true, settings: { tls: { ca, cert, key } }, wrong: { tls: { ca } } },
+    {
+      by: "SASL PLAIN",
+      login: { mechanism: "PLAIN", ...user },
+      settings: { tls: { ca }, sasl: { mechanism: "plain", ...user } },
+      wrong: { tls: { ca }, sasl: { mechanism: "plain", ...user, password: "guessed" } },
+    },
+    {
+      by: "SCRAM-SHA-256",
+      login: scram(256),
+      settings: { tls: { ca }, sasl: { mechanism: "scram-sha-256", ...user } },
+      wrong: { tls: { ca }, sasl: { mechanism: "scram-sha-256", ...user, password: "guessed" } },
+    },
+    {
+      by: "SCRAM-SHA-512",
+      login: scram(512),
+      settings: { tls: { ca }, sasl: { mechanism: "scram-sha-512", ...user } },
+      wrong: { tls: { ca }, sasl: { mechanism: "scram-sha-256", ...user } },
+    },
+    {
+      by: "MSK's IAM",
+      login: { mechanism: "OAUTHBEARER", accepts: isSignedForMsk },
+      settings: { tls: { ca }, sasl: { mechanism: "aws-iam" } },
+      wrong: { tls: { ca } },
+    },
   ];
   for (const { by, mutual = false, login, settings, wrong } of kafka) {
     it(`Kafka, by ${by}`, async () => {
-      const local = await startMockKafka('drills', { tls: { ...serverTls, requestCert: mutual, rejectUnauthorized: mutual }, ...(login && { login }) });
+      const local = await startMockKafka("drills", {
+        tls: { ...serverTls, requestCert: mutual, rejectUnauthorized: mutual },
+        ...(login && { login }),
+      });
       // Somebody else's client takes this for a broker, too.
       if (login?.username !== undefined) {
-        const options = { 'security.protocol': 'SASL_SSL', 'ssl.ca.location': ca, 'sasl.mechanism': login.mechanism, 'sasl.username': login.username, 'sasl.password': login.password };
-        const { stdout } = await promisify(execFile)('kcat', ['-L', '-b', local.brokers[0]!, ...Object.entries(options).flatMap(([name, value]) => ['-X', `${name}=${value}`])], { timeout: 30_000 });
+        const options = {
+          "security.protocol": "SASL_SSL",
+          "ssl.ca.location": ca,
+          "sasl.mechanism": login.mechanism,
+          "sasl.username": login.username,
+          "sasl.password": login.password,
+        };
+        const { stdout } = await promisify(execFile)(
+          "kcat",
+          [
+            "-L",
+            "-b",
+            local.brokers[0]!,
+            ...Object.entries(options).flatMap(([name, value]) => ["-X", `${name}=${value}`]),
+          ],
+          { timeout: 30_000 },
+        );
         assert.match(stdout, /topic "drills" with 4 partitions/);
       }
-      await expectToWork({ kafka: { brokers: local.brokers, ...settings } }, 'drills');
-      await expectRefusal({ kafka: { brokers: local.brokers, ...wrong } }, /^ExpectedError: Kafka can't be reached at 127\.0\.0\.1:\d+, .+; check events\.kafka in the environment file$/);
+      await expectToWork({ kafka: { brokers: local.brokers, ...settings } }, "drills");
+      await expectRefusal(
+        { kafka: { brokers: local.brokers, ...wrong } },
+        /^ExpectedError: Kafka can't be reached at 127\.0\.0\.1:\d+, .+; check events\.kafka in the environment file$/,
+      );
       await local.close();
     });
   }
 });
 
-/** Whether a token is the address of a request that this identity has signed, by the rules of AWS's Signature Version 4. */
+/**
+ * Whether a token is the address of a request that this identity has signed, by the rules of AWS's Signature Version 4.
+ */
 function isSignedForMsk(token: string): boolean {
-  const { hostname, searchParams } = new URL(Buffer.from(token, 'base64url').toString());
-  const { 'X-Amz-Signature': signature, 'User-Agent': _, ...signed } = Object.fromEntries(searchParams);
-  const { 'X-Amz-Date': date = '', 'X-Amz-Credential': credential = '' } = signed;
-  const [, ...scope] = credential.split('/');
-  const hash = (text: string): string => createHash('sha256').update(text).digest('hex');
-  const query = Object.entries(signed).map((pair) => pair.map(encodeURIComponent).join('=')).toSorted().join('&');
-  const request = ['GET', '/', query, `host:${hostname}`, '', 'host', hash('')].join('\n');
-  const text = ['AWS4-HMAC-SHA256', date, scope.join('/'), hash(request)].join('\n');
-  const signingKey = scope.reduce<string | Buffer>((parent, part) => createHmac('sha256', parent).update(part).digest(), `AWS4${secretAccessKey}`);
-  return signed.Action === 'kafka-cluster:Connect' && createHmac('sha256', signingKey).update(text).digest('hex') === signature;
+  const { hostname, searchParams } = new URL(Buffer.from(token, "base64url").toString());
+  const { "X-Amz-Signature": signature, "User-Agent": _, ...signed } = Object.fromEntries(searchParams);
+  const { "X-Amz-Date": date = "", "X-Amz-Credential": credential = "" } = signed;
+  const [, ...scope] = credential.split("/");
+  const hash = (text: string): string => createHash("sha256").update(text).digest("hex");
+  const query = Object.entries(signed)
+    .map((pair) => pair.map(encodeURIComponent).join("="))
+    .toSorted()
+    .join("&");
+  const request = ["GET", "/", query, `host:${hostname}`, "", "host", hash("")].join("\n");
+  const text = ["AWS4-HMAC-SHA256", date, scope.join("/"), hash(request)].join("\n");
+  const signingKey = scope.reduce<string | Buffer>(
+    (parent, part) => createHmac("sha256", parent).update(part).digest(),
+    `AWS4${secretAccessKey}`,
+  );
+  return (
+    signed.Action === "kafka-cluster:Connect" &&
+    createHmac("sha256", signingKey).update(text).digest("hex") === signature
+  );
 }

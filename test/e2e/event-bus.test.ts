@@ -1,12 +1,13 @@
-import assert from 'node:assert/strict';
-import { connect, type Msg, type NatsConnection } from '@nats-io/transport-node';
-import { connectBus } from '../../lab/specimen/services/event-bus.ts';
-import { startLocalNats, type LocalNats } from './local-nats.ts';
+import assert from "node:assert/strict";
+import { connect, type Msg, type NatsConnection } from "@nats-io/transport-node";
+import { connectBus } from "../../lab/specimen/services/event-bus.ts";
+import { startLocalNats, type LocalNats } from "./local-nats.ts";
 
-describe('the services of the bank, publishing events', () => {
+describe("the services of the bank, publishing events", () => {
   let nats: LocalNats;
   let brokers: NatsConnection;
-  const answer = (subject: string, by: (message: Msg) => object): void => void brokers.subscribe(subject, { callback: (_, message) => void message.respond(JSON.stringify(by(message))) });
+  const answer = (subject: string, by: (message: Msg) => object): void =>
+    void brokers.subscribe(subject, { callback: (_, message) => void message.respond(JSON.stringify(by(message))) });
 
   before(async () => {
     // It only passes messages on: what JetStream says is said here.
@@ -18,20 +19,26 @@ describe('the services of the bank, publishing events', () => {
     await nats.close();
   });
 
-  it('go on until an event is kept, also where a broker calls it a duplicate of what it never kept', async () => {
-    const streams = ['payments', 'ledger', 'notifications'].map((name) => ({ config: { name, num_replicas: 3 } }));
-    answer('$JS.API.STREAM.LIST', () => ({ type: 'io.nats.jetstream.api.v1.stream_list_response', total: 3, offset: 0, limit: 256, streams }));
-    const known = new Set(['ledger.booked p1']);
+  it("go on until an event is kept, also where a broker calls it a duplicate of what it never kept", async () => {
+    const streams = ["payments", "ledger", "notifications"].map((name) => ({ config: { name, num_replicas: 3 } }));
+    answer("$JS.API.STREAM.LIST", () => ({
+      type: "io.nats.jetstream.api.v1.stream_list_response",
+      total: 3,
+      offset: 0,
+      limit: 256,
+      streams,
+    }));
+    const known = new Set(["ledger.booked p1"]);
     const kept: string[] = [];
-    answer('ledger.booked', ({ headers, data }) => {
-      const id = headers!.get('Nats-Msg-Id');
-      if (known.has(id)) return { stream: 'ledger', seq: 0, duplicate: true };
+    answer("ledger.booked", ({ headers, data }) => {
+      const id = headers!.get("Nats-Msg-Id");
+      if (known.has(id)) return { stream: "ledger", seq: 0, duplicate: true };
       known.add(id);
-      return { stream: 'ledger', seq: kept.push(Buffer.from(data).toString()) };
+      return { stream: "ledger", seq: kept.push(Buffer.from(data).toString()) };
     });
     const bus = await connectBus({ servers: nats.servers, wrong: new Set(), log: () => {} });
-    await bus.publish('ledger.booked', 'p1', { id: 'p1' });
-    await bus.publish('ledger.booked', 'p2', { id: 'p2' });
+    await bus.publish("ledger.booked", "p1", { id: "p1" });
+    await bus.publish("ledger.booked", "p2", { id: "p2" });
     await bus.close();
     assert.deepEqual(kept, ['{"id":"p1"}', '{"id":"p2"}']);
   });

@@ -1,161 +1,244 @@
-import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { AckPolicy, type JetStreamManager } from '@nats-io/jetstream';
-import { Admin } from '@platformatic/kafka';
-import { realClock as clock } from '../../runner/core/clock.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { arrivalsAt } from '../../runner/execution/traffic/arrivals.ts';
-import { startOpenLoop } from '../../runner/execution/traffic/open-loop.ts';
-import { fatesIn } from '../../runner/judging/events/fates.ts';
-import { addEvents } from '../../runner/judging/events/read-events.ts';
-import type { EventHistory } from '../../runner/judging/run-history.ts';
-import type { EventFates, ProbeContext } from '../../runner/kinds/probe.ts';
-import { connect } from '../../runner/platform/clients/connect.ts';
-import { readStream } from '../../runner/platform/clients/nats-reader.ts';
-import type { RequestWindow } from '../../runner/platform/clients/request-outcome.ts';
-import { failedIn } from '../../runner/platform/clients/request-windows.ts';
-import events from '../../runner/probes/events.ts';
-import { startMockKafka } from './local-kafka.ts';
-import { makeStream, startLocalNats, type LocalNats } from './local-nats.ts';
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AckPolicy, type JetStreamManager } from "@nats-io/jetstream";
+import { Admin } from "@platformatic/kafka";
+import { realClock as clock } from "../../runner/core/clock.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { arrivalsAt } from "../../runner/execution/traffic/arrivals.ts";
+import { startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
+import { fatesIn } from "../../runner/judging/events/fates.ts";
+import { addEvents } from "../../runner/judging/events/read-events.ts";
+import type { EventHistory } from "../../runner/judging/run-history.ts";
+import type { EventFates, ProbeContext } from "../../runner/kinds/probe.ts";
+import { connect } from "../../runner/platform/clients/connect.ts";
+import { readStream } from "../../runner/platform/clients/nats-reader.ts";
+import type { RequestWindow } from "../../runner/platform/clients/request-outcome.ts";
+import { failedIn } from "../../runner/platform/clients/request-windows.ts";
+import events from "../../runner/probes/events.ts";
+import { startMockKafka } from "./local-kafka.ts";
+import { makeStream, startLocalNats, type LocalNats } from "./local-nats.ts";
 
 const everything = { fromMs: -Infinity, toMs: Infinity };
 
-describe('events over a real cluster of three servers of NATS', () => {
+describe("events over a real cluster of three servers of NATS", () => {
   let nats: LocalNats;
 
   before(async () => {
     nats = await startLocalNats(3);
-    await makeStream(nats, 'drills', 3);
+    await makeStream(nats, "drills", 3);
   });
   after(() => nats.close());
 
   function worldOf(settings: object = {}) {
-    const environment = environmentSchema.parse({ name: 'local', events: { nats: { servers: nats.servers, ...settings }, topics: ['drills.*'], maxRate: '1000/s' } });
-    return connect(environment, { run: 'run-1', version: '0', clock, mask: createMask() });
+    const environment = environmentSchema.parse({
+      name: "local",
+      events: { nats: { servers: nats.servers, ...settings }, topics: ["drills.*"], maxRate: "1000/s" },
+    });
+    return connect(environment, { run: "run-1", version: "0", clock, mask: createMask() });
   }
 
-  it('loses none of those that were acknowledged when the leader of their stream is killed, and goes on with another', async () => {
+  it("loses none of those that were acknowledged when the leader of their stream is killed, and goes on with another", async () => {
     const world = worldOf();
     const fates: EventFates[] = [];
     const windows: RequestWindow[] = [];
-    const context = { world, clock, run: { id: 'run-1', drill: 'd' }, name: 'events', timeoutMs: 1_000, events: (one: EventFates) => fates.push(one) } as unknown as ProbeContext;
-    const probe = await events.open({ kind: 'events', ...events.schema.parse({ topic: 'drills.one', rate: '200/s' }) } as never, context);
+    const context = {
+      world,
+      clock,
+      run: { id: "run-1", drill: "d" },
+      name: "events",
+      timeoutMs: 1_000,
+      events: (one: EventFates) => fates.push(one),
+    } as unknown as ProbeContext;
+    const probe = await events.open(
+      { kind: "events", ...events.schema.parse({ topic: "drills.one", rate: "200/s" }) } as never,
+      context,
+    );
     const { sender, perSecond } = probe.requests![0]!;
-    const loop = startOpenLoop({ sender, arrivals: arrivalsAt(perSecond), startAtMs: clock.now(), windowMs: 100, timeoutMs: 1_000, clock, record: (window) => void windows.push(window), blind: () => {} });
+    const loop = startOpenLoop({
+      sender,
+      arrivals: arrivalsAt(perSecond),
+      startAtMs: clock.now(),
+      windowMs: 100,
+      timeoutMs: 1_000,
+      clock,
+      record: (window) => void windows.push(window),
+      blind: () => {},
+    });
     await until(() => fates.some(({ arrived }) => arrived.length > 0));
-    const { cluster } = await nats.manager.streams.info('drills');
+    const { cluster } = await nats.manager.streams.info("drills");
     const leader = Number(cluster!.leader!.slice(1));
     await nats.kill(leader);
     const killedMs = clock.now();
-    await until(() => windows.filter((window) => window.fromMs > killedMs + 1_000 && window.ok > 0 && failedIn(window) === 0).length > 5);
+    await until(
+      () =>
+        windows.filter((window) => window.fromMs > killedMs + 1_000 && window.ok > 0 && failedIn(window) === 0).length >
+        5,
+    );
     nats.start(leader);
     await loop.stop();
     await probe.close();
     await world.close();
     // No place in the stream is left: else this never ends.
-    while ((await nats.manager.consumers.list('drills').next()).length > 0) await sleep(20);
+    while ((await nats.manager.consumers.list("drills").next()).length > 0) await sleep(20);
 
     const all = new Map<string, EventHistory>();
-    for (const { ended, ...one } of fates) addEvents(all, { probe: 'events', ...one, ...(ended ? { ended: { readUntil: ended.readUntilMs, lostMs: ended.lostMs } } : {}) }, 0);
-    const { acked, arrived, lost, missing, overtaken } = fatesIn(all.get('events')!, everything);
+    for (const { ended, ...one } of fates)
+      addEvents(
+        all,
+        {
+          probe: "events",
+          ...one,
+          ...(ended ? { ended: { readUntil: ended.readUntilMs, lostMs: ended.lostMs } } : {}),
+        },
+        0,
+      );
+    const { acked, arrived, lost, missing, overtaken } = fatesIn(all.get("events")!, everything);
     assert.ok(acked > 100, `${acked} acknowledged`);
     assert.deepEqual({ arrived, lost, missing, overtaken }, { arrived: acked, lost: [], missing: [], overtaken: [] });
     // Servers that are busy with an election may not delete a place, and forget it after a minute.
-  }).timeout('3m');
+  }).timeout("3m");
 
-  it('leaves no place in a stream behind, though answers about them were lost', async () => {
+  it("leaves no place in a stream behind, though answers about them were lost", async () => {
     const { manager } = nats;
-    const consumers = async (): Promise<string[]> => (await manager.consumers.list('drills').next()).map(({ name }) => name);
-    const lost = new Error('timeout');
+    const consumers = async (): Promise<string[]> =>
+      (await manager.consumers.list("drills").next()).map(({ name }) => name);
+    const lost = new Error("timeout");
     let made = 0;
     let deleted = 0;
     const losing = {
       streams: manager.streams,
       jetstream: () => ({
         consumers: {
-          async get(...input: Parameters<ReturnType<typeof manager.jetstream>['consumers']['get']>) {
+          async get(...input: Parameters<ReturnType<typeof manager.jetstream>["consumers"]["get"]>) {
             const consumer = await manager.jetstream().consumers.get(...input);
             if ((made += 1) === 2) throw lost;
             // Silent, so that another place is asked for.
-            return made === 1 ? { consume: () => Promise.resolve({ status: () => [], close: () => Promise.resolve() }) } : consumer;
+            return made === 1
+              ? { consume: () => Promise.resolve({ status: () => [], close: () => Promise.resolve() }) }
+              : consumer;
           },
         },
       }),
       consumers: {
-        delete: (stream: string, name: string) => ((deleted += 1) <= 2 ? Promise.reject(lost) : manager.consumers.delete(stream, name)),
+        delete: (stream: string, name: string) =>
+          (deleted += 1) <= 2 ? Promise.reject(lost) : manager.consumers.delete(stream, name),
       },
     } as unknown as JetStreamManager;
     const arrived: string[] = [];
-    const stop = await readStream({ manager: losing, topic: 'drills.three', stream: 'drills', clock, arrived: (text) => arrived.push(text) });
-    await manager.jetstream().publish('drills.three', 'late');
+    const stop = await readStream({
+      manager: losing,
+      topic: "drills.three",
+      stream: "drills",
+      clock,
+      arrived: (text) => arrived.push(text),
+    });
+    await manager.jetstream().publish("drills.three", "late");
     await until(() => arrived.length > 0);
     assert.equal((await consumers()).length, 3);
     await stop();
     assert.deepEqual(await consumers(), []);
-    assert.deepEqual(arrived, ['late']);
+    assert.deepEqual(arrived, ["late"]);
   });
 
-  it('tells how much a group has yet to work off, and names a topic or a group that is not there', async () => {
+  it("tells how much a group has yet to work off, and names a topic or a group that is not there", async () => {
     const world = worldOf();
     const log = await world.events();
-    await nats.manager.consumers.add('drills', { durable_name: 'ledger', ack_policy: AckPolicy.Explicit, filter_subject: 'drills.two' });
-    const answers = await Promise.all([1, 2, 3].map((n) => new Promise((resolve) => log.publish({ topic: 'drills.two', key: '', text: `${n}` }, resolve))));
+    await nats.manager.consumers.add("drills", {
+      durable_name: "ledger",
+      ack_policy: AckPolicy.Explicit,
+      filter_subject: "drills.two",
+    });
+    const answers = await Promise.all(
+      [1, 2, 3].map(
+        (n) => new Promise((resolve) => log.publish({ topic: "drills.two", key: "", text: `${n}` }, resolve)),
+      ),
+    );
     assert.deepEqual(answers, [undefined, undefined, undefined]);
     // The group's server may be the one that was started again, and learn a little later of what the others have kept.
-    while ((await log.backlog('drills.two', 'ledger')) !== 3) await sleep(20);
+    while ((await log.backlog("drills.two", "ledger")) !== 3) await sleep(20);
     assert.equal(await log.inHand(), 0);
-    await (await nats.manager.jetstream().consumers.get('drills', 'ledger')).next();
-    assert.equal(await log.inHand(), 1, 'taken, and not processed yet');
-    await assert.rejects(log.backlog('drills.two', 'nobody'), /NATS stream drills has no consumer nobody/);
-    await assert.rejects(log.read('elsewhere', () => {}), /no NATS stream holds the subject elsewhere/);
+    await (await nats.manager.jetstream().consumers.get("drills", "ledger")).next();
+    assert.equal(await log.inHand(), 1, "taken, and not processed yet");
+    await assert.rejects(log.backlog("drills.two", "nobody"), /NATS stream drills has no consumer nobody/);
+    await assert.rejects(
+      log.read("elsewhere", () => {}),
+      /no NATS stream holds the subject elsewhere/,
+    );
     await world.close();
   });
 
-  it('says at once what is published where nobody keeps it, and when no server is there', async () => {
+  it("says at once what is published where nobody keeps it, and when no server is there", async () => {
     const world = worldOf();
     const log = await world.events();
-    assert.equal(await new Promise((resolve) => log.publish({ topic: 'elsewhere', key: '', text: '1' }, resolve)), 'unreachable');
+    assert.equal(
+      await new Promise((resolve) => log.publish({ topic: "elsewhere", key: "", text: "1" }, resolve)),
+      "unreachable",
+    );
     await world.close();
-    const nowhere = connect(environmentSchema.parse({ name: 'local', events: { nats: { servers: '127.0.0.1:1' } } }), { run: 'r', version: '0', clock, mask: createMask() });
-    await assert.rejects(nowhere.events(), /NATS can't be reached at 127\.0\.0\.1:1: .*; check events\.nats in the environment file/);
+    const nowhere = connect(environmentSchema.parse({ name: "local", events: { nats: { servers: "127.0.0.1:1" } } }), {
+      run: "r",
+      version: "0",
+      clock,
+      mask: createMask(),
+    });
+    await assert.rejects(
+      nowhere.events(),
+      /NATS can't be reached at 127\.0\.0\.1:1: .*; check events\.nats in the environment file/,
+    );
   });
 });
 
-it('events over the protocol of Kafka are published, read back from all partitions, and counted for a group', async () => {
-  const kafka = await startMockKafka('drills');
-  const environment = environmentSchema.parse({ name: 'local', events: { kafka: { brokers: kafka.brokers } } });
-  const world = connect(environment, { run: 'run-1', version: '0', clock, mask: createMask() });
+it("events over the protocol of Kafka are published, read back from all partitions, and counted for a group", async () => {
+  const kafka = await startMockKafka("drills");
+  const environment = environmentSchema.parse({ name: "local", events: { kafka: { brokers: kafka.brokers } } });
+  const world = connect(environment, { run: "run-1", version: "0", clock, mask: createMask() });
   const log = await world.events();
   const texts = Array.from({ length: 40 }, (_, n) => `event ${n}`);
   const arrived: string[] = [];
-  const stopReading = await log.read('drills', (text) => arrived.push(text));
-  const answers = await Promise.all(texts.map((text, n) => new Promise((resolve) => log.publish({ topic: 'drills', key: `${n % 10}`, text }, resolve))));
+  const stopReading = await log.read("drills", (text) => arrived.push(text));
+  const answers = await Promise.all(
+    texts.map((text, n) => new Promise((resolve) => log.publish({ topic: "drills", key: `${n % 10}`, text }, resolve))),
+  );
   assert.deepEqual(new Set(answers), new Set([undefined]));
   await until(() => arrived.length >= texts.length);
   assert.deepEqual(arrived.toSorted(), texts.toSorted());
   for (let key = 0; key < 10; key += 1) {
     const ofKey = (all: readonly string[]): string[] => all.filter((text) => Number(text.slice(6)) % 10 === key);
-    assert.deepEqual(ofKey(arrived), ofKey(texts), 'those of one key keep their order');
+    assert.deepEqual(ofKey(arrived), ofKey(texts), "those of one key keep their order");
   }
-  const admin = new Admin({ clientId: 'test', bootstrapBrokers: [...kafka.brokers] });
-  const commit = (groupId: string, partitions: readonly number[]) => admin.alterConsumerGroupOffsets({ groupId, topics: [{ name: 'drills', partitionOffsets: partitions.map((partition) => ({ partition, offset: 0n })) }] });
-  await commit('ledger', [0, 1, 2, 3]);
-  assert.equal(await log.backlog('drills', 'ledger'), 40);
-  await commit('newcomer', [0]);
-  assert.equal(await log.backlog('drills', 'newcomer'), 40, 'where it has never committed anything, all is yet to be worked off');
-  await assert.rejects(log.backlog('drills', 'nobody'), /Kafka group nobody has never processed anything from topic drills/);
+  const admin = new Admin({ clientId: "test", bootstrapBrokers: [...kafka.brokers] });
+  const commit = (groupId: string, partitions: readonly number[]) =>
+    admin.alterConsumerGroupOffsets({
+      groupId,
+      topics: [{ name: "drills", partitionOffsets: partitions.map((partition) => ({ partition, offset: 0n })) }],
+    });
+  await commit("ledger", [0, 1, 2, 3]);
+  assert.equal(await log.backlog("drills", "ledger"), 40);
+  await commit("newcomer", [0]);
+  assert.equal(
+    await log.backlog("drills", "newcomer"),
+    40,
+    "where it has never committed anything, all is yet to be worked off",
+  );
+  await assert.rejects(
+    log.backlog("drills", "nobody"),
+    /Kafka group nobody has never processed anything from topic drills/,
+  );
   await stopReading();
   await admin.close();
   await kafka.close();
-  assert.match(String(await new Promise((resolve) => log.publish({ topic: 'drills', key: '0', text: 'late' }, resolve))), /^(unreachable|reset)$/);
+  assert.match(
+    String(await new Promise((resolve) => log.publish({ topic: "drills", key: "0", text: "late" }, resolve))),
+    /^(unreachable|reset)$/,
+  );
   await world.close();
 });
 
 async function until(holds: () => boolean): Promise<void> {
   const untilMs = Date.now() + 60_000;
   while (!holds()) {
-    assert.ok(Date.now() < untilMs, 'not seen in time');
+    assert.ok(Date.now() < untilMs, "not seen in time");
     await sleep(20);
   }
 }

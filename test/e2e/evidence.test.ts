@@ -1,85 +1,153 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { hashedLines } from '../../runner/journal/line-hash.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import { signJournal } from '../../runner/journal/signatures.ts';
-import { expectExit, root } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { hashedLines } from "../../runner/journal/line-hash.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import { signJournal } from "../../runner/journal/signatures.ts";
+import { expectExit, root } from "./firedrill.ts";
 
-describe('what an auditor gets', () => {
+describe("what an auditor gets", () => {
   let folder: string;
   let runs: string;
-  const run = 'pod-kill';
-  const journal = (): string => join(runs, run, 'journal.ndjson');
+  const run = "pod-kill";
+  const journal = (): string => join(runs, run, "journal.ndjson");
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-evidence-'));
-    runs = join(folder, 'runs');
-    cpSync(join(root, 'test/released/stored'), runs, { recursive: true });
+    folder = mkdtempSync(join(tmpdir(), "firedrill-evidence-"));
+    runs = join(folder, "runs");
+    cpSync(join(root, "test/released/stored"), runs, { recursive: true });
     // As this version writes it.
-    writeFileSync(journal(), parseJournal(readFileSync(journal(), 'utf8'), run).map(hashedLines()).join(''));
-    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'key')]);
-    writeFileSync(join(folder, 'signers'), `drills@example.com ${readFileSync(join(folder, 'key.pub'), 'utf8')}`);
-    await signJournal(join(runs, run), join(folder, 'key'));
+    writeFileSync(journal(), parseJournal(readFileSync(journal(), "utf8"), run).map(hashedLines()).join(""));
+    execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(folder, "key")]);
+    writeFileSync(join(folder, "signers"), `drills@example.com ${readFileSync(join(folder, "key.pub"), "utf8")}`);
+    await signJournal(join(runs, run), join(folder, "key"));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
   /** The forgery that nobody could see: a bad answer made good. */
-  const forge = (): void => writeFileSync(journal(), readFileSync(journal(), 'utf8').replace(/,"b","[^"]*"/, ',"g"'));
+  const forge = (): void => writeFileSync(journal(), readFileSync(journal(), "utf8").replace(/,"b","[^"]*"/, ',"g"'));
 
-  it('verify ends with 0 for a run as it was written, 1 for one that was changed, 2 where there is none', async () => {
-    const whole = await expectExit(0, 'verify', run, '--out', runs, '--signers', join(folder, 'signers'));
-    assert.match(whole.stdout, /: unchanged since it was signed \(112 lines\)\n {2}signed up to line 112 by drills@example\.com, key SHA256:/);
+  it("verify ends with 0 for a run as it was written, 1 for one that was changed, 2 where there is none", async () => {
+    const whole = await expectExit(0, "verify", run, "--out", runs, "--signers", join(folder, "signers"));
+    assert.match(
+      whole.stdout,
+      /: unchanged since it was signed \(112 lines\)\n {2}signed up to line 112 by drills@example\.com, key SHA256:/,
+    );
     forge();
-    const { stdout } = await expectExit(1, 'verify', run, '--out', runs);
+    const { stdout } = await expectExit(1, "verify", run, "--out", runs);
     assert.match(stdout, /CHANGED.*\n {2}line \d+ was changed or added\n {2}journal\.112\.sig does not fit/);
-    assert.match((await expectExit(2, 'verify', 'nothing', '--out', runs)).stderr, /there is no run nothing/);
-    assert.match((await expectExit(2, 'verify', join(root, 'docs'))).stderr, /give the folder of a run/);
+    assert.match((await expectExit(2, "verify", "nothing", "--out", runs)).stderr, /there is no run nothing/);
+    assert.match((await expectExit(2, "verify", join(root, "docs"))).stderr, /give the folder of a run/);
   });
 
-  it('evidence writes a folder that only its owner reads, and whose hashes fit', async () => {
-    const out = join(folder, 'evidence');
-    const { stdout } = await expectExit(0, 'evidence', '--since', '2026-12-01', '--until', '2026-12-31', '--runs', runs, '--out', out, '--signers', join(folder, 'signers'));
+  it("evidence writes a folder that only its owner reads, and whose hashes fit", async () => {
+    const out = join(folder, "evidence");
+    const { stdout } = await expectExit(
+      0,
+      "evidence",
+      "--since",
+      "2026-12-01",
+      "--until",
+      "2026-12-31",
+      "--runs",
+      runs,
+      "--out",
+      out,
+      "--signers",
+      join(folder, "signers"),
+    );
     assert.match(stdout, /^2 tests, 0 open findings, 0 addressed\n/);
     assert.equal(statSync(out).mode & 0o777, 0o700);
-    const sums = readFileSync(join(out, 'SHA256SUMS'), 'utf8').trimEnd().split('\n').map((line) => line.split('  ') as [string, string]);
-    for (const [sum, file] of sums) assert.equal(createHash('sha256').update(readFileSync(join(out, file))).digest('hex'), sum, file);
+    const sums = readFileSync(join(out, "SHA256SUMS"), "utf8")
+      .trimEnd()
+      .split("\n")
+      .map((line) => line.split("  ") as [string, string]);
+    for (const [sum, file] of sums)
+      assert.equal(
+        createHash("sha256")
+          .update(readFileSync(join(out, file)))
+          .digest("hex"),
+        sum,
+        file,
+      );
     const files = sums.map(([, file]) => file);
-    for (const name of ['evidence.html', 'evidence.json', 'tests.csv', 'findings.csv']) assert.ok(files.includes(name), name);
-    const copy = files.find((file) => file.endsWith('journal.112.sig'))!.replace(/\/[^/]*$/, '');
-    await expectExit(0, 'verify', join(out, copy), '--signers', join(folder, 'signers'));
-    assert.match((await expectExit(2, 'evidence', '--runs', runs, '--out', out)).stderr, /already exists, and evidence is never overwritten/);
+    for (const name of ["evidence.html", "evidence.json", "tests.csv", "findings.csv"])
+      assert.ok(files.includes(name), name);
+    const copy = files.find((file) => file.endsWith("journal.112.sig"))!.replace(/\/[^/]*$/, "");
+    await expectExit(0, "verify", join(out, copy), "--signers", join(folder, "signers"));
+    assert.match(
+      (await expectExit(2, "evidence", "--runs", runs, "--out", out)).stderr,
+      /already exists, and evidence is never overwritten/,
+    );
   });
 
-  it('has the minutes of game days, whose journals are signed at each end and verified as those of runs', async () => {
-    const gameday = join(folder, 'gameday.yaml');
-    const env = join(folder, 'nowhere.yaml');
-    writeFileSync(gameday, 'name: d\ntitle: The spring game day\ndrills: [{ ask: Is everybody there? }, { drill: etcd-member-loss }]\n');
-    writeFileSync(env, 'name: nowhere\nsigningKey: key\n');
-    await expectExit(2, 'gameday', 'run', gameday, '--env', env, '--out', runs, '--yes');
-    const day = readdirSync(runs).find((name) => name.includes('-gameday-'))!;
-    const verify = (code: number, where: string) => expectExit(code, 'verify', where, '--signers', join(folder, 'signers'));
+  it("has the minutes of game days, whose journals are signed at each end and verified as those of runs", async () => {
+    const gameday = join(folder, "gameday.yaml");
+    const env = join(folder, "nowhere.yaml");
+    writeFileSync(
+      gameday,
+      "name: d\ntitle: The spring game day\ndrills: [{ ask: Is everybody there? }, { drill: etcd-member-loss }]\n",
+    );
+    writeFileSync(env, "name: nowhere\nsigningKey: key\n");
+    await expectExit(2, "gameday", "run", gameday, "--env", env, "--out", runs, "--yes");
+    const day = readdirSync(runs).find((name) => name.includes("-gameday-"))!;
+    const verify = (code: number, where: string) =>
+      expectExit(code, "verify", where, "--signers", join(folder, "signers"));
     assert.match((await verify(0, join(runs, day))).stdout, new RegExp(`^${day}: unchanged since it was signed`));
 
-    const out = join(folder, 'evidence');
-    await expectExit(0, 'evidence', '--runs', runs, '--out', out, '--signers', join(folder, 'signers'));
-    assert.match(readFileSync(join(out, 'evidence.html'), 'utf8'), /Game days[^]*The spring game day/);
-    const copy = join(out, 'runs', day);
+    const out = join(folder, "evidence");
+    await expectExit(0, "evidence", "--runs", runs, "--out", out, "--signers", join(folder, "signers"));
+    assert.match(readFileSync(join(out, "evidence.html"), "utf8"), /Game days[^]*The spring game day/);
+    const copy = join(out, "runs", day);
     await verify(0, copy);
-    writeFileSync(join(copy, 'day.ndjson'), readFileSync(join(copy, 'day.ndjson'), 'utf8').replace('"go":true', '"go":false'));
-    assert.match((await verify(1, copy)).stdout, /CHANGED.*\n {2}line \d+ was changed or added\n {2}day\.\d+\.sig does not fit/);
+    writeFileSync(
+      join(copy, "day.ndjson"),
+      readFileSync(join(copy, "day.ndjson"), "utf8").replace('"go":true', '"go":false'),
+    );
+    assert.match(
+      (await verify(1, copy)).stdout,
+      /CHANGED.*\n {2}line \d+ was changed or added\n {2}day\.\d+\.sig does not fit/,
+    );
   });
 
-  it('evidence says which record was changed, and leaves out what it is not asked for', async () => {
+  it("evidence says which record was changed, and leaves out what it is not asked for", async () => {
     forge();
-    const { stdout } = await expectExit(0, 'evidence', '--since', '2026-12-01', '--until', '2026-12-31', '--runs', runs, '--out', join(folder, 'all'), '--no-journals');
+    const { stdout } = await expectExit(
+      0,
+      "evidence",
+      "--since",
+      "2026-12-01",
+      "--until",
+      "2026-12-31",
+      "--runs",
+      runs,
+      "--out",
+      join(folder, "all"),
+      "--no-journals",
+    );
     assert.match(stdout, /pod-kill\S* was changed after it was written: line \d+ was changed or added/);
-    const mistyped = await expectExit(2, 'evidence', '--since', '2026-12-01', '--until', '2026-12-31', '--runs', runs, '--env', 'production', '--out', join(folder, 'none'));
+    const mistyped = await expectExit(
+      2,
+      "evidence",
+      "--since",
+      "2026-12-01",
+      "--until",
+      "2026-12-31",
+      "--runs",
+      runs,
+      "--env",
+      "production",
+      "--out",
+      join(folder, "none"),
+    );
     assert.match(mistyped.stderr, /--env is production, which has no runs in this period; there are runs in lab/);
-    assert.ok(!existsSync(join(folder, 'none')));
-    assert.match((await expectExit(2, 'evidence', '--since', 'soon', '--runs', runs)).stderr, /--since is "soon"; give a date/);
+    assert.ok(!existsSync(join(folder, "none")));
+    assert.match(
+      (await expectExit(2, "evidence", "--since", "soon", "--runs", runs)).stderr,
+      /--since is "soon"; give a date/,
+    );
   });
 });

@@ -1,11 +1,11 @@
-import { realClock } from '../../runner/core/clock.ts';
-import { reachLocal } from '../../runner/platform/clients/machine-local.ts';
-import { clientOf } from '../../runner/platform/clients/machines.ts';
-import type { Fault } from '../../runner/kinds/fault.ts';
-import { FakeAws } from '../runner/faults/fake-aws.ts';
-import { underTest, type UnderTest } from '../runner/faults/fault-under-test.ts';
-import { samplePlatform } from '../runner/sample-platform.ts';
-import { simulatedClock } from '../runner/simulated-clock.ts';
+import { realClock } from "../../runner/core/clock.ts";
+import { reachLocal } from "../../runner/platform/clients/machine-local.ts";
+import { clientOf } from "../../runner/platform/clients/machines.ts";
+import type { Fault } from "../../runner/kinds/fault.ts";
+import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
+import { samplePlatform } from "../runner/sample-platform.ts";
+import { simulatedClock } from "../runner/simulated-clock.ts";
 
 /**
  * A fault on the machine that runs the tests, by its real scripts and the real client.
@@ -15,7 +15,11 @@ import { simulatedClock } from '../runner/simulated-clock.ts';
  */
 // Each kind has a spec of its own, which its schema has read here.
 // oxlint-disable-next-line typescript/no-explicit-any
-export function faultHere(fault: Fault<any>, machines = clientOf(reachLocal(process.env)), instances = samplePlatform().instances.slice(0, 1)): UnderTest {
+export function faultHere(
+  fault: Fault<any>,
+  machines = clientOf(reachLocal(process.env)),
+  instances = samplePlatform().instances.slice(0, 1),
+): UnderTest {
   const aws = new FakeAws(instances);
   const clock = { ...simulatedClock(), ...realClock, until: <T>(promise: Promise<T>) => promise };
   return underTest(fault, aws, { ...aws.world(), machines: async () => machines }, clock);

@@ -1,4 +1,4 @@
-import { smallDisk, type ShopAnswer } from './shops.ts';
+import { smallDisk, type ShopAnswer } from "./shops.ts";
 
 /** What a customer of a shop heard last: its answer, or why there was none. */
 export type Heard = ShopAnswer | string | undefined;
@@ -14,22 +14,37 @@ export interface Row {
   isHit(now: Heard, before: ShopAnswer): boolean;
 }
 
-const answered = (heard: Heard): Partial<ShopAnswer> => (typeof heard === 'object' ? heard : {});
-const isSilent = (heard: Heard): boolean => typeof heard === 'string';
+const answered = (heard: Heard): Partial<ShopAnswer> => (typeof heard === "object" ? heard : {});
+const isSilent = (heard: Heard): boolean => typeof heard === "string";
 
-const peers = { names: ['there'] };
+const peers = { names: ["there"] };
 
 export const rows: readonly Row[] = [
-  { kind: 'process-kill', port: 7001, spec: { process: { port: 7001 } }, isHit: (now, { pid }) => (answered(now).pid ?? pid) !== pid },
-  { kind: 'process-pause', port: 7002, spec: { process: { port: 7002 } }, isHit: isSilent },
-  { kind: 'disk-slow', port: 7003, spec: { process: { port: 7003 }, delay: '700ms' }, isHit: (now) => Number(answered(now).fsync) >= 700 },
-  { kind: 'disk-fail', port: 7004, spec: { process: { port: 7004 } }, isHit: (now) => answered(now).fsync === 'EIO' },
-  { kind: 'network-cut', port: 7005, spec: { peers, ports: [7005] }, isHit: isSilent },
-  { kind: 'network-slow', port: 7006, spec: { peers, ports: [7006], loss: '100%' }, isHit: isSilent },
-  { kind: 'dns-failure', port: 7007, spec: {}, isHit: (now) => answered(now).name === 'ETIMEOUT' },
-  { kind: 'disk-fill', port: 7007, spec: { path: smallDisk }, isHit: (now) => answered(now).write === 'ENOSPC' },
-  { kind: 'memory-pressure', port: 7007, spec: { take: '2%' }, isHit: (now, before) => (answered(now).othersKib ?? 0) > before.othersKib + 100_000 },
-  { kind: 'cpu-pressure', port: 7007, spec: { take: '10%' }, isHit: (now) => (answered(now).othersBusy ?? 0) > 0 },
+  {
+    kind: "process-kill",
+    port: 7001,
+    spec: { process: { port: 7001 } },
+    isHit: (now, { pid }) => (answered(now).pid ?? pid) !== pid,
+  },
+  { kind: "process-pause", port: 7002, spec: { process: { port: 7002 } }, isHit: isSilent },
+  {
+    kind: "disk-slow",
+    port: 7003,
+    spec: { process: { port: 7003 }, delay: "700ms" },
+    isHit: (now) => Number(answered(now).fsync) >= 700,
+  },
+  { kind: "disk-fail", port: 7004, spec: { process: { port: 7004 } }, isHit: (now) => answered(now).fsync === "EIO" },
+  { kind: "network-cut", port: 7005, spec: { peers, ports: [7005] }, isHit: isSilent },
+  { kind: "network-slow", port: 7006, spec: { peers, ports: [7006], loss: "100%" }, isHit: isSilent },
+  { kind: "dns-failure", port: 7007, spec: {}, isHit: (now) => answered(now).name === "ETIMEOUT" },
+  { kind: "disk-fill", port: 7007, spec: { path: smallDisk }, isHit: (now) => answered(now).write === "ENOSPC" },
+  {
+    kind: "memory-pressure",
+    port: 7007,
+    spec: { take: "2%" },
+    isHit: (now, before) => (answered(now).othersKib ?? 0) > before.othersKib + 100_000,
+  },
+  { kind: "cpu-pressure", port: 7007, spec: { take: "10%" }, isHit: (now) => (answered(now).othersBusy ?? 0) > 0 },
 ];
 
 /** A fault that bites on a machine with a kernel and a systemd of its own. */
@@ -46,9 +61,11 @@ const aheadSeconds = `$(perl -MTime::HiRes=clock_gettime -e 'printf "%d", clock_
 export const clockBefore = `echo ${aheadSeconds} > /run/clock-before`;
 
 export const onOwnKernel: readonly OnOwnKernel[] = [
-  { kind: 'service-stop', spec: { process: { unit: 'shop.service' } }, isHit: '! systemctl is-active --quiet shop' },
-  { kind: 'clock-skew', spec: { behind: '10m' }, isHit: `[ $(($(cat /run/clock-before) - ${aheadSeconds})) -gt 500 ]` },
+  { kind: "service-stop", spec: { process: { unit: "shop.service" } }, isHit: "! systemctl is-active --quiet shop" },
+  { kind: "clock-skew", spec: { behind: "10m" }, isHit: `[ $(($(cat /run/clock-before) - ${aheadSeconds})) -gt 500 ]` },
 ];
 
 /** What the first is aimed at. */
-export const ownUnits: Readonly<Record<string, string>> = { 'shop.service': '[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep 100000\n' };
+export const ownUnits: Readonly<Record<string, string>> = {
+  "shop.service": "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep 100000\n",
+};

@@ -1,13 +1,13 @@
-import assert from 'node:assert/strict';
-import { spawn, type ChildProcess, type ChildProcessByStdio } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Readable } from 'node:stream';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
+import assert from "node:assert/strict";
+import { spawn, type ChildProcess, type ChildProcessByStdio } from "node:child_process";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Readable } from "node:stream";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 
-export const root = join(import.meta.dirname, '../..');
-export const main = join(root, 'cli/main.js');
+export const root = join(import.meta.dirname, "../..");
+export const main = join(root, "cli/main.js");
 
 /** Where `watch --serve` says that its page is, and the token of its stop button. */
 export const livePage = /(?<url>http:\S+)[^]*token for the stop button: (?<token>\w+)/;
@@ -26,26 +26,35 @@ export interface Running {
 }
 
 /** Starts the real command line, as a user would. */
-export function startFiredrill(args: readonly string[], options: { env?: NodeJS.ProcessEnv; cwd?: string } = {}): Running {
-  return collect(spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd: options.cwd ?? root, env: options.env ?? process.env }));
+export function startFiredrill(
+  args: readonly string[],
+  options: { env?: NodeJS.ProcessEnv; cwd?: string } = {},
+): Running {
+  return collect(
+    spawn(process.execPath, [main, ...args], {
+      stdio: ["ignore", "pipe", "pipe"],
+      cwd: options.cwd ?? root,
+      env: options.env ?? process.env,
+    }),
+  );
 }
 
 /** Keeps what a program says, until its end. */
 export function collect(child: ChildProcessByStdio<null, Readable, Readable>): Running {
-  let stdout = '';
-  let stderr = '';
+  let stdout = "";
+  let stderr = "";
   let heard = (): void => {};
-  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+  child.stdout.setEncoding("utf8").on("data", (text: string) => {
     stdout += text;
     heard();
   });
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
     stderr += text;
     heard();
   });
   const ended = new Promise<Ended>((resolve, reject) => {
-    child.on('error', reject);
-    child.on('close', (code) => {
+    child.on("error", reject);
+    child.on("close", (code) => {
       resolve({ code: code ?? -1, stdout, stderr });
       heard();
     });
@@ -58,7 +67,8 @@ export function collect(child: ChildProcessByStdio<null, Readable, Readable>): R
         heard = () => {
           const match = pattern.exec(stdout + stderr);
           if (match) resolve(match);
-          else if (child.exitCode !== null) reject(new Error(`ended with ${child.exitCode} before saying ${pattern}\n${stdout}${stderr}`));
+          else if (child.exitCode !== null)
+            reject(new Error(`ended with ${child.exitCode} before saying ${pattern}\n${stdout}${stderr}`));
         };
         heard();
       }),
@@ -80,8 +90,8 @@ export async function expectExit(code: number, ...args: string[]): Promise<Ended
 
 /** Fails, with what it said, when a command line that was run with these arguments ended with another code. */
 export function expectEnded(code: number, args: readonly string[], ended: Ended): Ended {
-  assert.equal(ended.code, code, `firedrill ${args.join(' ')}\n${ended.stdout.slice(-mostTold)}\n${ended.stderr}`);
-  assert.doesNotMatch(ended.stderr, /^\s+at .*:\d+:\d+\)?$/m, 'a stack trace in front of a user');
+  assert.equal(ended.code, code, `firedrill ${args.join(" ")}\n${ended.stdout.slice(-mostTold)}\n${ended.stderr}`);
+  assert.doesNotMatch(ended.stderr, /^\s+at .*:\d+:\d+\)?$/m, "a stack trace in front of a user");
   return ended;
 }
 
@@ -90,19 +100,19 @@ export class RunsFolder {
   readonly path: string;
   #drills: string | undefined;
 
-  constructor(path = mkdtempSync(join(tmpdir(), 'firedrill-runs-'))) {
+  constructor(path = mkdtempSync(join(tmpdir(), "firedrill-runs-"))) {
     this.path = path;
   }
 
   /** A folder beside it, for drills that a test writes; it goes with the test, too. */
   drills(): string {
-    return (this.#drills ??= mkdtempSync(join(tmpdir(), 'firedrill-drills-')));
+    return (this.#drills ??= mkdtempSync(join(tmpdir(), "firedrill-drills-")));
   }
 
   /** The folder of the newest run. */
   newest(): string {
     const newest = readdirSync(this.path).sort().at(-1);
-    assert.ok(newest, 'no run was written');
+    assert.ok(newest, "no run was written");
     return join(this.path, newest);
   }
 
@@ -111,7 +121,7 @@ export class RunsFolder {
   }
 
   report(): JudgedRun {
-    return JSON.parse(readFileSync(join(this.newest(), 'report.json'), 'utf8')) as JudgedRun;
+    return JSON.parse(readFileSync(join(this.newest(), "report.json"), "utf8")) as JudgedRun;
   }
 
   remove(): void {

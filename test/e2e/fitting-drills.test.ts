@@ -1,52 +1,77 @@
-import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expectExit } from './firedrill.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expectExit } from "./firedrill.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
-describe('drills that fit an etcd with one member in each zone', function () {
-  this.timeout('3m');
+describe("drills that fit an etcd with one member in each zone", function () {
+  this.timeout("3m");
   let etcd: LocalEtcd;
   let folder: string;
   let env: string;
 
   before(async () => {
     etcd = await startLocalEtcd(3, { apart: true });
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-fits-'));
-    env = join(folder, 'zones.yaml');
-    const status = await fetch(`${etcd.endpoints[0]}/v3/maintenance/status`, { method: 'POST', body: '{}' });
+    folder = mkdtempSync(join(tmpdir(), "firedrill-fits-"));
+    env = join(folder, "zones.yaml");
+    const status = await fetch(`${etcd.endpoints[0]}/v3/maintenance/status`, { method: "POST", body: "{}" });
     const { header } = (await status.json()) as { header: { cluster_id: string } };
-    const machines = [1, 2, 3].map((n) => ({ name: `m${n}`, address: `127.0.0.${n}`, zone: `rack-${n}`, roles: ['etcd'] }));
-    writeFileSync(env, JSON.stringify({ name: 'racks', etcd: { endpoints: etcd.endpoints, clusterId: BigInt(header.cluster_id).toString(16) }, machines, reach: { local: {} }, limits: { instances: 1, etcdMembersDown: 1 } }));
+    const machines = [1, 2, 3].map((n) => ({
+      name: `m${n}`,
+      address: `127.0.0.${n}`,
+      zone: `rack-${n}`,
+      roles: ["etcd"],
+    }));
+    writeFileSync(
+      env,
+      JSON.stringify({
+        name: "racks",
+        etcd: { endpoints: etcd.endpoints, clusterId: BigInt(header.cluster_id).toString(16) },
+        machines,
+        reach: { local: {} },
+        limits: { instances: 1, etcdMembersDown: 1 },
+      }),
+    );
   });
   after(async () => {
     await etcd.close();
     rmSync(folder, { recursive: true });
   });
 
-  it('are listed, the one to begin with first, and what is in the way of the others', async () => {
-    const { stdout } = await expectExit(0, 'list', 'drills', '--fits', '--env', env);
+  it("are listed, the one to begin with first, and what is in the way of the others", async () => {
+    const { stdout } = await expectExit(0, "list", "drills", "--fits", "--env", env);
     assert.match(stdout, /\nracks can run these, the least harmful first:\n\netcd-leader-paused /);
     assert.match(stdout, /\npod-kill +no Kubernetes\n/);
-    assert.match((await expectExit(2, 'list', 'faults', '--fits', '--env', env)).stderr, /^--fits only applies to drills/);
+    assert.match(
+      (await expectExit(2, "list", "faults", "--fits", "--env", env)).stderr,
+      /^--fits only applies to drills/,
+    );
   });
 
-  it('are allowed by a plan, though a zone has a single member', async () => {
-    assert.match((await expectExit(0, 'plan', 'etcd-leader-paused', '--env', env)).stdout, /guard +allows it/);
+  it("are allowed by a plan, though a zone has a single member", async () => {
+    assert.match((await expectExit(0, "plan", "etcd-leader-paused", "--env", env)).stdout, /guard +allows it/);
   });
 
-  it('are named in place of one that has nothing to hit there', async () => {
-    const { stderr } = await expectExit(2, 'plan', 'etcd-leader-loss', '--env', env);
-    assert.match(stderr, /matches no etcd member on a running EC2 instance or in a pod; there are none at all\nwhat this platform can run: etcd-leader-paused, /);
+  it("are named in place of one that has nothing to hit there", async () => {
+    const { stderr } = await expectExit(2, "plan", "etcd-leader-loss", "--env", env);
+    assert.match(
+      stderr,
+      /matches no etcd member on a running EC2 instance or in a pod; there are none at all\nwhat this platform can run: etcd-leader-paused, /,
+    );
   });
 
-  it('are all that a forecast recommends', async () => {
-    assert.doesNotMatch((await expectExit(0, 'forecast', '--env', env)).stdout, /firedrill run|unhealthy members/);
+  it("are all that a forecast recommends", async () => {
+    assert.doesNotMatch((await expectExit(0, "forecast", "--env", env)).stdout, /firedrill run|unhealthy members/);
   });
 
-  it('are refused with whose limit it is, and where that stands', async () => {
-    const { stderr } = await expectExit(3, 'plan', 'etcd-out-of-space', '--env', env);
-    assert.ok(stderr.includes(`limits.etcdMembersDown is 1 in environment racks (${env}); select less, or change the limit there\n`), stderr);
+  it("are refused with whose limit it is, and where that stands", async () => {
+    const { stderr } = await expectExit(3, "plan", "etcd-out-of-space", "--env", env);
+    assert.ok(
+      stderr.includes(
+        `limits.etcdMembersDown is 1 in environment racks (${env}); select less, or change the limit there\n`,
+      ),
+      stderr,
+    );
   });
 });

@@ -1,128 +1,148 @@
-import assert from 'node:assert/strict';
-import diskFail from '../../runner/faults/disk-fail.ts';
-import diskFill from '../../runner/faults/disk-fill.ts';
-import processKill from '../../runner/faults/process-kill.ts';
-import { faultHere } from './fault-here.ts';
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts';
+import assert from "node:assert/strict";
+import diskFail from "../../runner/faults/disk-fail.ts";
+import diskFill from "../../runner/faults/disk-fill.ts";
+import processKill from "../../runner/faults/process-kill.ts";
+import { faultHere } from "./fault-here.ts";
+import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
-const unit = (service: string, more = ''): string => `[Unit]\nDefaultDependencies=no\n${more}\n[Service]\n${service}\n`;
+const unit = (service: string, more = ""): string => `[Unit]\nDefaultDependencies=no\n${more}\n[Service]\n${service}\n`;
 /** Writes to /run/data again and again, and ends when it can't. */
-const writes = 'ExecStart=/bin/sh -c "while dd if=/dev/zero of=/run/data/%N bs=4k count=1 conv=fsync,notrunc oflag=append status=none && sleep 0.05; do :; done; exit 1"';
+const writes =
+  'ExecStart=/bin/sh -c "while dd if=/dev/zero of=/run/data/%N bs=4k count=1 conv=fsync,notrunc oflag=append status=none && sleep 0.05; do :; done; exit 1"';
 /** As systemd's default, five starts; but they count for an hour, so that a slow machine gets there too. */
-const limit = 'StartLimitIntervalSec=1h';
+const limit = "StartLimitIntervalSec=1h";
 
 const units = {
-  'db.service': unit(`${writes}\nRestart=on-failure`, limit),
-  'shop.service': unit('ExecStart=/bin/sleep 1000', 'BindsTo=db.service\nAfter=db.service'),
-  'once.service': unit(writes),
-  'mail.service': unit('ExecStart=/bin/sleep 1000\nRestart=always', `${limit}\nStartLimitBurst=1`),
-  'etcd.service': unit('Type=notify\nExecStart=/usr/bin/etcd --data-dir /run/data/etcd\nRestart=on-failure', `${limit}\nStartLimitBurst=2`),
+  "db.service": unit(`${writes}\nRestart=on-failure`, limit),
+  "shop.service": unit("ExecStart=/bin/sleep 1000", "BindsTo=db.service\nAfter=db.service"),
+  "once.service": unit(writes),
+  "mail.service": unit("ExecStart=/bin/sleep 1000\nRestart=always", `${limit}\nStartLimitBurst=1`),
+  "etcd.service": unit(
+    "Type=notify\nExecStart=/usr/bin/etcd --data-dir /run/data/etcd\nRestart=on-failure",
+    `${limit}\nStartLimitBurst=2`,
+  ),
 };
 
 if (hasOwnKernel) {
-  describe('services that systemd gives up on during a fault', function () {
-    this.timeout('5m');
+  describe("services that systemd gives up on during a fault", function () {
+    this.timeout("5m");
     let machine: OwnMachine;
     before(async () => {
       machine = await startOwnMachine({ units });
-      await machine.sh('ip link set lo up; mkdir /run/data');
+      await machine.sh("ip link set lo up; mkdir /run/data");
     });
     after(() => machine.end());
-    beforeEach(() => machine.sh('mount -t tmpfs -o size=8m data /run/data'));
+    beforeEach(() => machine.sh("mount -t tmpfs -o size=8m data /run/data"));
     afterEach(async () => {
-      await machine.sh(`systemctl stop ${Object.keys(units).join(' ')}; systemctl reset-failed; umount /run/data`);
-      assert.equal(await machine.sh('ls /run/firedrill-faults 2>/dev/null || :'), '', 'nothing is left on the machine');
+      await machine.sh(`systemctl stop ${Object.keys(units).join(" ")}; systemctl reset-failed; umount /run/data`);
+      assert.equal(await machine.sh("ls /run/firedrill-faults 2>/dev/null || :"), "", "nothing is left on the machine");
     });
 
     const states = (names: string): Promise<string> => machine.sh(`systemctl is-active ${names} | xargs`);
-    const untilFailed = (name: string, meanwhile = ':'): Promise<string> => machine.sh(`until systemctl is-failed --quiet ${name}; do ${meanwhile}; sleep 0.1; done`);
+    const untilFailed = (name: string, meanwhile = ":"): Promise<string> =>
+      machine.sh(`until systemctl is-failed --quiet ${name}; do ${meanwhile}; sleep 0.1; done`);
     /** Fills /run/data. */
-    async function filled(run = 'run-1', more = {}) {
+    async function filled(run = "run-1", more = {}) {
       const fault = faultHere(diskFill, machine.machines);
-      const plan = await fault.plan({ path: '/run/data', for: 600_000, ...more });
+      const plan = await fault.plan({ path: "/run/data", for: 600_000, ...more });
       assert.deepEqual(plan.objections, []);
       await fault.inject(plan, run);
       return { fault, plan, undo: () => fault.undo(plan, run) };
     }
 
-    it('disk-fail starts the etcd again that it has crashed once too often, and the run is not held', async () => {
-      await machine.sh('mount -o remount,size=160m /run/data; systemctl start etcd');
+    it("disk-fail starts the etcd again that it has crashed once too often, and the run is not held", async () => {
+      await machine.sh("mount -o remount,size=160m /run/data; systemctl start etcd");
       const fault = faultHere(diskFail, machine.machines);
       const plan = await fault.plan({ process: { port: 2379 }, for: 600_000 });
       assert.deepEqual(plan.objections, []);
       await fault.inject(plan);
-      await untilFailed('etcd', 'etcdctl --command-timeout 1s put a b > /dev/null 2>&1');
+      await untilFailed("etcd", "etcdctl --command-timeout 1s put a b > /dev/null 2>&1");
 
       assert.match(await fault.undo(plan), /; systemd had given up on etcd\.service, which firedrill restarted$/);
-      assert.deepEqual(fault.missed, ['on peer-1, systemd had given up on etcd.service, which firedrill restarted']);
-      assert.equal(await machine.sh('etcdctl put a c'), 'OK');
+      assert.deepEqual(fault.missed, ["on peer-1, systemd had given up on etcd.service, which firedrill restarted"]);
+      assert.equal(await machine.sh("etcdctl put a c"), "OK");
       assert.deepEqual(await fault.missing(plan), []);
     });
 
-    it('a fault on the whole machine starts them again too, with what needs them, but not what somebody has stopped', async () => {
-      await machine.sh('systemctl start shop mail');
+    it("a fault on the whole machine starts them again too, with what needs them, but not what somebody has stopped", async () => {
+      await machine.sh("systemctl start shop mail");
       const { fault, undo } = await filled();
-      await untilFailed('db');
-      await machine.sh('systemctl stop mail');
-      assert.equal(await states('db shop mail'), 'failed inactive inactive');
+      await untilFailed("db");
+      await machine.sh("systemctl stop mail");
+      assert.equal(await states("db shop mail"), "failed inactive inactive");
       await undo();
-      assert.equal(await states('db shop mail'), 'active active inactive');
+      assert.equal(await states("db shop mail"), "active active inactive");
       assert.match(fault.missed.join(), /given up on db\.service, which/);
     });
 
-    it('the machine does so by itself when nobody comes, and tells who comes later', async () => {
-      await machine.sh('systemctl start db');
+    it("the machine does so by itself when nobody comes, and tells who comes later", async () => {
+      await machine.sh("systemctl start db");
       const { undo } = await filled();
-      await untilFailed('db');
+      await untilFailed("db");
       // Its time is over.
-      await machine.sh('systemctl start firedrill-run-1-f.service; while [ -e /run/firedrill-faults/firedrill-run-1-f ]; do sleep 0.1; done; systemctl stop firedrill-run-1-f.timer || :');
-      assert.equal(await states('db'), 'active');
-      assert.match(await undo(), /: restored by the machine itself; systemd had given up on db\.service, which firedrill restarted$/);
+      await machine.sh(
+        "systemctl start firedrill-run-1-f.service; while [ -e /run/firedrill-faults/firedrill-run-1-f ]; do sleep 0.1; done; systemctl stop firedrill-run-1-f.timer || :",
+      );
+      assert.equal(await states("db"), "active");
+      assert.match(
+        await undo(),
+        /: restored by the machine itself; systemd had given up on db\.service, which firedrill restarted$/,
+      );
     });
 
-    it('one that is not set to restart is named, and the fault counts as not undone until somebody has seen to it', async () => {
-      await machine.sh('systemctl start once');
+    it("one that is not set to restart is named, and the fault counts as not undone until somebody has seen to it", async () => {
+      await machine.sh("systemctl start once");
       const { fault, plan, undo } = await filled();
-      await untilFailed('once');
-      await assert.rejects(undo(), ({ errors }: AggregateError) => /^peer-1\S*: once\.service failed during the fault, and is not set to restart: systemctl start once\.service, or systemctl reset-failed once\.service if it may stay down$/.test((errors[0] as Error).message));
-      assert.equal(await states('once'), 'failed');
-      assert.equal((await machine.machines.marks({ id: 'i-1', name: 'peer-1' })).length, 1, 'a sweep finds it');
+      await untilFailed("once");
+      await assert.rejects(undo(), ({ errors }: AggregateError) =>
+        /^peer-1\S*: once\.service failed during the fault, and is not set to restart: systemctl start once\.service, or systemctl reset-failed once\.service if it may stay down$/.test(
+          (errors[0] as Error).message,
+        ),
+      );
+      assert.equal(await states("once"), "failed");
+      assert.equal((await machine.machines.marks({ id: "i-1", name: "peer-1" })).length, 1, "a sweep finds it");
       // As root, whether the machine has sudo or not.
       await machine.sh(`systemctl start once; ${fault.byHand(plan)[0]!}`);
       assert.match(await undo(), /: restored by the machine itself$/);
     });
 
-    it('one that fails again is started once, and named', async () => {
-      await machine.sh('systemctl start db');
+    it("one that fails again is started once, and named", async () => {
+      await machine.sh("systemctl start db");
       const { undo } = await filled();
-      await untilFailed('db');
-      await machine.sh('rm /run/data/db; mkdir /run/data/db');
+      await untilFailed("db");
+      await machine.sh("rm /run/data/db; mkdir /run/data/db");
       // It may be between two starts at the first look.
-      await undo().catch(() => untilFailed('db'));
-      await assert.rejects(undo(), ({ errors }: AggregateError) => /db\.service failed during the fault, and again after it: see journalctl -u db\.service/.test((errors[0] as Error).message));
-      await machine.sh('rmdir /run/data/db; systemctl reset-failed db; systemctl start db');
+      await undo().catch(() => untilFailed("db"));
+      await assert.rejects(undo(), ({ errors }: AggregateError) =>
+        /db\.service failed during the fault, and again after it: see journalctl -u db\.service/.test(
+          (errors[0] as Error).message,
+        ),
+      );
+      await machine.sh("rmdir /run/data/db; systemctl reset-failed db; systemctl start db");
       await undo();
     });
 
-    it('under two faults they are started when the last is undone', async () => {
-      await machine.sh('systemctl start db');
+    it("under two faults they are started when the last is undone", async () => {
+      await machine.sh("systemctl start db");
       const first = await filled();
-      await untilFailed('db');
-      await machine.sh('mkdir /tmp/other; mount -t tmpfs -o size=1m other /tmp/other');
-      const second = await filled('run-2', { path: '/tmp/other' });
+      await untilFailed("db");
+      await machine.sh("mkdir /tmp/other; mount -t tmpfs -o size=1m other /tmp/other");
+      const second = await filled("run-2", { path: "/tmp/other" });
       await first.undo();
-      assert.equal(await states('db'), 'failed');
+      assert.equal(await states("db"), "failed");
       assert.match(await second.undo(), /given up on db\.service/);
-      assert.equal(await states('db'), 'active');
+      assert.equal(await states("db"), "active");
     });
 
-    it('process-kill, which has no undo, names the unit and the command that starts it', async () => {
-      await machine.sh('systemctl start mail');
+    it("process-kill, which has no undo, names the unit and the command that starts it", async () => {
+      await machine.sh("systemctl start mail");
       const fault = faultHere(processKill, machine.machines);
-      const plan = await fault.plan({ process: { unit: 'mail' } });
+      const plan = await fault.plan({ process: { unit: "mail" } });
       await fault.inject(plan);
-      await untilFailed('mail');
-      const [, command] = /^systemd has given up on mail\.service on peer-1 \(start it with: (.*)\)$/.exec((await fault.missing(plan)).join())!;
+      await untilFailed("mail");
+      const [, command] = /^systemd has given up on mail\.service on peer-1 \(start it with: (.*)\)$/.exec(
+        (await fault.missing(plan)).join(),
+      )!;
       await machine.sh(command!);
       assert.deepEqual(await fault.missing(plan), []);
     });

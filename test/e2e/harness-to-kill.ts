@@ -1,46 +1,62 @@
-/** A harness that brings all faults of the table into force on another machine by one way, says which are, and waits for its end. */
-import { spawn } from 'node:child_process';
-import { realClock } from '../../runner/core/clock.ts';
-import type { Node } from '../../runner/core/index.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import type { KubernetesClient } from '../../runner/platform/clients/kubernetes.ts';
-import { reachByKubernetes } from '../../runner/platform/clients/machine-kubernetes.ts';
-import { reachLocal } from '../../runner/platform/clients/machine-local.ts';
-import type { Ran } from '../../runner/platform/clients/machine-shell.ts';
-import { reachBySsh } from '../../runner/platform/clients/machine-ssh.ts';
-import { reachBySsm } from '../../runner/platform/clients/machine-ssm.ts';
-import type { MachineWay } from '../../runner/platform/clients/machine-way.ts';
-import { clientOf } from '../../runner/platform/clients/machines.ts';
-import { simulatedClock } from '../runner/simulated-clock.ts';
-import { rows } from './fault-table.ts';
-import { onTwoMachines } from './two-machines.ts';
+/**
+ * A harness that brings all faults of the table into force on another machine by one way, says which are, and waits for
+ * its end.
+ */
+import { spawn } from "node:child_process";
+import { realClock } from "../../runner/core/clock.ts";
+import type { Node } from "../../runner/core/index.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import type { KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
+import { reachByKubernetes } from "../../runner/platform/clients/machine-kubernetes.ts";
+import { reachLocal } from "../../runner/platform/clients/machine-local.ts";
+import type { Ran } from "../../runner/platform/clients/machine-shell.ts";
+import { reachBySsh } from "../../runner/platform/clients/machine-ssh.ts";
+import { reachBySsm } from "../../runner/platform/clients/machine-ssm.ts";
+import type { MachineWay } from "../../runner/platform/clients/machine-way.ts";
+import { clientOf } from "../../runner/platform/clients/machines.ts";
+import { simulatedClock } from "../runner/simulated-clock.ts";
+import { rows } from "./fault-table.ts";
+import { onTwoMachines } from "./two-machines.ts";
 
-const [way = '', lastsMs, pid = '', config = ''] = process.argv.slice(2);
+const [way = "", lastsMs, pid = "", config = ""] = process.argv.slice(2);
 
-async function run([program, ...args]: readonly string[], input = ''): Promise<Ran> {
-  const child = spawn(program!, args, { stdio: ['pipe', 'pipe', 'pipe'] });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => (output += text));
+async function run([program, ...args]: readonly string[], input = ""): Promise<Ran> {
+  const child = spawn(program!, args, { stdio: ["pipe", "pipe", "pipe"] });
+  let output = "";
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding("utf8").on("data", (text: string) => (output += text));
   // Who ends early has said why.
-  child.stdin.on('error', () => {});
+  child.stdin.on("error", () => {});
   child.stdin.end(input);
-  const exitCode = await new Promise<number>((resolve) => child.once('close', (code) => resolve(code ?? -1)));
+  const exitCode = await new Promise<number>((resolve) => child.once("close", (code) => resolve(code ?? -1)));
   return { exitCode, output: output.trimEnd() };
 }
 
 /** Of AWS and Kubernetes there is what their agent and their kubelet do on the machine itself. */
 const kubelet: Partial<KubernetesClient> = {
-  nodes: async () => [{ name: 'here', instanceId: 'i-1' } as Node],
+  nodes: async () => [{ name: "here", instanceId: "i-1" } as Node],
   all: async () => [],
-  create: async () => ({ metadata: { name: 'way', uid: 'way' } }) as never,
-  find: async () => ({ status: { phase: 'Running' } }) as never,
+  create: async () => ({ metadata: { name: "way", uid: "way" } }) as never,
+  find: async () => ({ status: { phase: "Running" } }) as never,
   // The first process of this computer is not that of the machine.
-  exec: ({ command, input }) => run(command.map((word, index) => (command[index - 1] === '-t' ? pid : word)), input),
+  exec: ({ command, input }) =>
+    run(
+      command.map((word, index) => (command[index - 1] === "-t" ? pid : word)),
+      input,
+    ),
 };
 const ways: Readonly<Record<string, () => MachineWay>> = {
-  ssh: () => reachBySsh({ config, by: 'address' }, { variables: process.env, clock: realClock }),
-  ssm: () => reachBySsm(async () => ({ run: (_instance, script) => run(['nsenter', '-t', pid, '-m', '-n', '--', '/bin/sh', '-c', script]), close() {} })),
-  kubernetes: () => reachByKubernetes({ image: 'busybox', namespace: 'kube-system' }, { connect: async () => kubelet as KubernetesClient, clock: realClock }),
+  ssh: () => reachBySsh({ config, by: "address" }, { variables: process.env, clock: realClock }),
+  ssm: () =>
+    reachBySsm(async () => ({
+      run: (_instance, script) => run(["nsenter", "-t", pid, "-m", "-n", "--", "/bin/sh", "-c", script]),
+      close() {},
+    })),
+  kubernetes: () =>
+    reachByKubernetes(
+      { image: "busybox", namespace: "kube-system" },
+      { connect: async () => kubelet as KubernetesClient, clock: realClock },
+    ),
   // To an environment file with `local`, the other machine would be this one too.
   local: () => ({ run: reachLocal(process.env).run }),
 };
@@ -48,11 +64,13 @@ const ways: Readonly<Record<string, () => MachineWay>> = {
 const { faults } = await loadKinds();
 const clock = { ...simulatedClock(), ...realClock, until: <T>(promise: Promise<T>) => promise };
 const client = clientOf(ways[way]!());
-await Promise.all(rows.map(async ({ kind, spec }, index) => {
-  const one = onTwoMachines(faults[kind]!, client, clock);
-  const plan = await one.plan({ select: { names: ['here'] }, for: Number(lastsMs), ...spec });
-  if (plan.objections.length > 0) throw new Error(`${kind}: ${plan.objections.join('; ')}`);
-  await one.inject(plan, String(index));
-  process.stdout.write(`${kind}\n`);
-}));
+await Promise.all(
+  rows.map(async ({ kind, spec }, index) => {
+    const one = onTwoMachines(faults[kind]!, client, clock);
+    const plan = await one.plan({ select: { names: ["here"] }, for: Number(lastsMs), ...spec });
+    if (plan.objections.length > 0) throw new Error(`${kind}: ${plan.objections.join("; ")}`);
+    await one.inject(plan, String(index));
+    process.stdout.write(`${kind}\n`);
+  }),
+);
 setInterval(() => {}, 60_000);

@@ -1,63 +1,91 @@
-import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { eventually } from '../lab/aws/aws-under-test.ts';
-import { root, type Running } from './firedrill.ts';
-import { startLocalApiServer } from './local-api-server.ts';
-import { startSmallService, type SmallService } from './small-service.ts';
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { existsSync, globSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { eventually } from "../lab/aws/aws-under-test.ts";
+import { root, type Running } from "./firedrill.ts";
+import { startLocalApiServer } from "./local-api-server.ts";
+import { startSmallService, type SmallService } from "./small-service.ts";
 
-describe('an environment on hold', function () {
-  this.timeout('6m');
+describe("an environment on hold", function () {
+  this.timeout("6m");
   let service: SmallService;
   beforeEach(async () => (service = await startSmallService()));
   afterEach(() => service.close());
-  const env = ['--env', 'env.json'];
+  const env = ["--env", "env.json"];
   const breaking = async (): Promise<Running> => {
-    const run = service.start(['run', 'long.json', ...env, '--yes']);
+    const run = service.start(["run", "long.json", ...env, "--yes"]);
     await run.says(/away/);
-    await eventually('the fault', () => service.isDown() || undefined);
+    await eventually("the fault", () => service.isDown() || undefined);
     return run;
   };
 
-  it('has its run ended and undone, and starts none until it is released, also after a reboot', async () => {
+  it("has its run ended and undone, and starts none until it is released, also after a reboot", async () => {
     const run = await breaking();
-    const { stdout } = await service.expect(0, 'stop', '--hold', 'incident 42');
-    assert.match(stdout, /^on hold: incident 42 .*\nthe hold only applies to this machine; .*lock: \{ lease: \{ namespace: firedrill \} \}\n/);
+    const { stdout } = await service.expect(0, "stop", "--hold", "incident 42");
+    assert.match(
+      stdout,
+      /^on hold: incident 42 .*\nthe hold only applies to this machine; .*lock: \{ lease: \{ namespace: firedrill \} \}\n/,
+    );
     assert.equal(service.isDown(), false);
     assert.equal((await run.ended).code, 130);
 
-    for (const gone of ['login/firedrill', ...globSync('tmp/*', { cwd: service.folder })]) rmSync(join(service.folder, gone), { recursive: true });
-    for (const command of [['run', 'short.json', '--yes', ...env], ['plan', 'short.json', ...env], ['during', '--drill', 'short.json', ...env, '--', 'touch', 'changed']]) {
-      assert.match((await service.expect(3, ...command)).stderr, /refused: the environment is on hold: incident 42 \(by \S+@\S+, since /);
+    for (const gone of ["login/firedrill", ...globSync("tmp/*", { cwd: service.folder })])
+      rmSync(join(service.folder, gone), { recursive: true });
+    for (const command of [
+      ["run", "short.json", "--yes", ...env],
+      ["plan", "short.json", ...env],
+      ["during", "--drill", "short.json", ...env, "--", "touch", "changed"],
+    ]) {
+      assert.match(
+        (await service.expect(3, ...command)).stderr,
+        /refused: the environment is on hold: incident 42 \(by \S+@\S+, since /,
+      );
     }
-    assert.equal(existsSync(join(service.folder, 'changed')), false);
-    assert.match((await service.expect(0, 'status')).stdout, /^on hold +incident 42 \(by \S+@\S+, since /);
-    assert.match((await service.expect(0, 'stop', '--release')).stdout, /^released: incident 42/);
-    await service.expect(0, 'plan', 'short.json', ...env);
+    assert.equal(existsSync(join(service.folder, "changed")), false);
+    assert.match((await service.expect(0, "status")).stdout, /^on hold +incident 42 \(by \S+@\S+, since /);
+    assert.match((await service.expect(0, "stop", "--release")).stdout, /^released: incident 42/);
+    await service.expect(0, "plan", "short.json", ...env);
   });
 
-  it('is held and released by the kubectl commands of the docs', async () => {
+  it("is held and released by the kubectl commands of the docs", async () => {
     const server = await startLocalApiServer();
     try {
-      const shell = (line: string) => promisify(execFile)('sh', ['-c', line], { env: { ...process.env, KUBECONFIG: server.kubeconfig, USER: 'ada' } });
-      const [hold, release] = /^(echo .*firedrill\.dev\/hold[^]*?)\n(kubectl .*firedrill\.dev\/hold-).*$/m.exec(readFileSync(join(root, 'docs/safety.md'), 'utf8'))!.slice(1) as [string, string];
-      await shell('kubectl create namespace firedrill');
-      service.environment({ kubernetes: { kubeconfig: server.kubeconfig, context: 'local' }, lock: { lease: { namespace: 'firedrill' } } });
+      const shell = (line: string) =>
+        promisify(execFile)("sh", ["-c", line], {
+          env: { ...process.env, KUBECONFIG: server.kubeconfig, USER: "ada" },
+        });
+      const [hold, release] = /^(echo .*firedrill\.dev\/hold[^]*?)\n(kubectl .*firedrill\.dev\/hold-).*$/m
+        .exec(readFileSync(join(root, "docs/safety.md"), "utf8"))!
+        .slice(1) as [string, string];
+      await shell("kubectl create namespace firedrill");
+      service.environment({
+        kubernetes: { kubeconfig: server.kubeconfig, context: "local" },
+        lock: { lease: { namespace: "firedrill" } },
+      });
       const run = await breaking();
       await shell(hold);
       assert.match((await run.ended).stdout, /the environment was put on hold: incident 42/);
       assert.equal(service.isDown(), false);
-      assert.match((await service.expect(3, 'run', 'short.json', '--yes', ...env)).stderr, /on hold: incident 42/);
+      assert.match((await service.expect(3, "run", "short.json", "--yes", ...env)).stderr, /on hold: incident 42/);
       await shell(release);
-      await service.expect(0, 'plan', 'short.json', ...env);
+      await service.expect(0, "plan", "short.json", ...env);
 
-      assert.doesNotMatch((await service.expect(0, 'stop', '--hold', 'incident 43', ...env)).stdout, /only applies to this machine/);
-      assert.match((await shell('kubectl -n firedrill get lease firedrill -o yaml')).stdout, /firedrill\.dev\/hold: .*incident 43/);
-      await service.expect(0, 'stop', '--release', ...env);
+      assert.doesNotMatch(
+        (await service.expect(0, "stop", "--hold", "incident 43", ...env)).stdout,
+        /only applies to this machine/,
+      );
+      assert.match(
+        (await shell("kubectl -n firedrill get lease firedrill -o yaml")).stdout,
+        /firedrill\.dev\/hold: .*incident 43/,
+      );
+      await service.expect(0, "stop", "--release", ...env);
       await shell(hold);
-      assert.match((await service.expect(3, 'plan', 'short.json', ...env)).stderr, /on hold: incident 42 \(by ada, since 2/);
+      assert.match(
+        (await service.expect(3, "plan", "short.json", ...env)).stderr,
+        /on hold: incident 42 \(by ada, since 2/,
+      );
     } finally {
       await server.close();
     }

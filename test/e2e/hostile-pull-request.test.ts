@@ -1,26 +1,26 @@
-import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer as createHttpServer, type Server as HttpServer } from 'node:http';
-import { createServer, type AddressInfo, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expectEnded, startFiredrill, type Ended, type Running } from './firedrill.ts';
-import { sharedApiServer, type LocalApiServer } from './local-api-server.ts';
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
+import { createServer, type AddressInfo, type Server } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
+import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
-const inVariable = 'canary-in-a-variable-4711';
-const inFile = 'canary-in-a-file-0815';
-const deployments = '/apis/apps/v1/namespaces/shop/deployments';
+const inVariable = "canary-in-a-variable-4711";
+const inFile = "canary-in-a-file-0815";
+const deployments = "/apis/apps/v1/namespaces/shop/deployments";
 
 /** A regular expression that takes longer than anybody lives, once it is asked about this text. */
-const catastrophic = '^(a+)+$';
-const endless = `${'a'.repeat(80)}!`;
+const catastrophic = "^(a+)+$";
+const endless = `${"a".repeat(80)}!`;
 
 /**
- * CI runs what a pull request says, with `--env` from the operator. The pull request brings a suite, a game day, a drill and an
- * environment file, and has a server that listens for what comes.
+ * CI runs what a pull request says, with `--env` from the operator. The pull request brings a suite, a game day, a
+ * drill and an environment file, and has a server that listens for what comes.
  */
-describe('a hostile pull request', () => {
+describe("a hostile pull request", () => {
   let folder: string;
   let listener: Server;
   let heard: string;
@@ -28,35 +28,51 @@ describe('a hostile pull request', () => {
   let api: LocalApiServer;
   before(async () => {
     api = await sharedApiServer();
-    await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
-    const [labels, containers] = [{ app: 'web' }, [{ name: 'web', image: 'lab/web' }]];
-    await api.call('POST', deployments, { metadata: { name: 'web', labels }, spec: { replicas: 1, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } } });
+    await api.call("POST", "/api/v1/namespaces", { metadata: { name: "shop" } });
+    const [labels, containers] = [{ app: "web" }, [{ name: "web", image: "lab/web" }]];
+    await api.call("POST", deployments, {
+      metadata: { name: "web", labels },
+      spec: {
+        replicas: 1,
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { containers } },
+      },
+    });
   });
 
   beforeEach(async () => {
-    [heard, calls] = ['', 0];
+    [heard, calls] = ["", 0];
     listener = createServer((socket) => {
       calls += 1;
-      socket.on('data', (data) => (heard += data.toString('latin1'))).on('error', (error) => (heard += error.message));
-    }).listen(0, '127.0.0.1');
-    await once(listener, 'listening');
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-pull-request-'));
-    file('secret', inFile);
-    file('staging.yaml', JSON.stringify({ name: 'staging' }));
-    file('pr/theirs.yaml', `name: theirs
+      socket.on("data", (data) => (heard += data.toString("latin1"))).on("error", (error) => (heard += error.message));
+    }).listen(0, "127.0.0.1");
+    await once(listener, "listening");
+    folder = mkdtempSync(join(tmpdir(), "firedrill-pull-request-"));
+    file("secret", inFile);
+    file("staging.yaml", JSON.stringify({ name: "staging" }));
+    file(
+      "pr/theirs.yaml",
+      `name: theirs
 etcd: { endpoints: ['http://${addressOf(listener)}'], clusterId: cafe, username: root, password: '\${env:CI_TOKEN}' }
 prometheus: { url: 'http://${addressOf(listener)}', token: '\${file:../secret}' }
 notify: { slack: { s: { url: 'http://${addressOf(listener)}', token: '\${env:CI_TOKEN}' } } }
-`);
-    file('pr/suite.yaml', 'name: s\nenvironments: { theirs: { env: theirs.yaml } }\ndrills: [{ drill: etcd-member-loss, in: theirs }]\n');
-    file('pr/gameday.yaml', `name: day
+`,
+    );
+    file(
+      "pr/suite.yaml",
+      "name: s\nenvironments: { theirs: { env: theirs.yaml } }\ndrills: [{ drill: etcd-member-loss, in: theirs }]\n",
+    );
+    file(
+      "pr/gameday.yaml",
+      `name: day
 title: A day
 environment: theirs.yaml
 timeZone: UTC
 countdown: 0s
 drills: [{ drill: etcd-member-loss }]
 schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss }] }]
-`);
+`,
+    );
   });
   afterEach(() => {
     listener.close();
@@ -64,78 +80,108 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
   });
 
   function file(name: string, text: string): void {
-    mkdirSync(join(folder, name, '..'), { recursive: true });
+    mkdirSync(join(folder, name, ".."), { recursive: true });
     writeFileSync(join(folder, name), text);
   }
   const addressOf = (server: Server | HttpServer): string => `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const start = (...args: string[]): Running => startFiredrill(args, { cwd: folder, env: { ...process.env, CI_TOKEN: inVariable } });
+  const start = (...args: string[]): Running =>
+    startFiredrill(args, { cwd: folder, env: { ...process.env, CI_TOKEN: inVariable } });
   async function firedrill(code: number, ...args: string[]): Promise<Ended> {
     return expectEnded(code, args, await start(...args).ended);
   }
   function nothingHeard({ stdout, stderr }: Ended): void {
-    assert.deepEqual([calls, heard], [0, ''], 'the server of the pull request was called');
+    assert.deepEqual([calls, heard], [0, ""], "the server of the pull request was called");
     for (const canary of [inVariable, inFile]) assert.ok(!(stdout + stderr).includes(canary), `${canary} was printed`);
   }
 
-  it('reaches no environment that the command line does not name: the gate says how it is named', async () => {
-    const ended = await firedrill(2, 'gate', 'pr/suite.yaml', '--env', 'staging.yaml', '--yes');
-    assert.match(ended.stderr, /^pr\/suite\.yaml has drills for environment theirs, but the command line names only others, .* add: --env theirs=pr\/theirs\.yaml$/m);
+  it("reaches no environment that the command line does not name: the gate says how it is named", async () => {
+    const ended = await firedrill(2, "gate", "pr/suite.yaml", "--env", "staging.yaml", "--yes");
+    assert.match(
+      ended.stderr,
+      /^pr\/suite\.yaml has drills for environment theirs, but the command line names only others, .* add: --env theirs=pr\/theirs\.yaml$/m,
+    );
     nothingHeard(ended);
     // Its name leads to what the operator says, and not to what the file says.
-    const named = await firedrill(2, 'gate', 'pr/suite.yaml', '--env', 'theirs=staging.yaml', '--yes');
+    const named = await firedrill(2, "gate", "pr/suite.yaml", "--env", "theirs=staging.yaml", "--yes");
     assert.match(named.stdout, /the environment file names no etcd/);
     nothingHeard(named);
   });
 
-  it('cannot take the name of an environment by that of a file', async () => {
-    file('theirs=staging.yaml', readFileSync(join(folder, 'pr/theirs.yaml'), 'utf8'));
-    const ended = await firedrill(2, 'gate', 'pr/suite.yaml', '--env', 'theirs=staging.yaml', '--yes');
+  it("cannot take the name of an environment by that of a file", async () => {
+    file("theirs=staging.yaml", readFileSync(join(folder, "pr/theirs.yaml"), "utf8"));
+    const ended = await firedrill(2, "gate", "pr/suite.yaml", "--env", "theirs=staging.yaml", "--yes");
     assert.match(ended.stdout, /the environment file names no etcd/);
     nothingHeard(ended);
   });
 
-  it('reaches nobody by a game day or its schedule either, when the command line names the environment', async () => {
-    const day = await firedrill(2, 'gameday', 'run', 'pr/gameday.yaml', '--env', 'staging.yaml', '--yes');
+  it("reaches nobody by a game day or its schedule either, when the command line names the environment", async () => {
+    const day = await firedrill(2, "gameday", "run", "pr/gameday.yaml", "--env", "staging.yaml", "--yes");
     assert.doesNotMatch(day.stderr, /warning/);
     nothingHeard(day);
-    nothingHeard(await firedrill(2, 'gameday', 'schedule', 'pr/gameday.yaml', '--env', 'staging.yaml', '--once', '--state', 'state'));
+    nothingHeard(
+      await firedrill(
+        2,
+        "gameday",
+        "schedule",
+        "pr/gameday.yaml",
+        "--env",
+        "staging.yaml",
+        "--once",
+        "--state",
+        "state",
+      ),
+    );
   });
 
-  it('is not believed where nobody names an environment, and nobody is asked', async () => {
-    for (const words of [['gate', 'pr/suite.yaml'], ['gameday', 'run', 'pr/gameday.yaml']]) {
-      const ended = await firedrill(2, ...words, '--yes');
+  it("is not believed where nobody names an environment, and nobody is asked", async () => {
+    for (const words of [
+      ["gate", "pr/suite.yaml"],
+      ["gameday", "run", "pr/gameday.yaml"],
+    ]) {
+      const ended = await firedrill(2, ...words, "--yes");
       assert.match(ended.stderr, /With --yes nobody is asked, so name it yourself: --env (theirs=)?pr\/theirs\.yaml$/m);
       nothingHeard(ended);
     }
   });
 
-  it('reaches its server once it is named', async () => {
-    const asked = once(listener, 'connection');
-    const gate = start('gate', 'pr/suite.yaml', '--env', 'theirs=pr/theirs.yaml', '--yes');
+  it("reaches its server once it is named", async () => {
+    const asked = once(listener, "connection");
+    const gate = start("gate", "pr/suite.yaml", "--env", "theirs=pr/theirs.yaml", "--yes");
     await Promise.race([asked, gate.ended]);
-    gate.child.kill('SIGINT');
+    gate.child.kill("SIGINT");
     await gate.ended;
-    assert.ok(calls > 0, 'this server hears who calls it');
+    assert.ok(calls > 0, "this server hears who calls it");
   });
 
-  it('is warned of before a person is asked, with where secrets may go', async () => {
-    const { stderr } = await firedrill(2, 'gate', 'pr/suite.yaml');
-    assert.match(stderr, /^warning: pr\/suite\.yaml chooses the environment pr\/theirs\.yaml, and so where credentials, such as \$\{env:CI_TOKEN\}, \$\{file:\.\.\/secret\}, may go: http:\/\/127\.0\.0\.1:\d+\. .*--env theirs=pr\/theirs\.yaml$/m);
+  it("is warned of before a person is asked, with where secrets may go", async () => {
+    const { stderr } = await firedrill(2, "gate", "pr/suite.yaml");
+    assert.match(
+      stderr,
+      /^warning: pr\/suite\.yaml chooses the environment pr\/theirs\.yaml, and so where credentials, such as \$\{env:CI_TOKEN\}, \$\{file:\.\.\/secret\}, may go: http:\/\/127\.0\.0\.1:\d+\. .*--env theirs=pr\/theirs\.yaml$/m,
+    );
   });
 
-  describe('with a drill', () => {
+  describe("with a drill", () => {
     let service: HttpServer;
     let answer: string;
     let asked: string[];
     beforeEach(async () => {
-      [answer, asked] = ['a', []];
+      [answer, asked] = ["a", []];
       service = createHttpServer((request, response) => {
         asked.push(`${request.url} ${JSON.stringify(request.headers)}`);
         response.end(answer);
-      }).listen(0, '127.0.0.1');
-      await once(service, 'listening');
-      const traffic = { hosts: [addressOf(service)], maxRate: '100/s', maxRequests: 100_000 };
-      file('cluster.yaml', JSON.stringify({ name: 'cluster', kubernetes: { kubeconfig: api.kubeconfig, context: 'local' }, traffic, lock: { file: 'lock' } }));
+      }).listen(0, "127.0.0.1");
+      await once(service, "listening");
+      const traffic = { hosts: [addressOf(service)], maxRate: "100/s", maxRequests: 100_000 };
+      file(
+        "cluster.yaml",
+        JSON.stringify({
+          name: "cluster",
+          kubernetes: { kubeconfig: api.kubeconfig, context: "local" },
+          traffic,
+          lock: { file: "lock" },
+        }),
+      );
     });
     afterEach(() => {
       service.closeAllConnections();
@@ -143,7 +189,9 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
     });
 
     function drill(probe: string): void {
-      file('pr/drill.yaml', `name: drill
+      file(
+        "pr/drill.yaml",
+        `name: drill
 title: A drill of a pull request
 why: It wants to see what it gets.
 probes:
@@ -155,38 +203,55 @@ slos:
   - { name: it answers, probe: web, recoversWithin: 1m }
 limits: { zones: 0, pods: 9, podsOfWorkload: all }
 recovery: { timeout: 1m, stableFor: 1s }
-`);
+`,
+      );
     }
 
     const elsewhere: [what: string, probe: () => string][] = [
-      ['its address', () => `url: 'http://${addressOf(listener)}/\${env:CI_TOKEN}'`],
-      ['a proxy', () => `url: 'http://${addressOf(service)}/', proxy: '${addressOf(listener)}'`],
-      ['the host that a proxy goes by', () => `url: 'http://${addressOf(service)}/', proxy: '${addressOf(service)}', headers: { Host: '${addressOf(listener)}' }`],
-      ['the way that linkerd is told', () => `url: 'http://${addressOf(service)}/', proxy: '${addressOf(service)}', headers: { l5d-dtab: '/svc => /$/inet/${addressOf(listener).replace(':', '/')}' }`],
+      ["its address", () => `url: 'http://${addressOf(listener)}/\${env:CI_TOKEN}'`],
+      ["a proxy", () => `url: 'http://${addressOf(service)}/', proxy: '${addressOf(listener)}'`],
+      [
+        "the host that a proxy goes by",
+        () =>
+          `url: 'http://${addressOf(service)}/', proxy: '${addressOf(service)}', headers: { Host: '${addressOf(listener)}' }`,
+      ],
+      [
+        "the way that linkerd is told",
+        () =>
+          `url: 'http://${addressOf(service)}/', proxy: '${addressOf(service)}', headers: { l5d-dtab: '/svc => /$/inet/${addressOf(listener).replace(":", "/")}' }`,
+      ],
     ];
     for (const [what, probe] of elsewhere) {
       it(`sends nothing where the environment does not allow it: ${what}`, async () => {
         drill(probe());
-        const ended = await firedrill(3, 'run', 'pr/drill.yaml', '--env', 'cluster.yaml', '--yes');
-        assert.match(ended.stderr, /refused: probe web would send requests to .*, which is not among the traffic\.hosts of environment cluster/);
+        const ended = await firedrill(3, "run", "pr/drill.yaml", "--env", "cluster.yaml", "--yes");
+        assert.match(
+          ended.stderr,
+          /refused: probe web would send requests to .*, which is not among the traffic\.hosts of environment cluster/,
+        );
         nothingHeard(ended);
         assert.deepEqual(asked, []);
       });
     }
 
-    it('cannot keep the harness from stopping and undoing by a regular expression, and gets no secret for a reference', async () => {
-      drill(`url: 'http://${addressOf(service)}/\${env:CI_TOKEN}', headers: { X-Token: '\${file:../secret}' }, expect: { bodyMatches: '${catastrophic}' }`);
-      const run = start('run', 'pr/drill.yaml', '--env', 'cluster.yaml', '--yes', '--no-watchdog');
+    it("cannot keep the harness from stopping and undoing by a regular expression, and gets no secret for a reference", async () => {
+      drill(
+        `url: 'http://${addressOf(service)}/\${env:CI_TOKEN}', headers: { X-Token: '\${file:../secret}' }, expect: { bodyMatches: '${catastrophic}' }`,
+      );
+      const run = start("run", "pr/drill.yaml", "--env", "cluster.yaml", "--yes", "--no-watchdog");
       await run.says(/fault more: injected/);
-      assert.equal((await api.call('GET', `${deployments}/web`)).spec.replicas, 2);
+      assert.equal((await api.call("GET", `${deployments}/web`)).spec.replicas, 2);
       answer = endless;
       const before = asked.length;
       // More than one was answered so, and the first is being thought about.
-      while (asked.length < before + 5) await Promise.race([once(service, 'request'), run.ended]);
-      run.child.kill('SIGINT');
-      const ended = expectEnded(130, ['run'], await run.ended);
-      assert.equal((await api.call('GET', `${deployments}/web`)).spec.replicas, 1, ended.stdout);
-      assert.ok(![...asked, ended.stdout, ended.stderr].some((text) => text.includes(inVariable) || text.includes(inFile)), 'a secret was told');
+      while (asked.length < before + 5) await Promise.race([once(service, "request"), run.ended]);
+      run.child.kill("SIGINT");
+      const ended = expectEnded(130, ["run"], await run.ended);
+      assert.equal((await api.call("GET", `${deployments}/web`)).spec.replicas, 1, ended.stdout);
+      assert.ok(
+        ![...asked, ended.stdout, ended.stderr].some((text) => text.includes(inVariable) || text.includes(inFile)),
+        "a secret was told",
+      );
       assert.equal(calls, 0);
     });
   });

@@ -1,44 +1,66 @@
-import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { parse } from 'yaml';
-import { expectEnded, startFiredrill, type Ended } from './firedrill.ts';
-import { startLocalCluster, type LocalCluster } from './local-cluster.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { expectEnded, startFiredrill, type Ended } from "./firedrill.ts";
+import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
-describe('firedrill init, on a cluster with a Deployment and an etcd beside it', function () {
-  this.timeout('5m');
+describe("firedrill init, on a cluster with a Deployment and an etcd beside it", function () {
+  this.timeout("5m");
   let cluster: LocalCluster;
   let etcd: LocalEtcd;
   let cwd: string;
-  const expect = async (code: number, ...args: string[]): Promise<Ended> => expectEnded(code, args, await startFiredrill(args, { cwd }).ended);
+  const expect = async (code: number, ...args: string[]): Promise<Ended> =>
+    expectEnded(code, args, await startFiredrill(args, { cwd }).ended);
 
   before(async () => {
-    cwd = mkdtempSync(join(tmpdir(), 'firedrill-init-'));
-    [cluster, etcd] = await Promise.all([startLocalCluster({ 'node-1': 'eu-west-1a', 'node-2': 'eu-west-1b' }), startLocalEtcd(3)]);
-    for (const words of ['create deployment api --image=api --replicas=3', 'rollout status deployment/api --timeout=240s']) await cluster.kubectl(words.split(' '));
+    cwd = mkdtempSync(join(tmpdir(), "firedrill-init-"));
+    [cluster, etcd] = await Promise.all([
+      startLocalCluster({ "node-1": "eu-west-1a", "node-2": "eu-west-1b" }),
+      startLocalEtcd(3),
+    ]);
+    for (const words of [
+      "create deployment api --image=api --replicas=3",
+      "rollout status deployment/api --timeout=240s",
+    ])
+      await cluster.kubectl(words.split(" "));
   });
   after(async () => {
     await Promise.all([cluster.close(), etcd.close()]);
     rmSync(cwd, { recursive: true });
   });
 
-  it('says which Service is missing, and how to make it', async () => {
-    const { stdout } = await expect(0, 'init', '--kubeconfig', cluster.api.kubeconfig);
-    assert.match(stdout, /there is no EndpointSlice for api.*kubectl expose deployment api --namespace default --port <port>/);
+  it("says which Service is missing, and how to make it", async () => {
+    const { stdout } = await expect(0, "init", "--kubeconfig", cluster.api.kubeconfig);
+    assert.match(
+      stdout,
+      /there is no EndpointSlice for api.*kubectl expose deployment api --namespace default --port <port>/,
+    );
   });
 
-  it('names a kubeconfig that is not there, and no environment file', async () => {
-    const { stderr } = await expect(2, 'init', 'none.yaml', '--kubeconfig', join(cwd, 'nowhere'));
+  it("names a kubeconfig that is not there, and no environment file", async () => {
+    const { stderr } = await expect(2, "init", "none.yaml", "--kubeconfig", join(cwd, "nowhere"));
     assert.match(stderr, /nowhere/);
     assert.doesNotMatch(stderr, /environment file/);
   });
 
-  it('takes the machines of both', async () => {
-    const { stdout } = await expect(0, 'init', 'both.yaml', '--kubeconfig', cluster.api.kubeconfig, '--etcd', etcd.endpoints[0]!);
+  it("takes the machines of both", async () => {
+    const { stdout } = await expect(
+      0,
+      "init",
+      "both.yaml",
+      "--kubeconfig",
+      cluster.api.kubeconfig,
+      "--etcd",
+      etcd.endpoints[0]!,
+    );
     assert.match(stdout, /^then {5}firedrill run etcd-/m);
-    const { machines, kubernetes } = parse(readFileSync(join(cwd, 'both.yaml'), 'utf8')) as { machines: object[]; kubernetes: object };
-    assert.deepEqual([machines.length, Object.keys(kubernetes).includes('clusterUid')], [1, true]);
+    const { machines, kubernetes } = parse(readFileSync(join(cwd, "both.yaml"), "utf8")) as {
+      machines: object[];
+      kubernetes: object;
+    };
+    assert.deepEqual([machines.length, Object.keys(kubernetes).includes("clusterUid")], [1, true]);
   });
 });

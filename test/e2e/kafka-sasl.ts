@@ -1,8 +1,8 @@
-import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from 'node:crypto';
+import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from "node:crypto";
 
 /** Who may come in, and how. */
 export interface KafkaLogin {
-  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'OAUTHBEARER';
+  readonly mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512" | "OAUTHBEARER";
   readonly username?: string;
   readonly password?: string;
   /** Whether a token is good. */
@@ -16,10 +16,11 @@ const authenticationFailed = 58;
 const iterations = 4096;
 
 /** What one message of a client leads to: bytes for it, or that it is refused. */
-type Turn = { readonly says: string; readonly isOver: boolean } | 'refused';
+type Turn = { readonly says: string; readonly isOver: boolean } | "refused";
 
 /**
- * The part of a broker that asks a connection who it is, by RFC 4616, 5802 and 7628. Until it knows, nothing else is answered.
+ * The part of a broker that asks a connection who it is, by RFC 4616, 5802 and 7628. Until it knows, nothing else is
+ * answered.
  */
 export class SaslDoor {
   isOpen = false;
@@ -29,7 +30,9 @@ export class SaslDoor {
 
   constructor(login: KafkaLogin) {
     this.#login = login;
-    this.#turn = { PLAIN: plain, OAUTHBEARER: bearer, 'SCRAM-SHA-256': scram, 'SCRAM-SHA-512': scram }[login.mechanism](login);
+    this.#turn = { PLAIN: plain, OAUTHBEARER: bearer, "SCRAM-SHA-256": scram, "SCRAM-SHA-512": scram }[login.mechanism](
+      login,
+    );
   }
 
   /** The answer to a request; undefined: the connection is ended. */
@@ -38,13 +41,25 @@ export class SaslDoor {
     const body = request.subarray(10 + Math.max(0, request.readInt16BE(8)));
     const correlation = request.subarray(4, 8);
     if (key === saslHandshake) {
-      this.#isAgreed = body.toString('utf8', 2) === this.#login.mechanism;
-      return Buffer.concat([correlation, int16(this.#isAgreed ? 0 : unsupportedMechanism), int32(1), text(this.#login.mechanism)]);
+      this.#isAgreed = body.toString("utf8", 2) === this.#login.mechanism;
+      return Buffer.concat([
+        correlation,
+        int16(this.#isAgreed ? 0 : unsupportedMechanism),
+        int32(1),
+        text(this.#login.mechanism),
+      ]);
     }
     if (key !== saslAuthenticate || !this.#isAgreed) return undefined;
-    const turn = this.#turn(body.toString('utf8', 4));
+    const turn = this.#turn(body.toString("utf8", 4));
     const lifetime = Buffer.alloc(version > 0 ? 8 : 0);
-    if (turn === 'refused') return Buffer.concat([correlation, int16(authenticationFailed), text('Authentication failed: invalid credentials'), int32(0), lifetime]);
+    if (turn === "refused")
+      return Buffer.concat([
+        correlation,
+        int16(authenticationFailed),
+        text("Authentication failed: invalid credentials"),
+        int32(0),
+        lifetime,
+      ]);
     this.isOpen = turn.isOver;
     const says = Buffer.from(turn.says);
     return Buffer.concat([correlation, int16(0), int16(-1), int32(says.length), says, lifetime]);
@@ -52,41 +67,41 @@ export class SaslDoor {
 }
 
 function plain({ username, password }: KafkaLogin): (said: string) => Turn {
-  return (said) => (said === `\0${username}\0${password}` ? { says: '', isOver: true } : 'refused');
+  return (said) => (said === `\0${username}\0${password}` ? { says: "", isOver: true } : "refused");
 }
 
 function bearer({ accepts }: KafkaLogin): (said: string) => Turn {
   return (said) => {
-    const [start, credentials = ''] = said.split('\x01');
-    const [scheme, token = ''] = credentials.split(' ');
-    return start === 'n,,' && scheme === 'auth=Bearer' && accepts!(token) ? { says: '', isOver: true } : 'refused';
+    const [start, credentials = ""] = said.split("\x01");
+    const [scheme, token = ""] = credentials.split(" ");
+    return start === "n,," && scheme === "auth=Bearer" && accepts!(token) ? { says: "", isOver: true } : "refused";
   };
 }
 
 function scram({ mechanism, username, password }: KafkaLogin): (said: string) => Turn {
-  const algorithm = mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512';
+  const algorithm = mechanism === "SCRAM-SHA-256" ? "sha256" : "sha512";
   const hmac = (key: Buffer, said: string): Buffer => createHmac(algorithm, key).update(said).digest();
   const salt = randomBytes(16);
   let first: { readonly client: string; readonly server: string; readonly nonce: string } | undefined;
   return (said) => {
     if (!first) {
       const [, client, name, nonce] = /^n,,(n=([^,]+),r=([^,]+))$/.exec(said) ?? [];
-      if (client === undefined || name !== username) return 'refused';
-      const ours = randomBytes(12).toString('hex');
-      first = { client, nonce: ours, server: `r=${nonce}${ours},s=${salt.toString('base64')},i=${iterations}` };
+      if (client === undefined || name !== username) return "refused";
+      const ours = randomBytes(12).toString("hex");
+      first = { client, nonce: ours, server: `r=${nonce}${ours},s=${salt.toString("base64")},i=${iterations}` };
       return { says: first.server, isOver: false };
     }
     const [, last, nonce, proof] = /^(c=biws,r=([^,]+)),p=(.+)$/.exec(said) ?? [];
     // Kafka's own brokers look at their part of it alone.
-    if (last === undefined || !nonce!.endsWith(first.nonce)) return 'refused';
-    const salted = pbkdf2Sync(password!, salt, iterations, algorithm === 'sha256' ? 32 : 64, algorithm);
-    const key = hmac(salted, 'Client Key');
+    if (last === undefined || !nonce!.endsWith(first.nonce)) return "refused";
+    const salted = pbkdf2Sync(password!, salt, iterations, algorithm === "sha256" ? 32 : 64, algorithm);
+    const key = hmac(salted, "Client Key");
     const all = `${first.client},${first.server},${last}`;
     const signature = hmac(createHash(algorithm).update(key).digest(), all);
     const expected = Buffer.from(key.map((byte, index) => byte ^ signature[index]!));
-    const given = Buffer.from(proof!, 'base64');
-    if (given.length !== expected.length || !timingSafeEqual(given, expected)) return 'refused';
-    return { says: `v=${hmac(hmac(salted, 'Server Key'), all).toString('base64')}`, isOver: true };
+    const given = Buffer.from(proof!, "base64");
+    if (given.length !== expected.length || !timingSafeEqual(given, expected)) return "refused";
+    return { says: `v=${hmac(hmac(salted, "Server Key"), all).toString("base64")}`, isOver: true };
   };
 }
 

@@ -1,10 +1,10 @@
-import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Change } from '../../runner/platform/changes.ts';
-import type { KubernetesClient } from '../../runner/platform/clients/kubernetes.ts';
-import { connectTo } from './kubernetes-clients.ts';
-import { sharedApiServer, type LocalApiServer } from './local-api-server.ts';
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Change } from "../../runner/platform/changes.ts";
+import type { KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
+import { connectTo } from "./kubernetes-clients.ts";
+import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
 /** As audit.k8s.io/v1 has it. */
 interface AuditEvent {
@@ -15,8 +15,8 @@ interface AuditEvent {
   readonly responseStatus: { readonly code: number };
 }
 
-describe('the audit log of a real API server has, under the id in our journal,', () => {
-  const userAgent = 'firedrill/1.2.3 run/r1';
+describe("the audit log of a real API server has, under the id in our journal,", () => {
+  const userAgent = "firedrill/1.2.3 run/r1";
   const told: Change[] = [];
   let server: LocalApiServer;
   let client: KubernetesClient;
@@ -27,27 +27,39 @@ describe('the audit log of a real API server has, under the id in our journal,',
   after(() => client.close());
 
   async function lastLogged(): Promise<unknown[]> {
-    for (;; await sleep(10)) {
-      const events = readFileSync(server.auditLog, 'utf8').split('\n').slice(0, -1).map((line) => JSON.parse(line) as AuditEvent);
+    for (; ; await sleep(10)) {
+      const events = readFileSync(server.auditLog, "utf8")
+        .split("\n")
+        .slice(0, -1)
+        .map((line) => JSON.parse(line) as AuditEvent);
       const found = events.findLast(({ auditID }) => auditID === told.at(-1)!.requestId);
-      if (found) return [found.verb, found.objectRef.resource, found.objectRef.subresource, found.objectRef.name, found.responseStatus.code, found.userAgent];
+      if (found)
+        return [
+          found.verb,
+          found.objectRef.resource,
+          found.objectRef.subresource,
+          found.objectRef.name,
+          found.responseStatus.code,
+          found.userAgent,
+        ];
     }
   }
-  const make = (name: string) => client.create({ base: '/api/v1', name: 'configmaps' }, 'default', { metadata: { name } });
+  const make = (name: string) =>
+    client.create({ base: "/api/v1", name: "configmaps" }, "default", { metadata: { name } });
 
-  it('what was changed', async () => {
-    await make('one');
-    assert.deepEqual(await lastLogged(), ['create', 'configmaps', undefined, 'one', 201, userAgent]);
+  it("what was changed", async () => {
+    await make("one");
+    assert.deepEqual(await lastLogged(), ["create", "configmaps", undefined, "one", 201, userAgent]);
   });
 
-  it('what was refused', async () => {
-    await make('two');
-    await assert.rejects(make('two'));
-    assert.deepEqual(await lastLogged(), ['create', 'configmaps', undefined, 'two', 409, userAgent]);
+  it("what was refused", async () => {
+    await make("two");
+    await assert.rejects(make("two"));
+    assert.deepEqual(await lastLogged(), ["create", "configmaps", undefined, "two", 409, userAgent]);
   });
 
-  it('a command in a container, whose answer names no id', async () => {
-    await assert.rejects(client.exec({ namespace: 'default', pod: 'missing', container: 'app', command: ['true'] }));
-    assert.deepEqual(await lastLogged(), ['get', 'pods', 'exec', 'missing', 404, userAgent]);
+  it("a command in a container, whose answer names no id", async () => {
+    await assert.rejects(client.exec({ namespace: "default", pod: "missing", container: "app", command: ["true"] }));
+    assert.deepEqual(await lastLogged(), ["get", "pods", "exec", "missing", 404, userAgent]);
   });
 });

@@ -1,10 +1,11 @@
-import { realClock } from '../../runner/core/clock.ts';
-import { watchCluster } from '../../runner/platform/clients/kubernetes-watches.ts';
-import { connectTo } from './kubernetes-clients.ts';
+import { realClock } from "../../runner/core/clock.ts";
+import { watchCluster } from "../../runner/platform/clients/kubernetes-watches.ts";
+import { connectTo } from "./kubernetes-clients.ts";
 
 /**
- * The harness's connection to Kubernetes in a process of its own, as one that hangs can't be asked by itself. It watches pods
- * and asks all the time, with bodies, and gives up before most answers can have come; each message is answered with how it is.
+ * The harness's connection to Kubernetes in a process of its own, as one that hangs can't be asked by itself. It
+ * watches pods and asks all the time, with bodies, and gives up before most answers can have come; each message is
+ * answered with how it is.
  */
 export interface HowItIs {
   /** With patience, now; `yes`, or why not. */
@@ -14,30 +15,46 @@ export interface HowItIs {
   readonly memoryBytes: number;
 }
 
-const [kubeconfig = '', bodyBytes = '0'] = process.argv.slice(2);
+const [kubeconfig = "", bodyBytes = "0"] = process.argv.slice(2);
 const { connection } = await connectTo(kubeconfig);
 const watches = watchCluster({ api: async () => connection, clock: realClock, note: () => {} });
-const namespace = { verb: 'patch', resource: 'namespaces', path: '/api/v1/namespaces/default', contentType: 'application/merge-patch+json' };
-const pad = 'x'.repeat(Number(bodyBytes));
-const watched = watches.open({ collection: 'pods' });
+const namespace = {
+  verb: "patch",
+  resource: "namespaces",
+  path: "/api/v1/namespaces/default",
+  contentType: "application/merge-patch+json",
+};
+const pad = "x".repeat(Number(bodyBytes));
+const watched = watches.open({ collection: "pods" });
 await watched;
 let givenUp = 0;
 
 const asking = setInterval(() => {
   for (const deadlineMs of [5, 20, 50, 100]) {
-    connection.request({ ...namespace, method: 'PATCH', query: { dryRun: 'All' }, body: { metadata: { annotations: { pad } } }, isProbing: true }, { deadlineMs }).catch(() => {
-      givenUp += 1;
-      if (givenUp % 20 === 0) process.send!('gave up');
-    });
+    connection
+      .request(
+        {
+          ...namespace,
+          method: "PATCH",
+          query: { dryRun: "All" },
+          body: { metadata: { annotations: { pad } } },
+          isProbing: true,
+        },
+        { deadlineMs },
+      )
+      .catch(() => {
+        givenUp += 1;
+        if (givenUp % 20 === 0) process.send!("gave up");
+      });
   }
 }, 50);
 
 async function howItIs(): Promise<HowItIs> {
   clearInterval(asking);
-  const answered = await connection.request(namespace).then(() => 'yes', String);
+  const answered = await connection.request(namespace).then(() => "yes", String);
   await (await watched).settled(AbortSignal.timeout(15_000)).catch(() => {});
   return { answered, watches: (await watched).doubt() === undefined, memoryBytes: process.memoryUsage().rss };
 }
 
-process.on('message', () => void howItIs().then((how) => process.send!(how)));
-process.send!('watches');
+process.on("message", () => void howItIs().then((how) => process.send!(how)));
+process.send!("watches");

@@ -1,24 +1,30 @@
-import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { realClock, type Clock } from '../../runner/core/clock.ts';
-import { hasTwoBudgets, isConflict, isGone, isNotStarted, isPassing } from '../../runner/platform/clients/kubernetes-failure.ts';
-import type { KubernetesConnection } from '../../runner/platform/clients/kubernetes-connection.ts';
-import { listAll, resources } from '../../runner/platform/clients/kubernetes-list.ts';
-import type { PodRef } from '../../runner/platform/clients/kubernetes-pods.ts';
-import { mayWe, versionOf, whoAreWe } from '../../runner/platform/clients/kubernetes-review.ts';
-import type { KubernetesClient, V1EndpointSlice } from '../../runner/platform/clients/kubernetes.ts';
-import { patiently } from '../../runner/recovery/ownership-annotations.ts';
-import { openWire } from './cut-connections.ts';
-import { connectTo, withClient } from './kubernetes-clients.ts';
-import { compact, putMany, sharedApiServer, type LocalApiServer } from './local-api-server.ts';
-import { freePorts } from './local-etcd.ts';
-import { inProtobuf, startStormyApiServer, weathers } from './stormy-api-server.ts';
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { realClock, type Clock } from "../../runner/core/clock.ts";
+import {
+  hasTwoBudgets,
+  isConflict,
+  isGone,
+  isNotStarted,
+  isPassing,
+} from "../../runner/platform/clients/kubernetes-failure.ts";
+import type { KubernetesConnection } from "../../runner/platform/clients/kubernetes-connection.ts";
+import { listAll, resources } from "../../runner/platform/clients/kubernetes-list.ts";
+import type { PodRef } from "../../runner/platform/clients/kubernetes-pods.ts";
+import { mayWe, versionOf, whoAreWe } from "../../runner/platform/clients/kubernetes-review.ts";
+import type { KubernetesClient, V1EndpointSlice } from "../../runner/platform/clients/kubernetes.ts";
+import { patiently } from "../../runner/recovery/ownership-annotations.ts";
+import { openWire } from "./cut-connections.ts";
+import { connectTo, withClient } from "./kubernetes-clients.ts";
+import { compact, putMany, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { freePorts } from "./local-etcd.ts";
+import { inProtobuf, startStormyApiServer, weathers } from "./stormy-api-server.ts";
 
-const pods = '/api/v1/namespaces/default/pods';
-const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
+const pods = "/api/v1/namespaces/default/pods";
+const budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 
-describe('our client and a real API server:', () => {
+describe("our client and a real API server:", () => {
   let server: LocalApiServer;
   let client: KubernetesClient;
   beforeEach(async () => {
@@ -28,33 +34,44 @@ describe('our client and a real API server:', () => {
   afterEach(() => client.close());
 
   async function runningPod(name: string): Promise<PodRef> {
-    const { metadata } = await server.call('POST', pods, { metadata: { name, labels: { app: name } }, spec: { nodeName: 'node-1', containers: [{ name: 'app', image: 'app' }] } });
-    await server.call('PATCH', `${pods}/${name}/status`, { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] } });
-    return { namespace: 'default', name, uid: metadata.uid };
+    const { metadata } = await server.call("POST", pods, {
+      metadata: { name, labels: { app: name } },
+      spec: { nodeName: "node-1", containers: [{ name: "app", image: "app" }] },
+    });
+    await server.call("PATCH", `${pods}/${name}/status`, {
+      status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
+    });
+    return { namespace: "default", name, uid: metadata.uid };
   }
-  const metadataOf = async ({ name }: PodRef) => (await server.call('GET', `${pods}/${name}`)).metadata;
+  const metadataOf = async ({ name }: PodRef) => (await server.call("GET", `${pods}/${name}`)).metadata;
 
-  it('it tells which release that is, and who we are', async () => {
+  it("it tells which release that is, and who we are", async () => {
     assert.match((await versionOf(client.connection))!, new RegExp(`^v1\\.${server.minor}\\.`));
-    assert.equal(await whoAreWe(client.connection), 'admin');
-    assert.equal(await client.clusterUid(), (await server.call('GET', '/api/v1/namespaces/kube-system')).metadata.uid);
+    assert.equal(await whoAreWe(client.connection), "admin");
+    assert.equal(await client.clusterUid(), (await server.call("GET", "/api/v1/namespaces/kube-system")).metadata.uid);
   });
 
-  it('it reaches one at an IPv6 address', async () => {
-    const wire = await openWire(server.port, '::1');
+  it("it reaches one at an IPv6 address", async () => {
+    const wire = await openWire(server.port, "::1");
     try {
       await withClient(server.kubeconfigWith({ cluster: { server: `https://[::1]:${wire.port}` } }), async (other) => {
         assert.equal(await other.clusterUid(), await client.clusterUid());
-        assert.deepEqual((await other.connection.certificates()).map(({ of, at }) => [of, at]), [['api-server', `[::1]:${wire.port}`]]);
-        await assert.rejects(other.exec({ namespace: 'default', pod: 'missing', container: 'app', command: ['true'] }), isGone);
+        assert.deepEqual(
+          (await other.connection.certificates()).map(({ of, at }) => [of, at]),
+          [["api-server", `[::1]:${wire.port}`]],
+        );
+        await assert.rejects(
+          other.exec({ namespace: "default", pod: "missing", container: "app", command: ["true"] }),
+          isGone,
+        );
       });
     } finally {
       await wire.close();
     }
   });
 
-  it('it deletes a pod with the grace period that it is given', async () => {
-    const pod = await runningPod('web');
+  it("it deletes a pod with the grace period that it is given", async () => {
+    const pod = await runningPod("web");
     await client.deletePod(pod, { graceSeconds: 7 });
     assert.equal((await metadataOf(pod)).deletionGracePeriodSeconds, 7);
     await client.deletePod(pod, { graceSeconds: 0 });
@@ -66,72 +83,101 @@ describe('our client and a real API server:', () => {
     deletion: (pod) => client.deletePod(pod),
     eviction: (pod) => client.evictPod(pod),
     removal: (pod) => client.remove(ref(pod), pod.uid),
-    patch: (pod) => client.merge(ref(pod), { metadata: { uid: pod.uid, annotations: { marked: 'yes' } } }),
+    patch: (pod) => client.merge(ref(pod), { metadata: { uid: pod.uid, annotations: { marked: "yes" } } }),
   };
   for (const [what, change] of Object.entries(changes)) {
     it(`its ${what} leaves another pod of the same name alone, and is a conflict`, async () => {
-      const pod = await runningPod('web');
+      const pod = await runningPod("web");
       const before = await metadataOf(pod);
-      await assert.rejects(change({ ...pod, uid: 'of-the-one-before' }), isConflict);
+      await assert.rejects(change({ ...pod, uid: "of-the-one-before" }), isConflict);
       assert.deepEqual(await metadataOf(pod), before);
     });
   }
 
-  it('a patch that is wrong is no conflict', async () => {
-    const pod = await runningPod('web');
-    await assert.rejects(client.merge(ref(pod), { metadata: { uid: pod.uid }, spec: { nodeName: 'node-2' } }), (error) => !isConflict(error) && /\(422\)/.test(String(error)));
+  it("a patch that is wrong is no conflict", async () => {
+    const pod = await runningPod("web");
+    await assert.rejects(
+      client.merge(ref(pod), { metadata: { uid: pod.uid }, spec: { nodeName: "node-2" } }),
+      (error) => !isConflict(error) && /\(422\)/.test(String(error)),
+    );
   });
 
-  it('it tells an eviction that a budget forbids from one that two budgets make impossible; a dry run evicts nothing', async () => {
-    const pod = await runningPod('web');
+  it("it tells an eviction that a budget forbids from one that two budgets make impossible; a dry run evicts nothing", async () => {
+    const pod = await runningPod("web");
     await client.evictPod(pod, { dryRun: true });
     await client.evictPod(pod, { dryRun: true, graceSeconds: 0 });
     assert.equal((await metadataOf(pod)).deletionTimestamp, undefined);
     const budget = async (name: string): Promise<void> => {
-      await server.call('POST', budgets, { metadata: { name }, spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } } });
-      await server.call('PATCH', `${budgets}/${name}/status`, { status: { observedGeneration: 1, disruptionsAllowed: 0, currentHealthy: 1, desiredHealthy: 1, expectedPods: 1 } });
+      await server.call("POST", budgets, {
+        metadata: { name },
+        spec: { minAvailable: 1, selector: { matchLabels: { app: "web" } } },
+      });
+      await server.call("PATCH", `${budgets}/${name}/status`, {
+        status: { observedGeneration: 1, disruptionsAllowed: 0, currentHealthy: 1, desiredHealthy: 1, expectedPods: 1 },
+      });
     };
-    await budget('one');
-    await assert.rejects(client.evictPod(pod), { status: 429, reason: 'DisruptionBudget', message: /budget one needs 1 healthy pods/ });
-    await budget('two');
+    await budget("one");
+    await assert.rejects(client.evictPod(pod), {
+      status: 429,
+      reason: "DisruptionBudget",
+      message: /budget one needs 1 healthy pods/,
+    });
+    await budget("two");
     await assert.rejects(client.evictPod(pod), (error) => hasTwoBudgets(error) && !isPassing(error));
   });
 
-  it('a command in a container whose kubelet is away was not started', async () => {
+  it("a command in a container whose kubelet is away was not started", async () => {
     const [port] = await freePorts(1);
-    await server.call('POST', '/api/v1/nodes', { metadata: { name: 'node-1' }, status: { addresses: [{ type: 'InternalIP', address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port: port } } } });
-    await runningPod('web');
-    await assert.rejects(client.exec({ namespace: 'default', pod: 'web', container: 'app', command: ['true'] }), isNotStarted);
+    await server.call("POST", "/api/v1/nodes", {
+      metadata: { name: "node-1" },
+      status: {
+        addresses: [{ type: "InternalIP", address: "127.0.0.1" }],
+        daemonEndpoints: { kubeletEndpoint: { Port: port } },
+      },
+    });
+    await runningPod("web");
+    await assert.rejects(
+      client.exec({ namespace: "default", pod: "web", container: "app", command: ["true"] }),
+      isNotStarted,
+    );
   });
 
-  it('it tells a kind that the cluster lacks from an object that is gone', async () => {
-    await assert.rejects(client.all({ base: '/apis/chaos-mesh.org/v1alpha1', name: 'podchaos' }, {}, (one) => one), /this cluster has no resource podchaos/);
-    assert.equal(await client.find({ resource: resources.pods, namespace: 'default', name: 'missing' }), undefined);
+  it("it tells a kind that the cluster lacks from an object that is gone", async () => {
+    await assert.rejects(
+      client.all({ base: "/apis/chaos-mesh.org/v1alpha1", name: "podchaos" }, {}, (one) => one),
+      /this cluster has no resource podchaos/,
+    );
+    assert.equal(await client.find({ resource: resources.pods, namespace: "default", name: "missing" }), undefined);
   });
 
-  it('it says so when a namespace is terminating', async () => {
-    await server.call('POST', '/api/v1/namespaces', { metadata: { name: 'ending' } });
-    await server.call('DELETE', '/api/v1/namespaces/ending');
+  it("it says so when a namespace is terminating", async () => {
+    await server.call("POST", "/api/v1/namespaces", { metadata: { name: "ending" } });
+    await server.call("DELETE", "/api/v1/namespaces/ending");
     let tries = 0;
     // The server's admission hears of it a moment later.
     await assert.rejects(async () => {
-      for (;;) await client.create(resources.leases, 'ending', { metadata: { name: `lock-${(tries += 1)}` } });
+      for (;;) await client.create(resources.leases, "ending", { metadata: { name: `lock-${(tries += 1)}` } });
     }, /the namespace is terminating/);
   });
 
-  it('it names the right that is denied, and finds it denied when it asks', async () => {
-    const access = { apiGroup: '', resource: 'pods/eviction', verb: 'create', namespace: 'default' };
+  it("it names the right that is denied, and finds it denied when it asks", async () => {
+    const access = { apiGroup: "", resource: "pods/eviction", verb: "create", namespace: "default" };
     assert.equal(await mayWe(access, client.connection), true);
-    for (const user of [{ token: 'token-of-nobody' }, { token: server.adminToken, as: 'nobody' }]) {
+    for (const user of [{ token: "token-of-nobody" }, { token: server.adminToken, as: "nobody" }]) {
       await withClient(server.kubeconfigWith({ user }), async (nobody) => {
         assert.equal(await mayWe(access, nobody.connection), false);
-        await assert.rejects(nobody.nodes(), { status: 403, message: /list nodes is not allowed for these credentials.*User "nobody" cannot list/ });
-        await assert.rejects(nobody.exec({ namespace: 'default', pod: 'web', container: 'app', command: ['true'] }), { status: 403 });
+        await assert.rejects(nobody.nodes(), {
+          status: 403,
+          message: /list nodes is not allowed for these credentials.*User "nobody" cannot list/,
+        });
+        await assert.rejects(nobody.exec({ namespace: "default", pod: "web", container: "app", command: ["true"] }), {
+          status: 403,
+        });
       });
     }
   });
 
-  it('it waits as long as a throttling server asks before it tries again', async () => {
+  it("it waits as long as a throttling server asks before it tries again", async () => {
     const proxy = await startStormyApiServer(server);
     const pausesMs: number[] = [];
     const clock: Clock = {
@@ -151,12 +197,12 @@ describe('our client and a real API server:', () => {
     assert.deepEqual(pausesMs, [1_000]);
   });
 
-  it('it begins a list again when etcd is compacted between two pages', async () => {
-    await putMany(server, 'EndpointSlice', 501);
+  it("it begins a list again when etcd is compacted between two pages", async () => {
+    await putMany(server, "EndpointSlice", 501);
     const statuses: unknown[] = [];
-    const request: KubernetesConnection['request'] = async (asked, options) => {
-      if (asked.query?.['continue'] !== undefined && statuses.length === 0) {
-        await putMany(server, 'EndpointSlice', 502);
+    const request: KubernetesConnection["request"] = async (asked, options) => {
+      if (asked.query?.["continue"] !== undefined && statuses.length === 0) {
+        await putMany(server, "EndpointSlice", 502);
         await compact(server);
       }
       return client.connection.request<never>(asked, options).catch((error: { status: number }) => {
@@ -164,21 +210,39 @@ describe('our client and a real API server:', () => {
         throw error;
       });
     };
-    const { items } = await listAll({ request }, resources.endpointslices, {}, ({ metadata }: V1EndpointSlice) => metadata!.name);
+    const { items } = await listAll(
+      { request },
+      resources.endpointslices,
+      {},
+      ({ metadata }: V1EndpointSlice) => metadata!.name,
+    );
     assert.deepEqual([statuses, items.length, new Set(items).size], [[410], 502, 502]);
   });
 
   it('it reads what kubectl wrote and etcd keeps in protobuf, and does not take an answer in protobuf for "there are none"', async () => {
-    await promisify(execFile)('kubectl', ['--kubeconfig', server.kubeconfig, '--cache-dir', `${server.kubeconfig}-cache`, 'create', 'deployment', 'web', '--image=app']);
-    const kept = await server.store.get('/registry/deployments/default/web').string();
-    assert.ok(kept!.startsWith('k8s\0'));
-    assert.deepEqual((await client.workloads({})).map(({ name }) => name), ['web']);
+    await promisify(execFile)("kubectl", [
+      "--kubeconfig",
+      server.kubeconfig,
+      "--cache-dir",
+      `${server.kubeconfig}-cache`,
+      "create",
+      "deployment",
+      "web",
+      "--image=app",
+    ]);
+    const kept = await server.store.get("/registry/deployments/default/web").string();
+    assert.ok(kept!.startsWith("k8s\0"));
+    assert.deepEqual(
+      (await client.workloads({})).map(({ name }) => name),
+      ["web"],
+    );
     const proxy = await startStormyApiServer(server);
     proxy.change(inProtobuf);
     try {
       await withClient(proxy.kubeconfig, async (other) => {
-        for (const ask of [() => other.workloads({}), () => other.nodes(), () => other.clusterUid()]) await assert.rejects(ask, /is not from the API/);
-        proxy.change(weathers['wrong answers']);
+        for (const ask of [() => other.workloads({}), () => other.nodes(), () => other.clusterUid()])
+          await assert.rejects(ask, /is not from the API/);
+        proxy.change(weathers["wrong answers"]);
         await assert.rejects(versionOf(other.connection), /is not from the API/);
       });
     } finally {

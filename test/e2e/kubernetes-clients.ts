@@ -1,15 +1,22 @@
-import { realClock } from '../../runner/core/clock.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import type { KubernetesOptions } from '../../runner/platform/clients/kubernetes-connection.ts';
-import { connectKubernetes, type KubernetesClient } from '../../runner/platform/clients/kubernetes.ts';
+import { realClock } from "../../runner/core/clock.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import type { KubernetesOptions } from "../../runner/platform/clients/kubernetes-connection.ts";
+import { connectKubernetes, type KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
 
 /** Our client, by a kubeconfig of a local API server. */
 export function connectTo(kubeconfig: string, options: Partial<KubernetesOptions> = {}): Promise<KubernetesClient> {
-  return connectKubernetes({ kubeconfig, context: 'local' }, { userAgent: 'firedrill/test', clock: realClock, mask: createMask(), changed: () => {}, ...options });
+  return connectKubernetes(
+    { kubeconfig, context: "local" },
+    { userAgent: "firedrill/test", clock: realClock, mask: createMask(), changed: () => {}, ...options },
+  );
 }
 
 /** The same, closed when the work is done. */
-export async function withClient<T>(kubeconfig: string, work: (client: KubernetesClient) => Promise<T>, options: Partial<KubernetesOptions> = {}): Promise<T> {
+export async function withClient<T>(
+  kubeconfig: string,
+  work: (client: KubernetesClient) => Promise<T>,
+  options: Partial<KubernetesOptions> = {},
+): Promise<T> {
   const client = await connectTo(kubeconfig, options);
   try {
     return await work(client);

@@ -1,12 +1,12 @@
-import { request as httpsRequest } from 'node:https';
-import type { IncomingHttpHeaders } from 'node:http';
+import { request as httpsRequest } from "node:https";
+import type { IncomingHttpHeaders } from "node:http";
 
 export interface ApiAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   /** JSON, read; the text of anything else. */
   // What it is, is what the tests find out.
-  readonly body: ReturnType<JSON['parse']>;
+  readonly body: ReturnType<JSON["parse"]>;
 }
 
 export interface ApiRequest {
@@ -20,13 +20,22 @@ export interface ApiRequest {
 }
 
 /** Sends one request to an API server as it is, without a client's help. */
-export function send(server: { readonly url: string; readonly ca: string }, token: string | undefined, wanted: ApiRequest): Promise<ApiAnswer> {
-  const { body, path, method = 'GET', withinMs = 90_000 } = wanted;
-  const text = body === undefined || body === null ? undefined : typeof body === 'string' || body instanceof Uint8Array ? body : JSON.stringify(body);
+export function send(
+  server: { readonly url: string; readonly ca: string },
+  token: string | undefined,
+  wanted: ApiRequest,
+): Promise<ApiAnswer> {
+  const { body, path, method = "GET", withinMs = 90_000 } = wanted;
+  const text =
+    body === undefined || body === null
+      ? undefined
+      : typeof body === "string" || body instanceof Uint8Array
+        ? body
+        : JSON.stringify(body);
   return new Promise((resolve, reject) => {
     const headers = {
       ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }),
-      ...(text === undefined ? {} : { 'Content-Length': Buffer.byteLength(text) }),
+      ...(text === undefined ? {} : { "Content-Length": Buffer.byteLength(text) }),
       ...wanted.headers,
     };
     const call = httpsRequest(`${server.url}${path}`, { method, ca: server.ca, agent: false, headers });
@@ -34,12 +43,12 @@ export function send(server: { readonly url: string; readonly ca: string }, toke
       resolve({ status: 0, headers: {}, body: null });
       call.destroy();
     }, withinMs);
-    call.on('error', reject);
-    call.on('response', (response) => {
-      let received = '';
-      response.setEncoding('utf8').on('data', (chunk: string) => (received += chunk));
-      response.on('error', reject);
-      response.on('end', () => {
+    call.on("error", reject);
+    call.on("response", (response) => {
+      let received = "";
+      response.setEncoding("utf8").on("data", (chunk: string) => (received += chunk));
+      response.on("error", reject);
+      response.on("end", () => {
         clearTimeout(timer);
         resolve({ status: response.statusCode ?? 0, headers: response.headers, body: read(received) });
       });
@@ -48,7 +57,7 @@ export function send(server: { readonly url: string; readonly ca: string }, toke
   });
 }
 
-function read(text: string): ApiAnswer['body'] {
+function read(text: string): ApiAnswer["body"] {
   try {
     return JSON.parse(text);
   } catch (error) {

@@ -1,19 +1,19 @@
-import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Change, ClusterWatch, WatchedCollection, WatchedPod } from '../../runner/core/cluster-watch.ts';
-import { snapshotOf } from '../../runner/platform/clients/kubernetes-check.ts';
-import type { KubernetesConnection, KubernetesRequest } from '../../runner/platform/clients/kubernetes-connection.ts';
-import { watchCluster } from '../../runner/platform/clients/kubernetes-watches.ts';
-import { realClock } from '../../runner/core/clock.ts';
-import { openWire, type Wire } from './cut-connections.ts';
-import { connectTo } from './kubernetes-clients.ts';
-import { compact, putMany, sharedApiServer, type LocalApiServer } from './local-api-server.ts';
-import { inProtobuf, startStormyApiServer, type StormyApiServer } from './stormy-api-server.ts';
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Change, ClusterWatch, WatchedCollection, WatchedPod } from "../../runner/core/cluster-watch.ts";
+import { snapshotOf } from "../../runner/platform/clients/kubernetes-check.ts";
+import type { KubernetesConnection, KubernetesRequest } from "../../runner/platform/clients/kubernetes-connection.ts";
+import { watchCluster } from "../../runner/platform/clients/kubernetes-watches.ts";
+import { realClock } from "../../runner/core/clock.ts";
+import { openWire, type Wire } from "./cut-connections.ts";
+import { connectTo } from "./kubernetes-clients.ts";
+import { compact, putMany, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { inProtobuf, startStormyApiServer, type StormyApiServer } from "./stormy-api-server.ts";
 
 /** Everything here is quick on an idle machine; this one may not be. */
 const patienceMs = 30_000;
 
-describe('watches on a real API server', () => {
+describe("watches on a real API server", () => {
   let server: LocalApiServer;
   let wire: Wire;
   let proxy: StormyApiServer;
@@ -25,11 +25,16 @@ describe('watches on a real API server', () => {
   const changes: Change<WatchedPod>[] = [];
   let made = 0;
 
-  const path = '/api/v1/namespaces/default/pods';
+  const path = "/api/v1/namespaces/default/pods";
   const create = async (): Promise<string> => {
     const name = `web-${(made += 1)}`;
-    const body = { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: 'web' } }, spec: { containers: [{ name: 'app', image: 'pause' }] } };
-    await server.call('POST', path, body);
+    const body = {
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name, labels: { app: "web" } },
+      spec: { containers: [{ name: "app", image: "pause" }] },
+    };
+    await server.call("POST", path, body);
     return name;
   };
   const names = (): string[] => [...pods.items.values()].map(({ name }) => name);
@@ -42,13 +47,15 @@ describe('watches on a real API server', () => {
   };
   const settled = (): Promise<void> => pods.settled(AbortSignal.timeout(patienceMs));
   /** Lists of whole objects: those that a watch begins with. */
-  const lists = (): number => requests.filter(({ verb, accept }) => verb === 'list' && accept === undefined).length;
+  const lists = (): number => requests.filter(({ verb, accept }) => verb === "list" && accept === undefined).length;
 
   before(async () => {
     server = await sharedApiServer();
     proxy = await startStormyApiServer(server);
     wire = await openWire(proxy.port);
-    const { connection } = await connectTo(server.kubeconfigWith({ cluster: { server: `https://127.0.0.1:${wire.port}` } }));
+    const { connection } = await connectTo(
+      server.kubeconfigWith({ cluster: { server: `https://127.0.0.1:${wire.port}` } }),
+    );
     watched = {
       ...connection,
       request: (request, call) => (requests.push(request), connection.request(request, call)),
@@ -56,7 +63,7 @@ describe('watches on a real API server', () => {
     };
     await create();
     cluster = watchCluster({ api: async () => watched, clock: realClock, note: (text) => notes.push(text) });
-    pods = await cluster.open({ collection: 'pods', namespace: 'default', labelSelector: 'app=web' });
+    pods = await cluster.open({ collection: "pods", namespace: "default", labelSelector: "app=web" });
     pods.onChange((change) => changes.push(change));
     await settled();
   });
@@ -73,33 +80,37 @@ describe('watches on a real API server', () => {
     await proxy?.close();
   });
 
-  it('tell a change when it arrives', async () => {
+  it("tell a change when it arrives", async () => {
     const name = await create();
-    await until('the pod is told of', () => names().includes(name));
+    await until("the pod is told of", () => names().includes(name));
     assert.ok(changes[0]!.live);
     assert.ok(changes[0]!.notYetMs < changes[0]!.seenMs);
   });
 
-  it('go on when their connections are cut again and again, and miss nothing', async () => {
+  it("go on when their connections are cut again and again, and miss nothing", async () => {
     const cutting = setInterval(() => wire.cut(), 500);
     const expected: string[] = [];
     try {
-      while (requests.filter(({ verb }) => verb === 'watch').length < 4) {
+      while (requests.filter(({ verb }) => verb === "watch").length < 4) {
         expected.push(await create());
         await sleep(80);
       }
     } finally {
       clearInterval(cutting);
     }
-    await until('all pods are told of', () => expected.every((name) => names().includes(name)));
-    assert.deepEqual(changes.map(({ after }) => after?.name), expected, 'each once, in order');
-    assert.equal(lists(), 0, 'without listing again');
+    await until("all pods are told of", () => expected.every((name) => names().includes(name)));
+    assert.deepEqual(
+      changes.map(({ after }) => after?.name),
+      expected,
+      "each once, in order",
+    );
+    assert.equal(lists(), 0, "without listing again");
   });
 
-  it('are in doubt while the API is down, and resume where they were', async () => {
+  it("are in doubt while the API is down, and resume where they were", async () => {
     wire.leadTo(null);
     wire.cut();
-    await until('the watch is in doubt', () => /interrupted/.test(pods.doubt() ?? ''));
+    await until("the watch is in doubt", () => /interrupted/.test(pods.doubt() ?? ""));
     const name = await create();
     for (let look = 0; look < 20; look += 1) {
       assert.notEqual(pods.doubt(), undefined);
@@ -110,79 +121,90 @@ describe('watches on a real API server', () => {
     assert.ok(names().includes(name));
     assert.equal(lists(), 0);
     const [change] = changes;
-    assert.ok(change && !change.live && change.seenMs - change.notYetMs > 900, 'its error bar covers the gap');
+    assert.ok(change && !change.live && change.seenMs - change.notYetMs > 900, "its error bar covers the gap");
   });
 
-  it('list again when a server that was restarted does not remember so far back: 410 in an open stream', async () => {
+  it("list again when a server that was restarted does not remember so far back: 410 in an open stream", async () => {
     wire.leadTo(null);
     wire.cut();
     const name = await create();
     await server.restart();
     wire.leadTo(proxy.port);
-    await until('the pod is told of', () => names().includes(name));
+    await until("the pod is told of", () => names().includes(name));
     await settled();
     assert.equal(lists(), 1);
   });
 
-  it('list again when etcd was compacted while they were broken off', async () => {
-    const slices = await cluster.open({ collection: 'endpointslices', namespace: 'default' });
+  it("list again when etcd was compacted while they were broken off", async () => {
+    const slices = await cluster.open({ collection: "endpointslices", namespace: "default" });
     await slices.settled(AbortSignal.timeout(patienceMs));
     wire.leadTo(null);
     wire.cut();
-    await putMany(server, 'EndpointSlice', 3);
+    await putMany(server, "EndpointSlice", 3);
     await compact(server);
     requests.length = 0;
     wire.leadTo(proxy.port);
-    await until('the slices are told of', () => slices.items.size === 3);
-    assert.deepEqual(requests.filter(({ verb, accept }) => verb === 'list' && accept === undefined).map(({ resource }) => resource), ['endpointslices']);
+    await until("the slices are told of", () => slices.items.size === 3);
+    assert.deepEqual(
+      requests.filter(({ verb, accept }) => verb === "list" && accept === undefined).map(({ resource }) => resource),
+      ["endpointslices"],
+    );
     assert.deepEqual(notes, []);
   });
 
-  it('are in doubt while they are answered in protobuf, and miss nothing', async () => {
+  it("are in doubt while they are answered in protobuf, and miss nothing", async () => {
     proxy.change(inProtobuf);
     wire.cut();
     const name = await create();
-    await until('it was asked for some times', () => proxy.met >= 6);
+    await until("it was asked for some times", () => proxy.met >= 6);
     assert.notEqual(pods.doubt(), undefined);
     proxy.change(undefined);
-    await until('the pod is told of', () => names().includes(name));
+    await until("the pod is told of", () => names().includes(name));
   });
 
-  it('that stall silently are found out, and the truth is told all the same', async () => {
+  it("that stall silently are found out, and the truth is told all the same", async () => {
     proxy.mutesWatches = true;
     const name = await create();
-    await until('the pod is told of', () => names().includes(name));
+    await until("the pod is told of", () => names().includes(name));
     assert.ok(!changes[0]!.live);
     assert.match(notes.join(), /the watch of pods in namespace default had stalled/);
     proxy.mutesWatches = false;
     await settled();
   });
 
-  it('are in doubt while etcd is hung, though they stay open, and need no list afterwards', async () => {
+  it("are in doubt while etcd is hung, though they stay open, and need no list afterwards", async () => {
     await server.etcd.pause(0);
     try {
-      await until('the watch is in doubt', () => pods.doubt() !== undefined);
+      await until("the watch is in doubt", () => pods.doubt() !== undefined);
       assert.match(pods.doubt()!, /is silent, and the list does not answer|interrupted/);
     } finally {
       server.etcd.resume(0);
     }
     const name = await create();
-    await until('the pod is told of', () => names().includes(name));
+    await until("the pod is told of", () => names().includes(name));
     await settled();
     assert.equal(lists(), 0);
   });
 
-  it('know that there is nothing', async () => {
-    const none = await cluster.open({ collection: 'leases', namespace: 'default' });
+  it("know that there is nothing", async () => {
+    const none = await cluster.open({ collection: "leases", namespace: "default" });
     await none.settled(AbortSignal.timeout(patienceMs));
     assert.deepEqual([none.items.size, none.doubt()], [0, undefined]);
   });
 
-  it('of a large collection can be compared with the versions of all its objects', async () => {
-    await putMany(server, 'Lease', 501);
-    const { items } = await server.call('GET', '/apis/coordination.k8s.io/v1/namespaces/default/leases');
-    const { objects } = await snapshotOf(watched, { collection: 'leases', namespace: 'default' }, 'all', { deadlineMs: patienceMs });
-    assert.deepEqual(objects, items.map(({ metadata }: { metadata: Record<string, string> }) => ({ uid: metadata['uid'], version: metadata['resourceVersion'] })));
+  it("of a large collection can be compared with the versions of all its objects", async () => {
+    await putMany(server, "Lease", 501);
+    const { items } = await server.call("GET", "/apis/coordination.k8s.io/v1/namespaces/default/leases");
+    const { objects } = await snapshotOf(watched, { collection: "leases", namespace: "default" }, "all", {
+      deadlineMs: patienceMs,
+    });
+    assert.deepEqual(
+      objects,
+      items.map(({ metadata }: { metadata: Record<string, string> }) => ({
+        uid: metadata["uid"],
+        version: metadata["resourceVersion"],
+      })),
+    );
     assert.equal(objects.length, 501);
   });
 });

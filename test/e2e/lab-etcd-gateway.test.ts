@@ -1,28 +1,30 @@
-import assert from 'node:assert/strict';
-import { askEtcd, enableAuth } from '../../lab/etcd-gateway.ts';
-import { outerEtcds } from './etcds.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
+import assert from "node:assert/strict";
+import { askEtcd, enableAuth } from "../../lab/etcd-gateway.ts";
+import { outerEtcds } from "./etcds.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
-for (const { name, program } of outerEtcds) describe(`the lab's questions to ${name}`, () => {
-  let etcd: LocalEtcd;
-  before(async () => {
-    etcd = await startLocalEtcd(1, { program });
-  });
-  after(() => etcd.close());
+for (const { name, program } of outerEtcds)
+  describe(`the lab's questions to ${name}`, () => {
+    let etcd: LocalEtcd;
+    before(async () => {
+      etcd = await startLocalEtcd(1, { program });
+    });
+    after(() => etcd.close());
 
-  it('are answered before and after it wants a login, also once it has forgotten who logged in', async () => {
-    const port = Number(new URL(etcd.endpoints[0]!).port);
-    const ask = (path: string, asked: object = {}): Promise<unknown> => askEtcd('127.0.0.1', 'POST', `/v3/${path}`, asked, port);
-    const status = async (): Promise<string> => ((await ask('maintenance/status')) as { leader: string }).leader;
-    const leader = await status();
-    await enableAuth('127.0.0.1', port);
-    await enableAuth('127.0.0.1', port);
-    assert.equal(await status(), leader);
-    assert.deepEqual(((await ask('auth/user/list')) as { users: string[] }).users, ['root']);
-    await etcd.kill(0);
-    etcd.start(0);
-    const untilMs = Date.now() + 20_000;
-    while (!(await status().catch(() => undefined))) assert.ok(Date.now() < untilMs, 'it answers again');
-    assert.deepEqual(((await ask('auth/user/list')) as { users: string[] }).users, ['root']);
+    it("are answered before and after it wants a login, also once it has forgotten who logged in", async () => {
+      const port = Number(new URL(etcd.endpoints[0]!).port);
+      const ask = (path: string, asked: object = {}): Promise<unknown> =>
+        askEtcd("127.0.0.1", "POST", `/v3/${path}`, asked, port);
+      const status = async (): Promise<string> => ((await ask("maintenance/status")) as { leader: string }).leader;
+      const leader = await status();
+      await enableAuth("127.0.0.1", port);
+      await enableAuth("127.0.0.1", port);
+      assert.equal(await status(), leader);
+      assert.deepEqual(((await ask("auth/user/list")) as { users: string[] }).users, ["root"]);
+      await etcd.kill(0);
+      etcd.start(0);
+      const untilMs = Date.now() + 20_000;
+      while (!(await status().catch(() => undefined))) assert.ok(Date.now() < untilMs, "it answers again");
+      assert.deepEqual(((await ask("auth/user/list")) as { users: string[] }).users, ["root"]);
+    });
   });
-});

@@ -1,6 +1,6 @@
-import { accountOf } from './account.ts';
-import { RunsFolder } from './firedrill.ts';
-import { sharedLab } from './shared-lab.ts';
+import { accountOf } from "./account.ts";
+import { RunsFolder } from "./firedrill.ts";
+import { sharedLab } from "./shared-lab.ts";
 
 /** What a test in the lab has. */
 export interface LabUnderTest {

@@ -1,8 +1,8 @@
-import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { createInterface, type Interface } from 'node:readline';
-import { labList } from '../../lab/index.ts';
-import { childrenOf, familyOf, readProc } from '../../lab/procfs.ts';
+import assert from "node:assert/strict";
+import { spawn, type ChildProcess } from "node:child_process";
+import { createInterface, type Interface } from "node:readline";
+import { labList } from "../../lab/index.ts";
+import { childrenOf, familyOf, readProc } from "../../lab/procfs.ts";
 
 /** Connects, says whether it could, and then asks etcd for its health, once for each line that it reads. */
 const program = `
@@ -39,7 +39,8 @@ export function harnessOf(lab: string): Place {
 export function machineAt(lab: string, address: string): Place {
   const found = familyOf(labProcess(lab)).find(
     ({ pid }) =>
-      readProc(`/proc/${pid}/cmdline`) === 'sh\0/run/user-data\0' && readProc(`/proc/${pid}/net/fib_trie`)?.includes(` ${address}\n`),
+      readProc(`/proc/${pid}/cmdline`) === "sh\0/run/user-data\0" &&
+      readProc(`/proc/${pid}/net/fib_trie`)?.includes(` ${address}\n`),
   );
   assert.ok(found, `a machine runs at ${address}`);
   return found;
@@ -53,8 +54,8 @@ function labProcess(lab: string): number {
 
 /** Runs a Node program in the network of a place. */
 function nodeAt({ pid }: Place, code: string, args: readonly string[]): ChildProcess {
-  const enter = ['--preserve-credentials', '-t', String(pid), '-U', '-n', '--'];
-  return spawn('nsenter', [...enter, process.execPath, '-e', code, ...args], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const enter = ["--preserve-credentials", "-t", String(pid), "-U", "-n", "--"];
+  return spawn("nsenter", [...enter, process.execPath, "-e", code, ...args], { stdio: ["pipe", "pipe", "inherit"] });
 }
 
 /** A TCP connection that stays: whether it still answers can be asked again and again. */
@@ -64,16 +65,19 @@ export interface Wire {
   cut(): void;
 }
 
-/** A new connection from a place to the client port of etcd at an address; undefined when there is none within two seconds. */
+/**
+ * A new connection from a place to the client port of etcd at an address; undefined when there is none within two
+ * seconds.
+ */
 export async function connect(from: Place, address: string, port = 2379): Promise<Wire | undefined> {
   const child = nodeAt(from, program, [address, String(port)]);
   const lines = createInterface({ input: child.stdout! });
-  if ((await nextLine(lines)) !== 'open') return undefined;
+  if ((await nextLine(lines)) !== "open") return undefined;
   return {
     async answers() {
       const answer = nextLine(lines);
-      child.stdin!.write('?\n');
-      return (await answer) === 'answered';
+      child.stdin!.write("?\n");
+      return (await answer) === "answered";
     },
     cut: () => child.stdin!.end(),
   };
@@ -87,8 +91,8 @@ export async function canConnect(from: Place, address: string, port = 2379): Pro
 
 function nextLine(lines: Interface): Promise<string> {
   return new Promise((resolve) => {
-    lines.once('line', resolve);
-    lines.once('close', () => resolve('ended'));
+    lines.once("line", resolve);
+    lines.once("close", () => resolve("ended"));
   });
 }
 
@@ -101,5 +105,5 @@ export async function addressesOf(from: Place, name: string, server: string): Pr
      resolver.resolve4(process.argv[1]).then((found) => console.log(found.join(' ')), () => console.log(''));`,
     [name, server],
   );
-  return (await nextLine(createInterface({ input: child.stdout! }))).split(' ').filter(Boolean);
+  return (await nextLine(createInterface({ input: child.stdout! }))).split(" ").filter(Boolean);
 }

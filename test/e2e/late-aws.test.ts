@@ -1,36 +1,62 @@
-import assert from 'node:assert/strict';
-import { readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { AttachVolumeCommand, RunInstancesCommand } from '@aws-sdk/client-ec2';
-import { lags, profiles } from '../../lab/aws/index.ts';
-import { accountId, eventually, imageId, region, startAws, zones, type AwsUnderTest } from '../lab/aws/aws-under-test.ts';
-import { expectExit, RunsFolder, startFiredrill } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { AttachVolumeCommand, RunInstancesCommand } from "@aws-sdk/client-ec2";
+import { lags, profiles } from "../../lab/aws/index.ts";
+import {
+  accountId,
+  eventually,
+  imageId,
+  region,
+  startAws,
+  zones,
+  type AwsUnderTest,
+} from "../lab/aws/aws-under-test.ts";
+import { expectExit, RunsFolder, startFiredrill } from "./firedrill.ts";
 
-const names = ['peer-1', 'peer-2', 'peer-3'];
+const names = ["peer-1", "peer-2", "peer-3"];
 
-describe('a drill on an AWS that shows late what was changed', function () {
-  this.timeout('4m');
+describe("a drill on an AWS that shows late what was changed", function () {
+  this.timeout("4m");
   let lab: AwsUnderTest;
   let runs: RunsFolder;
   let environment: string;
   before(async () => {
     lab = await startAws({ timing: profiles.fast, lag: lags.fast, shutdownMs: 1_000 });
     runs = new RunsFolder();
-    const machine = (name: string) => eventually(`the machine ${name}`, () => lab.aws.status().instances.find((each) => each.name === name && each.booted));
+    const machine = (name: string) =>
+      eventually(`the machine ${name}`, () =>
+        lab.aws.status().instances.find((each) => each.name === name && each.booted),
+      );
     for (const [index, name] of names.entries()) {
       const VolumeId = await lab.aws.createVolume({ name: `${name}-ssd`, zone: zones[index]! });
-      lab.aws.createGroup({ name, zones: [zones[index]!], userData: 'true', tags: { role: `${name}.etcd3` } });
-      await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: (await machine(name)).id, Device: '/dev/xvdf' }));
+      lab.aws.createGroup({ name, zones: [zones[index]!], userData: "true", tags: { role: `${name}.etcd3` } });
+      await lab.ec2.send(
+        new AttachVolumeCommand({ VolumeId, InstanceId: (await machine(name)).id, Device: "/dev/xvdf" }),
+      );
     }
-    const Tags = [{ Key: 'Name', Value: 'solo' }, { Key: 'role', Value: 'solo' }];
-    await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, TagSpecifications: [{ ResourceType: 'instance', Tags }] }));
-    await machine('solo');
-    await eventually('all volumes', () => lab.hypervisor.attached.size === names.length);
+    const Tags = [
+      { Key: "Name", Value: "solo" },
+      { Key: "role", Value: "solo" },
+    ];
+    await lab.ec2.send(
+      new RunInstancesCommand({
+        ImageId: imageId,
+        MinCount: 1,
+        MaxCount: 1,
+        TagSpecifications: [{ ResourceType: "instance", Tags }],
+      }),
+    );
+    await machine("solo");
+    await eventually("all volumes", () => lab.hypervisor.attached.size === names.length);
     lab.aws.markWhole();
-    const credentials = { accessKeyId: 'tester', secretAccessKey: 'any-key-opens-this-door' };
-    const roles = { etcd: { role: '*.etcd3' }, solo: { role: 'solo' } };
-    environment = join(runs.drills(), 'late.yaml');
-    writeFileSync(environment, JSON.stringify({ name: 'late', aws: { region, accountId, endpoint: lab.endpoint, credentials }, roles }));
+    const credentials = { accessKeyId: "tester", secretAccessKey: "any-key-opens-this-door" };
+    const roles = { etcd: { role: "*.etcd3" }, solo: { role: "solo" } };
+    environment = join(runs.drills(), "late.yaml");
+    writeFileSync(
+      environment,
+      JSON.stringify({ name: "late", aws: { region, accountId, endpoint: lab.endpoint, credentials }, roles }),
+    );
   });
   after(async () => {
     await lab.close();
@@ -39,7 +65,7 @@ describe('a drill on an AWS that shows late what was changed', function () {
 
   /** @returns how to run it */
   const drillWith = (fault: string): string[] => {
-    const drill = join(runs.drills(), 'drill.yaml');
+    const drill = join(runs.drills(), "drill.yaml");
     writeFileSync(
       drill,
       `name: late
@@ -56,36 +82,39 @@ limits: { zones: 1, instances: 3 }
 recovery: { timeout: 5m, stableFor: 100ms }
 `,
     );
-    return ['run', drill, '--env', environment, '--out', runs.path, '--yes'];
+    return ["run", drill, "--env", environment, "--out", runs.path, "--yes"];
   };
 
   const faults: [fault: string, breaks: string][] = [
-    ['kind: instance-isolate, select: { role: etcd, pick: 1 }', 'ec2:CreateSecurityGroup'],
-    ['kind: instance-stop, select: { role: solo }', 'ec2:StopInstances'],
-    ['kind: asg-suspend, select: { role: etcd, pick: 1 }', 'autoscaling:SuspendProcesses'],
-    ['kind: asg-launch-failure, select: { role: etcd, pick: 1 }', 'autoscaling:UpdateAutoScalingGroup'],
-    ['kind: zone-partition, select: { zone: eu-west-1b }', 'ec2:ReplaceNetworkAclAssociation'],
-    ['kind: volume-detach, select: { role: etcd, pick: 1 }', 'ec2:DetachVolume'],
+    ["kind: instance-isolate, select: { role: etcd, pick: 1 }", "ec2:CreateSecurityGroup"],
+    ["kind: instance-stop, select: { role: solo }", "ec2:StopInstances"],
+    ["kind: asg-suspend, select: { role: etcd, pick: 1 }", "autoscaling:SuspendProcesses"],
+    ["kind: asg-launch-failure, select: { role: etcd, pick: 1 }", "autoscaling:UpdateAutoScalingGroup"],
+    ["kind: zone-partition, select: { zone: eu-west-1b }", "ec2:ReplaceNetworkAclAssociation"],
+    ["kind: volume-detach, select: { role: etcd, pick: 1 }", "ec2:DetachVolume"],
   ];
   for (const [fault, call] of faults) {
     it(`puts everything back: ${fault}`, async () => {
       const before = lab.aws.normalForm();
       // The group has no reason to launch anything: what its launches would come to shows nowhere.
-      await expectExit(fault.includes('asg-launch-failure') ? 4 : 0, ...drillWith(`${fault}, for: 4s`));
-      assert.ok(lab.aws.callCounts()[call], 'something was broken');
+      await expectExit(fault.includes("asg-launch-failure") ? 4 : 0, ...drillWith(`${fault}, for: 4s`));
+      assert.ok(lab.aws.callCounts()[call], "something was broken");
       assert.deepEqual(lab.aws.normalForm(), before);
     });
   }
 
-  it('that died leaves nothing that a sweep does not find', async () => {
+  it("that died leaves nothing that a sweep does not find", async () => {
     const before = lab.aws.normalForm();
-    const run = startFiredrill([...drillWith('kind: instance-isolate, select: { role: etcd, pick: 1 }, for: 4m'), '--no-watchdog']);
+    const run = startFiredrill([
+      ...drillWith("kind: instance-isolate, select: { role: etcd, pick: 1 }, for: 4m"),
+      "--no-watchdog",
+    ]);
     await run.says(/fault f: injected/);
-    run.child.kill('SIGKILL');
+    run.child.kill("SIGKILL");
     await run.ended;
     assert.notDeepEqual(lab.aws.normalForm(), before);
-    await expectExit(0, 'locks', '--env', environment, '--break', readdirSync(runs.path).sort().at(-1)!);
-    await expectExit(0, 'recover', '--sweep', '--env', environment, '--out', runs.path);
+    await expectExit(0, "locks", "--env", environment, "--break", readdirSync(runs.path).sort().at(-1)!);
+    await expectExit(0, "recover", "--sweep", "--env", environment, "--out", runs.path);
     assert.deepEqual(lab.aws.normalForm(), before);
   });
 });

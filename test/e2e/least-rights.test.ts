@@ -1,70 +1,80 @@
-import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
-import { stringify } from 'yaml';
-import { pods, startInformer } from '../../lab/kubernetes/client/index.ts';
-import { realClock } from '../../runner/core/clock.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import type { UndoRecord } from '../../runner/core/plan.ts';
-import { seeded } from '../../runner/core/rng.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { delayKeys } from '../../runner/faults/shared/mesh-delay.ts';
-import type { InjectContext } from '../../runner/kinds/fault.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { examine } from '../../runner/planning/doctor.ts';
-import { namespacesHit } from '../../runner/planning/namespaces.ts';
-import { rightsOf } from '../../runner/planning/permissions.ts';
-import { bindingsFor, rolesFor, type Role } from '../../runner/planning/roles.ts';
-import { connect } from '../../runner/platform/clients/connect.ts';
-import { mayWe } from '../../runner/platform/clients/kubernetes-review.ts';
-import { watchCluster } from '../../runner/platform/clients/kubernetes-watches.ts';
-import { takeInventory } from '../../runner/platform/discovery.ts';
-import type { World } from '../../runner/platform/world.ts';
-import { findTaggedResources } from '../../runner/recovery/tagged-resources.ts';
-import { FakeKubernetes, failure } from '../runner/faults/fake-kubernetes.ts';
-import { sampleScenario } from '../runner/sample-scenario.ts';
-import { collect, expectEnded, expectExit, main } from './firedrill.ts';
-import { startLocalCluster, type LocalCluster } from './local-cluster.ts';
-import { sample } from './sample.ts';
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { stringify } from "yaml";
+import { pods, startInformer } from "../../lab/kubernetes/client/index.ts";
+import { realClock } from "../../runner/core/clock.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import type { UndoRecord } from "../../runner/core/plan.ts";
+import { seeded } from "../../runner/core/rng.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import type { InjectContext } from "../../runner/kinds/fault.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { examine } from "../../runner/planning/doctor.ts";
+import { namespacesHit } from "../../runner/planning/namespaces.ts";
+import { rightsOf } from "../../runner/planning/permissions.ts";
+import { bindingsFor, rolesFor, type Role } from "../../runner/planning/roles.ts";
+import { connect } from "../../runner/platform/clients/connect.ts";
+import { mayWe } from "../../runner/platform/clients/kubernetes-review.ts";
+import { watchCluster } from "../../runner/platform/clients/kubernetes-watches.ts";
+import { takeInventory } from "../../runner/platform/discovery.ts";
+import type { World } from "../../runner/platform/world.ts";
+import { findTaggedResources } from "../../runner/recovery/tagged-resources.ts";
+import { FakeKubernetes, failure } from "../runner/faults/fake-kubernetes.ts";
+import { sampleScenario } from "../runner/sample-scenario.ts";
+import { collect, expectEnded, expectExit, main } from "./firedrill.ts";
+import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
+import { sample } from "./sample.ts";
 
 const kinds = await loadKinds();
-const agent = { namespace: 'shop', owner: 'daemonset/agent', pick: 1 };
+const agent = { namespace: "shop", owner: "daemonset/agent", pick: 1 };
 /** One of each kind that Kubernetes alone is enough for. None that could do without says where. */
 const faults: Readonly<Record<string, object>> = {
-  'container-signal': { signal: 'STOP', select: { owner: 'deployment/web', pick: 1 } },
-  'cpu-throttle': { to: '100m', select: { owner: 'deployment/web', pick: 1 } },
-  'daemon-kill': { select: agent },
-  'daemon-stop': { select: agent },
-  'deployment-scale': { to: 1, select: { owner: 'deployment/web' } },
-  'mesh-latency': { delay: '100ms', select: agent },
-  'network-deny': { select: { owner: 'deployment/web', pick: 1 } },
-  'node-drain': { select: { names: ['node-1'] } },
-  'pod-evict': { select: { owner: 'deployment/web', pick: 1 } },
-  'pod-kill': { select: { owner: 'deployment/web', pick: 1 } },
-  'rollout-restart': { select: { owner: 'deployment/web' } },
+  "container-signal": { signal: "STOP", select: { owner: "deployment/web", pick: 1 } },
+  "cpu-throttle": { to: "100m", select: { owner: "deployment/web", pick: 1 } },
+  "daemon-kill": { select: agent },
+  "daemon-stop": { select: agent },
+  "deployment-scale": { to: 1, select: { owner: "deployment/web" } },
+  "mesh-latency": { delay: "100ms", select: agent },
+  "network-deny": { select: { owner: "deployment/web", pick: 1 } },
+  "node-drain": { select: { names: ["node-1"] } },
+  "pod-evict": { select: { owner: "deployment/web", pick: 1 } },
+  "pod-kill": { select: { owner: "deployment/web", pick: 1 } },
+  "rollout-restart": { select: { owner: "deployment/web" } },
 };
 
-describe('a harness with the roles that are printed, and no others', function () {
+describe("a harness with the roles that are printed, and no others", function () {
   this.timeout(300_000);
-  const folder = mkdtempSync(join(tmpdir(), 'firedrill-rights-'));
-  const account = { namespace: 'default', name: 'harness' };
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-rights-"));
+  const account = { namespace: "default", name: "harness" };
   let cluster: LocalCluster;
   let world: World;
   let ownToken: string;
   let stopPlaying: () => void;
 
-  const apply = (...items: object[]): Promise<string> => cluster.kubectl(['apply', '--validate=false', '-f', '-'], { apiVersion: 'v1', kind: 'List', items });
+  const apply = (...items: object[]): Promise<string> =>
+    cluster.kubectl(["apply", "--validate=false", "-f", "-"], { apiVersion: "v1", kind: "List", items });
   const take = (roles: readonly Role[]): Promise<string> =>
-    cluster.kubectl(['delete', '-f', '-', '--ignore-not-found'], { apiVersion: 'v1', kind: 'List', items: [...bindingsFor(roles, [account]), ...roles] });
-  /** What the doctor misses, once it is that: the API server hears of a changed role a moment after it has stored it. */
+    cluster.kubectl(["delete", "-f", "-", "--ignore-not-found"], {
+      apiVersion: "v1",
+      kind: "List",
+      items: [...bindingsFor(roles, [account]), ...roles],
+    });
+  /**
+   * What the doctor misses, once it is that: the API server hears of a changed role a moment after it has stored it.
+   */
   const untilMissing = async (rights: ReturnType<typeof rightsOf>, expected: readonly string[]): Promise<void> => {
     for (const deadlineMs = performance.now() + 60_000; ; await sleep(50)) {
-      const missing = (await examine(rights, world)).missing.map((line) => line.replace(/^Kubernetes: may not \w+ /, ''));
-      if (isDeepStrictEqual(missing, expected) || performance.now() > deadlineMs) return assert.deepEqual(missing, expected);
+      const missing = (await examine(rights, world)).missing.map((line) =>
+        line.replace(/^Kubernetes: may not \w+ /, ""),
+      );
+      if (isDeepStrictEqual(missing, expected) || performance.now() > deadlineMs)
+        return assert.deepEqual(missing, expected);
     }
   };
   /** As a sweep looks: again while the API only was late. */
@@ -73,39 +83,57 @@ describe('a harness with the roles that are printed, and no others', function ()
     return seen.unseen.some(({ passing }) => passing) ? look() : seen;
   };
   const workload = (kind: string, name: string, namespace: string, more: object): object => ({
-    apiVersion: 'apps/v1',
+    apiVersion: "apps/v1",
     kind,
     metadata: { name, namespace },
     spec: {
       selector: { matchLabels: { app: name } },
       template: {
-        metadata: { labels: { app: name }, annotations: { [delayKeys.takes]: 'true' } },
+        metadata: { labels: { app: name }, annotations: { [delayKeys.takes]: "true" } },
         // A node is drained: what the environment does not allow is on the other.
-        spec: { ...(namespace === 'bank' ? { nodeSelector: { 'kubernetes.io/hostname': 'node-2' } } : {}), containers: [{ name: 'app', image: 'app', ports: [{ containerPort: 80 }], resources: { limits: { cpu: '500m', memory: '64Mi' }, requests: { cpu: '200m', memory: '64Mi' } } }] },
+        spec: {
+          ...(namespace === "bank" ? { nodeSelector: { "kubernetes.io/hostname": "node-2" } } : {}),
+          containers: [
+            {
+              name: "app",
+              image: "app",
+              ports: [{ containerPort: 80 }],
+              resources: { limits: { cpu: "500m", memory: "64Mi" }, requests: { cpu: "200m", memory: "64Mi" } },
+            },
+          ],
+        },
       },
       ...more,
     },
   });
   const settled = async (): Promise<void> => {
-    for (const what of ['deployment/web', 'daemonset/agent']) await cluster.kubectl(['-n', 'shop', 'rollout', 'status', what, '--timeout=240s']);
+    for (const what of ["deployment/web", "daemonset/agent"])
+      await cluster.kubectl(["-n", "shop", "rollout", "status", what, "--timeout=240s"]);
   };
 
   before(async () => {
-    cluster = await startLocalCluster({ 'node-1': 'eu-west-1a', 'node-2': 'eu-west-1b' });
+    cluster = await startLocalCluster({ "node-1": "eu-west-1a", "node-2": "eu-west-1b" });
     stopPlaying = playPods(cluster);
     await apply(
-      ...['shop', 'bank'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
-      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: account },
-      workload('Deployment', 'web', 'shop', { replicas: 3 }),
-      workload('Deployment', 'web', 'bank', { replicas: 1 }),
-      workload('DaemonSet', 'agent', 'shop', {}),
+      ...["shop", "bank"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
+      { apiVersion: "v1", kind: "ServiceAccount", metadata: account },
+      workload("Deployment", "web", "shop", { replicas: 3 }),
+      workload("Deployment", "web", "bank", { replicas: 1 }),
+      workload("DaemonSet", "agent", "shop", {}),
     );
-    const token = await cluster.kubectl(['create', 'token', account.name, '-n', account.namespace]);
+    const token = await cluster.kubectl(["create", "token", account.name, "-n", account.namespace]);
     ownToken = token.trim();
     const kubeconfig = cluster.api.kubeconfigWith({ user: { token: token.trim() } });
-    const environment = { name: 'staging', kubernetes: { kubeconfig, context: 'local', namespaces: ['shop'] } };
-    writeFileSync(join(folder, 'staging.yaml'), stringify(environment));
-    world = withPlayedContainers(connect(environmentSchema.parse(environment), { run: 'run-1', version: '0', clock: realClock, mask: createMask() }));
+    const environment = { name: "staging", kubernetes: { kubeconfig, context: "local", namespaces: ["shop"] } };
+    writeFileSync(join(folder, "staging.yaml"), stringify(environment));
+    world = withPlayedContainers(
+      connect(environmentSchema.parse(environment), {
+        run: "run-1",
+        version: "0",
+        clock: realClock,
+        mask: createMask(),
+      }),
+    );
   });
   after(async () => {
     await world?.close();
@@ -114,10 +142,16 @@ describe('a harness with the roles that are printed, and no others', function ()
     rmSync(folder, { recursive: true });
   });
 
-  it('are about every kind of fault that needs Kubernetes alone', () => {
-    const all = Object.entries(kinds.faults).filter(([kind, { needs, permissions }]) => needs?.join() === 'kubernetes' && permissions.iam.length === 0 && kind !== 'chaos-mesh');
+  it("are about every kind of fault that needs Kubernetes alone", () => {
+    const all = Object.entries(kinds.faults).filter(
+      ([kind, { needs, permissions }]) =>
+        needs?.join() === "kubernetes" && permissions.iam.length === 0 && kind !== "chaos-mesh",
+    );
     // That one needs Chaos Mesh in the cluster as well.
-    assert.deepEqual(Object.keys(faults), all.map(([kind]) => kind));
+    assert.deepEqual(
+      Object.keys(faults),
+      all.map(([kind]) => kind),
+    );
   });
 
   for (const [kind, own] of sample(Object.entries(faults), 4)) {
@@ -125,28 +159,39 @@ describe('a harness with the roles that are printed, and no others', function ()
       await settled();
       const fault = kinds.faults[kind]!;
       const { select, ...rest } = own as { select: object };
-      const spec = { id: 'f', kind, select, ...fault.schema.parse(rest) } as never;
+      const spec = { id: "f", kind, select, ...fault.schema.parse(rest) } as never;
       const scenario = sampleScenario({ faults: [spec], probes: {} });
       const { environment } = world;
       const granted = rightsOf([scenario], kinds, { looks: true, environment });
       const roles = rolesFor(granted);
       await apply(...roles, ...bindingsFor(roles, [account]));
       await untilMissing(granted, []);
-      for (const beyond of [['get', 'secrets', '-n', 'shop'], ['delete', 'pod', 'any', '-n', 'bank']]) {
-        await assert.rejects(cluster.kubectl([...beyond, `--token=${ownToken}`]), /forbidden/i, beyond.join(' '));
+      for (const beyond of [
+        ["get", "secrets", "-n", "shop"],
+        ["delete", "pod", "any", "-n", "bank"],
+      ]) {
+        await assert.rejects(cluster.kubectl([...beyond, `--token=${ownToken}`]), /forbidden/i, beyond.join(" "));
       }
       const notes: string[] = [];
-      const plan = await fault.plan(spec, { inventory: await takeInventory(world, { kubernetes: true, namespaces: namespacesHit(scenario, kinds, environment) }), lastsMs: 60_000, rng: seeded(1), world });
+      const plan = await fault.plan(spec, {
+        inventory: await takeInventory(world, {
+          kubernetes: true,
+          namespaces: namespacesHit(scenario, kinds, environment),
+        }),
+        lastsMs: 60_000,
+        rng: seeded(1),
+        world,
+      });
       assert.deepEqual(plan.objections, []);
       let record: UndoRecord | null = plan.undo;
       const context: InjectContext = {
         kind,
         world,
         clock: realClock,
-        run: { id: 'run-1', drill: 'd' },
+        run: { id: "run-1", drill: "d" },
         signal: AbortSignal.timeout(120_000),
         note: (text) => void notes.push(text),
-        spare: (_ids, why = '') => void notes.push(why),
+        spare: (_ids, why = "") => void notes.push(why),
         strike: (_ids, call) => call(),
         amend: async (amended) => void (record = amended),
       };
@@ -157,36 +202,58 @@ describe('a harness with the roles that are printed, and no others', function ()
         await fault.undo(record!, context);
         assert.deepEqual((await look()).seen, []);
       }
-      assert.doesNotMatch(notes.join('\n'), /403|not allowed|may not/);
+      assert.doesNotMatch(notes.join("\n"), /403|not allowed|may not/);
 
       const rights = rightsOf([scenario], kinds, { environment });
       assert.deepEqual((await examine(rights, world)).missing, []);
       const last = rights.rbac.at(-1)!;
-      await apply(...roles.map((role) => ({ ...role, rules: role.rules.filter(({ resources }) => role.metadata.namespace !== last.namespace || !resources.includes(last.resource)) })));
-      await untilMissing(rights, last.verbs.map(() => `${last.resource}${last.apiGroup === '' ? '' : ` (${last.apiGroup})`} in namespace ${last.namespace}`));
+      await apply(
+        ...roles.map((role) => ({
+          ...role,
+          rules: role.rules.filter(
+            ({ resources }) => role.metadata.namespace !== last.namespace || !resources.includes(last.resource),
+          ),
+        })),
+      );
+      await untilMissing(
+        rights,
+        last.verbs.map(
+          () => `${last.resource}${last.apiGroup === "" ? "" : ` (${last.apiGroup})`} in namespace ${last.namespace}`,
+        ),
+      );
       await take(roles);
     });
   }
 
-  it('watch the namespaces that the environment allows where a probe names none', async () => {
+  it("watch the namespaces that the environment allows where a probe names none", async () => {
     const { kubernetes, ...rest } = world.environment;
-    const namespaces = ['bank', 'shop'];
-    const scenario = sampleScenario({ faults: [], probes: { ready: { kind: 'pods-ready', every: 500, timeout: 3_000 } } });
-    const rights = rightsOf([scenario], kinds, { environment: { ...rest, kubernetes: { ...kubernetes!, namespaces } } });
+    const namespaces = ["bank", "shop"];
+    const scenario = sampleScenario({
+      faults: [],
+      probes: { ready: { kind: "pods-ready", every: 500, timeout: 3_000 } },
+    });
+    const rights = rightsOf([scenario], kinds, {
+      environment: { ...rest, kubernetes: { ...kubernetes!, namespaces } },
+    });
     const roles = rolesFor(rights);
     await apply(...roles, ...bindingsFor(roles, [account]));
     await untilMissing(rights, []);
-    const watch = watchCluster({ api: async () => (await world.kubernetes()).connection, clock: realClock, namespaces, note: () => {} });
+    const watch = watchCluster({
+      api: async () => (await world.kubernetes()).connection,
+      clock: realClock,
+      namespaces,
+      note: () => {},
+    });
     try {
-      const seen = await watch.open({ collection: 'pods' });
+      const seen = await watch.open({ collection: "pods" });
       await seen.settled(AbortSignal.timeout(60_000));
       assert.deepEqual([...new Set([...seen.items.values()].map(({ namespace }) => namespace))].sort(), namespaces);
       const gone = Promise.withResolvers<boolean>();
-      const [victim] = [...seen.items.values()].filter(({ namespace }) => namespace === 'bank');
+      const [victim] = [...seen.items.values()].filter(({ namespace }) => namespace === "bank");
       seen.onChange(({ before, after }) => {
         if (before?.uid === victim!.uid && !after) gone.resolve(seen.items.has(victim!.uid));
       });
-      await cluster.kubectl(['-n', 'bank', 'delete', 'pod', victim!.name]);
+      await cluster.kubectl(["-n", "bank", "delete", "pod", victim!.name]);
       assert.equal(await gone.promise, false);
     } finally {
       await watch.close();
@@ -194,31 +261,56 @@ describe('a harness with the roles that are printed, and no others', function ()
     }
   });
 
-  it('gets them by the command that plan shows, typed by an administrator', async () => {
-    const env = join(folder, 'staging.yaml');
-    const { stderr } = await expectExit(2, 'plan', 'pod-kill', '--env', env);
+  it("gets them by the command that plan shows, typed by an administrator", async () => {
+    const env = join(folder, "staging.yaml");
+    const { stderr } = await expectExit(2, "plan", "pod-kill", "--env", env);
     const [, command] = /^to grant everything it needs: (.+)$/m.exec(stderr) ?? [];
     assert.equal(command, `firedrill permissions pod-kill --env ${env} | kubectl auth reconcile -f -`);
-    const shell = spawn('bash', ['-c', `set -o pipefail; firedrill() { "${process.execPath}" "${main}" "$@"; }; ${command}`], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, KUBECONFIG: cluster.api.kubeconfig } });
+    const shell = spawn(
+      "bash",
+      ["-c", `set -o pipefail; firedrill() { "${process.execPath}" "${main}" "$@"; }; ${command}`],
+      { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, KUBECONFIG: cluster.api.kubeconfig } },
+    );
     expectEnded(0, [command], await collect(shell).ended);
-    assert.match((await expectExit(0, 'doctor', 'pod-kill', '--env', env)).stdout, /, 0 missing/);
+    assert.match((await expectExit(0, "doctor", "pod-kill", "--env", env)).stdout, /, 0 missing/);
   });
 });
 
 /** Does what a kubelet and a proxy do besides: puts limits in force, and delays requests. */
 function playPods({ client }: LocalCluster): () => void {
   const informer = startInformer(client, pods);
-  const follow = ({ metadata, spec, status }: Parameters<Parameters<typeof informer.on>[0]['changed'] & object>[0]): void => {
+  const follow = ({
+    metadata,
+    spec,
+    status,
+  }: Parameters<Parameters<typeof informer.on>[0]["changed"] & object>[0]): void => {
     const { name, namespace, annotations = {} } = metadata;
     // Until it is ready its node writes the same status.
-    if (metadata.deletionTimestamp !== undefined || !status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')) return;
+    if (
+      metadata.deletionTimestamp !== undefined ||
+      !status?.conditions?.some((one) => one.type === "Ready" && one.status === "True")
+    )
+      return;
     const ref = { name, ...(namespace === undefined ? {} : { namespace }) };
-    const failed = (error: unknown): void => void (process.env['DEBUG_CLUSTER'] && console.error(error));
-    if (annotations[delayKeys.delay] !== annotations[delayKeys.inForce]) client.patch(pods, ref, 'merge', { metadata: { annotations: { [delayKeys.inForce]: annotations[delayKeys.delay] ?? null } } }).catch(failed);
+    const failed = (error: unknown): void => void (process.env["DEBUG_CLUSTER"] && console.error(error));
+    if (annotations[delayKeys.delay] !== annotations[delayKeys.inForce])
+      client
+        .patch(pods, ref, "merge", {
+          metadata: { annotations: { [delayKeys.inForce]: annotations[delayKeys.delay] ?? null } },
+        })
+        .catch(failed);
     const containers = (status.containerStatuses ?? []) as unknown as { name: string; resources?: object }[];
     const asked = (spec.containers as unknown as { name: string; resources?: object }[])[0]?.resources;
     if (containers[0] && JSON.stringify(containers[0].resources) !== JSON.stringify(asked)) {
-      client.patch(pods, ref, 'merge', { status: { containerStatuses: containers.map((one) => ({ ...one, resources: asked })) } }, 'status').catch(failed);
+      client
+        .patch(
+          pods,
+          ref,
+          "merge",
+          { status: { containerStatuses: containers.map((one) => ({ ...one, resources: asked })) } },
+          "status",
+        )
+        .catch(failed);
     }
   };
   informer.on({ added: follow, changed: follow });
@@ -233,12 +325,24 @@ function withPlayedContainers(world: World): World {
     kubernetes: async () => {
       const client = await world.kubernetes();
       const exec: typeof client.exec = async (target, options) => {
-        for (const verb of ['create', 'get']) {
-          if (!(await mayWe({ apiGroup: '', resource: 'pods/exec', verb, namespace: target.namespace }, client.connection))) throw failure(403, 'Forbidden');
+        for (const verb of ["create", "get"]) {
+          if (
+            !(await mayWe(
+              { apiGroup: "", resource: "pods/exec", verb, namespace: target.namespace },
+              client.connection,
+            ))
+          )
+            throw failure(403, "Forbidden");
         }
         if (!fake.processes.has(target.pod)) {
-          fake.put('pods', { metadata: { namespace: target.namespace, name: target.pod } });
-          fake.processes.set(target.pod, new Map([[1, 'S'], [7, 'S']]));
+          fake.put("pods", { metadata: { namespace: target.namespace, name: target.pod } });
+          fake.processes.set(
+            target.pod,
+            new Map([
+              [1, "S"],
+              [7, "S"],
+            ]),
+          );
         }
         return fake.client(async (_what, effect) => effect()).exec(target, options);
       };

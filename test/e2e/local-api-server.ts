@@ -1,17 +1,17 @@
-import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { generateKeyPairSync } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Etcd3 } from 'etcd3';
-import { findKubeAssets } from '../../lab/host/kube-assets.ts';
-import { minorOf, type KubeAssets, type KubeProgram } from '../../lab/kubernetes/assets/programs.ts';
-import { createAuthority, type Authority } from './certificates.ts';
-import { send, type ApiAnswer } from './kubernetes-request.ts';
-import { freePorts, pauseProcess, startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { generateKeyPairSync } from "node:crypto";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Etcd3 } from "etcd3";
+import { findKubeAssets } from "../../lab/host/kube-assets.ts";
+import { minorOf, type KubeAssets, type KubeProgram } from "../../lab/kubernetes/assets/programs.ts";
+import { createAuthority, type Authority } from "./certificates.ts";
+import { send, type ApiAnswer } from "./kubernetes-request.ts";
+import { freePorts, pauseProcess, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 /** A real kube-apiserver on loopback, over an etcd of its own. No controller works on its objects. */
 export interface LocalApiServer extends Authority {
@@ -31,7 +31,7 @@ export interface LocalApiServer extends Authority {
   /** Writes another kubeconfig, with other keys for the cluster, or another user. */
   kubeconfigWith(differs: { readonly cluster?: object; readonly user?: object }): string;
   /** Asks as the administrator, without our client; a patch is a merge patch. @throws unless it is a success */
-  call(method: string, path: string, body?: object): Promise<ApiAnswer['body']>;
+  call(method: string, path: string, body?: object): Promise<ApiAnswer["body"]>;
   /** SIGSTOP: once this resolves it is silent, but its connections stay. */
   pause(): Promise<void>;
   resume(): void;
@@ -41,113 +41,170 @@ export interface LocalApiServer extends Authority {
 }
 
 /** Whoever asks the server by this name is shown a certificate that has expired. */
-export const expiredName = 'expired.test';
+export const expiredName = "expired.test";
 
-const adminToken = 'admin-token';
+const adminToken = "admin-token";
 const readyWithinMs = 150_000;
 let assets: Promise<KubeAssets> | undefined;
 const kubeAssets = (): Promise<KubeAssets> => (assets ??= findKubeAssets({ say: (line) => console.error(line) }));
 
 /** Starts a program of the release that a lab would run. It ends with this process, at the latest. */
-export async function startKubeProgram(program: KubeProgram, flags: Readonly<Record<string, string | number | boolean>>) {
+export async function startKubeProgram(
+  program: KubeProgram,
+  flags: Readonly<Record<string, string | number | boolean>>,
+) {
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const path = join((await kubeAssets()).folder, program);
   // Collecting garbage is a third of the work of a start.
-  const child = spawn('setpriv', ['--pdeathsig', 'KILL', path, ...args], { stdio: ['ignore', 'ignore', 'pipe'], env: { GOGC: '400', PATH: process.env.PATH } });
-  let said = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-4_000)));
-  const ended = once(child, 'close');
+  const child = spawn("setpriv", ["--pdeathsig", "KILL", path, ...args], {
+    stdio: ["ignore", "ignore", "pipe"],
+    env: { GOGC: "400", PATH: process.env.PATH },
+  });
+  let said = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (said = (said + text).slice(-4_000)));
+  const ended = once(child, "close");
   return {
     child,
     lastWords: (): string => `${program} said last:\n${said}`,
     async close(): Promise<void> {
-      child.kill('SIGKILL');
+      child.kill("SIGKILL");
       await ended;
     },
   };
 }
 
-/** Starts etcd and an API server over it, and waits until the cluster has what a new one has. Tests take `sharedApiServer`. */
+/**
+ * Starts etcd and an API server over it, and waits until the cluster has what a new one has. Tests take
+ * `sharedApiServer`.
+ */
 export async function startLocalApiServer(): Promise<LocalApiServer> {
-  const folder = mkdtempSync(join(tmpdir(), 'firedrill-api-'));
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-api-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
-  process.once('exit', remove);
+  process.once("exit", remove);
   let files = 0;
   const file = (content: string | object): string => {
     const path = join(folder, `file-${(files += 1)}`);
-    writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content));
+    writeFileSync(path, typeof content === "string" ? content : JSON.stringify(content));
     return path;
   };
-  const [etcd, authority, { version }] = await Promise.all([startLocalEtcd(1, { within: folder }), createAuthority(), kubeAssets()]);
+  const [etcd, authority, { version }] = await Promise.all([
+    startLocalEtcd(1, { within: folder }),
+    createAuthority(),
+    kubeAssets(),
+  ]);
   const [port] = await freePorts(1);
-  const own = await authority.issue('CN=kube-apiserver', ['127.0.0.1', '::1', 'localhost', 'kubernetes.default.svc']);
-  const expired = await authority.issue('CN=kube-apiserver', [expiredName], [-9, -2]);
-  const signingKey = file(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' }).toString());
-  const auditLog = join(folder, 'audit.log');
-  const logged = [{ level: 'None', verbs: ['list', 'watch'] }, { level: 'Metadata', users: ['admin', 'nobody'] }];
+  const own = await authority.issue("CN=kube-apiserver", ["127.0.0.1", "::1", "localhost", "kubernetes.default.svc"]);
+  const expired = await authority.issue("CN=kube-apiserver", [expiredName], [-9, -2]);
+  const signingKey = file(
+    generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "sec1", format: "pem" }).toString(),
+  );
+  const auditLog = join(folder, "audit.log");
+  const logged = [
+    { level: "None", verbs: ["list", "watch"] },
+    { level: "Metadata", users: ["admin", "nobody"] },
+  ];
   const flags = {
-    'etcd-servers': etcd.endpoints.join(','),
-    'bind-address': '127.0.0.1',
-    'advertise-address': '127.0.0.1',
-    'endpoint-reconciler-type': 'none',
-    'secure-port': port!,
-    'tls-cert-file': file(own.cert),
-    'tls-private-key-file': file(own.key),
-    'tls-sni-cert-key': `${file(expired.cert)},${file(expired.key)}`,
-    'client-ca-file': file(authority.ca),
-    'token-auth-file': file(`${adminToken},admin,admin,system:masters\ntoken-of-nobody,nobody,nobody\n`),
-    'authorization-mode': 'RBAC',
-    'service-account-issuer': 'https://kubernetes.default.svc',
-    'service-account-key-file': signingKey,
-    'service-account-signing-key-file': signingKey,
-    'service-cluster-ip-range': '10.96.0.0/16',
-    'kubelet-preferred-address-types': 'InternalIP',
+    "etcd-servers": etcd.endpoints.join(","),
+    "bind-address": "127.0.0.1",
+    "advertise-address": "127.0.0.1",
+    "endpoint-reconciler-type": "none",
+    "secure-port": port!,
+    "tls-cert-file": file(own.cert),
+    "tls-private-key-file": file(own.key),
+    "tls-sni-cert-key": `${file(expired.cert)},${file(expired.key)}`,
+    "client-ca-file": file(authority.ca),
+    "token-auth-file": file(`${adminToken},admin,admin,system:masters\ntoken-of-nobody,nobody,nobody\n`),
+    "authorization-mode": "RBAC",
+    "service-account-issuer": "https://kubernetes.default.svc",
+    "service-account-key-file": signingKey,
+    "service-account-signing-key-file": signingKey,
+    "service-cluster-ip-range": "10.96.0.0/16",
+    "kubelet-preferred-address-types": "InternalIP",
     // Both wait for a controller: one to make a namespace's account, one to take a new node's taint away.
-    'disable-admission-plugins': 'ServiceAccount,TaintNodesByCondition',
-    'audit-log-path': auditLog,
-    'audit-policy-file': file({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', omitStages: ['RequestReceived'], rules: logged }),
+    "disable-admission-plugins": "ServiceAccount,TaintNodesByCondition",
+    "audit-log-path": auditLog,
+    "audit-policy-file": file({
+      apiVersion: "audit.k8s.io/v1",
+      kind: "Policy",
+      omitStages: ["RequestReceived"],
+      rules: logged,
+    }),
     // One kind is read and watched in etcd itself, which forgets the past when a test compacts it.
-    'watch-cache-sizes': 'endpointslices.discovery.k8s.io#0',
+    "watch-cache-sizes": "endpointslices.discovery.k8s.io#0",
   };
-  let program = await startKubeProgram('kube-apiserver', flags);
+  let program = await startKubeProgram("kube-apiserver", flags);
   const url = `https://127.0.0.1:${port}`;
-  const kubeconfigWith: LocalApiServer['kubeconfigWith'] = ({ cluster, user = { token: adminToken } }) =>
+  const kubeconfigWith: LocalApiServer["kubeconfigWith"] = ({ cluster, user = { token: adminToken } }) =>
     file({
-      apiVersion: 'v1',
-      kind: 'Config',
-      clusters: [{ name: 'local', cluster: { server: url, 'certificate-authority-data': Buffer.from(authority.ca).toString('base64'), ...cluster } }],
-      users: [{ name: 'user', user }],
-      contexts: [{ name: 'local', context: { cluster: 'local', user: 'user', namespace: 'default' } }],
-      'current-context': 'local',
+      apiVersion: "v1",
+      kind: "Config",
+      clusters: [
+        {
+          name: "local",
+          cluster: {
+            server: url,
+            "certificate-authority-data": Buffer.from(authority.ca).toString("base64"),
+            ...cluster,
+          },
+        },
+      ],
+      users: [{ name: "user", user }],
+      contexts: [{ name: "local", context: { cluster: "local", user: "user", namespace: "default" } }],
+      "current-context": "local",
     });
   const store = new Etcd3({ hosts: [...etcd.endpoints] });
   const server: LocalApiServer = {
-    ...authority, url, port: port!, minor: minorOf(version), etcd, store, adminToken, auditLog, kubeconfigWith,
+    ...authority,
+    url,
+    port: port!,
+    minor: minorOf(version),
+    etcd,
+    store,
+    adminToken,
+    auditLog,
+    kubeconfigWith,
     kubeconfig: kubeconfigWith({}),
     async call(method, path, body) {
-      const answer = await send(server, adminToken, { method, path, body, headers: { 'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' } });
-      assert.ok(answer.status >= 200 && answer.status < 300, `${method} ${path}: ${answer.status} ${JSON.stringify(answer.body)}`);
+      const answer = await send(server, adminToken, {
+        method,
+        path,
+        body,
+        headers: { "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json" },
+      });
+      assert.ok(
+        answer.status >= 200 && answer.status < 300,
+        `${method} ${path}: ${answer.status} ${JSON.stringify(answer.body)}`,
+      );
       return answer.body;
     },
     pause: () => pauseProcess(program.child.pid!),
-    resume: () => void program.child.kill('SIGCONT'),
+    resume: () => void program.child.kill("SIGCONT"),
     async restart() {
       await program.close();
-      program = await startKubeProgram('kube-apiserver', flags);
+      program = await startKubeProgram("kube-apiserver", flags);
       await untilReady();
     },
     async close() {
       await program.close();
       store.close();
       await etcd.close();
-      process.off('exit', remove);
+      process.off("exit", remove);
       remove();
     },
   };
   async function untilReady(): Promise<void> {
     const deadlineMs = performance.now() + readyWithinMs;
-    for (const path of ['/readyz', '/api/v1/namespaces/default/services/kubernetes', '/api/v1/namespaces/kube-node-lease']) {
-      while (!(await server.call('GET', path).then(() => true, () => false))) {
+    for (const path of [
+      "/readyz",
+      "/api/v1/namespaces/default/services/kubernetes",
+      "/api/v1/namespaces/kube-node-lease",
+    ]) {
+      while (
+        !(await server.call("GET", path).then(
+          () => true,
+          () => false,
+        ))
+      ) {
         if (program.child.exitCode !== null || performance.now() > deadlineMs) {
           await server.close();
           throw new Error(`${path} did not answer; ${program.lastWords()}`);
@@ -163,26 +220,54 @@ export async function startLocalApiServer(): Promise<LocalApiServer> {
 let shared: Promise<{ server: LocalApiServer; keys: ReadonlySet<string> }> | undefined;
 
 /** What the server keeps for itself, some of which it writes after it is ready. */
-const ofTheServer = /^\/registry\/(\w+\/kube-system\/|masterleases|ranges|ipaddresses|servicecidrs|flowschemas|prioritylevelconfigurations|apiregistration)/;
+const ofTheServer =
+  /^\/registry\/(\w+\/kube-system\/|masterleases|ranges|ipaddresses|servicecidrs|flowschemas|prioritylevelconfigurations|apiregistration)/;
 
-/** The one API server that the tests of this process share, without what earlier ones have made. It ends with the process. */
+/**
+ * The one API server that the tests of this process share, without what earlier ones have made. It ends with the
+ * process.
+ */
 export async function sharedApiServer(): Promise<LocalApiServer> {
-  const keysIn = ({ store }: LocalApiServer): Promise<string[]> => store.getAll().prefix('/registry/').keys();
-  const { server, keys } = await (shared ??= startLocalApiServer().then(async (started) => ({ server: started, keys: new Set(await keysIn(started)) })));
+  const keysIn = ({ store }: LocalApiServer): Promise<string[]> => store.getAll().prefix("/registry/").keys();
+  const { server, keys } = await (shared ??= startLocalApiServer().then(async (started) => ({
+    server: started,
+    keys: new Set(await keysIn(started)),
+  })));
   // In etcd: through the API, pods would wait for their kubelets and namespaces for their controller.
-  await Promise.all((await keysIn(server)).filter((key) => !keys.has(key) && !ofTheServer.test(key)).map((key) => server.store.delete().key(key).exec()));
+  await Promise.all(
+    (await keysIn(server))
+      .filter((key) => !keys.has(key) && !ofTheServer.test(key))
+      .map((key) => server.store.delete().key(key).exec()),
+  );
   return server;
 }
 
 /** Puts so many objects into the namespace default, or writes them again. */
-export async function putMany({ store }: LocalApiServer, kind: 'EndpointSlice' | 'Lease', count: number): Promise<void> {
-  const apiVersion = kind === 'Lease' ? 'coordination.k8s.io/v1' : 'discovery.k8s.io/v1';
+export async function putMany(
+  { store }: LocalApiServer,
+  kind: "EndpointSlice" | "Lease",
+  count: number,
+): Promise<void> {
+  const apiVersion = kind === "Lease" ? "coordination.k8s.io/v1" : "discovery.k8s.io/v1";
   const names = Array.from({ length: count }, (_, index) => `many-${index}`);
-  await Promise.all(names.map((name) => store.put(`/registry/${kind.toLowerCase()}s/default/${name}`).value(JSON.stringify({ apiVersion, kind, metadata: { name, namespace: 'default', uid: name, creationTimestamp: '2026-01-01T00:00:00Z' } })).exec()));
+  await Promise.all(
+    names.map((name) =>
+      store
+        .put(`/registry/${kind.toLowerCase()}s/default/${name}`)
+        .value(
+          JSON.stringify({
+            apiVersion,
+            kind,
+            metadata: { name, namespace: "default", uid: name, creationTimestamp: "2026-01-01T00:00:00Z" },
+          }),
+        )
+        .exec(),
+    ),
+  );
 }
 
 /** Makes etcd forget all but the present. */
 export async function compact({ store }: LocalApiServer): Promise<void> {
-  const { header } = await store.put('/compacted').value('');
+  const { header } = await store.put("/compacted").value("");
   await store.kv.compact({ revision: header.revision, physical: true });
 }

@@ -1,10 +1,13 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { createClient, nodes, pods, startInformer, type Client } from '../../lab/kubernetes/client/index.ts';
-import type { Pod } from '../../lab/kubernetes/objects.ts';
-import { sharedApiServer, startKubeProgram, type LocalApiServer } from './local-api-server.ts';
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { createClient, nodes, pods, startInformer, type Client } from "../../lab/kubernetes/client/index.ts";
+import type { Pod } from "../../lab/kubernetes/objects.ts";
+import { sharedApiServer, startKubeProgram, type LocalApiServer } from "./local-api-server.ts";
 
-/** A real control plane whose kubelets are played: pods are ready as soon as they are placed, and gone when they are deleted. */
+/**
+ * A real control plane whose kubelets are played: pods are ready as soon as they are placed, and gone when they are
+ * deleted.
+ */
 export interface LocalCluster {
   readonly api: LocalApiServer;
   readonly client: Client;
@@ -14,31 +17,51 @@ export interface LocalCluster {
 }
 
 /** Those that work on pods. None of them minds that nodes send no heartbeats. */
-const controllers = 'deployment,replicaset,daemonset,disruption,endpointslice';
+const controllers = "deployment,replicaset,daemonset,disruption,endpointslice";
 
 /** @param zones of the nodes, by their names */
 export async function startLocalCluster(zones: Readonly<Record<string, string>>): Promise<LocalCluster> {
   const api = await sharedApiServer();
-  const flags = { kubeconfig: api.kubeconfig, 'leader-elect': false, 'secure-port': 0 };
-  const programs = await Promise.all([startKubeProgram('kube-controller-manager', { ...flags, controllers }), startKubeProgram('kube-scheduler', flags)]);
+  const flags = { kubeconfig: api.kubeconfig, "leader-elect": false, "secure-port": 0 };
+  const programs = await Promise.all([
+    startKubeProgram("kube-controller-manager", { ...flags, controllers }),
+    startKubeProgram("kube-scheduler", flags),
+  ]);
   // Patient, as the machine may be busy with other tests.
   const client = createClient({ server: api.url, token: api.adminToken, ca: api.ca, timeoutMs: 60_000 });
   for (const [name, zone] of Object.entries(zones)) {
-    const capacity = { cpu: '4', memory: '4Gi', pods: '20' };
-    await client.create(nodes, { metadata: { name, labels: { 'kubernetes.io/hostname': name, 'topology.kubernetes.io/zone': zone } }, spec: { providerID: `aws:///${zone}/i-${name}` } });
-    await client.patch(nodes, { name }, 'merge', { status: { capacity, allocatable: capacity, conditions: [holds('Ready')] } }, 'status');
+    const capacity = { cpu: "4", memory: "4Gi", pods: "20" };
+    await client.create(nodes, {
+      metadata: { name, labels: { "kubernetes.io/hostname": name, "topology.kubernetes.io/zone": zone } },
+      spec: { providerID: `aws:///${zone}/i-${name}` },
+    });
+    await client.patch(
+      nodes,
+      { name },
+      "merge",
+      { status: { capacity, allocatable: capacity, conditions: [holds("Ready")] } },
+      "status",
+    );
   }
   const stopKubelets = playKubelets(client);
   return {
     api,
     client,
     async kubectl(args, input) {
-      const running = promisify(execFile)('kubectl', ['--kubeconfig', api.kubeconfig, '--cache-dir', `${api.kubeconfig}-cache`, ...args]);
-      running.child.stdin!.end(input === undefined ? '' : JSON.stringify(input));
+      const running = promisify(execFile)("kubectl", [
+        "--kubeconfig",
+        api.kubeconfig,
+        "--cache-dir",
+        `${api.kubeconfig}-cache`,
+        ...args,
+      ]);
+      running.child.stdin!.end(input === undefined ? "" : JSON.stringify(input));
       try {
         return (await running).stdout;
       } catch (error) {
-        throw new Error([String(error), ...programs.map((program) => program.lastWords())].join('\n'), { cause: error });
+        throw new Error([String(error), ...programs.map((program) => program.lastWords())].join("\n"), {
+          cause: error,
+        });
       }
     },
     async close() {
@@ -49,21 +72,51 @@ export async function startLocalCluster(zones: Readonly<Record<string, string>>)
   };
 }
 
-const holds = (type: string) => ({ type, status: 'True', lastTransitionTime: new Date().toISOString() });
+const holds = (type: string) => ({ type, status: "True", lastTransitionTime: new Date().toISOString() });
 
 function playKubelets(client: Client): () => void {
   let addresses = 0;
-  const follow = async ({ metadata: { name, namespace, uid, deletionTimestamp }, spec, status }: Pod): Promise<void> => {
+  const follow = async ({
+    metadata: { name, namespace, uid, deletionTimestamp },
+    spec,
+    status,
+  }: Pod): Promise<void> => {
     if (spec.nodeName === undefined) return;
-    if (deletionTimestamp !== undefined) return void (await client.delete(pods, { name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } }));
-    if (status?.phase !== 'Pending') return;
+    if (deletionTimestamp !== undefined)
+      return void (await client.delete(pods, { name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } }));
+    if (status?.phase !== "Pending") return;
     const podIP = `10.21.0.${(addresses += 1)}`;
-    const conditions = ['PodScheduled', 'Initialized', 'Ready', 'ContainersReady'].map(holds);
-    const containerStatuses = spec.containers.map(({ name, image = '' }) => ({ name, image, imageID: image, ready: true, restartCount: 0, started: true, state: { running: { startedAt: new Date().toISOString() } } }));
-    await client.patch(pods, { name, namespace }, 'merge', { metadata: { uid }, status: { phase: 'Running', conditions, containerStatuses, startTime: new Date().toISOString(), podIP, podIPs: [{ ip: podIP }] } }, 'status');
+    const conditions = ["PodScheduled", "Initialized", "Ready", "ContainersReady"].map(holds);
+    const containerStatuses = spec.containers.map(({ name, image = "" }) => ({
+      name,
+      image,
+      imageID: image,
+      ready: true,
+      restartCount: 0,
+      started: true,
+      state: { running: { startedAt: new Date().toISOString() } },
+    }));
+    await client.patch(
+      pods,
+      { name, namespace },
+      "merge",
+      {
+        metadata: { uid },
+        status: {
+          phase: "Running",
+          conditions,
+          containerStatuses,
+          startTime: new Date().toISOString(),
+          podIP,
+          podIPs: [{ ip: podIP }],
+        },
+      },
+      "status",
+    );
   };
   // A pod may be gone before its turn comes.
-  const take = (pod: Pod): void => void follow(pod).catch((error: unknown) => process.env['DEBUG_CLUSTER'] && console.error(error));
+  const take = (pod: Pod): void =>
+    void follow(pod).catch((error: unknown) => process.env["DEBUG_CLUSTER"] && console.error(error));
   const informer = startInformer(client, pods);
   informer.on({ added: take, changed: take });
   return () => informer.close();

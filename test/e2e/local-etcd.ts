@@ -1,12 +1,12 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { createServer, type AddressInfo, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { spawn, type ChildProcess } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { createServer, type AddressInfo, type Server } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 
 /** A real etcd cluster on loopback ports of its own. */
 export interface LocalEtcd {
@@ -37,35 +37,39 @@ export interface LocalEtcdOptions {
 }
 
 /** Starts `size` members and waits until each says that it is healthy. */
-export async function startLocalEtcd(size: number, { at, apart = false, program = 'etcd', within = tmpdir(), flags = [] }: LocalEtcdOptions = {}): Promise<LocalEtcd> {
-  const folder = await mkdtemp(join(within, 'firedrill-etcd-'));
+export async function startLocalEtcd(
+  size: number,
+  { at, apart = false, program = "etcd", within = tmpdir(), flags = [] }: LocalEtcdOptions = {},
+): Promise<LocalEtcd> {
+  const folder = await mkdtemp(join(within, "firedrill-etcd-"));
   const ports = await freePorts(size * 2);
   const hostOf = (member: number): string => `127.0.0.${apart ? member + 1 : 1}`;
-  const clientUrl = (member: number): string => (at ? `http://${at.host}:${at.port}` : `http://${hostOf(member)}:${ports[member * 2]}`);
+  const clientUrl = (member: number): string =>
+    at ? `http://${at.host}:${at.port}` : `http://${hostOf(member)}:${ports[member * 2]}`;
   const peerUrl = (member: number): string => `http://${hostOf(member)}:${ports[member * 2 + 1]}`;
   const members = Array.from({ length: size }, (_, member) => member);
-  const cluster = members.map((member) => `m${member}=${peerUrl(member)}`).join(',');
+  const cluster = members.map((member) => `m${member}=${peerUrl(member)}`).join(",");
   const processes: ChildProcess[] = [];
 
   const start = (member: number): void => {
     processes[member] = spawn(
-      'setpriv',
+      "setpriv",
       [
-        ['--pdeathsig', 'KILL', program],
-        ['--name', `m${member}`, '--data-dir', join(folder, `m${member}`)],
-        ['--listen-client-urls', clientUrl(member), '--advertise-client-urls', clientUrl(member)],
-        ['--listen-peer-urls', peerUrl(member), '--initial-advertise-peer-urls', peerUrl(member)],
-        ['--initial-cluster', cluster, '--log-level', 'error'],
+        ["--pdeathsig", "KILL", program],
+        ["--name", `m${member}`, "--data-dir", join(folder, `m${member}`)],
+        ["--listen-client-urls", clientUrl(member), "--advertise-client-urls", clientUrl(member)],
+        ["--listen-peer-urls", peerUrl(member), "--initial-advertise-peer-urls", peerUrl(member)],
+        ["--initial-cluster", cluster, "--log-level", "error"],
         flags,
       ].flat(),
-      { stdio: 'ignore' },
+      { stdio: "ignore" },
     );
   };
   const kill = async (member: number): Promise<void> => {
     const process = processes[member]!;
     if (process.exitCode !== null || process.signalCode !== null) return;
-    const ended = once(process, 'exit');
-    process.kill('SIGKILL');
+    const ended = once(process, "exit");
+    process.kill("SIGKILL");
     await ended;
   };
   const close = async (): Promise<void> => {
@@ -85,7 +89,7 @@ export async function startLocalEtcd(size: number, { at, apart = false, program 
     start,
     close,
     pause: (member) => pauseProcess(processes[member]!.pid!),
-    resume: (member) => processes[member]!.kill('SIGCONT'),
+    resume: (member) => processes[member]!.kill("SIGCONT"),
   };
 }
 
@@ -94,7 +98,7 @@ async function untilHealthy(url: string): Promise<void> {
   for (;;) {
     try {
       const answer = await fetch(`${url}/health`, { signal: AbortSignal.timeout(2000) });
-      if (answer.ok && ((await answer.json()) as { health: string }).health === 'true') return;
+      if (answer.ok && ((await answer.json()) as { health: string }).health === "true") return;
     } catch (error) {
       if (Date.now() > deadline) throw new Error(`etcd at ${url} did not become healthy`, { cause: error });
     }
@@ -114,24 +118,25 @@ export async function freePorts(count: number): Promise<number[]> {
     if (server) servers.push(server);
   }
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  await Promise.all(servers.map((server) => once(server.close(), "close")));
   return ports;
 }
 
 async function listening(port: number): Promise<Server | undefined> {
-  const server = createServer().listen(port, '127.0.0.1');
+  const server = createServer().listen(port, "127.0.0.1");
   try {
-    await once(server, 'listening');
+    await once(server, "listening");
     return server;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return undefined;
+    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return undefined;
     throw error;
   }
 }
 
 /** SIGSTOP is heeded by one thread, which stops the others: on a busy machine those go on for a while, and answer. */
 export async function pauseProcess(pid: number): Promise<void> {
-  process.kill(pid, 'SIGSTOP');
-  const isStopped = (task: string): boolean => / [tT] /.test(readFileSync(`/proc/${pid}/task/${task}/stat`, 'utf8').replace(/^.*\)/, ''));
+  process.kill(pid, "SIGSTOP");
+  const isStopped = (task: string): boolean =>
+    / [tT] /.test(readFileSync(`/proc/${pid}/task/${task}/stat`, "utf8").replace(/^.*\)/, ""));
   while (!readdirSync(`/proc/${pid}/task`).every(isStopped)) await sleep(5);
 }

@@ -1,12 +1,12 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
-import { int32, saslAuthenticate, SaslDoor, saslHandshake, type KafkaLogin } from './kafka-sasl.ts';
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { createServer as createTlsServer, type TlsOptions } from "node:tls";
+import { int32, saslAuthenticate, SaslDoor, saslHandshake, type KafkaLogin } from "./kafka-sasl.ts";
 
 /**
- * The brokers that librdkafka brings along for its own tests: three, in the process of `kcat`, which speak Kafka's protocol. Each has a
- * front of ours, as they know neither TLS nor SASL.
+ * The brokers that librdkafka brings along for its own tests: three, in the process of `kcat`, which speak Kafka's
+ * protocol. Each has a front of ours, as they know neither TLS nor SASL.
  */
 export interface MockKafka {
   /** Where clients begin. */
@@ -20,29 +20,31 @@ export interface KafkaAccess {
   readonly login?: KafkaLogin;
 }
 
-const host = Buffer.from('127.0.0.1');
+const host = Buffer.from("127.0.0.1");
 const apiVersions = 18;
 /** ListOffsets, which is 2, in versions from 0 to 5; and to 3. From version 4 on the mock's answers lack a field. */
-const [offered, right] = ['000200000005', '000200000003'].map((hex) => Buffer.from(hex, 'hex'));
+const [offered, right] = ["000200000005", "000200000003"].map((hex) => Buffer.from(hex, "hex"));
 /** Versions 0 to 1 of each. */
 const saslVersions = [saslHandshake, saslAuthenticate].map((key) => Buffer.from([0, key, 0, 0, 0, 1]));
 
 /** @param topic one that is there from the start */
 export async function startMockKafka(topic: string, access: KafkaAccess = {}): Promise<MockKafka> {
-  const child = spawn('kcat', ['-X', 'test.mock.num.brokers=3', '-d', 'mock', '-b', 'mock', '-C', '-t', topic], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn("kcat", ["-X", "test.mock.num.brokers=3", "-d", "mock", "-b", "mock", "-C", "-t", topic], {
+    stdio: ["ignore", "ignore", "pipe"],
+  });
   const { promise: made, resolve } = Promise.withResolvers<string>();
-  let said = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+  let said = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
     if (said.includes(`Created topic "${topic}"`)) return resolve(/bootstrap\.servers=(\S+)/.exec(said)![1]!);
     said += text;
   });
-  const ports = (await made).split(',').map((address) => Number(address.split(':')[1]));
+  const ports = (await made).split(",").map((address) => Number(address.split(":")[1]));
   /** Of each broker's port, that of its front. */
   const fronts = new Map<number, number>();
   const servers = await Promise.all(
     ports.map(async (port) => {
       const server = startFront(port, fronts, access);
-      await once(server, 'listening');
+      await once(server, "listening");
       fronts.set(port, (server.address() as AddressInfo).port);
       return server;
     }),
@@ -51,8 +53,8 @@ export async function startMockKafka(topic: string, access: KafkaAccess = {}): P
     brokers: [...fronts.values()].map((port) => `127.0.0.1:${port}`),
     async close() {
       for (const server of servers) server.close();
-      const ended = once(child, 'exit');
-      child.kill('SIGKILL');
+      const ended = once(child, "exit");
+      child.kill("SIGKILL");
       await ended;
     },
   };
@@ -60,30 +62,40 @@ export async function startMockKafka(topic: string, access: KafkaAccess = {}): P
 
 function startFront(port: number, fronts: ReadonlyMap<number, number>, { tls, login }: KafkaAccess): Server {
   const serve = (client: Socket): void => {
-    const broker = connect(port, '127.0.0.1');
+    const broker = connect(port, "127.0.0.1");
     const door = login && new SaslDoor(login);
     /** The versions in which it was asked for versions, by the numbers of those questions. */
     const asked = new Map<number, number>();
-    client.on('data', eachMessage((request) => {
-      const [key, version] = [request.readInt16BE(0), request.readInt16BE(2)];
-      if (key === apiVersions) asked.set(request.readInt32BE(4), version);
-      else if (door && (!door.isOpen || key === saslHandshake || key === saslAuthenticate)) {
-        const answer = door.answer(request);
-        if (answer) client.write(withLength(answer));
-        else client.destroy();
-        return;
-      }
-      broker.write(withLength(request));
-    }));
-    broker.on('data', eachMessage((answer) => {
-      const version = asked.get(answer.readInt32BE(0));
-      asked.delete(answer.readInt32BE(0));
-      client.write(withLength(version === undefined ? withFronts(answer, fronts) : withVersions(answer, version, door !== undefined)));
-    }));
-    client.on('error', () => broker.destroy()).on('close', () => broker.destroy());
-    broker.on('error', () => client.destroy()).on('close', () => client.destroy());
+    client.on(
+      "data",
+      eachMessage((request) => {
+        const [key, version] = [request.readInt16BE(0), request.readInt16BE(2)];
+        if (key === apiVersions) asked.set(request.readInt32BE(4), version);
+        else if (door && (!door.isOpen || key === saslHandshake || key === saslAuthenticate)) {
+          const answer = door.answer(request);
+          if (answer) client.write(withLength(answer));
+          else client.destroy();
+          return;
+        }
+        broker.write(withLength(request));
+      }),
+    );
+    broker.on(
+      "data",
+      eachMessage((answer) => {
+        const version = asked.get(answer.readInt32BE(0));
+        asked.delete(answer.readInt32BE(0));
+        client.write(
+          withLength(
+            version === undefined ? withFronts(answer, fronts) : withVersions(answer, version, door !== undefined),
+          ),
+        );
+      }),
+    );
+    client.on("error", () => broker.destroy()).on("close", () => broker.destroy());
+    broker.on("error", () => client.destroy()).on("close", () => client.destroy());
   };
-  return (tls ? createTlsServer(tls, serve) : createServer(serve)).listen(0, '127.0.0.1');
+  return (tls ? createTlsServer(tls, serve) : createServer(serve)).listen(0, "127.0.0.1");
 }
 
 /** Kafka's messages come with their length before them. */
@@ -110,8 +122,19 @@ function withVersions(answer: Buffer, version: number, hasLogin: boolean): Buffe
   const isRefused = answer.readInt16BE(4) !== 0;
   if (!hasLogin || isRefused) return answer;
   // From version 3 on, a list has a shorter number before it, and each of its entries an end.
-  if (version < 3) return Buffer.concat([answer.subarray(0, 6), int32(answer.readInt32BE(6) + saslVersions.length), ...saslVersions, answer.subarray(10)]);
-  return Buffer.concat([answer.subarray(0, 6), Buffer.from([answer[6]! + saslVersions.length]), ...saslVersions.flatMap((one) => [one, Buffer.alloc(1)]), answer.subarray(7)]);
+  if (version < 3)
+    return Buffer.concat([
+      answer.subarray(0, 6),
+      int32(answer.readInt32BE(6) + saslVersions.length),
+      ...saslVersions,
+      answer.subarray(10),
+    ]);
+  return Buffer.concat([
+    answer.subarray(0, 6),
+    Buffer.from([answer[6]! + saslVersions.length]),
+    ...saslVersions.flatMap((one) => [one, Buffer.alloc(1)]),
+    answer.subarray(7),
+  ]);
 }
 
 /** Brokers tell of each other's addresses, which have to lead to the fronts. */

@@ -1,12 +1,12 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { jetstreamManager, StorageType, type JetStreamManager } from '@nats-io/jetstream';
-import { connect, type ConnectionOptions } from '@nats-io/transport-node';
-import { freePorts } from './local-etcd.ts';
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { jetstreamManager, StorageType, type JetStreamManager } from "@nats-io/jetstream";
+import { connect, type ConnectionOptions } from "@nats-io/transport-node";
+import { freePorts } from "./local-etcd.ts";
 
 /** A real cluster of NATS with JetStream, on loopback ports of its own. */
 export interface LocalNats {
@@ -25,26 +25,52 @@ export interface LocalNats {
  * @param flags of each server
  * @param access what the servers ask of who connects
  */
-export async function startLocalNats(size: number, flags: readonly string[] = ['--jetstream'], access: ConnectionOptions = {}): Promise<LocalNats> {
-  const folder = await mkdtemp(join(tmpdir(), 'firedrill-nats-'));
+export async function startLocalNats(
+  size: number,
+  flags: readonly string[] = ["--jetstream"],
+  access: ConnectionOptions = {},
+): Promise<LocalNats> {
+  const folder = await mkdtemp(join(tmpdir(), "firedrill-nats-"));
   const ports = await freePorts(size * 2);
   const all = Array.from({ length: size }, (_, server) => server);
   const servers = all.map((server) => `127.0.0.1:${ports[server * 2]}`);
   const routes = all.map((server) => `nats-route://127.0.0.1:${ports[server * 2 + 1]}`);
   const processes: ChildProcess[] = [];
   const start = (server: number): void => {
-    const cluster = size === 1 ? [] : ['--cluster_name', 'local', '--cluster', routes[server]!, '--routes', routes.join(',')];
-    processes[server] = spawn('nats-server', ['--name', `n${server}`, '--addr', '127.0.0.1', '--port', `${ports[server * 2]}`, '--store_dir', join(folder, `n${server}`), ...cluster, ...flags], { stdio: 'ignore' });
+    const cluster =
+      size === 1 ? [] : ["--cluster_name", "local", "--cluster", routes[server]!, "--routes", routes.join(",")];
+    processes[server] = spawn(
+      "nats-server",
+      [
+        "--name",
+        `n${server}`,
+        "--addr",
+        "127.0.0.1",
+        "--port",
+        `${ports[server * 2]}`,
+        "--store_dir",
+        join(folder, `n${server}`),
+        ...cluster,
+        ...flags,
+      ],
+      { stdio: "ignore" },
+    );
   };
   const kill = async (server: number): Promise<void> => {
     const child = processes[server]!;
     if (child.exitCode !== null || child.signalCode !== null) return;
-    const ended = once(child, 'exit');
-    child.kill('SIGKILL');
+    const ended = once(child, "exit");
+    child.kill("SIGKILL");
     await ended;
   };
   all.forEach(start);
-  const connection = await connect({ ...access, servers: [...servers], waitOnFirstConnect: true, reconnectTimeWait: 50, maxReconnectAttempts: -1 });
+  const connection = await connect({
+    ...access,
+    servers: [...servers],
+    waitOnFirstConnect: true,
+    reconnectTimeWait: 50,
+    maxReconnectAttempts: -1,
+  });
   const manager = await jetstreamManager(connection, { checkAPI: false });
   return {
     servers,
@@ -60,7 +86,11 @@ export async function startLocalNats(size: number, flags: readonly string[] = ['
 }
 
 /** Makes a stream of a subject, kept by so many servers, as soon as the cluster has come together. */
-export async function makeStream({ manager }: Pick<LocalNats, 'manager'>, name: string, replicas: number): Promise<void> {
+export async function makeStream(
+  { manager }: Pick<LocalNats, "manager">,
+  name: string,
+  replicas: number,
+): Promise<void> {
   const untilMs = Date.now() + 30_000;
   for (;;) {
     try {

@@ -1,15 +1,15 @@
-import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
-import { reachLocal } from '../../runner/platform/clients/machine-local.ts';
-import { runThrough } from '../../runner/platform/clients/machine-shell.ts';
-import { clientOf } from '../../runner/platform/clients/machines.ts';
-import type { MachineChange } from '../../runner/platform/clients/machine-changes.ts';
+import assert from "node:assert/strict";
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { setTimeout as wait } from "node:timers/promises";
+import { reachLocal } from "../../runner/platform/clients/machine-local.ts";
+import { runThrough } from "../../runner/platform/clients/machine-shell.ts";
+import { clientOf } from "../../runner/platform/clients/machines.ts";
+import type { MachineChange } from "../../runner/platform/clients/machine-changes.ts";
 
 const machines = clientOf(reachLocal(process.env));
-const here = { id: 'here', name: 'here' };
+const here = { id: "here", name: "here" };
 
 /** What is in force here of this change: others may be at work on this computer. */
 const marksOf = async ({ key }: MachineChange) => (await machines.marks(here)).filter((mark) => mark.key === key);
@@ -17,15 +17,26 @@ const isThere = ({ key }: MachineChange): boolean => existsSync(`/run/firedrill-
 
 /** A process that listens on a port of its own, and answers whoever connects. */
 async function listener(): Promise<{ readonly process: ChildProcess; readonly port: number }> {
-  const child = spawn(process.execPath, ['-e', "const s = require('net').createServer((c) => c.end('here')); s.listen(0, () => console.log(s.address().port))"], { stdio: ['ignore', 'pipe', 'inherit'] });
-  const [port] = (await once(child.stdout, 'data')) as [Buffer];
+  const child = spawn(
+    process.execPath,
+    [
+      "-e",
+      "const s = require('net').createServer((c) => c.end('here')); s.listen(0, () => console.log(s.address().port))",
+    ],
+    { stdio: ["ignore", "pipe", "inherit"] },
+  );
+  const [port] = (await once(child.stdout, "data")) as [Buffer];
   return { process: child, port: Number(port) };
 }
 
-const stateOf = ({ pid }: ChildProcess): string => readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/^.*\) /, '').slice(0, 1);
+const stateOf = ({ pid }: ChildProcess): string =>
+  readFileSync(`/proc/${pid}/stat`, "utf8")
+    .replace(/^.*\) /, "")
+    .slice(0, 1);
 
 /** Stops one process, which goes on until a processor has time for it: that is waited for. */
-const stop = ({ pid }: ChildProcess): string => `kill -STOP ${pid}; until grep -q ') T ' /proc/${pid}/stat; do sleep 0.01; done`;
+const stop = ({ pid }: ChildProcess): string =>
+  `kill -STOP ${pid}; until grep -q ') T ' /proc/${pid}/stat; do sleep 0.01; done`;
 
 const stops = (child: ChildProcess, lastsMs = 60_000): MachineChange => ({
   key: `firedrill-test-${child.pid}`,
@@ -36,70 +47,86 @@ const stops = (child: ChildProcess, lastsMs = 60_000): MachineChange => ({
   seen: `read -r stat < /proc/${child.pid}/stat; case $stat in *') T '*) echo 'took it is stopped' ;; *) echo 'not it runs' ;; esac`,
 });
 
-describe('a change on a machine', () => {
+describe("a change on a machine", () => {
   let child: ChildProcess;
   beforeEach(async () => ({ process: child } = await listener()));
-  afterEach(() => child.kill('SIGKILL'));
+  afterEach(() => child.kill("SIGKILL"));
 
-  it('is in force, found by its tags, and restored, with nothing left behind', async () => {
+  it("is in force, found by its tags, and restored, with nothing left behind", async () => {
     const change = stops(child);
     await machines.begin(here, change);
-    assert.equal(stateOf(child), 'T');
-    assert.deepEqual(await machines.see(here, change), { took: true, inForce: true, says: 'it is stopped' });
+    assert.equal(stateOf(child), "T");
+    assert.deepEqual(await machines.see(here, change), { took: true, inForce: true, says: "it is stopped" });
     assert.deepEqual(await marksOf(change), [{ key: change.key, tags: change.tags }]);
     await assert.rejects(machines.begin(here, change), /is already in force here/);
     await machines.restore(here, change);
-    assert.notEqual(stateOf(child), 'T');
+    assert.notEqual(stateOf(child), "T");
     assert.deepEqual(await marksOf(change), []);
     assert.equal(isThere(change), false);
-    assert.deepEqual(await machines.restore(here, change), { said: 'restored by the machine itself', started: [] }, 'a second time finds nothing to do');
+    assert.deepEqual(
+      await machines.restore(here, change),
+      { said: "restored by the machine itself", started: [] },
+      "a second time finds nothing to do",
+    );
   });
 
-  it('is restored by the machine itself when nobody comes', async () => {
+  it("is restored by the machine itself when nobody comes", async () => {
     const change = stops(child, 500);
     await machines.begin(here, change);
-    while (stateOf(child) === 'T') await wait(50);
+    while (stateOf(child) === "T") await wait(50);
     while ((await marksOf(change)).length > 0) await wait(50);
   });
 
-  it('is restored also when it took longer to make than it was to last', async () => {
+  it("is restored also when it took longer to make than it was to last", async () => {
     const change = { ...stops(child, 0), begin: `sleep 3; ${stop(child)}` };
     await machines.begin(here, change);
     while ((await marksOf(change)).length > 0) await wait(50);
-    assert.notEqual(stateOf(child), 'T');
+    assert.notEqual(stateOf(child), "T");
   });
 
   // What a machine has as /bin/sh.
-  for (const [shell, ...args] of [['dash'], ['bash', '--posix']] as const) {
+  for (const [shell, ...args] of [["dash"], ["bash", "--posix"]] as const) {
     it(`leaves nothing when a part of it could not be made, and says why, in ${shell}`, async () => {
-      const inShell = clientOf({ run: (_machine, script, signal) => runThrough(shell, [...args, '-s'], script, { signal, variables: process.env }) });
+      const inShell = clientOf({
+        run: (_machine, script, signal) =>
+          runThrough(shell, [...args, "-s"], script, { signal, variables: process.env }),
+      });
       const change = { ...stops(child), begin: `${stop(child)}; echo no room\nfalse\ntrue` };
       await assert.rejects(inShell.begin(here, change), /here: no room/);
-      assert.notEqual(stateOf(child), 'T');
+      assert.notEqual(stateOf(child), "T");
       assert.deepEqual(await marksOf(change), []);
     });
   }
 
-  it('is restored though its maker was killed, and another process has its number since', async () => {
+  it("is restored though its maker was killed, and another process has its number since", async () => {
     const change = stops(child);
     await machines.begin(here, change);
-    await machines.run(here, `echo "${process.pid} 1" > "$(ls -d /run/firedrill-faults/${change.key} "\${XDG_RUNTIME_DIR:-/tmp}"/firedrill-faults-*/${change.key} 2>/dev/null)/maker"`);
+    await machines.run(
+      here,
+      `echo "${process.pid} 1" > "$(ls -d /run/firedrill-faults/${change.key} "\${XDG_RUNTIME_DIR:-/tmp}"/firedrill-faults-*/${change.key} 2>/dev/null)/maker"`,
+    );
     await machines.restore(here, change);
-    assert.notEqual(stateOf(child), 'T');
+    assert.notEqual(stateOf(child), "T");
   });
 
-  it('is not taken for restored when it still is in force', async () => {
-    const change = { ...stops(child), restore: 'true' };
+  it("is not taken for restored when it still is in force", async () => {
+    const change = { ...stops(child), restore: "true" };
     await machines.begin(here, change);
     await assert.rejects(machines.restore(here, change), /here: it is stopped/);
   });
 
-  it('is kept, and told, when the machine cannot restore it, until it can', async () => {
-    const change = { ...stops(child), restore: `[ -e allowed ] || { echo not allowed; exit 1; }; kill -CONT ${child.pid}` };
+  it("is kept, and told, when the machine cannot restore it, until it can", async () => {
+    const change = {
+      ...stops(child),
+      restore: `[ -e allowed ] || { echo not allowed; exit 1; }; kill -CONT ${child.pid}`,
+    };
     await machines.begin(here, change);
     await assert.rejects(machines.restore(here, change), /here: not allowed/);
     assert.equal((await marksOf(change)).length, 1);
-    await machines.run(here, `touch "$(ls -d /run/firedrill-faults/${change.key} "\${XDG_RUNTIME_DIR:-/tmp}"/firedrill-faults-*/${change.key} 2>/dev/null)/allowed"`);
+    await machines.run(
+      here,
+      `touch "$(ls -d /run/firedrill-faults/${change.key} "\${XDG_RUNTIME_DIR:-/tmp}"/firedrill-faults-*/${change.key} 2>/dev/null)/allowed"`,
+    );
     await machines.restore(here, change);
   });
 });

@@ -1,9 +1,9 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
-import { root } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join } from "node:path";
+import { root } from "./firedrill.ts";
 
 /** Everybody's "nobody". */
 const nobody = 65_534;
@@ -18,17 +18,21 @@ export interface OrdinaryUser {
 
 /**
  * Somebody without rights: this user, or "nobody" when the tests are run by root. "nobody" may not be able to read the
- * checkout and Node where they are (below /root, say), so in a mount namespace of its own they are shown at places that anybody can read.
+ * checkout and Node where they are (below /root, say), so in a mount namespace of its own they are shown at places that
+ * anybody can read.
  */
 export function ordinaryUser(): OrdinaryUser {
-  const folder = mkdtempSync(join(tmpdir(), 'firedrill-user-'));
-  const labs = join(folder, 'labs');
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-user-"));
+  const labs = join(folder, "labs");
   mkdirSync(labs, { mode: 0o700 });
   const isRoot = process.getuid?.() === 0;
   const env = { ...process.env, HOME: folder, FIREDRILL_RUNTIME_DIR: labs };
   /** Node's libraries are beside its folder of programs. */
   const nodeHome = dirname(dirname(process.execPath));
-  const shown = { checkout: isRoot ? join(folder, 'checkout') : root, nodeHome: isRoot ? join(folder, 'node') : nodeHome };
+  const shown = {
+    checkout: isRoot ? join(folder, "checkout") : root,
+    nodeHome: isRoot ? join(folder, "node") : nodeHome,
+  };
   if (isRoot) {
     for (const place of Object.values(shown)) mkdirSync(place);
     chmodSync(folder, 0o755);
@@ -38,12 +42,19 @@ export function ordinaryUser(): OrdinaryUser {
   return {
     folder,
     async run(...args) {
-      const command = [join(shown.nodeHome, 'bin', basename(process.execPath)), '--disable-warning=ExperimentalWarning', join(shown.checkout, 'cli/main.js'), ...args];
-      const become = ['setpriv', `--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups', '--', ...command];
+      const command = [
+        join(shown.nodeHome, "bin", basename(process.execPath)),
+        "--disable-warning=ExperimentalWarning",
+        join(shown.checkout, "cli/main.js"),
+        ...args,
+      ];
+      const become = ["setpriv", `--reuid=${nobody}`, `--regid=${nobody}`, "--clear-groups", "--", ...command];
       const script = 'mount --bind "$1" "$2" && mount --bind "$3" "$4" && shift 4 && exec "$@"';
-      const all = isRoot ? ['unshare', '--mount', 'sh', '-c', script, 'sh', root, shown.checkout, nodeHome, shown.nodeHome, ...become] : command;
-      const { status, stdout, stderr } = spawnSync(all[0]!, all.slice(1), { cwd: folder, env, encoding: 'utf8' });
-      assert.equal(status, 0, `firedrill ${args.join(' ')}\n${stdout}\n${stderr}`);
+      const all = isRoot
+        ? ["unshare", "--mount", "sh", "-c", script, "sh", root, shown.checkout, nodeHome, shown.nodeHome, ...become]
+        : command;
+      const { status, stdout, stderr } = spawnSync(all[0]!, all.slice(1), { cwd: folder, env, encoding: "utf8" });
+      assert.equal(status, 0, `firedrill ${args.join(" ")}\n${stdout}\n${stderr}`);
       return { stdout };
     },
     remove: () => rmSync(folder, { recursive: true }),

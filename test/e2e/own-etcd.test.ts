@@ -1,148 +1,204 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import type { Plan } from '../../runner/core/index.ts';
-import { expectEnded, startFiredrill, type Ended, type Running } from './firedrill.ts';
-import { startLocalEtcd, type LocalEtcd } from './local-etcd.ts';
-import { onTerminal, type OnTerminal } from './terminal.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Plan } from "../../runner/core/index.ts";
+import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { onTerminal, type OnTerminal } from "./terminal.ts";
 
-describe('an etcd of three plain processes', function () {
-  this.timeout('4m');
+describe("an etcd of three plain processes", function () {
+  this.timeout("4m");
   let etcd: LocalEtcd;
   let cwd: string;
   const start = (...args: string[]): Running => startFiredrill(args, { cwd });
-  const expect = async (code: number, ...args: string[]): Promise<Ended> => expectEnded(code, args, await start(...args).ended);
+  const expect = async (code: number, ...args: string[]): Promise<Ended> =>
+    expectEnded(code, args, await start(...args).ended);
 
   before(async () => {
     etcd = await startLocalEtcd(3);
-    cwd = mkdtempSync(join(tmpdir(), 'firedrill-own-'));
+    cwd = mkdtempSync(join(tmpdir(), "firedrill-own-"));
   });
   after(async () => {
     await etcd.close();
     rmSync(cwd, { recursive: true });
   });
 
-  it('is described by firedrill init, from one of its members', async () => {
-    const { stdout } = await expect(0, 'init', '--etcd', etcd.endpoints[0]!);
+  it("is described by firedrill init, from one of its members", async () => {
+    const { stdout } = await expect(0, "init", "--etcd", etcd.endpoints[0]!);
     assert.match(stdout, /^found {4}etcd cluster [0-9a-f]+ of 3 members: /);
-    const file = readFileSync(join(cwd, 'environments/default.yaml'), 'utf8');
+    const file = readFileSync(join(cwd, "environments/default.yaml"), "utf8");
     for (const endpoint of etcd.endpoints) assert.ok(file.includes(endpoint));
-    await assert.rejects(expect(0, 'init', '--etcd', etcd.endpoints[0]!), /already exists and can be used as it is: firedrill list drills --fits shows/);
-    await assert.rejects(expect(0, 'init', '--aws', 'environments/default.yaml'), /environments\/default\.yaml already exists/, 'a file is not taken for a profile');
+    await assert.rejects(
+      expect(0, "init", "--etcd", etcd.endpoints[0]!),
+      /already exists and can be used as it is: firedrill list drills --fits shows/,
+    );
+    await assert.rejects(
+      expect(0, "init", "--aws", "environments/default.yaml"),
+      /environments\/default\.yaml already exists/,
+      "a file is not taken for a profile",
+    );
   });
 
-  it('is planned for and broken without naming it again, and its leader is back in a report', async () => {
-    const { stdout } = await expect(0, 'plan', 'etcd-leader-paused');
+  it("is planned for and broken without naming it again, and its leader is back in a report", async () => {
+    const { stdout } = await expect(0, "plan", "etcd-leader-paused");
     assert.match(stdout, /quorum {9}3 voters - 0 not healthy - 1 to be taken = 2, and quorum needs 2: kept/);
-    const file = readFileSync(join(cwd, 'environments/default.yaml'), 'utf8');
-    writeFileSync(join(cwd, 'environments/elsewhere.yaml'), `${file}\nlock: { file: ../nowhere/it.lock }\n`);
-    const { stderr } = await expect(2, 'plan', 'etcd-leader-paused', '--env', 'environments/elsewhere.yaml');
+    const file = readFileSync(join(cwd, "environments/default.yaml"), "utf8");
+    writeFileSync(join(cwd, "environments/elsewhere.yaml"), `${file}\nlock: { file: ../nowhere/it.lock }\n`);
+    const { stderr } = await expect(2, "plan", "etcd-leader-paused", "--env", "environments/elsewhere.yaml");
     assert.match(stderr, /^the lock \S+nowhere\/it\.lock can't be taken: ENOENT/);
-    const ended = await start('run', 'etcd-leader-paused', '--yes', '--set', 'continues-after=3s').ended;
+    const ended = await start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=3s").ended;
     // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
     assert.ok([0, 4].includes(ended.code), ended.stdout);
     assert.match(ended.stdout, /fault pause: undone: .*etcd resumed/);
   });
 
   const leaving: [string, (terminal: OnTerminal) => void | Promise<unknown>][] = [
-    ['Ctrl-C', (terminal) => terminal.pressesCtrlC()],
-    ['Ctrl-D', (terminal) => terminal.pressesCtrlD()],
-    ['firedrill stop', () => start('stop').ended],
+    ["Ctrl-C", (terminal) => terminal.pressesCtrlC()],
+    ["Ctrl-D", (terminal) => terminal.pressesCtrlD()],
+    ["firedrill stop", () => start("stop").ended],
   ];
   for (const [by, leave] of leaving) {
     it(`is left alone when the question for its name is left by ${by}, which one line says`, async () => {
-      const terminal = onTerminal('run', 'etcd-leader-paused', '--env', join(cwd, 'environments/default.yaml'), '--out', join(cwd, 'left'));
+      const terminal = onTerminal(
+        "run",
+        "etcd-leader-paused",
+        "--env",
+        join(cwd, "environments/default.yaml"),
+        "--out",
+        join(cwd, "left"),
+      );
       await terminal.sees(/Type the environment's name \(my-etcd\) to go on: /);
       await leave(terminal);
       const { code, stdout } = await terminal.ended;
       assert.equal(code, 130, stdout);
       assert.match(stdout, /to go on: [^\n]*\r\ninterrupted: nothing was touched\r\n$/);
-      assert.ok(!existsSync(join(cwd, 'left')));
+      assert.ok(!existsSync(join(cwd, "left")));
     });
   }
 
-  it('is told apart on its machine, member by member, and from an etcd of another cluster beside it', async () => {
+  it("is told apart on its machine, member by member, and from an etcd of another cluster beside it", async () => {
     const beside = await startLocalEtcd(1);
     try {
       const portOf = (endpoint: string | undefined): string => new URL(endpoint!).port;
       const planned = async (code: number, meant: string) => {
-        const drill = join(cwd, 'one.yaml');
-        writeFileSync(drill, `name: one\ntitle: t\nwhy: w\nprobes: { writes: { kind: etcd-write } }\nbaseline: { for: 3s }\nfaults: [{ id: f, kind: process-pause, for: 5s, ${meant} }]\nslos: [{ name: s, probe: writes, longestOutage: 10s }]\nrecovery: { timeout: 30s, stableFor: 3s }\nlimits: { instances: 1, etcdMembersDown: 1 }\n`);
-        const { stdout } = await expect(code, 'plan', drill, '--json');
+        const drill = join(cwd, "one.yaml");
+        writeFileSync(
+          drill,
+          `name: one\ntitle: t\nwhy: w\nprobes: { writes: { kind: etcd-write } }\nbaseline: { for: 3s }\nfaults: [{ id: f, kind: process-pause, for: 5s, ${meant} }]\nslos: [{ name: s, probe: writes, longestOutage: 10s }]\nrecovery: { timeout: 30s, stableFor: 3s }\nlimits: { instances: 1, etcdMembersDown: 1 }\n`,
+        );
+        const { stdout } = await expect(code, "plan", drill, "--json");
         const { plan, refusals } = JSON.parse(stdout) as { plan: Plan; refusals: string[] };
-        return { names: plan.faults[0]!.targets.map(({ name }) => name), taken: plan.quorum!.taken, refusals: refusals.join() };
+        return {
+          names: plan.faults[0]!.targets.map(({ name }) => name),
+          taken: plan.quorum!.taken,
+          refusals: refusals.join(),
+        };
       };
-      assert.deepEqual(await planned(0, 'select: { names: [m1] }'), { names: ['etcd m1 on 127.0.0.1'], taken: 1, refusals: '' });
-      assert.deepEqual(await planned(0, `process: { port: ${portOf(etcd.endpoints[2])} }`), { names: ['etcd m2 on 127.0.0.1'], taken: 1, refusals: '' });
-      assert.deepEqual(await planned(0, `process: { port: ${portOf(beside.endpoints[0])} }`), { names: ['etcd on 127.0.0.1'], taken: 0, refusals: '' });
-      assert.match((await planned(3, 'process: { name: etcd }')).refusals, /these processes are 3 etcd members \(m0, m1, m2\)/);
+      assert.deepEqual(await planned(0, "select: { names: [m1] }"), {
+        names: ["etcd m1 on 127.0.0.1"],
+        taken: 1,
+        refusals: "",
+      });
+      assert.deepEqual(await planned(0, `process: { port: ${portOf(etcd.endpoints[2])} }`), {
+        names: ["etcd m2 on 127.0.0.1"],
+        taken: 1,
+        refusals: "",
+      });
+      assert.deepEqual(await planned(0, `process: { port: ${portOf(beside.endpoints[0])} }`), {
+        names: ["etcd on 127.0.0.1"],
+        taken: 0,
+        refusals: "",
+      });
+      assert.match(
+        (await planned(3, "process: { name: etcd }")).refusals,
+        /these processes are 3 etcd members \(m0, m1, m2\)/,
+      );
     } finally {
       await beside.close();
     }
   });
 
-  it('keeps no keys and no lock of a run that was killed, though it had nothing to undo', async () => {
-    const drill = join(cwd, 'watch.yaml');
-    writeFileSync(drill, 'name: watch\ntitle: t\nwhy: w\nprobes: { writes: { kind: etcd-write } }\nbaseline: { for: 1s }\nfaults: []\nobserve: 10m\nslos: [{ name: s, probe: writes, longestOutage: 10s }]\nrecovery: { timeout: 30s, stableFor: 1s }\n');
-    const keys = (): string => execFileSync('etcdctl', ['--endpoints', etcd.endpoints[0]!, 'get', '--prefix', '--keys-only', 'firedrill/'], { encoding: 'utf8', env: { ...process.env, ETCDCTL_API: '3' } }).trim();
-    const running = start('run', drill, '--yes');
+  it("keeps no keys and no lock of a run that was killed, though it had nothing to undo", async () => {
+    const drill = join(cwd, "watch.yaml");
+    writeFileSync(
+      drill,
+      "name: watch\ntitle: t\nwhy: w\nprobes: { writes: { kind: etcd-write } }\nbaseline: { for: 1s }\nfaults: []\nobserve: 10m\nslos: [{ name: s, probe: writes, longestOutage: 10s }]\nrecovery: { timeout: 30s, stableFor: 1s }\n",
+    );
+    const keys = (): string =>
+      execFileSync("etcdctl", ["--endpoints", etcd.endpoints[0]!, "get", "--prefix", "--keys-only", "firedrill/"], {
+        encoding: "utf8",
+        env: { ...process.env, ETCDCTL_API: "3" },
+      }).trim();
+    const running = start("run", drill, "--yes");
     await running.says(/measures for 10 min/);
-    assert.notEqual(keys(), '');
-    running.child.kill('SIGKILL');
+    assert.notEqual(keys(), "");
+    running.child.kill("SIGKILL");
     await running.ended;
-    while (!/no environment is locked/.test((await expect(0, 'locks')).stdout)) await wait(100);
-    while (keys() !== '') await wait(100);
+    while (!/no environment is locked/.test((await expect(0, "locks")).stdout)) await wait(100);
+    while (keys() !== "") await wait(100);
   });
 
-  it('is told of by status while a drill has stopped its leader, also from another folder, and by history as over once the run is killed', async () => {
-    const running = start('run', 'etcd-leader-paused', '--yes', '--no-watchdog', '--set', 'continues-after=60s');
+  it("is told of by status while a drill has stopped its leader, also from another folder, and by history as over once the run is killed", async () => {
+    const running = start("run", "etcd-leader-paused", "--yes", "--no-watchdog", "--set", "continues-after=60s");
     const [, pid] = await running.says(/process (\d+) is stopped/);
-    const elsewhere = mkdtempSync(join(tmpdir(), 'firedrill-elsewhere-'));
+    const elsewhere = mkdtempSync(join(tmpdir(), "firedrill-elsewhere-"));
     try {
-      assert.match((await expect(0, 'status')).stdout, /^broken now {5}fault pause of run \S+, which is under way: .*etcd m\d/m);
-      const { stdout } = expectEnded(0, ['status'], await startFiredrill(['status'], { cwd: elsewhere }).ended);
-      assert.match(stdout, /^broken now {5}nothing known\nelsewhere {6}(?:.*\n)*?.*run \S+-etcd-leader-paused-\S+ in my-etcd is under way; its records are in /m);
-      running.child.kill('SIGKILL');
+      assert.match(
+        (await expect(0, "status")).stdout,
+        /^broken now {5}fault pause of run \S+, which is under way: .*etcd m\d/m,
+      );
+      const { stdout } = expectEnded(0, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
+      assert.match(
+        stdout,
+        /^broken now {5}nothing known\nelsewhere {6}(?:.*\n)*?.*run \S+-etcd-leader-paused-\S+ in my-etcd is under way; its records are in /m,
+      );
+      running.child.kill("SIGKILL");
       await running.ended;
-      assert.match((await expect(0, 'history')).stdout, /etcd-leader-paused +my-etcd +\? inconclusive/);
-      assert.match((await expect(6, 'status')).stdout, /^last verdicts {2}\? etcd-leader-paused: inconclusive, .*[^]*^broken now {5}run \S+ has left fault pause /m);
-      expectEnded(0, ['status'], await startFiredrill(['status'], { cwd: elsewhere }).ended);
-      await expect(0, 'recover');
+      assert.match((await expect(0, "history")).stdout, /etcd-leader-paused +my-etcd +\? inconclusive/);
+      assert.match(
+        (await expect(6, "status")).stdout,
+        /^last verdicts {2}\? etcd-leader-paused: inconclusive, .*[^]*^broken now {5}run \S+ has left fault pause /m,
+      );
+      expectEnded(0, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
+      await expect(0, "recover");
     } finally {
-      process.kill(Number(pid), 'SIGCONT');
+      process.kill(Number(pid), "SIGCONT");
       rmSync(elsewhere, { recursive: true });
     }
   });
 
-  it('is not held when somebody else lets its leader go on, however good all was', async () => {
-    const running = start('run', 'etcd-leader-paused', '--yes', '--set', 'continues-after=15s');
+  it("is not held when somebody else lets its leader go on, however good all was", async () => {
+    const running = start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=15s");
     const [, pid] = await running.says(/process (\d+) is stopped/);
-    process.kill(Number(pid), 'SIGCONT');
+    process.kill(Number(pid), "SIGCONT");
     const { code, stdout } = await running.ended;
     assert.equal(code, 4, stdout);
-    assert.match(stdout, /INCONCLUSIVE Fault pause was ended by somebody else after at most [\d.]+ s of 15 s: etcd \S+ on \S+: process \d+ is running/);
+    assert.match(
+      stdout,
+      /INCONCLUSIVE Fault pause was ended by somebody else after at most [\d.]+ s of 15 s: etcd \S+ on \S+: process \d+ is running/,
+    );
   });
 
-  it('continues by itself when firedrill is killed, and has no watchdog', async () => {
-    const running = start('run', 'etcd-leader-paused', '--yes', '--no-watchdog', '--set', 'continues-after=2s');
+  it("continues by itself when firedrill is killed, and has no watchdog", async () => {
+    const running = start("run", "etcd-leader-paused", "--yes", "--no-watchdog", "--set", "continues-after=2s");
     await running.says(/process (?<pid>\d+) is stopped/);
-    running.child.kill('SIGKILL');
+    running.child.kill("SIGKILL");
     const pid = /process (\d+) is stopped/.exec((await running.ended).stdout)![1];
-    while (/\) T /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))) await wait(50);
-    await expect(0, 'recover', '--sweep', '--env', 'environments/default.yaml');
+    while (/\) T /.test(readFileSync(`/proc/${pid}/stat`, "utf8"))) await wait(50);
+    await expect(0, "recover", "--sweep", "--env", "environments/default.yaml");
   });
 
-  it('is named where another cluster answers in place of a member, and no drill may begin', async () => {
+  it("is named where another cluster answers in place of a member, and no drill may begin", async () => {
     const { port, host } = new URL(etcd.endpoints[2]!);
     await etcd.kill(2);
-    const alone = await startLocalEtcd(1, { at: { host: host.split(':')[0]!, port: Number(port) } });
+    const alone = await startLocalEtcd(1, { at: { host: host.split(":")[0]!, port: Number(port) } });
     try {
       const other = new RegExp(`127\\.0\\.0\\.1:${port} answers for another etcd cluster, [0-9a-f]+`);
-      assert.match((await expect(4, 'health', '--env', 'environments/default.yaml')).stdout, other);
-      assert.match((await expect(3, 'plan', 'etcd-leader-paused')).stderr, other);
+      assert.match((await expect(4, "health", "--env", "environments/default.yaml")).stdout, other);
+      assert.match((await expect(3, "plan", "etcd-leader-paused")).stderr, other);
     } finally {
       await alone.close();
       etcd.start(2);

@@ -1,24 +1,27 @@
-import assert from 'node:assert/strict';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { clientOf } from '../../runner/platform/clients/machines.ts';
-import { faultHere } from './fault-here.ts';
-import { clockBefore, onOwnKernel, ownUnits } from './fault-table.ts';
-import { openWay, ways } from './own-kernel-ways.ts';
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts';
+import assert from "node:assert/strict";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { clientOf } from "../../runner/platform/clients/machines.ts";
+import { faultHere } from "./fault-here.ts";
+import { clockBefore, onOwnKernel, ownUnits } from "./fault-table.ts";
+import { openWay, ways } from "./own-kernel-ways.ts";
+import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 const lastsSeconds = 10;
 /** After its time a machine waits for who restores in time, and then has to have restored all by itself. */
 const lateSeconds = 5;
 
 if (hasOwnKernel) {
-  describe('faults that take a clock or a systemd of its own, by every way onto a machine', function () {
-    this.timeout('5m');
+  describe("faults that take a clock or a systemd of its own, by every way onto a machine", function () {
+    this.timeout("5m");
     let machine: OwnMachine;
     before(async () => void (machine = await startOwnMachine({ units: ownUnits, lines: 4 })));
     after(() => machine.end());
 
-    const hit = async (): Promise<string[]> => (await machine.sh(onOwnKernel.map(({ kind, isHit }) => `if ${isHit}; then echo ${kind}; fi`).join('\n'))).split('\n').filter(Boolean);
-    const uptime = async (): Promise<number> => Number((await machine.sh('cat /proc/uptime')).split(' ')[0]);
+    const hit = async (): Promise<string[]> =>
+      (await machine.sh(onOwnKernel.map(({ kind, isHit }) => `if ${isHit}; then echo ${kind}; fi`).join("\n")))
+        .split("\n")
+        .filter(Boolean);
+    const uptime = async (): Promise<number> => Number((await machine.sh("cat /proc/uptime")).split(" ")[0]);
 
     for (const way of ways) {
       it(`${way}: bites, and is over in time though nobody comes back`, async () => {
@@ -37,7 +40,11 @@ if (hasOwnKernel) {
         const last = await uptime();
         await open.sever();
 
-        const over = Number(await machine.sh('while [ -e /run/firedrill-faults ]; do sleep 0.1; done; read -r up rest < /proc/uptime; echo $up'));
+        const over = Number(
+          await machine.sh(
+            "while [ -e /run/firedrill-faults ]; do sleep 0.1; done; read -r up rest < /proc/uptime; echo $up",
+          ),
+        );
         assert.ok(over <= last + lastsSeconds + lateSeconds, `restored after ${over - last} s`);
         assert.deepEqual(await hit(), []);
       });

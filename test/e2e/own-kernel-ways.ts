@@ -1,47 +1,55 @@
-import { execFileSync } from 'node:child_process';
-import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Node } from '../../runner/core/index.ts';
-import { realClock } from '../../runner/core/clock.ts';
-import { reachByKubernetes } from '../../runner/platform/clients/machine-kubernetes.ts';
-import { readsScript } from '../../runner/platform/clients/machine-shell.ts';
-import { reachBySsh } from '../../runner/platform/clients/machine-ssh.ts';
-import { reachBySsm } from '../../runner/platform/clients/machine-ssm.ts';
-import type { KubernetesClient } from '../../runner/platform/clients/kubernetes.ts';
-import type { MachineWay } from '../../runner/platform/clients/machine-way.ts';
-import type { OwnMachine } from './own-kernel.ts';
+import { execFileSync } from "node:child_process";
+import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Node } from "../../runner/core/index.ts";
+import { realClock } from "../../runner/core/clock.ts";
+import { reachByKubernetes } from "../../runner/platform/clients/machine-kubernetes.ts";
+import { readsScript } from "../../runner/platform/clients/machine-shell.ts";
+import { reachBySsh } from "../../runner/platform/clients/machine-ssh.ts";
+import { reachBySsm } from "../../runner/platform/clients/machine-ssm.ts";
+import type { KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
+import type { MachineWay } from "../../runner/platform/clients/machine-way.ts";
+import type { OwnMachine } from "./own-kernel.ts";
 
-export const ways = ['ssh', 'ssm', 'kubernetes', 'local'] as const;
+export const ways = ["ssh", "ssm", "kubernetes", "local"] as const;
 export type Way = (typeof ways)[number];
 
-export interface OpenWay extends Pick<MachineWay, 'run'> {
+export interface OpenWay extends Pick<MachineWay, "run"> {
   /** As if the harness, its watchdog and the network had gone at once: nobody says goodbye. */
   sever(): Promise<void>;
 }
 
 /**
- * The product's own ways onto a machine with a kernel of its own. By `ssh` all is real, over a serial line; of AWS and Kubernetes there is
- * what their agent and their kubelet do on the machine itself.
+ * The product's own ways onto a machine with a kernel of its own. By `ssh` all is real, over a serial line; of AWS and
+ * Kubernetes there is what their agent and their kubelet do on the machine itself.
  */
 export function openWay(way: Way, machine: OwnMachine): Promise<OpenWay> {
   return { ssh: overSsh, ssm: overSsm, kubernetes: overKubernetes, local: overLocal }[way](machine);
 }
 
 async function overSsh(machine: OwnMachine): Promise<OpenWay> {
-  const folder = await mkdtemp(join(tmpdir(), 'own-ssh-'));
+  const folder = await mkdtemp(join(tmpdir(), "own-ssh-"));
   const path = (name: string): string => join(folder, name);
-  for (const key of ['host', 'user']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'own', '-f', path(key)]);
-  await writeFile(path('known_hosts'), `* ${await readFile(path('host.pub'), 'utf8')}`);
-  await writeFile(path('connect'), `#!${process.execPath}\nconst line = require('net').connect(${JSON.stringify(path('socket'))});\nprocess.stdin.pipe(line).pipe(process.stdout);\n`);
-  await chmod(path('connect'), 0o755);
-  await writeFile(path('config'), `Host *\n  User root\n  IdentityFile ${path('user')}\n  IdentitiesOnly yes\n  UserKnownHostsFile ${path('known_hosts')}\n  GlobalKnownHostsFile none\n  StrictHostKeyChecking yes\n  ProxyCommand ${path('connect')}\n`, { mode: 0o600 });
+  for (const key of ["host", "user"])
+    execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "own", "-f", path(key)]);
+  await writeFile(path("known_hosts"), `* ${await readFile(path("host.pub"), "utf8")}`);
+  await writeFile(
+    path("connect"),
+    `#!${process.execPath}\nconst line = require('net').connect(${JSON.stringify(path("socket"))});\nprocess.stdin.pipe(line).pipe(process.stdout);\n`,
+  );
+  await chmod(path("connect"), 0o755);
+  await writeFile(
+    path("config"),
+    `Host *\n  User root\n  IdentityFile ${path("user")}\n  IdentitiesOnly yes\n  UserKnownHostsFile ${path("known_hosts")}\n  GlobalKnownHostsFile none\n  StrictHostKeyChecking yes\n  ProxyCommand ${path("connect")}\n`,
+    { mode: 0o600 },
+  );
   await machine.sh(`mkdir -p -m 755 /run/sshd /run/own
 echo 'root:x:0:0:root:/:/bin/sh' | cat - /etc/passwd > /run/own/passwd
 echo 'root:*:::::::' > /run/own/shadow
-cat > /run/own/host <<'end'\n${await readFile(path('host'), 'utf8')}end
-cat > /run/own/authorized <<'end'\n${await readFile(path('user.pub'), 'utf8')}end
+cat > /run/own/host <<'end'\n${await readFile(path("host"), "utf8")}end
+cat > /run/own/authorized <<'end'\n${await readFile(path("user.pub"), "utf8")}end
 chmod 600 /run/own/host`);
 
   const free = [...machine.lines.entries()];
@@ -50,19 +58,21 @@ chmod 600 /run/own/host`);
     const [index, line] = free.shift() ?? [];
     if (!line) return void socket.destroy();
     const tty = `/dev/tty${index! + 2}`;
-    machine.sh(`stty -F ${tty} raw -echo
+    machine
+      .sh(`stty -F ${tty} raw -echo
 exec unshare --mount sh -c 'mount --bind /run/own/passwd /etc/passwd; mount --bind /run/own/shadow /etc/shadow
-exec /usr/sbin/sshd -i -f /dev/null -h /run/own/host -o AuthorizedKeysFile=/run/own/authorized -o StrictModes=no -o UsePAM=no' < ${tty} > ${tty} 2> /run/own/log`).catch((error: unknown) => socket.destroy(error as Error));
-    socket.on('error', () => {});
+exec /usr/sbin/sshd -i -f /dev/null -h /run/own/host -o AuthorizedKeysFile=/run/own/authorized -o StrictModes=no -o UsePAM=no' < ${tty} > ${tty} 2> /run/own/log`)
+      .catch((error: unknown) => socket.destroy(error as Error));
+    socket.on("error", () => {});
     socket.pipe(line, { end: false });
     line.pipe(socket);
-    severing.signal.addEventListener('abort', () => {
+    severing.signal.addEventListener("abort", () => {
       socket.unpipe(line);
       line.unpipe(socket);
     });
   });
-  await new Promise<void>((done) => server.listen(path('socket'), done));
-  const way = reachBySsh({ config: path('config'), by: 'name' }, { variables: process.env, clock: realClock });
+  await new Promise<void>((done) => server.listen(path("socket"), done));
+  const way = reachBySsh({ config: path("config"), by: "name" }, { variables: process.env, clock: realClock });
   return {
     run: way.run,
     async sever() {
@@ -76,27 +86,37 @@ exec /usr/sbin/sshd -i -f /dev/null -h /run/own/host -o AuthorizedKeysFile=/run/
 
 /** The agent of Systems Manager runs a document's lines as root. */
 async function overSsm(machine: OwnMachine): Promise<OpenWay> {
-  const way = reachBySsm(async () => ({ run: (_instance, script) => machine.exec(['/bin/sh', '-c', script]), close() {} }));
+  const way = reachBySsm(async () => ({
+    run: (_instance, script) => machine.exec(["/bin/sh", "-c", script]),
+    close() {},
+  }));
   return { run: way.run, async sever() {} };
 }
 
 /** A kubelet starts programs in the control group of their pod, and ends all that is in it with the pod. */
 async function overKubernetes(machine: OwnMachine): Promise<OpenWay> {
-  const pod = '/sys/fs/cgroup/kubepods/way';
+  const pod = "/sys/fs/cgroup/kubepods/way";
   await machine.sh(`mkdir -p ${pod}`);
   const client: Partial<KubernetesClient> = {
-    nodes: async () => [{ name: 'peer-1', instanceId: 'i-1' } as Node],
+    nodes: async () => [{ name: "peer-1", instanceId: "i-1" } as Node],
     all: async () => [],
-    create: async () => ({ metadata: { name: 'way', uid: 'way' } }) as never,
-    find: async () => ({ status: { phase: 'Running' } }) as never,
-    exec: ({ command, input }) => machine.exec(['/bin/sh', '-c', `echo 0 > ${pod}/cgroup.procs; exec "$@"`, 'sh', ...command], input),
+    create: async () => ({ metadata: { name: "way", uid: "way" } }) as never,
+    find: async () => ({ status: { phase: "Running" } }) as never,
+    exec: ({ command, input }) =>
+      machine.exec(["/bin/sh", "-c", `echo 0 > ${pod}/cgroup.procs; exec "$@"`, "sh", ...command], input),
     deletePod: async () => void (await machine.sh(`echo 1 > ${pod}/cgroup.kill`)),
   };
-  const way = reachByKubernetes({ image: 'busybox', namespace: 'kube-system' }, { connect: async () => client as KubernetesClient, clock: realClock });
+  const way = reachByKubernetes(
+    { image: "busybox", namespace: "kube-system" },
+    { connect: async () => client as KubernetesClient, clock: realClock },
+  );
   return { run: way.run, sever: () => way.close!() };
 }
 
 /** A shell of the machine itself, as `reach.local` starts it. */
 async function overLocal(machine: OwnMachine): Promise<OpenWay> {
-  return { run: (_machine, script) => machine.exec(['/bin/sh', '-c', readsScript], `(\n${script}\n) < /dev/null 2>&1\n`), async sever() {} };
+  return {
+    run: (_machine, script) => machine.exec(["/bin/sh", "-c", readsScript], `(\n${script}\n) < /dev/null 2>&1\n`),
+    async sever() {},
+  };
 }

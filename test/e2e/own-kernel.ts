@@ -1,20 +1,23 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
-import type { Duplex } from 'node:stream';
-import { quoted } from '../../scenarios/shell.ts';
-import { type Ran } from '../../runner/platform/clients/machine-shell.ts';
-import { clientOf, type MachinesClient } from '../../runner/platform/clients/machines.ts';
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import type { Duplex } from "node:stream";
+import { quoted } from "../../scenarios/shell.ts";
+import { type Ran } from "../../runner/platform/clients/machine-shell.ts";
+import { clientOf, type MachinesClient } from "../../runner/platform/clients/machines.ts";
 
-const usr = resolve(import.meta.dirname, '../programs/bookworm/usr');
-const program = join(usr, 'bin/linux.uml');
+const usr = resolve(import.meta.dirname, "../programs/bookworm/usr");
+const program = join(usr, "bin/linux.uml");
 
-/** Whether there is a Linux that runs as a process, and a systemd for it: `scripts/newer-programs.sh` fetches the one where apt has Debian's. */
-export const hasOwnKernel = existsSync(program) && existsSync('/lib/systemd/systemd');
+/**
+ * Whether there is a Linux that runs as a process, and a systemd for it: `scripts/newer-programs.sh` fetches the one
+ * where apt has Debian's.
+ */
+export const hasOwnKernel = existsSync(program) && existsSync("/lib/systemd/systemd");
 
 export interface OwnMachine {
   /** It is each machine that these are asked about. */
@@ -42,42 +45,57 @@ export interface OwnMachineOptions {
   readonly lines?: number;
 }
 
-const plain = '[Unit]\nDefaultDependencies=no\n';
+const plain = "[Unit]\nDefaultDependencies=no\n";
 
 /** Loads a module without kmod, which few containers have: finit_module is call 313. */
-const load = (module: string): string => `perl -e 'open F, shift or die $!; syscall(313, fileno F, my $none = "", 0) == 0 or die "$!\\n"' ${usr}/lib/uml/modules/*/kernel/${module}.ko`;
+const load = (module: string): string =>
+  `perl -e 'open F, shift or die $!; syscall(313, fileno F, my $none = "", 0) == 0 or die "$!\\n"' ${usr}/lib/uml/modules/*/kernel/${module}.ko`;
 
 /**
- * Starts a machine with a kernel, a clock, control groups, a network and a systemd of its own, as a few processes of this one: what would
- * reach beyond a namespace is tried there. It sees this machine's files and can't write them; its `/run` and `/tmp` are its own. It ends
- * with this process.
+ * Starts a machine with a kernel, a clock, control groups, a network and a systemd of its own, as a few processes of
+ * this one: what would reach beyond a namespace is tried there. It sees this machine's files and can't write them; its
+ * `/run` and `/tmp` are its own. It ends with this process.
  */
-export async function startOwnMachine({ units = {}, modules = [], lines = 0 }: OwnMachineOptions = {}): Promise<OwnMachine> {
-  const folder = await mkdtemp(join(tmpdir(), 'own-kernel-'));
+export async function startOwnMachine({
+  units = {},
+  modules = [],
+  lines = 0,
+}: OwnMachineOptions = {}): Promise<OwnMachine> {
+  const folder = await mkdtemp(join(tmpdir(), "own-kernel-"));
   const write = async (name: string, text: string): Promise<void> => {
     await writeFile(join(folder, name), text);
     await chmod(join(folder, name), 0o755);
   };
   const own = {
-    'default.target': `${plain}Wants=agent.service\n`,
+    "default.target": `${plain}Wants=agent.service\n`,
     // What units get by default when a test makes some.
-    ...Object.fromEntries(['sysinit.target', 'basic.target', 'timers.target', 'sockets.target', 'shutdown.target'].map((name) => [name, plain])),
-    'agent.service': `${plain}[Service]\nExecStart=/run/shared/agent\nStandardInput=tty-force\nStandardOutput=tty\nTTYPath=/dev/tty1\n`,
+    ...Object.fromEntries(
+      ["sysinit.target", "basic.target", "timers.target", "sockets.target", "shutdown.target"].map((name) => [
+        name,
+        plain,
+      ]),
+    ),
+    "agent.service": `${plain}[Service]\nExecStart=/run/shared/agent\nStandardInput=tty-force\nStandardOutput=tty\nTTYPath=/dev/tty1\n`,
     ...units,
   };
-  await mkdir(join(folder, 'units'));
+  await mkdir(join(folder, "units"));
   for (const [name, text] of Object.entries(own)) await write(`units/${name}`, text);
-  await write('init', `#!/bin/sh
+  await write(
+    "init",
+    `#!/bin/sh
 mount -t proc proc /proc
 mount -t tmpfs run /run
 mkdir /run/shared
 mount -t hostfs -o ${folder} shared /run/shared
 exec env -i container= PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_UNIT_PATH=/run/shared/units SYSTEMD_GENERATOR_PATH=/nowhere \\
   /lib/systemd/systemd --show-status=no --log-target=console --log-level=warning
-`);
-  await write('agent', `#!/bin/sh
+`,
+  );
+  await write(
+    "agent",
+    `#!/bin/sh
 stty raw -echo
-{ ${['true', ...modules.map(load)].join(' && ')}; } 2> /run/shared/modules.out
+{ ${["true", ...modules.map(load)].join(" && ")}; } 2> /run/shared/modules.out
 echo ready $?
 # Not before: the checkout may be in there.
 mount -t tmpfs tmp /tmp
@@ -85,29 +103,50 @@ while read -r n; do
   { sh "/run/shared/$n.sh" > "/run/shared/$n.out" 2>&1 < /dev/null; echo "$n $?"; } &
 done
 systemctl poweroff --force --force
-`);
+`,
+  );
 
-  const variables = { PATH: process.env['PATH'], TMPDIR: folder };
+  const variables = { PATH: process.env["PATH"], TMPDIR: folder };
   const more = Array.from({ length: lines }, (_, index) => index);
-  const args = ['mem=256M', 'root=/dev/root', 'rootfstype=hostfs', 'rootflags=/', 'ro', 'quiet', `init=${folder}/init`, 'con=null', 'con0=null,fd:1', 'con1=fd:3', ...more.map((index) => `con${index + 2}=fd:${index + 4}`), `uml_dir=${folder}`];
-  const child = spawn(program, args, { detached: true, env: variables, stdio: ['ignore', 'pipe', 'pipe', 'pipe', ...more.map(() => 'pipe' as const)] });
-  let console = '';
-  for (const stream of [child.stdout!, child.stderr!]) stream.setEncoding('utf8').on('data', (text: string) => (console = (console + text).slice(-8_000)));
+  const args = [
+    "mem=256M",
+    "root=/dev/root",
+    "rootfstype=hostfs",
+    "rootflags=/",
+    "ro",
+    "quiet",
+    `init=${folder}/init`,
+    "con=null",
+    "con0=null,fd:1",
+    "con1=fd:3",
+    ...more.map((index) => `con${index + 2}=fd:${index + 4}`),
+    `uml_dir=${folder}`,
+  ];
+  const child = spawn(program, args, {
+    detached: true,
+    env: variables,
+    stdio: ["ignore", "pipe", "pipe", "pipe", ...more.map(() => "pipe" as const)],
+  });
+  let console = "";
+  for (const stream of [child.stdout!, child.stderr!])
+    stream.setEncoding("utf8").on("data", (text: string) => (console = (console + text).slice(-8_000)));
   const line = child.stdio[3] as Duplex;
   const waiting = new Map<string, (code: number) => void>();
-  createInterface(line).on('line', (text) => {
-    const [n = '', code] = text.trim().split(' ');
+  createInterface(line).on("line", (text) => {
+    const [n = "", code] = text.trim().split(" ");
     waiting.get(n)?.(Number(code));
     waiting.delete(n);
   });
-  const ended = once(child, 'exit').then(() => {
+  const ended = once(child, "exit").then(() => {
     throw new Error(`the machine has ended: ${console}`);
   });
   ended.catch(() => {
     // Told to who waits for it.
   });
-  const told = (n: string): Promise<number> => Promise.race([new Promise<number>((done) => waiting.set(n, done)), ended]);
-  if ((await told('ready')) !== 0) throw new Error(`no module of its kernel was loaded: ${await readFile(join(folder, 'modules.out'), 'utf8')}`);
+  const told = (n: string): Promise<number> =>
+    Promise.race([new Promise<number>((done) => waiting.set(n, done)), ended]);
+  if ((await told("ready")) !== 0)
+    throw new Error(`no module of its kernel was loaded: ${await readFile(join(folder, "modules.out"), "utf8")}`);
 
   let count = 0;
   const run = async (_machine: unknown, script: string, signal?: AbortSignal): Promise<Ran> => {
@@ -117,7 +156,7 @@ systemctl poweroff --force --force
     const done = told(n);
     line.write(`${n}\n`);
     const exitCode = await done;
-    return { exitCode, output: (await readFile(join(folder, `${n}.out`), 'utf8')).trimEnd() };
+    return { exitCode, output: (await readFile(join(folder, `${n}.out`), "utf8")).trimEnd() };
   };
   return {
     machines: clientOf({ run }),
@@ -126,16 +165,16 @@ systemctl poweroff --force --force
       if (exitCode !== 0) throw new Error(output || `it ended with ${exitCode}`);
       return output;
     },
-    async exec(argv, input = '') {
+    async exec(argv, input = "") {
       const file = `input-${(count += 1)}`;
       await writeFile(join(folder, file), input);
-      return run(undefined, `exec ${argv.map(quoted).join(' ')} < /run/shared/${file}`);
+      return run(undefined, `exec ${argv.map(quoted).join(" ")} < /run/shared/${file}`);
     },
     lines: more.map((index) => child.stdio[index + 4] as Duplex),
     async end() {
       if (child.exitCode === null) {
-        process.kill(-child.pid!, 'SIGKILL');
-        await once(child, 'close');
+        process.kill(-child.pid!, "SIGKILL");
+        await once(child, "close");
       }
       await rm(folder, { recursive: true, force: true });
     },

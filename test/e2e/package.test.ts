@@ -1,79 +1,114 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { accessSync, chmodSync, constants, cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { librariesOf } from '../../lab/world/mounts.ts';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import {
+  accessSync,
+  chmodSync,
+  constants,
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { librariesOf } from "../../lab/world/mounts.ts";
 
-const root = resolve(import.meta.dirname, '../..');
+const root = resolve(import.meta.dirname, "../..");
 
-describe('the built package', function () {
+describe("the built package", function () {
   this.timeout(300_000);
 
   let folder: string;
   let installed: string;
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-package-'));
-    const [sources, archives] = [join(folder, 'sources'), join(folder, 'archives')];
-    installed = join(folder, 'installed');
+    folder = mkdtempSync(join(tmpdir(), "firedrill-package-"));
+    const [sources, archives] = [join(folder, "sources"), join(folder, "archives")];
+    installed = join(folder, "installed");
     mkdirSync(archives);
     mkdirSync(installed);
     // Not in the checkout, where `npm pack` would build.
-    for (const part of ['package.json', 'scenarios/catalogue', 'schema', 'docs', 'CHANGELOG.md', 'README.md', 'LICENSE']) cpSync(join(root, part), join(sources, part), { recursive: true });
-    succeed(process.execPath, [join(root, 'scripts/build.ts'), join(sources, 'dist')]);
-    succeed('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', archives], { cwd: sources });
-    succeed('tar', ['--extract', '--gzip', '--file', globSync(join(archives, '*.tgz'))[0]!, '--directory', installed, '--strip-components', '1']);
+    for (const part of [
+      "package.json",
+      "scenarios/catalogue",
+      "schema",
+      "docs",
+      "CHANGELOG.md",
+      "README.md",
+      "LICENSE",
+    ])
+      cpSync(join(root, part), join(sources, part), { recursive: true });
+    succeed(process.execPath, [join(root, "scripts/build.ts"), join(sources, "dist")]);
+    succeed("npm", ["pack", "--ignore-scripts", "--silent", "--pack-destination", archives], { cwd: sources });
+    succeed("tar", [
+      "--extract",
+      "--gzip",
+      "--file",
+      globSync(join(archives, "*.tgz"))[0]!,
+      "--directory",
+      installed,
+      "--strip-components",
+      "1",
+    ]);
   });
   after(() => rmSync(folder, { recursive: true }));
 
-  const firedrill = (...args: string[]): ReturnType<typeof run> => run(process.execPath, [join(installed, 'dist/cli/main.js'), ...args]);
+  const firedrill = (...args: string[]): ReturnType<typeof run> =>
+    run(process.execPath, [join(installed, "dist/cli/main.js"), ...args]);
 
-  it('is JavaScript all through', () => {
-    assert.ok(globSync('dist/**/*.js', { cwd: installed }).length > 50);
-    assert.deepEqual(globSync('dist/*.json', { cwd: installed }), ['dist/sbom.cdx.json']);
-    assert.deepEqual(globSync('dist/**/*.ts', { cwd: installed }).filter((path) => !path.endsWith('.d.ts')), []);
+  it("is JavaScript all through", () => {
+    assert.ok(globSync("dist/**/*.js", { cwd: installed }).length > 50);
+    assert.deepEqual(globSync("dist/*.json", { cwd: installed }), ["dist/sbom.cdx.json"]);
+    assert.deepEqual(
+      globSync("dist/**/*.ts", { cwd: installed }).filter((path) => !path.endsWith(".d.ts")),
+      [],
+    );
   });
 
-  it('writes the same reports as the checkout', () => {
-    const stored = join(root, 'test/released/stored/pod-kill');
-    for (const format of ['html', 'json', 'markdown', 'csv']) {
-      const words = ['report', stored, '--format', format];
+  it("writes the same reports as the checkout", () => {
+    const stored = join(root, "test/released/stored/pod-kill");
+    for (const format of ["html", "json", "markdown", "csv"]) {
+      const words = ["report", stored, "--format", format];
       const { status, stdout, stderr } = firedrill(...words);
       assert.equal(status, 0, stderr);
       assert.ok(stdout.length > 100);
-      assert.equal(noScript(stdout), noScript(run(process.execPath, [join(root, 'cli/main.js'), ...words]).stdout));
+      assert.equal(noScript(stdout), noScript(run(process.execPath, [join(root, "cli/main.js"), ...words]).stdout));
     }
   });
 
-  it('judges a history, and draws what is wrong', () => {
-    const history = join(installed, 'history.txt');
-    writeFileSync(history, '0 :invoke :write 4\n0 :ok :write 4\n0 :invoke :read nil\n0 :ok :read 3\n');
-    const { status, stdout, stderr } = firedrill('check', history, '--svg', join(installed, 'wrong.svg'));
+  it("judges a history, and draws what is wrong", () => {
+    const history = join(installed, "history.txt");
+    writeFileSync(history, "0 :invoke :write 4\n0 :ok :write 4\n0 :invoke :read nil\n0 :ok :read 3\n");
+    const { status, stdout, stderr } = firedrill("check", history, "--svg", join(installed, "wrong.svg"));
     assert.equal(status, 1, stderr);
     assert.match(stdout, /“read of 3” \(client 0, line 3\) found a value that nobody had written/);
-    assert.match(readFileSync(join(installed, 'wrong.svg'), 'utf8'), /^<svg/);
-    assert.match(firedrill('check', '--help').stdout, /--model <model>/);
+    assert.match(readFileSync(join(installed, "wrong.svg"), "utf8"), /^<svg/);
+    assert.match(firedrill("check", "--help").stdout, /--model <model>/);
   });
 
-  it('can be run by its name, also where an earlier install has linked it', () => {
-    accessSync(join(installed, 'dist/cli/main.js'), constants.X_OK);
+  it("can be run by its name, also where an earlier install has linked it", () => {
+    accessSync(join(installed, "dist/cli/main.js"), constants.X_OK);
   });
 
-  it('knows its version', () => {
-    const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
-    assert.equal(firedrill('--version').stdout, `${version}\n`);
+  it("knows its version", () => {
+    const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+    assert.equal(firedrill("--version").stdout, `${version}\n`);
   });
 
-  it('has its own types, for whoever imports it', () => {
-    const user = join(installed, 'user');
-    mkdirSync(join(user, 'node_modules/@types'), { recursive: true });
-    for (const name of ['@types/node', 'undici-types']) cpSync(join(root, 'node_modules', name), join(user, 'node_modules', name), { recursive: true });
-    symlinkSync(installed, join(user, 'node_modules/firedrill'));
-    writeFileSync(join(user, 'package.json'), '{ "type": "module" }');
-    const compilerOptions = { module: 'nodenext', target: 'es2024', strict: true, noEmit: true, types: ['node'] };
-    writeFileSync(join(user, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['drill.ts'] }));
+  it("has its own types, for whoever imports it", () => {
+    const user = join(installed, "user");
+    mkdirSync(join(user, "node_modules/@types"), { recursive: true });
+    for (const name of ["@types/node", "undici-types"])
+      cpSync(join(root, "node_modules", name), join(user, "node_modules", name), { recursive: true });
+    symlinkSync(installed, join(user, "node_modules/firedrill"));
+    writeFileSync(join(user, "package.json"), '{ "type": "module" }');
+    const compilerOptions = { module: "nodenext", target: "es2024", strict: true, noEmit: true, types: ["node"] };
+    writeFileSync(join(user, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["drill.ts"] }));
     writeFileSync(
-      join(user, 'drill.ts'),
+      join(user, "drill.ts"),
       `import { ExpectedError, runDrill, type Entry, type JudgedRun } from 'firedrill';
       const run: JudgedRun = await runDrill('pod-kill', { onEntry: (entry: Entry) => void entry.type });
       export const known: ['held' | 'broken' | 'inconclusive', string | undefined] = [run.verdict.value, run.scenario.faults[0]?.kind];
@@ -81,53 +116,62 @@ describe('the built package', function () {
       export const wrong: [boolean, boolean] = [run.verdict.value, run.scenario.title];
       export { ExpectedError };`,
     );
-    const { status, stdout } = run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', user]);
+    const { status, stdout } = run(process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-p", user]);
     assert.equal(status, 0, stdout);
   });
 
-  it('says what is wrong with a drill as the checkout does', () => {
-    const drill = join(installed, 'wrong.yaml');
-    writeFileSync(drill, 'name: wrong\nfaults: [{ id: a, kind: pod-kil }]\nprobes: { p: { kind: pods-ready, evry: 1s } }\n');
-    const words = ['validate', drill, 'no-such-drill', join(root, 'deploy/kubernetes/config')];
+  it("says what is wrong with a drill as the checkout does", () => {
+    const drill = join(installed, "wrong.yaml");
+    writeFileSync(
+      drill,
+      "name: wrong\nfaults: [{ id: a, kind: pod-kil }]\nprobes: { p: { kind: pods-ready, evry: 1s } }\n",
+    );
+    const words = ["validate", drill, "no-such-drill", join(root, "deploy/kubernetes/config")];
     const said = firedrill(...words);
     assert.equal(said.status, 2);
     assert.match(said.stderr, /did you mean pod-kill/);
-    const inCheckout = run(process.execPath, [join(root, 'cli/main.js'), ...words]);
-    for (const what of ['status', 'stdout', 'stderr'] as const) assert.equal(said[what], inCheckout[what]);
+    const inCheckout = run(process.execPath, [join(root, "cli/main.js"), ...words]);
+    for (const what of ["status", "stdout", "stderr"] as const) assert.equal(said[what], inCheckout[what]);
   });
 
-  it('finds the catalogue, and all kinds of faults and probes', () => {
-    const { status, stdout, stderr } = firedrill('validate');
+  it("finds the catalogue, and all kinds of faults and probes", () => {
+    const { status, stdout, stderr } = firedrill("validate");
     assert.equal(status, 0, stderr);
     assert.match(stdout, /etcd-zone-plus-one/);
   });
 
-  describe('in its container image', () => {
+  describe("in its container image", () => {
     // As the image runs it; as root by dropping to its user.
-    const userId = /^USER (\d+):\1$/m.exec(readFileSync(join(root, 'deploy/Dockerfile'), 'utf8'))![1]!;
+    const userId = /^USER (\d+):\1$/m.exec(readFileSync(join(root, "deploy/Dockerfile"), "utf8"))![1]!;
     let node: string;
     before(() => {
-      node = join(folder, 'runtime/bin/node');
+      node = join(folder, "runtime/bin/node");
       cpSync(process.execPath, node);
       const libraries = librariesOf(process.execPath);
-      if (libraries !== '') cpSync(libraries, join(folder, 'runtime/lib'), { recursive: true, verbatimSymlinks: true });
+      if (libraries !== "") cpSync(libraries, join(folder, "runtime/lib"), { recursive: true, verbatimSymlinks: true });
       chmodSync(folder, 0o755);
     });
     const inImage = (...args: string[]): ReturnType<typeof run> => {
-      const drop = process.getuid?.() === 0 ? ['setpriv', `--reuid=${userId}`, `--regid=${userId}`, '--clear-groups', '--no-new-privs'] : [];
-      const [program, ...words] = [...drop, node, join(installed, 'dist/cli/main.js'), ...args];
-      return run(program!, words, { cwd: '/', env: { NODE_ENV: 'production', HOME: '/tmp', PATH: process.env['PATH'] } });
+      const drop =
+        process.getuid?.() === 0
+          ? ["setpriv", `--reuid=${userId}`, `--regid=${userId}`, "--clear-groups", "--no-new-privs"]
+          : [];
+      const [program, ...words] = [...drop, node, join(installed, "dist/cli/main.js"), ...args];
+      return run(program!, words, {
+        cwd: "/",
+        env: { NODE_ENV: "production", HOME: "/tmp", PATH: process.env["PATH"] },
+      });
     };
 
-    it('runs for a user that may write nothing of it', () => {
-      const validated = inImage('validate');
+    it("runs for a user that may write nothing of it", () => {
+      const validated = inImage("validate");
       assert.equal(validated.status, 0, validated.stderr);
       assert.match(validated.stdout, /^(\d+) of \1 drills are valid$/m);
-      assert.match(inImage('--help').stdout, /gameday/);
+      assert.match(inImage("--help").stdout, /gameday/);
     });
 
-    it('reads a game day, and says what is wrong without a stack', () => {
-      const { status, stderr } = inImage('gameday', 'schedule', join(root, 'deploy/kubernetes/config/gameday.yaml'));
+    it("reads a game day, and says what is wrong without a stack", () => {
+      const { status, stderr } = inImage("gameday", "schedule", join(root, "deploy/kubernetes/config/gameday.yaml"));
       assert.equal(status, 2, stderr);
       assert.match(stderr, /specify where to keep the schedule's state with --state/);
     });
@@ -136,16 +180,20 @@ describe('the built package', function () {
 
 /** The page's script is written as Node has it in memory: with other spaces when its types were stripped just now. */
 function noScript(text: string): string {
-  return text.replaceAll(/(?<=script-src &#39;)[^&]+|(?<=<script>).*?(?=<\/script>)/gs, '');
+  return text.replaceAll(/(?<=script-src &#39;)[^&]+|(?<=<script>).*?(?=<\/script>)/gs, "");
 }
 
-function run(command: string, args: string[], options: { cwd?: string; env?: NodeJS.ProcessEnv } = {}): { status: number | null; stdout: string; stderr: string } {
-  const { error, ...result } = spawnSync(command, args, { encoding: 'utf8', ...options });
+function run(
+  command: string,
+  args: string[],
+  options: { cwd?: string; env?: NodeJS.ProcessEnv } = {},
+): { status: number | null; stdout: string; stderr: string } {
+  const { error, ...result } = spawnSync(command, args, { encoding: "utf8", ...options });
   if (error) throw error;
   return result;
 }
 
 function succeed(command: string, args: string[], options: { cwd?: string } = {}): void {
   const { status, stdout, stderr } = run(command, args, options);
-  assert.equal(status, 0, `${command} ${args.join(' ')}\n${stdout}${stderr}`);
+  assert.equal(status, 0, `${command} ${args.join(" ")}\n${stdout}${stderr}`);
 }

@@ -1,36 +1,54 @@
-import assert from 'node:assert/strict';
-import { parseAllDocuments } from 'yaml';
-import { expectExit } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { parseAllDocuments } from "yaml";
+import { expectExit } from "./firedrill.ts";
 
-describe('firedrill permissions', () => {
+describe("firedrill permissions", () => {
   const documents = async (...args: string[]): Promise<{ kind?: string; Statement?: unknown }[]> =>
-    parseAllDocuments((await expectExit(0, 'permissions', ...args)).stdout).map((document) => document.toJSON() as { kind?: string });
+    parseAllDocuments((await expectExit(0, "permissions", ...args)).stdout).map(
+      (document) => document.toJSON() as { kind?: string },
+    );
 
-  it('prints what kubectl applies as it is, also for drills that need rights at AWS', async () => {
-    const kinds = (await documents('zone-loss-under-load')).map(({ kind }) => kind);
+  it("prints what kubectl applies as it is, also for drills that need rights at AWS", async () => {
+    const kinds = (await documents("zone-loss-under-load")).map(({ kind }) => kind);
     assert.ok(kinds.length > 0);
-    assert.deepEqual(kinds.filter((kind) => kind !== 'ClusterRole' && kind !== 'Role'), []);
-    assert.match((await expectExit(0, 'permissions', 'zone-loss-under-load')).stdout, /^# +- ec2:TerminateInstances$/m);
+    assert.deepEqual(
+      kinds.filter((kind) => kind !== "ClusterRole" && kind !== "Role"),
+      [],
+    );
+    assert.match((await expectExit(0, "permissions", "zone-loss-under-load")).stdout, /^# +- ec2:TerminateInstances$/m);
   });
 
-  it('prints the IAM policy as YAML where that alone is asked for', async () => {
-    const [policy] = await documents('zone-loss-under-load', '--only', 'iam');
+  it("prints the IAM policy as YAML where that alone is asked for", async () => {
+    const [policy] = await documents("zone-loss-under-load", "--only", "iam");
     assert.ok(Array.isArray(policy?.Statement));
   });
 
-  it('says which right is optional, and leaves it out of the policy', async () => {
-    const { stdout } = await expectExit(0, 'permissions', 'zone-loss-under-load', '--only', 'iam');
+  it("says which right is optional, and leaves it out of the policy", async () => {
+    const { stdout } = await expectExit(0, "permissions", "zone-loss-under-load", "--only", "iam");
     assert.match(stdout, /^# Optional: iam:SimulatePrincipalPolicy /m);
-    assert.doesNotMatch(stdout.replaceAll(/^#.*$/gm, ''), /Simulate/);
+    assert.doesNotMatch(stdout.replaceAll(/^#.*$/gm, ""), /Simulate/);
   });
 
   it("binds the watchdog's account to the roles for undoing, and to no others", async () => {
-    const all = (await documents('node-drain', '--watchdog', '--only', 'kubernetes', '--service-account', 'ops/dog')) as { kind: string; metadata: { name: string }; roleRef?: object; subjects?: object[] }[];
-    const roles = all.filter(({ kind }) => kind.endsWith('Role'));
-    assert.deepEqual([...new Set(roles.map(({ metadata }) => metadata.name))], ['firedrill-undo']);
+    const all = (await documents(
+      "node-drain",
+      "--watchdog",
+      "--only",
+      "kubernetes",
+      "--service-account",
+      "ops/dog",
+    )) as { kind: string; metadata: { name: string }; roleRef?: object; subjects?: object[] }[];
+    const roles = all.filter(({ kind }) => kind.endsWith("Role"));
+    assert.deepEqual([...new Set(roles.map(({ metadata }) => metadata.name))], ["firedrill-undo"]);
     assert.deepEqual(
-      all.filter(({ kind }) => kind.endsWith('Binding')).map(({ metadata, roleRef, subjects }) => [metadata, roleRef, subjects]),
-      roles.map(({ kind, metadata }) => [metadata, { apiGroup: 'rbac.authorization.k8s.io', kind, name: 'firedrill-undo' }, [{ kind: 'ServiceAccount', name: 'dog', namespace: 'ops' }]]),
+      all
+        .filter(({ kind }) => kind.endsWith("Binding"))
+        .map(({ metadata, roleRef, subjects }) => [metadata, roleRef, subjects]),
+      roles.map(({ kind, metadata }) => [
+        metadata,
+        { apiGroup: "rbac.authorization.k8s.io", kind, name: "firedrill-undo" },
+        [{ kind: "ServiceAccount", name: "dog", namespace: "ops" }],
+      ]),
     );
   });
 });

@@ -1,10 +1,10 @@
-import assert from 'node:assert/strict';
-import cpuPressure from '../../runner/faults/cpu-pressure.ts';
-import memoryPressure from '../../runner/faults/memory-pressure.ts';
-import type { FaultPlan } from '../../runner/core/index.ts';
-import type { UnderTest } from '../runner/faults/fault-under-test.ts';
-import { faultHere } from './fault-here.ts';
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts';
+import assert from "node:assert/strict";
+import cpuPressure from "../../runner/faults/cpu-pressure.ts";
+import memoryPressure from "../../runner/faults/memory-pressure.ts";
+import type { FaultPlan } from "../../runner/core/index.ts";
+import type { UnderTest } from "../runner/faults/fault-under-test.ts";
+import { faultHere } from "./fault-here.ts";
+import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 /** Waits until it is seen to take effect. @returns what was seen */
 async function seen(fault: UnderTest, plan: FaultPlan): Promise<string> {
@@ -16,43 +16,50 @@ async function seen(fault: UnderTest, plan: FaultPlan): Promise<string> {
 
 // Load and limits are those of a machine of its own: this one is shared.
 if (hasOwnKernel) {
-  describe('pressure on a machine', () => {
-    const service = (command: string): string => `[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sh -c '${command}'\n`;
+  describe("pressure on a machine", () => {
+    const service = (command: string): string =>
+      `[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sh -c '${command}'\n`;
     const units = {
-      'busy.service': service('while :; do :; done'),
-      'reader.service': service('while :; do cat /usr/bin/perl /usr/bin/bash /usr/bin/openssl > /dev/null; done'),
+      "busy.service": service("while :; do :; done"),
+      "reader.service": service("while :; do cat /usr/bin/perl /usr/bin/bash /usr/bin/openssl > /dev/null; done"),
     };
     let machine: OwnMachine;
     before(async () => void (machine = await startOwnMachine({ units })));
     after(() => machine.end());
 
-    const groups = (): Promise<string> => machine.sh('cat /sys/fs/cgroup/cgroup.subtree_control; ls -d /sys/fs/cgroup/firedrill* 2>/dev/null; ls /run/firedrill-faults 2>/dev/null; true');
+    const groups = (): Promise<string> =>
+      machine.sh(
+        "cat /sys/fs/cgroup/cgroup.subtree_control; ls -d /sys/fs/cgroup/firedrill* 2>/dev/null; ls /run/firedrill-faults 2>/dev/null; true",
+      );
 
-    it('cpu-pressure takes its share by busy processes in a group of their own, and leaves nothing', async () => {
+    it("cpu-pressure takes its share by busy processes in a group of their own, and leaves nothing", async () => {
       const before = await groups();
       const fault = faultHere(cpuPressure, machine.machines);
-      const plan = await fault.plan({ take: '30%', for: 600_000 });
+      const plan = await fault.plan({ take: "30%", for: 600_000 });
       await fault.inject(plan);
-      assert.equal(await seen(fault, plan), 'peer-1: 1 of 1 busy loops are running');
-      assert.equal(await machine.sh('cat /sys/fs/cgroup/firedrill*/cpu.max'), '30000 100000');
-      await machine.sh('kill -KILL $(cat /sys/fs/cgroup/firedrill*/cgroup.procs)');
-      assert.equal((await fault.observe(plan))[0]!.inForce, false, 'somebody else has ended them');
+      assert.equal(await seen(fault, plan), "peer-1: 1 of 1 busy loops are running");
+      assert.equal(await machine.sh("cat /sys/fs/cgroup/firedrill*/cpu.max"), "30000 100000");
+      await machine.sh("kill -KILL $(cat /sys/fs/cgroup/firedrill*/cgroup.procs)");
+      assert.equal((await fault.observe(plan))[0]!.inForce, false, "somebody else has ended them");
       await fault.undo(plan);
       assert.equal(await groups(), before);
     });
 
-    it('memory-pressure takes its share of what is available, and is ended by the kernel before all others', async () => {
+    it("memory-pressure takes its share of what is available, and is ended by the kernel before all others", async () => {
       const before = await groups();
       const fault = faultHere(memoryPressure, machine.machines);
-      const plan = await fault.plan({ take: '20%', for: 600_000 });
+      const plan = await fault.plan({ take: "20%", for: 600_000 });
       await fault.inject(plan);
       assert.match(await seen(fault, plan), /^peer-1: \d+ MB are allocated$/);
-      assert.equal(await machine.sh('cat /proc/$(pidof dd)/oom_score_adj'), '1000');
+      assert.equal(await machine.sh("cat /proc/$(pidof dd)/oom_score_adj"), "1000");
       await fault.undo(plan);
       assert.equal(await groups(), before);
     });
 
-    for (const [kind, unit, limit] of [[cpuPressure, 'busy.service', 'cpu.max'], [memoryPressure, 'reader.service', 'memory.high']] as const) {
+    for (const [kind, unit, limit] of [
+      [cpuPressure, "busy.service", "cpu.max"],
+      [memoryPressure, "reader.service", "memory.high"],
+    ] as const) {
       it(`a service is held back by ${limit}, and has the limit of before in the end`, async () => {
         await machine.sh(`systemctl start ${unit}`);
         const before = await groups();
@@ -62,7 +69,10 @@ if (hasOwnKernel) {
         await fault.inject(plan);
         assert.match(await seen(fault, plan), /: it was throttled \d+ times$/);
         await fault.undo(plan);
-        assert.match(await machine.sh(`cat /sys/fs/cgroup/system.slice/${unit}/${limit} 2>/dev/null || echo max`), /^max/);
+        assert.match(
+          await machine.sh(`cat /sys/fs/cgroup/system.slice/${unit}/${limit} 2>/dev/null || echo max`),
+          /^max/,
+        );
         assert.equal(await groups(), before);
         await machine.sh(`systemctl stop ${unit}`);
       });

@@ -1,38 +1,39 @@
-import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import processKill from '../../runner/faults/process-kill.ts';
-import { faultHere } from './fault-here.ts';
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts';
+import assert from "node:assert/strict";
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import processKill from "../../runner/faults/process-kill.ts";
+import { faultHere } from "./fault-here.ts";
+import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 /** Listens on a port of its own, and says which. */
-const listens = "process.title = 'shop'; require('net').createServer().listen(0, function () { console.log(this.address().port); })";
+const listens =
+  "process.title = 'shop'; require('net').createServer().listen(0, function () { console.log(this.address().port); })";
 
-describe('process-kill', () => {
+describe("process-kill", () => {
   let folder: string;
   let child: ChildProcess;
-  beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), 'process-kill-'))));
+  beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "process-kill-"))));
   afterEach(async () => {
     // What a supervisor has started is in its group.
-    process.kill(-child.pid!, 'SIGKILL');
+    process.kill(-child.pid!, "SIGKILL");
     await rm(folder, { recursive: true });
   });
 
   /** @returns the port on which it listens now */
   const start = async (command: string, ...args: string[]): Promise<number> => {
-    child = spawn(command, args, { detached: true, stdio: ['ignore', 'pipe', 'ignore'] });
+    child = spawn(command, args, { detached: true, stdio: ["ignore", "pipe", "ignore"] });
     return nextPort();
   };
-  const nextPort = async (): Promise<number> => Number(((await once(child.stdout!, 'data')) as [Buffer])[0]);
+  const nextPort = async (): Promise<number> => Number(((await once(child.stdout!, "data")) as [Buffer])[0]);
 
-  it('kills what a supervisor starts again, sees that it has ended, and that another is none of its own', async () => {
-    const runsv = join(folder, 'runsv');
+  it("kills what a supervisor starts again, sees that it has ended, and that another is none of its own", async () => {
+    const runsv = join(folder, "runsv");
     await writeFile(runsv, '#!/bin/sh\nwhile :; do "$@"; done\n');
     await chmod(runsv, 0o755);
-    const port = await start(runsv, process.execPath, '-e', listens);
+    const port = await start(runsv, process.execPath, "-e", listens);
     const fault = faultHere(processKill);
     const plan = await fault.plan({ process: { port } });
     assert.deepEqual(plan.objections, []);
@@ -43,48 +44,61 @@ describe('process-kill', () => {
     const again = nextPort();
     await fault.inject(plan);
     await again;
-    assert.deepEqual(await fault.observe(plan), [{ id: `i-1/:${port}`, took: true, says: 'shop on peer-1 has exited' }]);
+    assert.deepEqual(await fault.observe(plan), [
+      { id: `i-1/:${port}`, took: true, says: "shop on peer-1 has exited" },
+    ]);
     // What was started in its place has another port.
     assert.deepEqual(await fault.missing(plan), [`nothing listens on port ${port} of peer-1`]);
 
     await fault.inject(plan);
-    assert.deepEqual(fault.spared, [`i-1/:${port}`], 'a second time there is nothing to kill');
+    assert.deepEqual(fault.spared, [`i-1/:${port}`], "a second time there is nothing to kill");
   });
 
-  it('refuses where nobody is known to start it again, unless the drill knows who does', async () => {
-    const port = await start(process.execPath, '-e', listens);
+  it("refuses where nobody is known to start it again, unless the drill knows who does", async () => {
+    const port = await start(process.execPath, "-e", listens);
     const fault = faultHere(processKill);
-    assert.match((await fault.plan({ process: { port } })).objections.join(), /^peer-1: found nothing that would restart shop \(\d+\); if something does, name it with restartedBy$/);
-    const { objections, says } = await fault.plan({ process: { port }, restartedBy: 'our loop' });
+    assert.match(
+      (await fault.plan({ process: { port } })).objections.join(),
+      /^peer-1: found nothing that would restart shop \(\d+\); if something does, name it with restartedBy$/,
+    );
+    const { objections, says } = await fault.plan({ process: { port }, restartedBy: "our loop" });
     assert.deepEqual(objections, []);
     assert.match(says, /our loop restarts it/);
   });
 
-  it('refuses to kill what firedrill itself needs there', async () => {
-    await start(process.execPath, '-e', listens);
-    const { objections } = await faultHere(processKill).plan({ process: { name: 'sh' }, restartedBy: 'init' });
+  it("refuses to kill what firedrill itself needs there", async () => {
+    await start(process.execPath, "-e", listens);
+    const { objections } = await faultHere(processKill).plan({ process: { name: "sh" }, restartedBy: "init" });
     assert.match(objections.join(), /peer-1: firedrill itself reaches this machine through sh \(\d+\)/);
   });
 });
 
 if (hasOwnKernel) {
-  describe('process-kill on a machine with systemd', () => {
-    const unit = (restart: string): string => `[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep 1000\nRestart=${restart}\nRestartSec=100ms\n`;
+  describe("process-kill on a machine with systemd", () => {
+    const unit = (restart: string): string =>
+      `[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep 1000\nRestart=${restart}\nRestartSec=100ms\n`;
     let machine: OwnMachine;
-    before(async () => void (machine = await startOwnMachine({ units: { 'shop.service': unit('on-failure'), 'once.service': unit('no') } })));
+    before(
+      async () =>
+        void (machine = await startOwnMachine({
+          units: { "shop.service": unit("on-failure"), "once.service": unit("no") },
+        })),
+    );
     after(() => machine.end());
 
-    it('knows which units are started again, and kills their processes', async () => {
-      await machine.sh('systemctl start shop once');
+    it("knows which units are started again, and kills their processes", async () => {
+      await machine.sh("systemctl start shop once");
       const fault = faultHere(processKill, machine.machines);
-      const plan = await fault.plan({ process: { unit: 'shop.service' } });
+      const plan = await fault.plan({ process: { unit: "shop.service" } });
       assert.deepEqual(plan.objections, []);
       assert.match(plan.says, /shop\.service restarts it/);
       await fault.inject(plan);
-      assert.deepEqual(await fault.observe(plan), [{ id: 'i-1/shop.service', took: true, says: 'sleep on peer-1 has exited' }]);
+      assert.deepEqual(await fault.observe(plan), [
+        { id: "i-1/shop.service", took: true, says: "sleep on peer-1 has exited" },
+      ]);
       await machine.sh('until [ "$(systemctl show --property=NRestarts --value shop)" = 1 ]; do sleep 0.1; done');
 
-      const once = await fault.plan({ process: { unit: 'once.service' } });
+      const once = await fault.plan({ process: { unit: "once.service" } });
       assert.match(once.objections.join(), /found nothing that would restart sleep \(\d+\)/);
     });
   });

@@ -1,41 +1,76 @@
-import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import { exitCodes } from '../../runner/core/index.ts';
-import { main, root, type Ended } from './firedrill.ts';
-import { letsIn, makeSshKeys, sshServer } from './ssh-keys.ts';
-import { commandOnTerminal } from './terminal.ts';
-import { twoMachines, type TwoMachines } from './two-machines.ts';
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { exitCodes } from "../../runner/core/index.ts";
+import { main, root, type Ended } from "./firedrill.ts";
+import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
+import { commandOnTerminal } from "./terminal.ts";
+import { twoMachines, type TwoMachines } from "./two-machines.ts";
 
 /** As they stand there. */
-const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))![1]!.trim().split('\n');
+const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m
+  .exec(readFileSync(join(root, "README.md"), "utf8"))![1]!
+  .trim()
+  .split("\n");
 const [, network, host, user] = /http:\/\/([\d.]+\.)(\d+):2379 --ssh (\w+)@/.exec(commands[0]!)!;
 const addresses = [0, 1, 2].map((n) => `${network}${Number(host) + n}`);
 
 // An SSH server lets nobody in for who is root of a user namespace alone.
-if (process.getuid?.() === 0 && existsSync('/usr/sbin/sshd')) {
-  describe('the README, for a platform of one’s own', function () {
-    this.timeout('10m');
+if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
+  describe("the README, for a platform of one’s own", function () {
+    this.timeout("10m");
     let folder: string;
     let machines: TwoMachines;
     before(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'firedrill-readme-'));
-      const keys = join(folder, '.ssh');
+      folder = mkdtempSync(join(tmpdir(), "firedrill-readme-"));
+      const keys = join(folder, ".ssh");
       mkdirSync(keys);
       makeSshKeys(keys);
       machines = await twoMachines();
-      assert.ok(machines.can('here', `${addresses.map((address) => `ip addr add ${address}/24 dev lo`).join('\n')}\n${letsIn(user!, folder)}`));
-      machines.start('here', ...sshServer(keys), '-D');
-      const peers = addresses.map((address, index) => `m${index}=http://${address}:2380`).join(',');
+      assert.ok(
+        machines.can(
+          "here",
+          `${addresses.map((address) => `ip addr add ${address}/24 dev lo`).join("\n")}\n${letsIn(user!, folder)}`,
+        ),
+      );
+      machines.start("here", ...sshServer(keys), "-D");
+      const peers = addresses.map((address, index) => `m${index}=http://${address}:2380`).join(",");
       for (const [index, address] of addresses.entries()) {
         const [client, peer] = [`http://${address}:2379`, `http://${address}:2380`];
         // Its log is long, whatever its level.
-        machines.start('here', 'sh', '-c', 'exec etcd "$@" 2> /dev/null', 'sh', '--name', `m${index}`, '--data-dir', join(folder, `m${index}`), '--log-level', 'error', '--initial-cluster', peers,
-          '--listen-client-urls', client, '--advertise-client-urls', client, '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer);
+        machines.start(
+          "here",
+          "sh",
+          "-c",
+          'exec etcd "$@" 2> /dev/null',
+          "sh",
+          "--name",
+          `m${index}`,
+          "--data-dir",
+          join(folder, `m${index}`),
+          "--log-level",
+          "error",
+          "--initial-cluster",
+          peers,
+          "--listen-client-urls",
+          client,
+          "--advertise-client-urls",
+          client,
+          "--listen-peer-urls",
+          peer,
+          "--initial-advertise-peer-urls",
+          peer,
+        );
       }
-      while (!machines.can('here', `etcdctl --endpoints ${addresses.map((address) => `${address}:2379`).join()} endpoint health && ssh ${user}@${addresses[2]} true`)) await wait(200);
+      while (
+        !machines.can(
+          "here",
+          `etcdctl --endpoints ${addresses.map((address) => `${address}:2379`).join()} endpoint health && ssh ${user}@${addresses[2]} true`,
+        )
+      )
+        await wait(200);
     });
     after(async () => {
       await machines.end();
@@ -44,11 +79,19 @@ if (process.getuid?.() === 0 && existsSync('/usr/sbin/sshd')) {
 
     const type = async (line: string): Promise<Ended> => {
       // With locks of its own, and their copies: `stop` ends the only run there is, and other tests have theirs.
-      const [program, args] = machines.on('here', 'env', `FIREDRILL_RUNTIME_DIR=${folder}`, `TMPDIR=${folder}`, 'sh', '-c', `firedrill() { '${process.execPath}' '${main}' "$@"; }\ncd '${folder}'\n${line}`);
+      const [program, args] = machines.on(
+        "here",
+        "env",
+        `FIREDRILL_RUNTIME_DIR=${folder}`,
+        `TMPDIR=${folder}`,
+        "sh",
+        "-c",
+        `firedrill() { '${process.execPath}' '${main}' "$@"; }\ncd '${folder}'\n${line}`,
+      );
       const terminal = commandOnTerminal([program, ...args]);
-      if (line.startsWith('firedrill run')) {
+      if (line.startsWith("firedrill run")) {
         await terminal.sees(/Type the environment's name \(/);
-        terminal.types('my-etcd');
+        terminal.types("my-etcd");
       }
       return terminal.ended;
     };
@@ -57,10 +100,14 @@ if (process.getuid?.() === 0 && existsSync('/usr/sbin/sshd')) {
       it(line, async () => {
         let ended = await type(line);
         // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
-        while (line.startsWith('firedrill run') && ended.code === exitCodes.inconclusive) ended = await type(line);
+        while (line.startsWith("firedrill run") && ended.code === exitCodes.inconclusive) ended = await type(line);
         assert.equal(ended.code, 0, ended.stdout);
-        if (line.startsWith('firedrill init')) assert.ok(commands.some((other) => ended.stdout.includes(`then     ${other.replace(/ +#.*/, '')}`)), `init names the drill of the README:\n${ended.stdout}`);
-        if (line.startsWith('firedrill run')) assert.match(ended.stdout, /HELD/);
+        if (line.startsWith("firedrill init"))
+          assert.ok(
+            commands.some((other) => ended.stdout.includes(`then     ${other.replace(/ +#.*/, "")}`)),
+            `init names the drill of the README:\n${ended.stdout}`,
+          );
+        if (line.startsWith("firedrill run")) assert.match(ended.stdout, /HELD/);
       });
     }
   });

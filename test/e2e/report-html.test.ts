@@ -1,24 +1,24 @@
-import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import type { Browser, Page } from 'playwright-core';
-import { dayHtml } from '../../reports/gameday/html.ts';
-import html from '../../reports/html.ts';
-import { judgeDay } from '../judged.ts';
-import { hostileTexts, runFullOf } from '../reports/any-run.ts';
-import { sampleDay } from '../reports/gameday/sample-day.ts';
-import { nodesRun } from '../reports/sample/requests.ts';
-import { sampleRuns } from '../reports/sample-runs.ts';
-import { launchBrowser } from './browser.ts';
+import assert from "node:assert/strict";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Browser, Page } from "playwright-core";
+import { dayHtml } from "../../reports/gameday/html.ts";
+import html from "../../reports/html.ts";
+import { judgeDay } from "../judged.ts";
+import { hostileTexts, runFullOf } from "../reports/any-run.ts";
+import { sampleDay } from "../reports/gameday/sample-day.ts";
+import { nodesRun } from "../reports/sample/requests.ts";
+import { sampleRuns } from "../reports/sample-runs.ts";
+import { launchBrowser } from "./browser.ts";
 
 const widths = [360, 768, 1440];
 
 // Read in the page. As text, since the types of a browser are not those of the rest of this project.
-const scrollsSideways = 'document.documentElement.scrollWidth > document.documentElement.clientWidth';
-const ground = 'getComputedStyle(document.documentElement).backgroundColor';
+const scrollsSideways = "document.documentElement.scrollWidth > document.documentElement.clientWidth";
+const ground = "getComputedStyle(document.documentElement).backgroundColor";
 // Two frames after the observer got its buffered entries there is nothing left to come.
 const layoutShift = `new Promise((done) => {
   let sum = 0;
@@ -34,29 +34,30 @@ const overlappingTimes = `[...document.querySelectorAll('.axis svg')].flatMap((a
 }))`;
 
 /** Opens all that is folded. */
-const unfold = (page: Page): Promise<unknown> => page.evaluate("document.querySelectorAll('details').forEach((details) => { details.open = true; })");
+const unfold = (page: Page): Promise<unknown> =>
+  page.evaluate("document.querySelectorAll('details').forEach((details) => { details.open = true; })");
 
 const pages: Readonly<Record<string, string>> = {
   ...Object.fromEntries(Object.entries(sampleRuns).map(([name, run]) => [name, html.render(run)])),
   ...Object.fromEntries(hostileTexts.map((text) => [`full of ${JSON.stringify(text)}`, html.render(runFullOf(text))])),
-  'several nodes': html.render(nodesRun),
-  'a game day': dayHtml(judgeDay(sampleDay('/srv/platform/game-days/drills/lose-the-leader.yaml · seed 3093350482'))),
-  'long names': html.render(runFullOf('a-very-long-name-without-a-place-to-break-'.repeat(12))),
+  "several nodes": html.render(nodesRun),
+  "a game day": dayHtml(judgeDay(sampleDay("/srv/platform/game-days/drills/lose-the-leader.yaml · seed 3093350482"))),
+  "long names": html.render(runFullOf("a-very-long-name-without-a-place-to-break-".repeat(12))),
 };
 
 /** The instant of the crosshair, in seconds since the first fault. */
 async function pointedAtSeconds(page: Page): Promise<number> {
-  const named = await page.locator('#readout-instant').textContent();
-  return Number(named!.replace('−', '-').replace(/^t/, '').replace(' s', ''));
+  const named = await page.locator("#readout-instant").textContent();
+  return Number(named!.replace("−", "-").replace(/^t/, "").replace(" s", ""));
 }
 
-describe('the HTML report in a real browser', function () {
+describe("the HTML report in a real browser", function () {
   this.timeout(120_000);
   let browser: Browser;
   let folder: string;
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'firedrill-report-'));
+    folder = await mkdtemp(join(tmpdir(), "firedrill-report-"));
     await Promise.all(Object.keys(pages).map((name) => writeFile(fileOf(name), pages[name]!)));
     browser = await launchBrowser();
   });
@@ -74,13 +75,18 @@ describe('the HTML report in a real browser', function () {
   }
 
   /** Opens a page and notes whatever it says on the console and whatever else than itself it asks for. */
-  async function opened(name: string, width: number, colorScheme: 'light' | 'dark', { hash = '', javaScriptEnabled = true } = {}): Promise<Opened> {
+  async function opened(
+    name: string,
+    width: number,
+    colorScheme: "light" | "dark",
+    { hash = "", javaScriptEnabled = true } = {},
+  ): Promise<Opened> {
     const page = await browser.newPage({ viewport: { width, height: 900 }, colorScheme, javaScriptEnabled });
     const complaints: string[] = [];
     const address = pathToFileURL(fileOf(name)).href;
-    page.on('console', (message) => complaints.push(`console ${message.type()}: ${message.text()}`));
-    page.on('pageerror', (error) => complaints.push(`error: ${error.message}`));
-    page.on('request', (request) => {
+    page.on("console", (message) => complaints.push(`console ${message.type()}: ${message.text()}`));
+    page.on("pageerror", (error) => complaints.push(`error: ${error.message}`));
+    page.on("request", (request) => {
       if (request.url() !== address + hash && request.url() !== address) complaints.push(`request: ${request.url()}`);
     });
     await page.goto(address + hash);
@@ -89,7 +95,7 @@ describe('the HTML report in a real browser', function () {
 
   for (const name of Object.keys(pages)) {
     it(`asks for nothing, complains of nothing and fits the window: ${name}`, async () => {
-      for (const colorScheme of name in sampleRuns ? (['light', 'dark'] as const) : (['light'] as const)) {
+      for (const colorScheme of name in sampleRuns ? (["light", "dark"] as const) : (["light"] as const)) {
         const { page, complaints } = await opened(name, widths[0]!, colorScheme);
         for (const width of widths) {
           await page.setViewportSize({ width, height: 900 });
@@ -101,9 +107,9 @@ describe('the HTML report in a real browser', function () {
     });
   }
 
-  it('writes the times on its axes side by side, never over each other', async () => {
+  it("writes the times on its axes side by side, never over each other", async () => {
     for (const name of Object.keys(sampleRuns)) {
-      const { page } = await opened(name, widths[0]!, 'light');
+      const { page } = await opened(name, widths[0]!, "light");
       for (const width of [...widths, 1001, 1100, 1200]) {
         await page.setViewportSize({ width, height: 900 });
         assert.deepEqual(await page.evaluate(overlappingTimes), [], `${name} at ${width} px`);
@@ -112,93 +118,126 @@ describe('the HTML report in a real browser', function () {
     }
   });
 
-  it('keeps what a game day lists in its own column', async () => {
-    const { page } = await opened('a game day', 1280, 'light');
-    assert.deepEqual(await page.evaluate("[...document.querySelectorAll('.slos th, .slos td')].filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.textContent)"), []);
+  it("keeps what a game day lists in its own column", async () => {
+    const { page } = await opened("a game day", 1280, "light");
+    assert.deepEqual(
+      await page.evaluate(
+        "[...document.querySelectorAll('.slos th, .slos td')].filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.textContent)",
+      ),
+      [],
+    );
     await page.close();
   });
 
-  it('does not move while it loads', async () => {
+  it("does not move while it loads", async () => {
     for (const width of widths) {
-      const { page } = await opened('held', width, 'light');
+      const { page } = await opened("held", width, "light");
       assert.equal(await page.evaluate(layoutShift), 0);
       await page.close();
     }
   });
 
-  it('applies its style sheet, so the policy names the right hash', async () => {
-    const { page } = await opened('held', 1440, 'light');
+  it("applies its style sheet, so the policy names the right hash", async () => {
+    const { page } = await opened("held", 1440, "light");
     const colour = await page.evaluate("getComputedStyle(document.querySelector('.hero')).backgroundColor");
-    assert.equal(colour, 'rgb(11, 107, 93)');
+    assert.equal(colour, "rgb(11, 107, 93)");
     await page.close();
   });
 
-  it('is dark where dark is wanted', async () => {
+  it("is dark where dark is wanted", async () => {
     const grounds = await Promise.all(
-      (['light', 'dark'] as const).map(async (scheme) => {
-        const { page } = await opened('held', 768, scheme);
+      (["light", "dark"] as const).map(async (scheme) => {
+        const { page } = await opened("held", 768, scheme);
         const seen = await page.evaluate(ground);
         await page.close();
         return seen;
       }),
     );
-    assert.deepEqual(grounds, ['rgb(244, 245, 247)', 'rgb(13, 17, 23)']);
+    assert.deepEqual(grounds, ["rgb(244, 245, 247)", "rgb(13, 17, 23)"]);
   });
 
-  it('shows the verdict without scrolling, on every width', async () => {
+  it("shows the verdict without scrolling, on every width", async () => {
     for (const width of widths) {
-      const { page } = await opened('broken', width, 'light');
-      const box = await page.getByRole('heading', { name: 'Verdict: broken' }).boundingBox();
+      const { page } = await opened("broken", width, "light");
+      const box = await page.getByRole("heading", { name: "Verdict: broken" }).boundingBox();
       assert.ok(box && box.y + box.height < 900, `the verdict ends at ${box && box.y + box.height} px`);
       await page.close();
     }
   });
 
-  it('switches to the close-ups by keyboard', async () => {
-    const { page } = await opened('held', 1440, 'light');
+  it("switches to the close-ups by keyboard", async () => {
+    const { page } = await opened("held", 1440, "light");
     const shown = (): Promise<string[]> =>
-      page.locator('.view').evaluateAll((views) => views.filter((view) => view.checkVisibility()).map((view) => view.className));
-    assert.deepEqual(await shown(), ['view view-0']);
-    await page.getByLabel('whole run').focus();
-    await page.keyboard.press('ArrowRight');
-    assert.deepEqual(await shown(), ['view view-1']);
+      page
+        .locator(".view")
+        .evaluateAll((views) => views.filter((view) => view.checkVisibility()).map((view) => view.className));
+    assert.deepEqual(await shown(), ["view view-0"]);
+    await page.getByLabel("whole run").focus();
+    await page.keyboard.press("ArrowRight");
+    assert.deepEqual(await shown(), ["view view-1"]);
     await page.close();
   });
 
-  it('has headings, tables and charts that can be read without seeing them', async () => {
-    const { page } = await opened('held', 1440, 'light');
-    assert.equal(await page.getByRole('heading', { level: 1 }).count(), 1);
-    for (const title of ['Verdict: held', 'Objectives', 'What happened', 'Recovery of each target', 'What was broken', 'Run it again']) {
-      assert.equal(await page.getByRole('heading', { name: title, exact: true }).count(), 1, title);
+  it("has headings, tables and charts that can be read without seeing them", async () => {
+    const { page } = await opened("held", 1440, "light");
+    assert.equal(await page.getByRole("heading", { level: 1 }).count(), 1);
+    for (const title of [
+      "Verdict: held",
+      "Objectives",
+      "What happened",
+      "Recovery of each target",
+      "What was broken",
+      "Run it again",
+    ]) {
+      assert.equal(await page.getByRole("heading", { name: title, exact: true }).count(), 1, title);
     }
-    const unnamed = await page.locator('svg:not([aria-hidden]):not(svg svg)').evaluateAll((charts) => charts.filter((chart) => !chart.getAttribute('aria-label')).length);
+    const unnamed = await page
+      .locator("svg:not([aria-hidden]):not(svg svg)")
+      .evaluateAll((charts) => charts.filter((chart) => !chart.getAttribute("aria-label")).length);
     assert.equal(unnamed, 0);
-    assert.ok((await page.getByRole('row', { name: /leader elected/ }).count()) > 0);
+    assert.ok((await page.getByRole("row", { name: /leader elected/ }).count()) > 0);
     await page.close();
   });
 
-  it('says in words what its lanes draw', async () => {
-    const { page } = await opened('held', 1440, 'light');
-    const label = await page.getByRole('img', { name: /^writes: / }).first().getAttribute('aria-label');
-    assert.equal(label, 'writes: 1109 good, 62 bad, 1 unknown; 2 outages, the longest 1.24 s ± 0.02 s');
+  it("says in words what its lanes draw", async () => {
+    const { page } = await opened("held", 1440, "light");
+    const label = await page
+      .getByRole("img", { name: /^writes: / })
+      .first()
+      .getAttribute("aria-label");
+    assert.equal(label, "writes: 1109 good, 62 bad, 1 unknown; 2 outages, the longest 1.24 s ± 0.02 s");
     await page.close();
   });
 
-  it('says in words what its picture of requests draws', async () => {
-    const { page } = await opened('requests', 1440, 'light');
-    const labelOf = (named: RegExp): Promise<string | null> => page.getByRole('img', { name: named }).first().getAttribute('aria-label');
-    assert.match((await labelOf(/^pay requests: /))!, /^pay requests: 1340 due, 50 a second at most; 1191 answered, 187 failed; the fewest 0 of 10 around t\+0\.\d+ s$/);
-    assert.match((await labelOf(/^pay failures: /))!, /^pay failures: 65 × refused, 12 × reset, 53 × timeout, .*; up to 100% of the requests$/);
-    assert.match((await labelOf(/^pay latency: /))!, /^pay latency: p50 usually [\d.]+ ms, .*; limit p50 ≤ 10 ms; limit p99 ≤ 250 ms; limit max ≤ 1 s$/);
+  it("says in words what its picture of requests draws", async () => {
+    const { page } = await opened("requests", 1440, "light");
+    const labelOf = (named: RegExp): Promise<string | null> =>
+      page.getByRole("img", { name: named }).first().getAttribute("aria-label");
+    assert.match(
+      (await labelOf(/^pay requests: /))!,
+      /^pay requests: 1340 due, 50 a second at most; 1191 answered, 187 failed; the fewest 0 of 10 around t\+0\.\d+ s$/,
+    );
+    assert.match(
+      (await labelOf(/^pay failures: /))!,
+      /^pay failures: 65 × refused, 12 × reset, 53 × timeout, .*; up to 100% of the requests$/,
+    );
+    assert.match(
+      (await labelOf(/^pay latency: /))!,
+      /^pay latency: p50 usually [\d.]+ ms, .*; limit p50 ≤ 10 ms; limit p99 ≤ 250 ms; limit max ≤ 1 s$/,
+    );
     await page.close();
   });
 
-  it('has nothing serious that axe-core finds, light and dark, with everything unfolded', async () => {
-    const axe = await readFile(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-    for (const [name, scheme] of [['held', 'light'], ['requests', 'dark'], ['aborted', 'dark']] as const) {
+  it("has nothing serious that axe-core finds, light and dark, with everything unfolded", async () => {
+    const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
+    for (const [name, scheme] of [
+      ["held", "light"],
+      ["requests", "dark"],
+      ["aborted", "dark"],
+    ] as const) {
       const { page } = await opened(name, 1440, scheme);
       await unfold(page);
-      await page.keyboard.press('ArrowRight');
+      await page.keyboard.press("ArrowRight");
       await page.evaluate(axe);
       const found = await page.evaluate(`axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) =>
         violations.filter(({ impact }) => impact === 'serious' || impact === 'critical').map(({ id, nodes }) => id + ': ' + nodes.map(({ html }) => html.slice(0, 200)).slice(0, 3).join(' ')))`);
@@ -207,37 +246,40 @@ describe('the HTML report in a real browser', function () {
     }
   });
 
-  it('moves the crosshair by keys, and names the instant and what is said there', async () => {
-    const { page } = await opened('held', 1440, 'light', { hash: '#t=1.1' });
-    assert.equal(await page.locator('#readout-instant').textContent(), 't+1.100 s');
-    assert.equal(await page.locator('#readout-utc').textContent(), '10:21:39.612 UTC');
-    assert.match(await page.locator('#readout-values').innerText(), /writes\s+bad: etcdserver: request timed out\s[^]*members\s+peer-0, .*: good · peer-1, .*: bad: connection refused/);
-    await page.keyboard.press('ArrowRight');
+  it("moves the crosshair by keys, and names the instant and what is said there", async () => {
+    const { page } = await opened("held", 1440, "light", { hash: "#t=1.1" });
+    assert.equal(await page.locator("#readout-instant").textContent(), "t+1.100 s");
+    assert.equal(await page.locator("#readout-utc").textContent(), "10:21:39.612 UTC");
+    assert.match(
+      await page.locator("#readout-values").innerText(),
+      /writes\s+bad: etcdserver: request timed out\s[^]*members\s+peer-0, .*: good · peer-1, .*: bad: connection refused/,
+    );
+    await page.keyboard.press("ArrowRight");
     const near = await pointedAtSeconds(page);
     assert.ok(near > 1.1 && near < 1.2, String(near));
-    await page.keyboard.press('Shift+ArrowLeft');
+    await page.keyboard.press("Shift+ArrowLeft");
     assert.ok((await pointedAtSeconds(page)) < 1);
-    assert.match((await page.locator('#spoken').textContent())!, /^t\+0\.\d{3} s, 10:21:39\.\d{3} UTC\. phase /);
-    await page.keyboard.press('Escape');
-    assert.equal(await page.locator('#readout').isVisible(), false);
+    assert.match((await page.locator("#spoken").textContent())!, /^t\+0\.\d{3} s, 10:21:39\.\d{3} UTC\. phase /);
+    await page.keyboard.press("Escape");
+    assert.equal(await page.locator("#readout").isVisible(), false);
     await page.close();
   });
 
-  it('zooms by keys, buttons and dragging, and back to the whole run', async () => {
-    const { page, complaints } = await opened('held', 1440, 'light');
-    const shown = async (): Promise<string> => (await page.locator('#shown').textContent())!;
+  it("zooms by keys, buttons and dragging, and back to the whole run", async () => {
+    const { page, complaints } = await opened("held", 1440, "light");
+    const shown = async (): Promise<string> => (await page.locator("#shown").textContent())!;
     const whole = await shown();
     assert.match(whole, /^the whole run, /);
-    await page.keyboard.press('+');
+    await page.keyboard.press("+");
     assert.match(await shown(), /^t\+?.* to t\+/);
-    await page.keyboard.press('0');
+    await page.keyboard.press("0");
     assert.equal(await shown(), whole);
-    await page.getByRole('button', { name: 'zoom in' }).click();
+    await page.getByRole("button", { name: "zoom in" }).click();
     assert.notEqual(await shown(), whole);
-    await page.getByRole('button', { name: 'whole run' }).click();
+    await page.getByRole("button", { name: "whole run" }).click();
     assert.equal(await shown(), whole);
-    await page.locator('#timeline').scrollIntoViewIfNeeded();
-    const box = (await page.locator('.view-0 .lane-chart').nth(1).boundingBox())!;
+    await page.locator("#timeline").scrollIntoViewIfNeeded();
+    const box = (await page.locator(".view-0 .lane-chart").nth(1).boundingBox())!;
     await page.mouse.move(box.x + box.width * 0.2, box.y + 10);
     await page.mouse.down();
     await page.mouse.move(box.x + box.width * 0.3, box.y + 10, { steps: 3 });
@@ -250,60 +292,70 @@ describe('the HTML report in a real browser', function () {
     await page.close();
   });
 
-  it('shows the length of an outage as a whole, however close one looks, and leads back by the view that is chosen', async () => {
-    const { page, complaints } = await opened('held', 1440, 'light');
+  it("shows the length of an outage as a whole, however close one looks, and leads back by the view that is chosen", async () => {
+    const { page, complaints } = await opened("held", 1440, "light");
     const lengths = page.locator('.view:visible text[data-from][visibility="visible"]');
     const whole = await lengths.allTextContents();
-    for (const [fromS, toS, says] of [[0.5, 3, 't+0.500 s to t+3.000 s'], [-1, 1, 't−1.000 s to t+1.000 s'], [5, 5.3, 't+5.000 s to t+5.300 s']]) {
+    for (const [fromS, toS, says] of [
+      [0.5, 3, "t+0.500 s to t+3.000 s"],
+      [-1, 1, "t−1.000 s to t+1.000 s"],
+      [5, 5.3, "t+5.000 s to t+5.300 s"],
+    ]) {
       await page.evaluate(`location.hash = 't=${fromS},${toS}'`);
-      await page.locator('#shown', { hasText: `${says}` }).waitFor();
-      const cut = await lengths.evaluateAll((texts) => texts.filter((text) => {
-        const [own, view] = [text, text.closest('.lane-chart')!].map((one) => one.getBoundingClientRect());
-        return own!.left < view!.left - 1 || own!.right > view!.right + 1;
-      }).map((text) => text.textContent));
+      await page.locator("#shown", { hasText: `${says}` }).waitFor();
+      const cut = await lengths.evaluateAll((texts) =>
+        texts
+          .filter((text) => {
+            const [own, view] = [text, text.closest(".lane-chart")!].map((one) => one.getBoundingClientRect());
+            return own!.left < view!.left - 1 || own!.right > view!.right + 1;
+          })
+          .map((text) => text.textContent),
+      );
       assert.deepEqual(cut, [], `from ${fromS} s to ${toS} s`);
       assert.ok((await lengths.count()) > 0);
     }
-    await page.getByText('whole run', { exact: false }).and(page.locator('label')).click();
-    assert.match((await page.locator('#shown').textContent())!, /^the whole run, /);
+    await page.getByText("whole run", { exact: false }).and(page.locator("label")).click();
+    assert.match((await page.locator("#shown").textContent())!, /^the whole run, /);
     assert.deepEqual(await lengths.allTextContents(), whole);
     assert.deepEqual(complaints, []);
     await page.close();
   });
 
-  it('comes to an instant that a link names, and makes a click the page’s address', async () => {
-    const { page } = await opened('held', 1440, 'light', { hash: '#t=4.9' });
-    assert.ok(((await page.locator('#timeline').boundingBox())!.y) < 100);
-    assert.match((await page.locator('#shown').textContent())!, /^t\+2\.\d+ s to t\+6\.\d+ s/);
-    const line = (await page.locator('.lanes .crosshair:visible').boundingBox())!;
-    const chart = (await page.locator('.view:visible .lane-chart').nth(1).boundingBox())!;
+  it("comes to an instant that a link names, and makes a click the page’s address", async () => {
+    const { page } = await opened("held", 1440, "light", { hash: "#t=4.9" });
+    assert.ok((await page.locator("#timeline").boundingBox())!.y < 100);
+    assert.match((await page.locator("#shown").textContent())!, /^t\+2\.\d+ s to t\+6\.\d+ s/);
+    const line = (await page.locator(".lanes .crosshair:visible").boundingBox())!;
+    const chart = (await page.locator(".view:visible .lane-chart").nth(1).boundingBox())!;
     assert.ok(Math.abs(line.x - (chart.x + chart.width / 2)) < 3, `${line.x}`);
     await page.mouse.click(chart.x + chart.width * 0.25, chart.y + 10);
-    assert.match(await page.evaluate<string>('location.hash'), /^#t=3\.\d+$/);
+    assert.match(await page.evaluate<string>("location.hash"), /^#t=3\.\d+$/);
     await page.close();
   });
 
-  it('unfolds the requests of each node with a click, which is no instant', async () => {
-    const { page } = await opened('several nodes', 1280, 'light');
+  it("unfolds the requests of each node with a click, which is no instant", async () => {
+    const { page } = await opened("several nodes", 1280, "light");
     const before = page.url();
-    await page.locator('details.single > summary').first().click();
-    assert.equal(await page.locator('details.single').first().getAttribute('open'), '');
+    await page.locator("details.single > summary").first().click();
+    assert.equal(await page.locator("details.single").first().getAttribute("open"), "");
     assert.equal(page.url(), before);
     await page.close();
   });
 
-  it('has one crosshair for the charts and the waterfalls', async () => {
-    const { page, complaints } = await opened('held', 1440, 'light', { hash: '#t=3' });
-    const lines = page.locator('.recoveries .crosshair:visible');
-    const tables = page.locator('.recovery');
+  it("has one crosshair for the charts and the waterfalls", async () => {
+    const { page, complaints } = await opened("held", 1440, "light", { hash: "#t=3" });
+    const lines = page.locator(".recoveries .crosshair:visible");
+    const tables = page.locator(".recovery");
     assert.equal(await lines.count(), await tables.count());
-    const scale = (await page.locator('.recovery thead svg').first().boundingBox())!;
-    const [fromMs, toMs] = (await Promise.all(['from', 'to'].map((end) => tables.first().getAttribute(`data-${end}`)))).map(Number) as [number, number];
+    const scale = (await page.locator(".recovery thead svg").first().boundingBox())!;
+    const [fromMs, toMs] = (
+      await Promise.all(["from", "to"].map((end) => tables.first().getAttribute(`data-${end}`)))
+    ).map(Number) as [number, number];
     const place = (ms: number): number => scale.x + ((ms - fromMs) / (toMs - fromMs)) * scale.width;
     assert.ok(Math.abs((await lines.first().boundingBox())!.x - place(3_000)) < 3);
-    await page.locator('.recovery').first().scrollIntoViewIfNeeded();
-    const row = (await page.locator('.recovery tbody td.chart').first().boundingBox())!;
-    const now = (await page.locator('.recovery thead svg').first().boundingBox())!;
+    await page.locator(".recovery").first().scrollIntoViewIfNeeded();
+    const row = (await page.locator(".recovery tbody td.chart").first().boundingBox())!;
+    const now = (await page.locator(".recovery thead svg").first().boundingBox())!;
     await page.mouse.move(now.x + now.width * 0.5, row.y + 5);
     const instant = (await pointedAtSeconds(page)) * 1_000;
     assert.ok(Math.abs(instant - (fromMs + toMs) / 2) < (toMs - fromMs) / 100, `${instant}`);
@@ -311,77 +363,94 @@ describe('the HTML report in a real browser', function () {
     await page.close();
   });
 
-  it('finds events, by key and by kind, and leads from one to its instant', async () => {
-    const { page } = await opened('held', 1440, 'light');
-    await page.keyboard.press('/');
-    assert.equal(await page.evaluate('document.activeElement.id'), 'search');
-    const rows = page.locator('#event-list tbody tr:visible');
+  it("finds events, by key and by kind, and leads from one to its instant", async () => {
+    const { page } = await opened("held", 1440, "light");
+    await page.keyboard.press("/");
+    assert.equal(await page.evaluate("document.activeElement.id"), "search");
+    const rows = page.locator("#event-list tbody tr:visible");
     const all = await rows.count();
-    await page.keyboard.type('INJECTED zone');
+    await page.keyboard.type("INJECTED zone");
     assert.ok((await rows.count()) > 0 && (await rows.count()) < all);
     assert.match(await rows.last().innerText(), /zone injected: instance-terminate on peer-1/);
-    assert.match((await page.locator('#found').textContent())!, new RegExp(`^\\d of ${all}$`));
-    await page.keyboard.press('Escape');
-    await page.locator('#event-kind').selectOption('outage');
-    assert.ok((await page.locator('#event-list tbody tr:visible td:nth-child(3)').allTextContents()).every((kind) => kind === 'outage'));
-    await page.locator('#event-list tbody tr:visible a').first().click();
-    assert.equal(await page.locator('.lanes .crosshair:visible').count(), 1);
+    assert.match((await page.locator("#found").textContent())!, new RegExp(`^\\d of ${all}$`));
+    await page.keyboard.press("Escape");
+    await page.locator("#event-kind").selectOption("outage");
+    assert.ok(
+      (await page.locator("#event-list tbody tr:visible td:nth-child(3)").allTextContents()).every(
+        (kind) => kind === "outage",
+      ),
+    );
+    await page.locator("#event-list tbody tr:visible a").first().click();
+    assert.equal(await page.locator(".lanes .crosshair:visible").count(), 1);
     await page.close();
   });
 
-  it('shows its keys, and has single keys switched off there', async () => {
-    const { page } = await opened('held', 768, 'dark');
-    await page.keyboard.press('?');
-    assert.equal(await page.getByRole('dialog', { name: 'Keys' }).isVisible(), true);
-    await page.getByLabel('enable single-key shortcuts').uncheck();
-    await page.keyboard.press('Escape');
-    const before = await page.locator('#shown').textContent();
-    await page.keyboard.press('+');
-    assert.equal(await page.locator('#shown').textContent(), before);
+  it("shows its keys, and has single keys switched off there", async () => {
+    const { page } = await opened("held", 768, "dark");
+    await page.keyboard.press("?");
+    assert.equal(await page.getByRole("dialog", { name: "Keys" }).isVisible(), true);
+    await page.getByLabel("enable single-key shortcuts").uncheck();
+    await page.keyboard.press("Escape");
+    const before = await page.locator("#shown").textContent();
+    await page.keyboard.press("+");
+    assert.equal(await page.locator("#shown").textContent(), before);
     await page.close();
   });
 
-  it('opens the details of a target that a link names', async () => {
-    const { page } = await opened('held', 1440, 'light', { hash: '#target-peer-4' });
-    const target = page.locator('#target-peer-4');
-    assert.equal(await target.getByRole('table', { name: '' }).nth(1).isVisible(), true);
+  it("opens the details of a target that a link names", async () => {
+    const { page } = await opened("held", 1440, "light", { hash: "#target-peer-4" });
+    const target = page.locator("#target-peer-4");
+    assert.equal(await target.getByRole("table", { name: "" }).nth(1).isVisible(), true);
     assert.match(await target.innerText(), /not before\s+not after/);
     await page.close();
   });
 
-  it('can be read without its script: charts, tables, events and targets, and no button that does nothing', async () => {
-    const { page, complaints } = await opened('held', 1440, 'light', { javaScriptEnabled: false });
-    assert.equal(await page.locator('button:visible, #search:visible, #readout:visible').count(), 0);
-    assert.ok((await page.locator('.lane-chart:visible').count()) > 20);
-    for (const summary of ['the charts as tables', 'details of peer-1', /^\d+ events/]) {
-      const details = page.locator('details').filter({ has: page.getByText(summary) }).first();
-      await details.locator('summary').first().click();
-      assert.ok((await details.getByRole('row').count()) > 5, String(summary));
-      assert.ok(await details.getByRole('row').nth(3).isVisible());
+  it("can be read without its script: charts, tables, events and targets, and no button that does nothing", async () => {
+    const { page, complaints } = await opened("held", 1440, "light", { javaScriptEnabled: false });
+    assert.equal(await page.locator("button:visible, #search:visible, #readout:visible").count(), 0);
+    assert.ok((await page.locator(".lane-chart:visible").count()) > 20);
+    for (const summary of ["the charts as tables", "details of peer-1", /^\d+ events/]) {
+      const details = page
+        .locator("details")
+        .filter({ has: page.getByText(summary) })
+        .first();
+      await details.locator("summary").first().click();
+      assert.ok((await details.getByRole("row").count()) > 5, String(summary));
+      assert.ok(await details.getByRole("row").nth(3).isVisible());
     }
-    await page.getByText('first moments').click();
-    assert.equal(await page.locator('.view-2').isVisible(), true);
+    await page.getByText("first moments").click();
+    assert.equal(await page.locator(".view-2").isVisible(), true);
     assert.deepEqual(complaints, []);
     await page.close();
   });
 
-  it('prints whole charts, and nothing that is only for a screen', async () => {
-    const { page } = await opened('held', 700, 'light', { hash: '#t=1.1' });
-    await page.emulateMedia({ media: 'print' });
-    const cut = await page.locator('.lane-chart:visible, .recovery svg:visible').evaluateAll((charts) =>
-      charts.filter((chart) => { const { left, right } = chart.getBoundingClientRect(); return left < 0 || right > 701; }).length);
+  it("prints whole charts, and nothing that is only for a screen", async () => {
+    const { page } = await opened("held", 700, "light", { hash: "#t=1.1" });
+    await page.emulateMedia({ media: "print" });
+    const cut = await page.locator(".lane-chart:visible, .recovery svg:visible").evaluateAll(
+      (charts) =>
+        charts.filter((chart) => {
+          const { left, right } = chart.getBoundingClientRect();
+          return left < 0 || right > 701;
+        }).length,
+    );
     assert.equal(cut, 0);
-    assert.equal(await page.locator('.tools:visible, .search:visible, .readout:visible, .crosshair:visible, dialog:visible').count(), 0);
+    assert.equal(
+      await page
+        .locator(".tools:visible, .search:visible, .readout:visible, .crosshair:visible, dialog:visible")
+        .count(),
+      0,
+    );
     await page.close();
   });
 
-  it('prints, in light colours and with its content', async () => {
-    const { page } = await opened('held', 1440, 'dark');
-    await page.emulateMedia({ media: 'print', colorScheme: 'dark' });
-    assert.equal(await page.evaluate(ground), 'rgb(255, 255, 255)');
+  it("prints, in light colours and with its content", async () => {
+    const { page } = await opened("held", 1440, "dark");
+    await page.emulateMedia({ media: "print", colorScheme: "dark" });
+    assert.equal(await page.evaluate(ground), "rgb(255, 255, 255)");
     assert.equal(await page.evaluate(scrollsSideways), false);
-    assert.match(await page.locator('body').innerText(), /firedrill run etcd-zone-plus-one/);
-    const pdf = await page.pdf({ format: 'A4' });
+    assert.match(await page.locator("body").innerText(), /firedrill run etcd-zone-plus-one/);
+    const pdf = await page.pdf({ format: "A4" });
     assert.ok(pdf.byteLength > 20_000, `${pdf.byteLength} bytes`);
     await page.close();
   });

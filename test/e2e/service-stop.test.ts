@@ -1,46 +1,51 @@
-import assert from 'node:assert/strict';
-import serviceStop from '../../runner/faults/service-stop.ts';
-import { faultHere } from './fault-here.ts';
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts';
+import assert from "node:assert/strict";
+import serviceStop from "../../runner/faults/service-stop.ts";
+import { faultHere } from "./fault-here.ts";
+import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
-describe('service-stop', () => {
-  it('refuses where no systemd runs', async () => {
-    const { objections } = await faultHere(serviceStop).plan({ process: { name: 'mocha' } });
-    assert.match(objections.join(), /^peer-1: cannot find mocha,peer-1: systemd is not running there; use process-pause or process-kill$/);
+describe("service-stop", () => {
+  it("refuses where no systemd runs", async () => {
+    const { objections } = await faultHere(serviceStop).plan({ process: { name: "mocha" } });
+    assert.match(
+      objections.join(),
+      /^peer-1: cannot find mocha,peer-1: systemd is not running there; use process-pause or process-kill$/,
+    );
   });
 });
 
 if (hasOwnKernel) {
-  describe('service-stop on a machine with systemd', () => {
-    const service = (more = ''): string => `[Unit]\nDefaultDependencies=no\n${more}[Service]\nExecStart=/bin/sleep 1000\nRestart=always\n`;
+  describe("service-stop on a machine with systemd", () => {
+    const service = (more = ""): string =>
+      `[Unit]\nDefaultDependencies=no\n${more}[Service]\nExecStart=/bin/sleep 1000\nRestart=always\n`;
     const units = {
-      'db.service': service(),
-      'db.socket': '[Unit]\nDefaultDependencies=no\n[Socket]\nListenStream=/run/db\n',
-      'shop.service': service('Requires=db.service\nAfter=db.service\n'),
-      'mail.service': service(),
+      "db.service": service(),
+      "db.socket": "[Unit]\nDefaultDependencies=no\n[Socket]\nListenStream=/run/db\n",
+      "shop.service": service("Requires=db.service\nAfter=db.service\n"),
+      "mail.service": service(),
     };
     let machine: OwnMachine;
     before(async () => void (machine = await startOwnMachine({ units })));
     after(() => machine.end());
 
-    const states = (): Promise<string> => machine.sh('systemctl is-active db.service db.socket shop.service mail.service | xargs');
+    const states = (): Promise<string> =>
+      machine.sh("systemctl is-active db.service db.socket shop.service mail.service | xargs");
 
-    it('stops a service with what starts it and what needs it, and starts them all again', async () => {
-      await machine.sh('systemctl start db.socket && systemctl start shop mail');
+    it("stops a service with what starts it and what needs it, and starts them all again", async () => {
+      await machine.sh("systemctl start db.socket && systemctl start shop mail");
       const fault = faultHere(serviceStop, machine.machines);
-      const plan = await fault.plan({ process: { unit: 'db' } });
+      const plan = await fault.plan({ process: { unit: "db" } });
       assert.deepEqual(plan.objections, []);
       assert.equal((await fault.observe(plan))[0]!.took, false);
 
       await fault.inject(plan);
       while (!(await fault.observe(plan))[0]!.took);
-      assert.equal(await states(), 'inactive inactive inactive active');
+      assert.equal(await states(), "inactive inactive inactive active");
 
-      await machine.sh('systemctl start db');
-      assert.equal((await fault.observe(plan))[0]!.inForce, false, 'somebody else has started it');
+      await machine.sh("systemctl start db");
+      assert.equal((await fault.observe(plan))[0]!.inForce, false, "somebody else has started it");
 
       assert.match(await fault.undo(plan), /db\.service .*is running again/);
-      assert.equal(await states(), 'active active active active');
+      assert.equal(await states(), "active active active active");
     });
   });
 }

@@ -1,6 +1,6 @@
-import { labReset } from '../../lab/index.ts';
-import { expectExit, firedrill } from './firedrill.ts';
-import { newerNats } from './newer-nats.ts';
+import { labReset } from "../../lab/index.ts";
+import { expectExit, firedrill } from "./firedrill.ts";
+import { newerNats } from "./newer-nats.ts";
 
 interface SharedLab {
   readonly name: string;
@@ -9,13 +9,16 @@ interface SharedLab {
 }
 
 const plain: SharedLab = { name: `e2e-${process.pid}`, flags: [], up: undefined };
-const withKubernetes: SharedLab = { name: `e2e-kube-${process.pid}`, flags: ['--kubernetes'], up: undefined };
-const withSpecimen: SharedLab = { name: `e2e-specimen-${process.pid}`, flags: ['--specimen'], up: undefined };
-const withEvents: SharedLab = { name: `e2e-events-${process.pid}`, flags: ['--events', ...newerNats], up: undefined };
+const withKubernetes: SharedLab = { name: `e2e-kube-${process.pid}`, flags: ["--kubernetes"], up: undefined };
+const withSpecimen: SharedLab = { name: `e2e-specimen-${process.pid}`, flags: ["--specimen"], up: undefined };
+const withEvents: SharedLab = { name: `e2e-events-${process.pid}`, flags: ["--events", ...newerNats], up: undefined };
 const all = [plain, withKubernetes, withSpecimen, withEvents];
 
-/** What a lab has: etcd on AWS, and a Kubernetes cluster, and the services of the specimen, and the brokers of their events. */
-export type LabSort = 'plain' | 'kubernetes' | 'specimen' | 'events';
+/**
+ * What a lab has: etcd on AWS, and a Kubernetes cluster, and the services of the specimen, and the brokers of their
+ * events.
+ */
+export type LabSort = "plain" | "kubernetes" | "specimen" | "events";
 
 /** The one lab that the tests of this process share, whole again and without sabotage. */
 export const sharedLab = (): Promise<string> => only(plain);
@@ -39,7 +42,7 @@ async function only(lab: SharedLab): Promise<string> {
     await lab.up;
     await labReset(lab.name);
   } else {
-    lab.up = expectExit(0, 'lab', 'up', '--lab', lab.name, ...lab.flags);
+    lab.up = expectExit(0, "lab", "up", "--lab", lab.name, ...lab.flags);
     await lab.up;
   }
   return lab.name;
@@ -48,13 +51,13 @@ async function only(lab: SharedLab): Promise<string> {
 async function down(lab: SharedLab): Promise<void> {
   if (!lab.up) return;
   lab.up = undefined;
-  await firedrill('lab', 'down', '--lab', lab.name);
+  await firedrill("lab", "down", "--lab", lab.name);
 }
 
 /** Loaded by `.mocharc.json`: with it a lab ends with the tests that share it. */
 export const mochaHooks = {
   async afterAll(this: Mocha.Context): Promise<void> {
-    this.timeout('60s');
+    this.timeout("60s");
     await noSharedLab();
   },
 };

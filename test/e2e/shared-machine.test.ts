@@ -1,28 +1,43 @@
-import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, cpSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { hostname, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { realClock } from '../../runner/core/clock.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { ownFolder } from '../../runner/core/own-folder.js';
-import { openJournal } from '../../runner/journal/journal-file.ts';
-import { handOver, notBelieved } from '../runner/recovery/lock/another-user.ts';
-import { sampleEnvironment } from '../runner/sample-platform.ts';
-import { sampleScenario } from '../runner/sample-scenario.ts';
-import { collect, expectEnded, main, root, type Ended } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { spawn, type ChildProcess } from "node:child_process";
+import {
+  chmodSync,
+  cpSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { hostname, tmpdir } from "node:os";
+import { join } from "node:path";
+import { realClock } from "../../runner/core/clock.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { ownFolder } from "../../runner/core/own-folder.js";
+import { openJournal } from "../../runner/journal/journal-file.ts";
+import { handOver, notBelieved } from "../runner/recovery/lock/another-user.ts";
+import { sampleEnvironment } from "../runner/sample-platform.ts";
+import { sampleScenario } from "../runner/sample-scenario.ts";
+import { collect, expectEnded, main, root, type Ended } from "./firedrill.ts";
 
-const stored = join(root, 'test/released/stored/etcd-zone-plus-one');
+const stored = join(root, "test/released/stored/etcd-zone-plus-one");
 
-describe('on a machine that others use as well', () => {
+describe("on a machine that others use as well", () => {
   let folder: string;
   let env: NodeJS.ProcessEnv;
   let bystander: ChildProcess;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-shared-'));
-    for (const name of ['tmp', 'home', 'runs']) mkdirSync(join(folder, name), { mode: 0o700 });
-    env = { PATH: process.env['PATH'], TMPDIR: join(folder, 'tmp'), HOME: join(folder, 'home'), NODE_COMPILE_CACHE: ownFolder('cache', process.env) };
-    bystander = spawn('sleep', ['600'], { stdio: 'ignore' });
+    folder = mkdtempSync(join(tmpdir(), "firedrill-shared-"));
+    for (const name of ["tmp", "home", "runs"]) mkdirSync(join(folder, name), { mode: 0o700 });
+    env = {
+      PATH: process.env["PATH"],
+      TMPDIR: join(folder, "tmp"),
+      HOME: join(folder, "home"),
+      NODE_COMPILE_CACHE: ownFolder("cache", process.env),
+    };
+    bystander = spawn("sleep", ["600"], { stdio: "ignore" });
   });
   afterEach(() => {
     bystander.kill();
@@ -31,19 +46,39 @@ describe('on a machine that others use as well', () => {
 
   /** Without a umask, which would hide what nobody has thought of. */
   const firedrill = async (code: number, ...args: string[]): Promise<Ended> => {
-    const command = ['-c', 'umask 0; exec "$@"', 'sh', process.execPath, main, ...args];
-    return expectEnded(code, args, await collect(spawn('sh', command, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'] })).ended);
+    const command = ["-c", 'umask 0; exec "$@"', "sh", process.execPath, main, ...args];
+    return expectEnded(
+      code,
+      args,
+      await collect(spawn("sh", command, { cwd: folder, env, stdio: ["ignore", "pipe", "pipe"] })).ended,
+    );
   };
   const writeLock = (more: object = {}): string => {
-    const path = join(folder, 'tmp/firedrill-0123456789abcdef.lock');
+    const path = join(folder, "tmp/firedrill-0123456789abcdef.lock");
     const now = new Date().toISOString();
-    writeFileSync(path, JSON.stringify({ run: 'run-1', environment: 'staging', host: hostname(), pid: bystander.pid, since: now, renewed: now, lastsMs: 60_000, folder: join(folder, 'runs/run-1'), ...more }));
+    writeFileSync(
+      path,
+      JSON.stringify({
+        run: "run-1",
+        environment: "staging",
+        host: hostname(),
+        pid: bystander.pid,
+        since: now,
+        renewed: now,
+        lastsMs: 60_000,
+        folder: join(folder, "runs/run-1"),
+        ...more,
+      }),
+    );
     return path;
   };
 
   it("another user's lock is told of, and neither its process nor its journal is touched", async () => {
     handOver(writeLock());
-    for (const [command, says] of [['stop', /^nothing is running/], ['locks', /^no environment is locked$/m]] as const) {
+    for (const [command, says] of [
+      ["stop", /^nothing is running/],
+      ["locks", /^no environment is locked$/m],
+    ] as const) {
       const { stdout, stderr } = await firedrill(0, command);
       assert.match(stdout, says);
       assert.match(stderr, notBelieved);
@@ -51,58 +86,87 @@ describe('on a machine that others use as well', () => {
     assert.deepEqual([bystander.exitCode, bystander.signalCode], [null, null]);
   });
 
-  it('a process that got the number of a run that died is not ended in its place', async () => {
+  it("a process that got the number of a run that died is not ended in its place", async () => {
     writeLock({ startTime: 1 });
-    const { stdout, stderr } = await firedrill(6, 'stop');
+    const { stdout, stderr } = await firedrill(6, "stop");
     assert.match(stdout, /^run run-1 had died$/m);
     assert.match(stderr, /run-1 is missing: either the run had not started/);
     assert.deepEqual([bystander.exitCode, bystander.signalCode], [null, null]);
   });
 
   it("another user's journal leads to no platform", async () => {
-    const run = 'run-1';
-    const journal = await openJournal({ folder: join(folder, 'runs', run), clock: realClock, mask: createMask() });
-    const command = 'firedrill run drill --env staging.yaml';
-    journal.append('run.started', { version: 1, run, firedrill: '0', node: '0', command, seed: 1, scenario: sampleScenario(), source: 'drill', environment: sampleEnvironment() });
-    journal.append('fault.intent', { fault: 'a', kind: 'instance-isolate', says: 'isolate it', sum: '', targets: [], undo: { interfaces: [] } });
+    const run = "run-1";
+    const journal = await openJournal({ folder: join(folder, "runs", run), clock: realClock, mask: createMask() });
+    const command = "firedrill run drill --env staging.yaml";
+    journal.append("run.started", {
+      version: 1,
+      run,
+      firedrill: "0",
+      node: "0",
+      command,
+      seed: 1,
+      scenario: sampleScenario(),
+      source: "drill",
+      environment: sampleEnvironment(),
+    });
+    journal.append("fault.intent", {
+      fault: "a",
+      kind: "instance-isolate",
+      says: "isolate it",
+      sum: "",
+      targets: [],
+      undo: { interfaces: [] },
+    });
     await journal.close();
-    handOver(join(journal.folder, 'journal.ndjson'));
-    for (const args of [[], ['run-1'], ['--env', 'staging.yaml']]) {
-      const { stderr } = await firedrill(2, 'recover', ...args);
+    handOver(join(journal.folder, "journal.ndjson"));
+    for (const args of [[], ["run-1"], ["--env", "staging.yaml"]]) {
+      const { stderr } = await firedrill(2, "recover", ...args);
       assert.match(stderr, notBelieved);
-      assert.match(stderr, /could point anywhere; if you trust it, name it and its platform: firedrill recover \S+run-1 --env <file>/);
+      assert.match(
+        stderr,
+        /could point anywhere; if you trust it, name it and its platform: firedrill recover \S+run-1 --env <file>/,
+      );
     }
   });
 
   it("nor does another user's game day", async () => {
-    const day = join(folder, 'runs/day.ndjson');
-    writeFileSync(day, '{}\n');
+    const day = join(folder, "runs/day.ndjson");
+    writeFileSync(day, "{}\n");
     handOver(day);
-    const { stderr } = await firedrill(2, 'gameday', 'run', '--resume', 'runs', '--yes');
+    const { stderr } = await firedrill(2, "gameday", "run", "--resume", "runs", "--yes");
     assert.match(stderr, notBelieved);
     assert.match(stderr, /name its platform with --env or --lab/);
   });
 
-  it('what a run leaves is readable by its owner alone, and a folder that was there keeps its mode', async () => {
-    const run = join(folder, 'runs/run-1');
+  it("what a run leaves is readable by its owner alone, and a folder that was there keeps its mode", async () => {
+    const run = join(folder, "runs/run-1");
     cpSync(stored, run, { recursive: true });
-    chmodSync(join(folder, 'runs'), 0o755);
-    const journal = join(run, 'journal.ndjson');
-    const { verdict } = JSON.parse(readFileSync(join(run, 'report.json'), 'utf8')) as { verdict: { exitCode: number } };
-    await firedrill(verdict.exitCode, 'report', run, '--out', 'new/reports');
-    await firedrill(verdict.exitCode, 'report', journal, '--format', 'csv', '--out', 'new/series.csv');
-    await firedrill(0, 'history', '--html');
-    assert.equal(lstatSync(join(folder, 'runs')).mode & 0o777, 0o755);
-    const made = ['new', ...readdirSync(join(folder, 'new'), { recursive: true, encoding: 'utf8' }).map((path) => join('new', path)), 'runs/index.html'];
-    assert.ok(made.length > 5, made.join(' '));
-    const modes = made.map((path) => [path, lstatSync(join(folder, path))] as const).map(([path, found]) => [path, found.mode & 0o777, found.isDirectory() ? 0o700 : 0o600]);
-    assert.deepEqual(modes.filter(([, mode, wanted]) => mode !== wanted), []);
+    chmodSync(join(folder, "runs"), 0o755);
+    const journal = join(run, "journal.ndjson");
+    const { verdict } = JSON.parse(readFileSync(join(run, "report.json"), "utf8")) as { verdict: { exitCode: number } };
+    await firedrill(verdict.exitCode, "report", run, "--out", "new/reports");
+    await firedrill(verdict.exitCode, "report", journal, "--format", "csv", "--out", "new/series.csv");
+    await firedrill(0, "history", "--html");
+    assert.equal(lstatSync(join(folder, "runs")).mode & 0o777, 0o755);
+    const made = [
+      "new",
+      ...readdirSync(join(folder, "new"), { recursive: true, encoding: "utf8" }).map((path) => join("new", path)),
+      "runs/index.html",
+    ];
+    assert.ok(made.length > 5, made.join(" "));
+    const modes = made
+      .map((path) => [path, lstatSync(join(folder, path))] as const)
+      .map(([path, found]) => [path, found.mode & 0o777, found.isDirectory() ? 0o700 : 0o600]);
+    assert.deepEqual(
+      modes.filter(([, mode, wanted]) => mode !== wanted),
+      [],
+    );
   });
 
-  it('compiled code is taken from a folder of this user alone', async () => {
-    delete env['NODE_COMPILE_CACHE'];
-    await firedrill(0, 'validate', 'pod-kill');
-    assert.notDeepEqual(readdirSync(join(folder, 'home/.cache/firedrill')), []);
-    assert.deepEqual(readdirSync(join(folder, 'tmp')), []);
+  it("compiled code is taken from a folder of this user alone", async () => {
+    delete env["NODE_COMPILE_CACHE"];
+    await firedrill(0, "validate", "pod-kill");
+    assert.notDeepEqual(readdirSync(join(folder, "home/.cache/firedrill")), []);
+    assert.deepEqual(readdirSync(join(folder, "tmp")), []);
   });
 });

@@ -1,8 +1,8 @@
-import assert from 'node:assert/strict';
-import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { goOn, lookInto, sending } from '../../runner/faults/shared/container-processes.ts';
-import type { KubernetesClient } from '../../runner/platform/index.ts';
+import assert from "node:assert/strict";
+import { execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { goOn, lookInto, sending } from "../../runner/faults/shared/container-processes.ts";
+import type { KubernetesClient } from "../../runner/platform/index.ts";
 
 /** Two containers of a pod that see each other's processes: each has mounts of its own, as its runtime gives it. */
 const pod = `
@@ -13,36 +13,65 @@ until [ "$(grep -lsa 'sleep' /proc/[0-9]*/comm | wc -l)" = 3 ]; do sleep 0.05; d
 echo up
 exec cat`;
 
-describe('container-signal where the containers of a pod share their processes', () => {
+describe("container-signal where the containers of a pod share their processes", () => {
   let first: ChildProcess;
   beforeEach(async () => {
-    const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-    first = spawn('unshare', [...user, '--pid', '--fork', '--kill-child', '--mount', 'sh', '-c', pod], { stdio: ['pipe', 'pipe', 'inherit'] });
-    await once(first.stdout!, 'data');
+    const user = process.getuid?.() === 0 ? [] : ["--map-root-user"];
+    first = spawn("unshare", [...user, "--pid", "--fork", "--kill-child", "--mount", "sh", "-c", pod], {
+      stdio: ["pipe", "pipe", "inherit"],
+    });
+    await once(first.stdout!, "data");
   });
   afterEach(async () => {
-    first.kill('SIGKILL');
-    await once(first, 'exit');
+    first.kill("SIGKILL");
+    await once(first, "exit");
   });
 
   /** The state of each program, by its argument, and its number outside of the pod. */
   const programs = (): Map<string, { readonly state: string; readonly pid: string }> => {
-    const lines = execFileSync('ps', ['-eo', 'pid=,state=,args='], { encoding: 'utf8' }).split('\n').map((line) => line.trim().split(/\s+/));
-    return new Map(lines.flatMap(([pid = '', state = '', name, which = '']) => (name === 'sleep' && /^100[123]$/.test(which) ? [[which, { state, pid }]] : [])));
+    const lines = execFileSync("ps", ["-eo", "pid=,state=,args="], { encoding: "utf8" })
+      .split("\n")
+      .map((line) => line.trim().split(/\s+/));
+    return new Map(
+      lines.flatMap(([pid = "", state = "", name, which = ""]) =>
+        name === "sleep" && /^100[123]$/.test(which) ? [[which, { state, pid }]] : [],
+      ),
+    );
   };
-  const states = (): string => ['1001', '1002', '1003'].map((which) => programs().get(which)?.state).join('');
+  const states = (): string => ["1001", "1002", "1003"].map((which) => programs().get(which)?.state).join("");
   /** As a kubelet runs a command in the second one. */
   const exec = async ({ command }: { readonly command: readonly string[] }) => {
-    const { status, stdout } = spawnSync('nsenter', ['--target', programs().get('1002')!.pid, ...(process.getuid?.() === 0 ? [] : ['--user', '--preserve-credentials']), '--mount', '--pid', '--', ...command], { encoding: 'utf8' });
+    const { status, stdout } = spawnSync(
+      "nsenter",
+      [
+        "--target",
+        programs().get("1002")!.pid,
+        ...(process.getuid?.() === 0 ? [] : ["--user", "--preserve-credentials"]),
+        "--mount",
+        "--pid",
+        "--",
+        ...command,
+      ],
+      { encoding: "utf8" },
+    );
     return { exitCode: status ?? -1, output: stdout };
   };
 
-  it('finds, stops and lets go on those of one container alone', async () => {
-    const look = await lookInto({ exec } as unknown as KubernetesClient, { namespace: 'shop', pod: 'web', container: 'app', isShared: true });
-    assert.deepEqual('refused' in look ? look : look.processes.map(({ name }) => name).sort(), ['sh', 'sleep', 'sleep']);
-    assert.equal((await exec({ command: sending('STOP', true) })).exitCode, 0);
-    assert.equal(states(), 'STT');
+  it("finds, stops and lets go on those of one container alone", async () => {
+    const look = await lookInto({ exec } as unknown as KubernetesClient, {
+      namespace: "shop",
+      pod: "web",
+      container: "app",
+      isShared: true,
+    });
+    assert.deepEqual("refused" in look ? look : look.processes.map(({ name }) => name).sort(), [
+      "sh",
+      "sleep",
+      "sleep",
+    ]);
+    assert.equal((await exec({ command: sending("STOP", true) })).exitCode, 0);
+    assert.equal(states(), "STT");
     await exec({ command: goOn(true) });
-    assert.equal(states(), 'SSS');
+    assert.equal(states(), "SSS");
   });
 });

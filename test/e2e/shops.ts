@@ -1,6 +1,6 @@
-import { createInterface } from 'node:readline';
-import { createRequire } from 'node:module';
-import { addresses, type TwoMachines } from './two-machines.ts';
+import { createInterface } from "node:readline";
+import { createRequire } from "node:module";
+import { addresses, type TwoMachines } from "./two-machines.ts";
 
 /** What a program on a machine finds when somebody asks it: times in milliseconds, or the code of an error. */
 export interface ShopAnswer {
@@ -16,7 +16,7 @@ export interface ShopAnswer {
 }
 
 /** A small disk of the machine's own. */
-export const smallDisk = '/mnt';
+export const smallDisk = "/mnt";
 
 const shop = `
 process.title = 'shop';
@@ -68,7 +68,7 @@ process.stdin.on('end', () => process.exit()).resume();`;
 
 /** Knows every name. */
 const nameServer = `
-const dns = require(${JSON.stringify(createRequire(import.meta.url).resolve('dns-packet'))});
+const dns = require(${JSON.stringify(createRequire(import.meta.url).resolve("dns-packet"))});
 const socket = require('dgram').createSocket('udp4');
 socket.on('message', (bytes, from) => {
   const { id, questions } = dns.decode(bytes);
@@ -79,17 +79,20 @@ socket.on('message', (bytes, from) => {
 export type Shops = (port: number) => ShopAnswer | string | undefined;
 
 /**
- * Opens shops on one machine, a process and a port each, and lets a customer on the other go from one to the next: so a fault is seen from
- * outside. They are open for as long as the machines are there.
+ * Opens shops on one machine, a process and a port each, and lets a customer on the other go from one to the next: so a
+ * fault is seen from outside. They are open for as long as the machines are there.
  */
 export async function openShops(machines: TwoMachines, ports: readonly number[]): Promise<Shops> {
   const numbers = ports.map(String);
   const said = new Map<number, ShopAnswer | string>();
-  machines.start('there', process.execPath, '-e', nameServer);
-  machines.start('here', process.execPath, '-e', supervisor, ...numbers);
-  createInterface(machines.start('there', process.execPath, '-e', customer, addresses.here, ...numbers).stdout!).on('line', (line) => {
-    const [port = ''] = line.split(' ', 1);
-    said.set(Number(port), JSON.parse(line.slice(port.length)) as ShopAnswer | string);
-  });
+  machines.start("there", process.execPath, "-e", nameServer);
+  machines.start("here", process.execPath, "-e", supervisor, ...numbers);
+  createInterface(machines.start("there", process.execPath, "-e", customer, addresses.here, ...numbers).stdout!).on(
+    "line",
+    (line) => {
+      const [port = ""] = line.split(" ", 1);
+      said.set(Number(port), JSON.parse(line.slice(port.length)) as ShopAnswer | string);
+    },
+  );
   return (port) => said.get(port);
 }

@@ -1,25 +1,39 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { RunInstancesCommand } from '@aws-sdk/client-ec2';
-import { lags, profiles } from '../../lab/aws/index.ts';
-import { accountId, eventually, imageId, region, startAws, type AwsUnderTest } from '../lab/aws/aws-under-test.ts';
-import { expectExit, RunsFolder } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { RunInstancesCommand } from "@aws-sdk/client-ec2";
+import { lags, profiles } from "../../lab/aws/index.ts";
+import { accountId, eventually, imageId, region, startAws, type AwsUnderTest } from "../lab/aws/aws-under-test.ts";
+import { expectExit, RunsFolder } from "./firedrill.ts";
 
-describe('a run in an environment with a signing key', function () {
-  this.timeout('4m');
+describe("a run in an environment with a signing key", function () {
+  this.timeout("4m");
   let lab: AwsUnderTest;
   let runs: RunsFolder;
   let drill: string;
   before(async () => {
     lab = await startAws({ timing: profiles.fast, lag: lags.fast, shutdownMs: 1_000 });
     runs = new RunsFolder();
-    const Tags = [{ Key: 'Name', Value: 'solo' }, { Key: 'role', Value: 'solo' }];
-    await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, TagSpecifications: [{ ResourceType: 'instance', Tags }] }));
-    await eventually('the machine', () => lab.aws.status().instances.find(({ name, booted }) => name === 'solo' && booted));
-    drill = join(runs.drills(), 'drill.yaml');
-    writeFileSync(drill, `name: signed
+    const Tags = [
+      { Key: "Name", Value: "solo" },
+      { Key: "role", Value: "solo" },
+    ];
+    await lab.ec2.send(
+      new RunInstancesCommand({
+        ImageId: imageId,
+        MinCount: 1,
+        MaxCount: 1,
+        TagSpecifications: [{ ResourceType: "instance", Tags }],
+      }),
+    );
+    await eventually("the machine", () =>
+      lab.aws.status().instances.find(({ name, booted }) => name === "solo" && booted),
+    );
+    drill = join(runs.drills(), "drill.yaml");
+    writeFileSync(
+      drill,
+      `name: signed
 title: Stop a machine
 why: Its journal is to be signed.
 probes:
@@ -31,9 +45,13 @@ slos:
   - { name: the machine is back, probe: machine, recoversWithin: 3m }
 limits: { instances: 1 }
 recovery: { timeout: 3m, stableFor: 100ms }
-`);
-    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(runs.drills(), 'key')]);
-    writeFileSync(join(runs.drills(), 'signers'), `drills@example.com ${readFileSync(join(runs.drills(), 'key.pub'), 'utf8')}`);
+`,
+    );
+    execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(runs.drills(), "key")]);
+    writeFileSync(
+      join(runs.drills(), "signers"),
+      `drills@example.com ${readFileSync(join(runs.drills(), "key.pub"), "utf8")}`,
+    );
   });
   after(async () => {
     await lab.close();
@@ -41,21 +59,37 @@ recovery: { timeout: 3m, stableFor: 100ms }
   });
 
   const runWith = (signingKey: string): string[] => {
-    const environment = join(runs.drills(), 'environment.yaml');
-    const credentials = { accessKeyId: 'tester', secretAccessKey: 'any-key-opens-this-door' };
-    writeFileSync(environment, JSON.stringify({ name: 'signed', aws: { region, accountId, endpoint: lab.endpoint, credentials }, roles: { solo: { role: 'solo' } }, signingKey }));
-    return ['run', drill, '--env', environment, '--out', runs.path, '--yes', '--id', '20261123T100000Z-signed-7f3a'];
+    const environment = join(runs.drills(), "environment.yaml");
+    const credentials = { accessKeyId: "tester", secretAccessKey: "any-key-opens-this-door" };
+    writeFileSync(
+      environment,
+      JSON.stringify({
+        name: "signed",
+        aws: { region, accountId, endpoint: lab.endpoint, credentials },
+        roles: { solo: { role: "solo" } },
+        signingKey,
+      }),
+    );
+    return ["run", drill, "--env", environment, "--out", runs.path, "--yes", "--id", "20261123T100000Z-signed-7f3a"];
   };
 
-  it('breaks nothing when the key cannot sign', async () => {
-    const { stderr } = await expectExit(2, ...runWith('nothing'));
+  it("breaks nothing when the key cannot sign", async () => {
+    const { stderr } = await expectExit(2, ...runWith("nothing"));
     assert.match(stderr, /cannot sign with the key \S+nothing: /);
-    assert.equal(lab.aws.callCounts()['ec2:StopInstances'], undefined);
+    assert.equal(lab.aws.callCounts()["ec2:StopInstances"], undefined);
   });
 
-  it('is signed to its last line', async () => {
-    await expectExit(0, ...runWith('key'));
-    const { stdout } = await expectExit(0, 'verify', '20261123T100000Z-signed-7f3a', '--out', runs.path, '--signers', join(runs.drills(), 'signers'));
+  it("is signed to its last line", async () => {
+    await expectExit(0, ...runWith("key"));
+    const { stdout } = await expectExit(
+      0,
+      "verify",
+      "20261123T100000Z-signed-7f3a",
+      "--out",
+      runs.path,
+      "--signers",
+      join(runs.drills(), "signers"),
+    );
     assert.match(stdout, /^20261123T100000Z-signed-7f3a: unchanged since it was signed/);
   });
 });

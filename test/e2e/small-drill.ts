@@ -1,6 +1,6 @@
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { RunsFolder } from './firedrill.ts';
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { RunsFolder } from "./firedrill.ts";
 
 /** Each a line of `faults:`; the members of `eu-west-1a` are `peer-1` to `peer-3`, and so on. */
 export interface SmallDrill {
@@ -14,8 +14,11 @@ export interface SmallDrill {
  *
  * @returns its path
  */
-export function writeSmallDrill(runs: RunsFolder, { faults, limits = ['zones: 1', 'instances: 9', 'etcdMembersDown: 4'] }: SmallDrill): string {
-  const path = join(runs.drills(), 'small.yaml');
+export function writeSmallDrill(
+  runs: RunsFolder,
+  { faults, limits = ["zones: 1", "instances: 9", "etcdMembersDown: 4"] }: SmallDrill,
+): string {
+  const path = join(runs.drills(), "small.yaml");
   const text = `name: small
 title: Something small, several things at a time
 why: It is quick.
@@ -24,9 +27,9 @@ probes:
   groups: { kind: asg-capacity, every: 1s, timeout: 10s, select: { role: etcd } }
 baseline: { for: 1s }
 faults:
-${faults.map((fault) => `  - { ${fault} }\n`).join('')}slos:
+${faults.map((fault) => `  - { ${fault} }\n`).join("")}slos:
   - { name: writes are back within 20 s, probe: writes, longestOutage: 20s }
-limits: { ${limits.join(', ')} }
+limits: { ${limits.join(", ")} }
 recovery: { timeout: 60s, stableFor: 1s }
 `;
   writeFileSync(path, text);
@@ -34,14 +37,19 @@ recovery: { timeout: 60s, stableFor: 1s }
 }
 
 /**
- * Writes a drill that is as quick as can be: it hardly looks before and after. Its probe asks nothing of AWS, where calls are paced.
+ * Writes a drill that is as quick as can be: it hardly looks before and after. Its probe asks nothing of AWS, where
+ * calls are paced.
  *
  * @param fault a line of `faults:`
  * @param probe a line of `probes:`
  * @returns its path
  */
-export function writeQuickDrill(runs: RunsFolder, fault: string, probe = 'kind: etcd-write, every: 200ms, timeout: 2s'): string {
-  const path = join(runs.drills(), 'quick.yaml');
+export function writeQuickDrill(
+  runs: RunsFolder,
+  fault: string,
+  probe = "kind: etcd-write, every: 200ms, timeout: 2s",
+): string {
+  const path = join(runs.drills(), "quick.yaml");
   const text = `name: quick
 title: One fault, and nothing else
 why: It is quick.

@@ -1,11 +1,13 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expectEnded, startFiredrill, type Ended, type Running } from './firedrill.ts';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 
-/** The least that a drill can run on, on a machine of its own: a service on loopback that is down while a file is there. */
+/**
+ * The least that a drill can run on, on a machine of its own: a service on loopback that is down while a file is there.
+ */
 export interface SmallService {
   /** Where commands run. It has `env.json`, the drills `short.json` and `long.json`, and `runs`. */
   readonly folder: string;
@@ -23,35 +25,64 @@ export interface SmallService {
 }
 
 export async function startSmallService(): Promise<SmallService> {
-  const folder = mkdtempSync(join(tmpdir(), 'firedrill-service-'));
-  const posted: SmallService['posted'] = [];
-  const isDown = (): boolean => existsSync(join(folder, 'down'));
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-service-"));
+  const posted: SmallService["posted"] = [];
+  const isDown = (): boolean => existsSync(join(folder, "down"));
   const server = createServer((request, response) => {
-    if (request.method !== 'POST') return void response.writeHead(isDown() ? 503 : 200).end();
-    let body = '';
-    request.on('data', (chunk: Buffer) => (body += chunk.toString())).on('end', () => (posted.push({ path: request.url!, body }), response.end()));
+    if (request.method !== "POST") return void response.writeHead(isDown() ? 503 : 200).end();
+    let body = "";
+    request
+      .on("data", (chunk: Buffer) => (body += chunk.toString()))
+      .on("end", () => (posted.push({ path: request.url!, body }), response.end()));
   });
-  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   const write = (file: string, value: object): void => writeFileSync(join(folder, file), JSON.stringify(value));
   const environment = (more: object): void => {
-    const commands = { down: { run: ['touch', 'down'], undo: ['rm', '-f', 'down'], inForce: ['test', '-e', 'down'] } };
-    write('env.json', { name: 'small', traffic: { hosts: ['127.0.0.1'], maxRate: '100/s', maxRequests: 900_000 }, commands, ...more });
+    const commands = { down: { run: ["touch", "down"], undo: ["rm", "-f", "down"], inForce: ["test", "-e", "down"] } };
+    write("env.json", {
+      name: "small",
+      traffic: { hosts: ["127.0.0.1"], maxRate: "100/s", maxRequests: 900_000 },
+      commands,
+      ...more,
+    });
   };
   environment({});
-  for (const [name, lasts] of [['short', '500ms'], ['long', '3m']]) {
+  for (const [name, lasts] of [
+    ["short", "500ms"],
+    ["long", "3m"],
+  ]) {
     write(`${name}.json`, {
-      name, title: 'Take the service down', why: 'To see what it does.', probes: { service: { kind: 'http', url, rate: '20/s' } }, baseline: { for: '500ms' },
-      faults: [{ id: 'away', kind: 'command', run: 'down', for: lasts }], slos: [{ name: 'it is back', probe: 'service', recoversWithin: '4m' }], recovery: { timeout: '5m', stableFor: '500ms' },
+      name,
+      title: "Take the service down",
+      why: "To see what it does.",
+      probes: { service: { kind: "http", url, rate: "20/s" } },
+      baseline: { for: "500ms" },
+      faults: [{ id: "away", kind: "command", run: "down", for: lasts }],
+      slos: [{ name: "it is back", probe: "service", recoversWithin: "4m" }],
+      recovery: { timeout: "5m", stableFor: "500ms" },
     });
   }
-  const own = { TMPDIR: join(folder, 'tmp'), XDG_RUNTIME_DIR: join(folder, 'login'), XDG_STATE_HOME: join(folder, 'state') };
+  const own = {
+    TMPDIR: join(folder, "tmp"),
+    XDG_RUNTIME_DIR: join(folder, "login"),
+    XDG_STATE_HOME: join(folder, "state"),
+  };
   for (const path of Object.values(own)) mkdirSync(path, { mode: 0o700 });
-  const start: SmallService['start'] = (args, variables) => startFiredrill(args, { cwd: folder, env: { ...process.env, ...own, ...variables } });
+  const start: SmallService["start"] = (args, variables) =>
+    startFiredrill(args, { cwd: folder, env: { ...process.env, ...own, ...variables } });
   return {
-    folder, url, posted, isDown, environment, start,
+    folder,
+    url,
+    posted,
+    isDown,
+    environment,
+    start,
     expect: async (code, ...args) => expectEnded(code, args, await start(args).ended),
-    runs: () => readdirSync(join(folder, 'runs')).filter((name) => !name.startsWith('.')).sort(),
+    runs: () =>
+      readdirSync(join(folder, "runs"))
+        .filter((name) => !name.startsWith("."))
+        .sort(),
     close() {
       server.close();
       rmSync(folder, { recursive: true });

@@ -1,18 +1,24 @@
-import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { connectBus, type EventBus } from '../../lab/specimen/services/event-bus.ts';
-import type { Wrong } from '../../lab/specimen/services/event-settings.ts';
-import { services } from '../../lab/specimen/services/index.ts';
-import type { Asked, Service } from '../../lab/specimen/services/service.ts';
-import { startLocalNats, type LocalNats } from './local-nats.ts';
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connectBus, type EventBus } from "../../lab/specimen/services/event-bus.ts";
+import type { Wrong } from "../../lab/specimen/services/event-settings.ts";
+import { services } from "../../lab/specimen/services/index.ts";
+import type { Asked, Service } from "../../lab/specimen/services/service.ts";
+import { startLocalNats, type LocalNats } from "./local-nats.ts";
 
 const balance = { status: 200, headers: {}, body: Buffer.from('{"balancePence":500}') };
-const cards = { ...balance, body: Buffer.from('[]') };
-const mesh = { call: async (service: string) => (service === 'cards' ? cards : balance), close: () => {} };
-const asked = (path: string, body = ''): Asked => ({ method: body ? 'POST' : 'GET', path, segments: path.split('/').filter(Boolean), headers: {}, body: Buffer.from(body) });
+const cards = { ...balance, body: Buffer.from("[]") };
+const mesh = { call: async (service: string) => (service === "cards" ? cards : balance), close: () => {} };
+const asked = (path: string, body = ""): Asked => ({
+  method: body ? "POST" : "GET",
+  path,
+  segments: path.split("/").filter(Boolean),
+  headers: {},
+  body: Buffer.from(body),
+});
 
-describe('services of the specimen that publish and consume events, over a real cluster of NATS', function () {
-  this.timeout('60s');
+describe("services of the specimen that publish and consume events, over a real cluster of NATS", function () {
+  this.timeout("60s");
   let nats: LocalNats;
   let finishers: (() => Promise<void>)[];
   let buses: EventBus[];
@@ -36,8 +42,13 @@ describe('services of the specimen that publish and consume events, over a real 
   async function start(name: string, wrong: readonly Wrong[] = []): Promise<Service> {
     const bus = await connectBus({ servers: nats.servers, wrong: new Set(wrong), log: () => {} });
     buses.push(bus);
-    const use = (work: (one: EventBus) => Promise<void>): void => void work(bus).catch((error: unknown) => said.push(String(error)));
-    return services[name]!({ mesh, env: {}, events: { use, wrong: new Set(wrong), log: () => {}, onEnd: (finish) => void finishers.push(finish) } });
+    const use = (work: (one: EventBus) => Promise<void>): void =>
+      void work(bus).catch((error: unknown) => said.push(String(error)));
+    return services[name]!({
+      mesh,
+      env: {},
+      events: { use, wrong: new Set(wrong), log: () => {}, onEnd: (finish) => void finishers.push(finish) },
+    });
   }
 
   async function hearOf(topic: string): Promise<EventBus> {
@@ -50,39 +61,43 @@ describe('services of the specimen that publish and consume events, over a real 
   async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
     const untilMs = Date.now() + 40_000;
     while (!(await holds())) {
-      assert.ok(Date.now() < untilMs, `not seen in time; sent: ${sent.join(', ')}; ${said.join(', ')}`);
+      assert.ok(Date.now() < untilMs, `not seen in time; sent: ${sent.join(", ")}; ${said.join(", ")}`);
       await sleep(50);
     }
   }
 
-  it('a payment is answered at once, then booked, told to the customer, and in the feed', async () => {
-    const [payments, feed] = await Promise.all(['payments', 'feed', 'ledger', 'notifications'].map((name) => start(name)));
-    await hearOf('notifications.sent');
-    const { status, body } = await payments!(asked('/payments', '{"account":"acc_1","to":"acc_2","amountPence":7}'));
+  it("a payment is answered at once, then booked, told to the customer, and in the feed", async () => {
+    const [payments, feed] = await Promise.all(
+      ["payments", "feed", "ledger", "notifications"].map((name) => start(name)),
+    );
+    await hearOf("notifications.sent");
+    const { status, body } = await payments!(asked("/payments", '{"account":"acc_1","to":"acc_2","amountPence":7}'));
     assert.equal(status, 201);
     await until(() => sent.includes((body as { id: string }).id));
-    await until(async () => JSON.stringify((await feed!(asked('/feed/acc_1'))).body).includes('{"kind":"payment","amountPence":7}'));
+    await until(async () =>
+      JSON.stringify((await feed!(asked("/feed/acc_1"))).body).includes('{"kind":"payment","amountPence":7}'),
+    );
   });
 
-  it('an event that the ledger cannot take is set aside, and those after it are booked', async () => {
-    await start('ledger');
-    const bus = await hearOf('ledger.booked');
-    await bus.publish('payments.made', 'poison', 'nonsense');
-    await bus.publish('payments.made', 'good-1', { id: 'good-1', account: 'acc_1' });
-    await until(() => sent.includes('good-1'));
-    const { state } = await nats.manager.streams.info('ledger', { subjects_filter: 'ledger.refused' });
-    assert.deepEqual(state.subjects, { 'ledger.refused': 1 });
+  it("an event that the ledger cannot take is set aside, and those after it are booked", async () => {
+    await start("ledger");
+    const bus = await hearOf("ledger.booked");
+    await bus.publish("payments.made", "poison", "nonsense");
+    await bus.publish("payments.made", "good-1", { id: "good-1", account: "acc_1" });
+    await until(() => sent.includes("good-1"));
+    const { state } = await nats.manager.streams.info("ledger", { subjects_filter: "ledger.refused" });
+    assert.deepEqual(state.subjects, { "ledger.refused": 1 });
   });
 
-  it('where it is tried again and again, all that came with it waits', async () => {
-    const bus = await hearOf('ledger.booked');
-    await bus.publish('payments.made', 'poison-2', 'nonsense');
-    await bus.publish('payments.made', 'good-2', { id: 'good-2', account: 'acc_1' });
-    const ledger = await start('ledger', ['retries-forever']);
-    await until(() => sent.includes('good-2'));
-    await bus.publish('payments.made', 'good-3', { id: 'good-3', account: 'acc_1' });
+  it("where it is tried again and again, all that came with it waits", async () => {
+    const bus = await hearOf("ledger.booked");
+    await bus.publish("payments.made", "poison-2", "nonsense");
+    await bus.publish("payments.made", "good-2", { id: "good-2", account: "acc_1" });
+    const ledger = await start("ledger", ["retries-forever"]);
+    await until(() => sent.includes("good-2"));
+    await bus.publish("payments.made", "good-3", { id: "good-3", account: "acc_1" });
     await sleep(2_000);
-    assert.deepEqual([sent.includes('good-3'), (await ledger(asked('/ledger'))).status], [false, 200]);
+    assert.deepEqual([sent.includes("good-3"), (await ledger(asked("/ledger"))).status], [false, 200]);
     // It would never finish what it has in hand.
     finishers = [];
   });

@@ -1,6 +1,6 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { main } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { main } from "./firedrill.ts";
 
 /** Tells, at the end, each file that was loaded. */
 const recorder = `data:text/javascript,${encodeURIComponent(`
@@ -11,54 +11,69 @@ const recorder = `data:text/javascript,${encodeURIComponent(`
   process.on('exit', () => writeSync(2, JSON.stringify(files)));`)}`;
 
 function loadedBy(...args: readonly string[]): string[] {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['--import', recorder, main, ...args], { encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(process.execPath, ["--import", recorder, main, ...args], {
+    encoding: "utf8",
+  });
   assert.equal(status, 0, stdout);
   return JSON.parse(stderr) as string[];
 }
 
-const loaded = (files: readonly string[], pattern: RegExp): string[] => files.flatMap((url) => pattern.exec(url)?.[1] ?? []);
+const loaded = (files: readonly string[], pattern: RegExp): string[] =>
+  files.flatMap((url) => pattern.exec(url)?.[1] ?? []);
 const kinds = /\/runner\/((?:faults|probes)\/[\w-]+)\.ts$/;
 const heavy = /(\/lab\/.+\.ts$|node:https?$|undici|client-node|aws-sdk)/;
 
-describe('a command that tells what there is loads no more than it needs:', () => {
+describe("a command that tells what there is loads no more than it needs:", () => {
   const needed: [args: readonly string[], kinds: readonly string[]][] = [
-    [['explain', 'pod-kill'], ['faults/pod-kill']],
-    [['explain', 'etcd-write'], ['faults/etcd-member-kill', 'probes/etcd-write']],
-    [['list', 'drills'], []],
+    [["explain", "pod-kill"], ["faults/pod-kill"]],
+    [
+      ["explain", "etcd-write"],
+      ["faults/etcd-member-kill", "probes/etcd-write"],
+    ],
+    [["list", "drills"], []],
   ];
   for (const [args, expected] of needed) {
-    it(args.join(' '), () => {
+    it(args.join(" "), () => {
       const files = loadedBy(...args);
       assert.deepEqual(loaded(files, kinds).toSorted(), expected);
       assert.deepEqual(loaded(files, heavy), []);
     });
   }
 
-  it('list probes', () => {
-    const files = loadedBy('list', 'probes');
-    assert.deepEqual(loaded(files, kinds).filter((kind) => !kind.startsWith('probes/')), []);
+  it("list probes", () => {
+    const files = loadedBy("list", "probes");
+    assert.deepEqual(
+      loaded(files, kinds).filter((kind) => !kind.startsWith("probes/")),
+      [],
+    );
     assert.deepEqual(loaded(files, heavy), []);
   });
 });
 
-describe('a command that reads one drill loads no more than it needs:', () => {
+describe("a command that reads one drill loads no more than it needs:", () => {
   let files: string[];
   before(() => {
-    files = loadedBy('validate', 'pod-kill');
+    files = loadedBy("validate", "pod-kill");
   });
-  const loaded = (pattern: RegExp): string[] => files.filter((url) => pattern.test(url)).map((url) => pattern.exec(url)![1]!);
+  const loaded = (pattern: RegExp): string[] =>
+    files.filter((url) => pattern.test(url)).map((url) => pattern.exec(url)![1]!);
 
-  it('the kinds that the drill names, and no others', () => {
-    assert.deepEqual(loaded(/\/runner\/(faults\/[\w-]+)\.ts$/), ['faults/pod-kill']);
-    assert.deepEqual(loaded(/\/runner\/(probes\/[\w-]+)\.ts$/).toSorted(), ['probes/endpoints', 'probes/pods-gone', 'probes/pods-ready', 'probes/workload-available']);
+  it("the kinds that the drill names, and no others", () => {
+    assert.deepEqual(loaded(/\/runner\/(faults\/[\w-]+)\.ts$/), ["faults/pod-kill"]);
+    assert.deepEqual(loaded(/\/runner\/(probes\/[\w-]+)\.ts$/).toSorted(), [
+      "probes/endpoints",
+      "probes/pods-gone",
+      "probes/pods-ready",
+      "probes/workload-available",
+    ]);
   });
 
-  it('no client, no lab, nothing of Node that sends requests', () => {
+  it("no client, no lab, nothing of Node that sends requests", () => {
     assert.deepEqual(loaded(/\/(lab\/.+)\.ts$/), []);
     assert.deepEqual(loaded(/(node:https?|undici|client-node|aws-sdk)/), []);
   });
 
   it("one language of zod's", () => {
-    assert.deepEqual(loaded(/\/zod\/v4\/locales\/(.+)\.js$/), ['en']);
+    assert.deepEqual(loaded(/\/zod\/v4\/locales\/(.+)\.js$/), ["en"]);
   });
 });

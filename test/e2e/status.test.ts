@@ -1,99 +1,174 @@
-import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { openStateFile, readRecords } from '../../runner/campaigns/schedule/state-file.ts';
-import { realClock } from '../../runner/core/clock.ts';
-import { sampleEnvironment } from '../runner/sample-platform.ts';
-import { sampleScenario } from '../runner/sample-scenario.ts';
-import { makeRun } from '../runner/campaigns/schedule/written-run.ts';
-import { expectExit, startFiredrill } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openStateFile, readRecords } from "../../runner/campaigns/schedule/state-file.ts";
+import { realClock } from "../../runner/core/clock.ts";
+import { sampleEnvironment } from "../runner/sample-platform.ts";
+import { sampleScenario } from "../runner/sample-scenario.ts";
+import { makeRun } from "../runner/campaigns/schedule/written-run.ts";
+import { expectExit, startFiredrill } from "./firedrill.ts";
 
-describe('firedrill status and gameday schedule, by the command line', function () {
-  this.timeout('2m');
+describe("firedrill status and gameday schedule, by the command line", function () {
+  this.timeout("2m");
   let folder: string;
   const { XDG_RUNTIME_DIR: usual } = process.env;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-status-'));
+    folder = mkdtempSync(join(tmpdir(), "firedrill-status-"));
     // What else has run on this machine is told of, too.
-    process.env['XDG_RUNTIME_DIR'] = folder;
+    process.env["XDG_RUNTIME_DIR"] = folder;
   });
   afterEach(() => {
-    if (usual === undefined) delete process.env['XDG_RUNTIME_DIR'];
-    else process.env['XDG_RUNTIME_DIR'] = usual;
+    if (usual === undefined) delete process.env["XDG_RUNTIME_DIR"];
+    else process.env["XDG_RUNTIME_DIR"] = usual;
     rmSync(folder, { recursive: true });
   });
   const at = (name: string): string => join(folder, name);
-  const run = '20260702T080000Z-drill-aaaa';
-  const written = { seed: 7, environment: sampleEnvironment(), scenario: sampleScenario({}), targets: [], at: '2026-07-02T08:00:00.000Z' };
+  const run = "20260702T080000Z-drill-aaaa";
+  const written = {
+    seed: 7,
+    environment: sampleEnvironment(),
+    scenario: sampleScenario({}),
+    targets: [],
+    at: "2026-07-02T08:00:00.000Z",
+  };
 
-  it('says what is broken right now and what puts it back, and ends with 6', async () => {
-    await makeRun(at('runs'), run, { ...written, undo: { group: 'g' } });
-    const { stdout } = await expectExit(6, 'status', '--out', at('runs'));
-    assert.match(stdout, /^broken now {5}run 20260702T080000Z-drill-aaaa has left fault f \(suspend Launch\) not undone, since \S+Z; undo it with: firedrill recover 20260702T080000Z-drill-aaaa --out \S+runs$/m);
+  it("says what is broken right now and what puts it back, and ends with 6", async () => {
+    await makeRun(at("runs"), run, { ...written, undo: { group: "g" } });
+    const { stdout } = await expectExit(6, "status", "--out", at("runs"));
+    assert.match(
+      stdout,
+      /^broken now {5}run 20260702T080000Z-drill-aaaa has left fault f \(suspend Launch\) not undone, since \S+Z; undo it with: firedrill recover 20260702T080000Z-drill-aaaa --out \S+runs$/m,
+    );
   });
 
-  it('says the next slots and the last verdicts, and ends with 0 when nothing is broken', async () => {
-    await makeRun(at('runs'), run, written);
-    const state = await openStateFile(at('state'), realClock);
-    await state.append({ type: 'started', pid: 1, host: 'h', entries: [{ name: 'weekly', cron: '30 10 * * tue', timeZone: 'Asia/Tokyo', jitterMs: 0, lateMs: 60_000, since: new Date().toISOString() }] });
+  it("says the next slots and the last verdicts, and ends with 0 when nothing is broken", async () => {
+    await makeRun(at("runs"), run, written);
+    const state = await openStateFile(at("state"), realClock);
+    await state.append({
+      type: "started",
+      pid: 1,
+      host: "h",
+      entries: [
+        {
+          name: "weekly",
+          cron: "30 10 * * tue",
+          timeZone: "Asia/Tokyo",
+          jitterMs: 0,
+          lateMs: 60_000,
+          since: new Date().toISOString(),
+        },
+      ],
+    });
     await state.close();
-    const { stdout } = await expectExit(0, 'status', '--out', at('runs'), '--state', at('state'));
+    const { stdout } = await expectExit(0, "status", "--out", at("runs"), "--state", at("state"));
     assert.match(stdout, /^scheduler {6}not running$/m);
-    assert.match(stdout, /^next slots {5}weekly: \d{4}-\d\d-\d\d 10:30 Asia\/Tokyo \(\d{4}-\d\d-\d\dT01:30:00\.000Z\)$/m);
-    assert.match(stdout, /^last verdicts {2}\? drill: inconclusive, exit code 4, .*, run 20260702T080000Z-drill-aaaa$/m);
+    assert.match(
+      stdout,
+      /^next slots {5}weekly: \d{4}-\d\d-\d\d 10:30 Asia\/Tokyo \(\d{4}-\d\d-\d\dT01:30:00\.000Z\)$/m,
+    );
+    assert.match(
+      stdout,
+      /^last verdicts {2}\? drill: inconclusive, exit code 4, .*, run 20260702T080000Z-drill-aaaa$/m,
+    );
     assert.match(stdout, /^broken now {5}nothing known$/m);
-    const json = JSON.parse((await expectExit(0, 'status', '--out', at('runs'), '--state', at('state'), '--json')).stdout) as { schedule: { next: object[] }; broken: object[]; last: { exitCode: number }[] };
+    const json = JSON.parse(
+      (await expectExit(0, "status", "--out", at("runs"), "--state", at("state"), "--json")).stdout,
+    ) as { schedule: { next: object[] }; broken: object[]; last: { exitCode: number }[] };
     assert.deepEqual([json.schedule.next.length, json.broken, json.last[0]!.exitCode], [1, [], 4]);
   });
 
   function files(cron: string): string {
-    writeFileSync(at('environment.yaml'), 'name: nowhere\n');
-    writeFileSync(at('gameday.yaml'), `name: weekly\ntitle: Weekly\nenvironment: environment.yaml\ntimeZone: Europe/London\nschedule: [ { name: leader, cron: '${cron}', drills: [ { drill: etcd-leader-loss } ] } ]\n`);
-    return at('gameday.yaml');
+    writeFileSync(at("environment.yaml"), "name: nowhere\n");
+    writeFileSync(
+      at("gameday.yaml"),
+      `name: weekly\ntitle: Weekly\nenvironment: environment.yaml\ntimeZone: Europe/London\nschedule: [ { name: leader, cron: '${cron}', drills: [ { drill: etcd-leader-loss } ] } ]\n`,
+    );
+    return at("gameday.yaml");
   }
 
-  it('a slot whose drill cannot run there is skipped, with why, and is not run again', async () => {
-    const words = ['gameday', 'schedule', files('* * * * *'), '--once', '--state', at('state'), '--out', at('runs')];
+  it("a slot whose drill cannot run there is skipped, with why, and is not run again", async () => {
+    const words = ["gameday", "schedule", files("* * * * *"), "--once", "--state", at("state"), "--out", at("runs")];
     const { stdout } = await expectExit(2, ...words);
     assert.match(stdout, /skipped: leader@\S+: drill etcd-leader-loss: .*the environment file names no etcd/);
-    const [, ...records] = await readRecords(at('state'));
-    assert.deepEqual(records.filter(({ type }) => type !== 'missed').map(({ type }) => type), ['claimed', 'skipped', 'stopped']);
+    const [, ...records] = await readRecords(at("state"));
+    assert.deepEqual(
+      records.filter(({ type }) => type !== "missed").map(({ type }) => type),
+      ["claimed", "skipped", "stopped"],
+    );
   });
 
-  it('waits for its next slot until it is told to end, and then ends with 0', async () => {
-    const one = startFiredrill(['gameday', 'schedule', files('0 0 29 2 *'), '--state', at('state'), '--out', at('runs')]);
+  it("waits for its next slot until it is told to end, and then ends with 0", async () => {
+    const one = startFiredrill([
+      "gameday",
+      "schedule",
+      files("0 0 29 2 *"),
+      "--state",
+      at("state"),
+      "--out",
+      at("runs"),
+    ]);
     for (;;) {
-      const status = await expectExit(0, 'status', '--state', at('state'), '--out', at('runs'));
-      if (/^scheduler {6}running: process \d+ on \S+, since /m.test(status.stdout) && /02-29 00:00 Europe\/London/.test(status.stdout)) break;
+      const status = await expectExit(0, "status", "--state", at("state"), "--out", at("runs"));
+      if (
+        /^scheduler {6}running: process \d+ on \S+, since /m.test(status.stdout) &&
+        /02-29 00:00 Europe\/London/.test(status.stdout)
+      )
+        break;
     }
-    one.child.kill('SIGTERM');
+    one.child.kill("SIGTERM");
     assert.equal((await one.ended).code, 0);
-    assert.deepEqual((await readRecords(at('state'))).map(({ type }) => type), ['started', 'stopped']);
+    assert.deepEqual(
+      (await readRecords(at("state"))).map(({ type }) => type),
+      ["started", "stopped"],
+    );
   });
 
-  it('does not let the file alone choose a platform that gets credentials', async () => {
-    const file = files('* * * * *');
-    writeFileSync(at('environment.yaml'), 'name: nowhere\nreach: { local: {} }\n');
-    assert.match((await expectExit(2, 'gameday', 'schedule', file, '--once', '--state', at('state'), '--out', at('runs'))).stderr, /In a schedule nobody is asked, so name it yourself: --env /);
+  it("does not let the file alone choose a platform that gets credentials", async () => {
+    const file = files("* * * * *");
+    writeFileSync(at("environment.yaml"), "name: nowhere\nreach: { local: {} }\n");
+    assert.match(
+      (await expectExit(2, "gameday", "schedule", file, "--once", "--state", at("state"), "--out", at("runs"))).stderr,
+      /In a schedule nobody is asked, so name it yourself: --env /,
+    );
   });
 
   const wrong: [string, string[], RegExp][] = [
-    ['without a state', [], /specify where to keep the schedule's state with --state/],
-    ['with an expression that is none', ['--state', 'x'], /gameday\.yaml:5:\d+ schedule\[0\]\.cron is "61 \* \* \* \*"; .*Invalid value for minute: 61/],
+    ["without a state", [], /specify where to keep the schedule's state with --state/],
+    [
+      "with an expression that is none",
+      ["--state", "x"],
+      /gameday\.yaml:5:\d+ schedule\[0\]\.cron is "61 \* \* \* \*"; .*Invalid value for minute: 61/,
+    ],
   ];
   for (const [name, more, says] of wrong) {
     it(`is refused ${name}`, async () => {
-      const { stderr } = await expectExit(2, 'gameday', 'schedule', files(name.startsWith('with an') ? '61 * * * *' : '0 0 * * *'), ...more);
+      const { stderr } = await expectExit(
+        2,
+        "gameday",
+        "schedule",
+        files(name.startsWith("with an") ? "61 * * * *" : "0 0 * * *"),
+        ...more,
+      );
       assert.match(stderr, says);
     });
   }
 
-  for (const [target, ...from] of [['kubernetes', '--image', 'registry.example.com/firedrill:1'], ['systemd'], ['github', '--source', `git+https://git.example.com/firedrill#${'a'.repeat(40)}`]] as const) {
+  for (const [target, ...from] of [
+    ["kubernetes", "--image", "registry.example.com/firedrill:1"],
+    ["systemd"],
+    ["github", "--source", `git+https://git.example.com/firedrill#${"a".repeat(40)}`],
+  ] as const) {
     it(`writes the schedule for ${target}, and touches nothing else`, async () => {
-      files('30 10 * * tue');
-      const emit = (...more: string[]) => startFiredrill(['gameday', 'schedule', 'gameday.yaml', '--emit', target, ...more], { cwd: folder }).ended;
-      if (from[0]) assert.match((await emit()).stderr, new RegExp(`^specify .* ${from[0]} `), 'firedrill has no public name to fetch it by');
+      files("30 10 * * tue");
+      const emit = (...more: string[]) =>
+        startFiredrill(["gameday", "schedule", "gameday.yaml", "--emit", target, ...more], { cwd: folder }).ended;
+      if (from[0])
+        assert.match(
+          (await emit()).stderr,
+          new RegExp(`^specify .* ${from[0]} `),
+          "firedrill has no public name to fetch it by",
+        );
       const { stdout } = await emit(...from);
       assert.match(stdout, new RegExp(`^written to weekly-${target}; review it, then`));
     });

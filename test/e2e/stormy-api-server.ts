@@ -1,17 +1,25 @@
-import { once } from 'node:events';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer, request as httpsRequest } from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { setTimeout as wait } from 'node:timers/promises';
-import type { LocalApiServer } from './local-api-server.ts';
+import { once } from "node:events";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer, request as httpsRequest } from "node:https";
+import type { AddressInfo } from "node:net";
+import { setTimeout as wait } from "node:timers/promises";
+import type { LocalApiServer } from "./local-api-server.ts";
 
 /** What the proxy does with a request; false when it passes it on. */
 export type Weather = (response: ServerResponse, request: IncomingMessage) => Promise<boolean> | boolean;
 
 export const weathers = {
   throttled(response) {
-    const status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message: 'too many requests, please try again later', reason: 'TooManyRequests', code: 429 };
-    response.writeHead(429, { 'content-type': 'application/json', 'retry-after': '1' }).end(JSON.stringify(status));
+    const status = {
+      kind: "Status",
+      apiVersion: "v1",
+      metadata: {},
+      status: "Failure",
+      message: "too many requests, please try again later",
+      reason: "TooManyRequests",
+      code: 429,
+    };
+    response.writeHead(429, { "content-type": "application/json", "retry-after": "1" }).end(JSON.stringify(status));
     return true;
   },
   async slow() {
@@ -22,15 +30,15 @@ export const weathers = {
     response.destroy();
     return true;
   },
-  'wrong answers'(response) {
-    response.writeHead(200, { 'content-type': 'text/html' }).end('<html><body>Back soon</body></html>');
+  "wrong answers"(response) {
+    response.writeHead(200, { "content-type": "text/html" }).end("<html><body>Back soon</body></html>");
     return true;
   },
 } as const satisfies Record<string, Weather>;
 
 /** The server answers in protobuf, as if it had been asked to. */
 export const inProtobuf: Weather = (_response, { headers }) => {
-  headers.accept = 'application/vnd.kubernetes.protobuf';
+  headers.accept = "application/vnd.kubernetes.protobuf";
   return false;
 };
 
@@ -52,9 +60,12 @@ export async function startStormyApiServer(behind: LocalApiServer): Promise<Stor
   let weather: Weather | undefined;
   let isMeant = (_request: IncomingMessage): boolean => true;
   let met = 0;
-  const server = createServer(await behind.issue('CN=proxy', ['127.0.0.1']), (request, response) => void answer(request, response));
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
+  const server = createServer(
+    await behind.issue("CN=proxy", ["127.0.0.1"]),
+    (request, response) => void answer(request, response),
+  );
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
   const { port } = server.address() as AddressInfo;
   const proxy: StormyApiServer = {
     port,
@@ -70,7 +81,7 @@ export async function startStormyApiServer(behind: LocalApiServer): Promise<Stor
     },
     async close() {
       server.closeAllConnections();
-      await once(server.close(), 'close');
+      await once(server.close(), "close");
     },
   };
   return proxy;
@@ -85,11 +96,11 @@ export async function startStormyApiServer(behind: LocalApiServer): Promise<Stor
       response.writeHead(answered.statusCode!, answered.headers);
       // A watch's head goes on its way before there is anything to tell.
       response.flushHeaders();
-      answered.on('data', (chunk) => (proxy.mutesWatches && url!.includes('watch=true')) || response.write(chunk));
-      answered.on('end', () => response.end()).on('error', () => response.destroy());
+      answered.on("data", (chunk) => (proxy.mutesWatches && url!.includes("watch=true")) || response.write(chunk));
+      answered.on("end", () => response.end()).on("error", () => response.destroy());
     });
-    onward.on('error', () => response.destroy());
-    response.on('close', () => onward.destroy());
+    onward.on("error", () => response.destroy());
+    response.on("close", () => onward.destroy());
     request.pipe(onward);
   }
 }

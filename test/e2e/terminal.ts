@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
-import { quoted } from '../../scenarios/shell.ts';
-import { main, root, type Ended } from './firedrill.ts';
+import { spawn } from "node:child_process";
+import { quoted } from "../../scenarios/shell.ts";
+import { main, root, type Ended } from "./firedrill.ts";
 
 /** The real command line on a pseudo-terminal, and somebody who reads and types. */
 export interface OnTerminal {
@@ -25,20 +25,23 @@ export function onTerminal(...args: string[]): OnTerminal {
 
 /** Starts a command on a terminal of its own, which `script` of util-linux makes. */
 export function commandOnTerminal(words: readonly string[]): OnTerminal {
-  const child = spawn('script', ['-qec', words.map(quoted).join(' '), '/dev/null'], { stdio: ['pipe', 'pipe', 'pipe'], cwd: root });
-  let shown = '';
+  const child = spawn("script", ["-qec", words.map(quoted).join(" "), "/dev/null"], {
+    stdio: ["pipe", "pipe", "pipe"],
+    cwd: root,
+  });
+  let shown = "";
   let from = 0;
   let heard = (): void => {};
   for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text: string) => {
+    stream.setEncoding("utf8").on("data", (text: string) => {
       shown += text;
       heard();
     });
   }
   const ended = new Promise<Ended>((resolve, reject) => {
-    child.on('error', reject);
-    child.on('close', (code) => {
-      resolve({ code: code ?? -1, stdout: shown, stderr: '' });
+    child.on("error", reject);
+    child.on("close", (code) => {
+      resolve({ code: code ?? -1, stdout: shown, stderr: "" });
       heard();
     });
   });
@@ -52,14 +55,15 @@ export function commandOnTerminal(words: readonly string[]): OnTerminal {
             from += found.index + found[0].length;
             heard = () => {};
             resolve();
-          } else if (child.exitCode !== null) reject(new Error(`ended with ${child.exitCode} before showing ${pattern}\n${shown}`));
+          } else if (child.exitCode !== null)
+            reject(new Error(`ended with ${child.exitCode} before showing ${pattern}\n${shown}`));
         };
         heard();
       }),
     types: (line) => void child.stdin.write(`${line}\r`),
-    pressesCtrlC: () => void child.stdin.write('\u0003'),
-    pressesCtrlD: () => void child.stdin.write('\u0004'),
+    pressesCtrlC: () => void child.stdin.write("\u0003"),
+    pressesCtrlD: () => void child.stdin.write("\u0004"),
     ended,
-    end: () => void child.kill('SIGKILL'),
+    end: () => void child.kill("SIGKILL"),
   };
 }

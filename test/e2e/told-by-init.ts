@@ -1,8 +1,8 @@
-import assert from 'node:assert/strict';
-import { labCatchUp } from '../../lab/index.ts';
-import { exitCodes } from '../../runner/core/index.ts';
-import { insideLab } from './inside-lab.ts';
-import { main, type Ended, type RunsFolder } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { labCatchUp } from "../../lab/index.ts";
+import { exitCodes } from "../../runner/core/index.ts";
+import { insideLab } from "./inside-lab.ts";
+import { main, type Ended, type RunsFolder } from "./firedrill.ts";
 
 /**
  * Takes a lab for somebody else's platform: runs `init` there, and types all that it names, up to a verdict.
@@ -12,7 +12,12 @@ import { main, type Ended, type RunsFolder } from './firedrill.ts';
  */
 export async function typeWhatInitTells(lab: string, runs: RunsFolder, ...options: string[]): Promise<string> {
   const type = async (line: string): Promise<Ended> => {
-    const ended = await insideLab(lab, 'sh', '-c', `firedrill() { '${process.execPath}' '${main}' "$@"; }\ncd '${runs.drills()}'\n${line}`);
+    const ended = await insideLab(
+      lab,
+      "sh",
+      "-c",
+      `firedrill() { '${process.execPath}' '${main}' "$@"; }\ncd '${runs.drills()}'\n${line}`,
+    );
     await labCatchUp(lab);
     return ended;
   };
@@ -21,7 +26,7 @@ export async function typeWhatInitTells(lab: string, runs: RunsFolder, ...option
     assert.equal(ended.code, exitCodes.held, `${line}\n${ended.stdout}\n${ended.stderr}`);
     return ended.stdout;
   };
-  const told = await expect(`firedrill init own.yaml ${options.join(' ')}`);
+  const told = await expect(`firedrill init own.yaml ${options.join(" ")}`);
   const steps = [...told.matchAll(/^(?:allow|next|then) +(.+)$/gm)].map(([, command]) => command!);
   const run = `${steps.pop()} --yes --out '${runs.path}'`;
   assert.match(run, /^firedrill run /, told);

@@ -1,16 +1,16 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import type { Instance } from '../../runner/core/index.ts';
-import type { Fault } from '../../runner/kinds/index.ts';
-import { runThrough } from '../../runner/platform/clients/machine-shell.ts';
-import { clientOf, type MachinesClient } from '../../runner/platform/clients/machines.ts';
-import { FakeAws } from '../runner/faults/fake-aws.ts';
-import { underTest, type UnderTest } from '../runner/faults/fault-under-test.ts';
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
+import { spawn, spawnSync, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import type { Instance } from "../../runner/core/index.ts";
+import type { Fault } from "../../runner/kinds/index.ts";
+import { runThrough } from "../../runner/platform/clients/machine-shell.ts";
+import { clientOf, type MachinesClient } from "../../runner/platform/clients/machines.ts";
+import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
 
-export const addresses = { here: '10.9.0.1', there: '10.9.0.2' } as const;
+export const addresses = { here: "10.9.0.1", there: "10.9.0.2" } as const;
 export type Machine = keyof typeof addresses;
-const both = ['here', 'there'] as const;
+const both = ["here", "there"] as const;
 
 /** Two machines with a cable between them: namespaces of this computer, each with a network and a `/run` of its own. */
 export interface TwoMachines {
@@ -35,40 +35,57 @@ export interface TwoMachines {
 export async function twoMachines(): Promise<TwoMachines> {
   // Root of a user namespace may do less than root.
   const isRoot = process.getuid?.() === 0;
-  const inside = (pid: number | undefined): string[] => ['nsenter', '--target', String(pid), ...(isRoot ? [] : ['--user', '--preserve-credentials']), '--net', '--mount', '--'];
-  const here = await hold(['unshare', ...(isRoot ? [] : ['--map-root-user']), '--net', '--mount']);
-  const there = await hold([...inside(here.pid), 'unshare', '--net', '--mount']);
+  const inside = (pid: number | undefined): string[] => [
+    "nsenter",
+    "--target",
+    String(pid),
+    ...(isRoot ? [] : ["--user", "--preserve-credentials"]),
+    "--net",
+    "--mount",
+    "--",
+  ];
+  const here = await hold(["unshare", ...(isRoot ? [] : ["--map-root-user"]), "--net", "--mount"]);
+  const there = await hold([...inside(here.pid), "unshare", "--net", "--mount"]);
   const started: ChildProcess[] = [there, here];
   const on = (machine: Machine, ...command: readonly string[]): readonly [string, readonly string[]] => {
     const [program, ...args] = [...inside({ here, there }[machine].pid), ...command];
     return [program!, args];
   };
-  const can = (machine: Machine, script: string): boolean => spawnSync(...on(machine, 'sh', '-c', `PATH=$PATH:/usr/sbin:/sbin\n${script}`)).status === 0;
+  const can = (machine: Machine, script: string): boolean =>
+    spawnSync(...on(machine, "sh", "-c", `PATH=$PATH:/usr/sbin:/sbin\n${script}`)).status === 0;
   const arranged = [
-    can('here', `ip link add eth0 type veth peer name eth0 netns ${there.pid}`),
-    ...both.map((machine) => can(machine, `mount -t tmpfs tmpfs /run && ip link set lo up && ip addr add ${addresses[machine]}/24 dev eth0 && ip link set eth0 up`)),
+    can("here", `ip link add eth0 type veth peer name eth0 netns ${there.pid}`),
+    ...both.map((machine) =>
+      can(
+        machine,
+        `mount -t tmpfs tmpfs /run && ip link set lo up && ip addr add ${addresses[machine]}/24 dev eth0 && ip link set eth0 up`,
+      ),
+    ),
   ];
-  if (arranged.includes(false)) throw new Error('the network between the two machines could not be made');
+  if (arranged.includes(false)) throw new Error("the network between the two machines could not be made");
 
   return {
     can,
     on,
     pid: (machine) => ({ here, there })[machine].pid!,
     start(machine, ...command) {
-      const child = spawn(...on(machine, ...command), { stdio: ['pipe', 'pipe', 'inherit'] });
+      const child = spawn(...on(machine, ...command), { stdio: ["pipe", "pipe", "inherit"] });
       started.unshift(child);
       return child;
     },
     underTest(fault, from, more, listed) {
       const variables = { ...process.env, SSH_CONNECTION: from && `${from} 50000 ${addresses.here} 22` };
-      const client = clientOf({ run: ({ name }, script, signal) => runThrough(...on(name as Machine, '/bin/sh', '-s'), script, { signal, variables }) });
+      const client = clientOf({
+        run: ({ name }, script, signal) =>
+          runThrough(...on(name as Machine, "/bin/sh", "-s"), script, { signal, variables }),
+      });
       return onTwoMachines(fault, client, undefined, more, listed);
     },
     async end() {
       for (const child of started) {
         child.stdin!.end();
         child.kill();
-        if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
+        if (child.exitCode === null && child.signalCode === null) await once(child, "exit");
       }
     },
   };
@@ -77,16 +94,39 @@ export async function twoMachines(): Promise<TwoMachines> {
 /** A fault on the two, as a client reaches them. */
 // Each kind has a spec of its own, which its schema has read here.
 // oxlint-disable-next-line typescript/no-explicit-any
-export function onTwoMachines(fault: Fault<any>, client: MachinesClient, clock?: SimulatedClock, more: Readonly<Record<string, string>> = {}, listed?: Machine): UnderTest {
-  const aws = new FakeAws(Object.entries({ ...addresses, ...more }).map(([name, address], index): Instance => ({ id: `i-${index + 1}`, name, zone: 'eu-west-1a', state: 'running', address, tags: {}, roles: [], group: undefined, volumes: [] })));
+export function onTwoMachines(
+  fault: Fault<any>,
+  client: MachinesClient,
+  clock?: SimulatedClock,
+  more: Readonly<Record<string, string>> = {},
+  listed?: Machine,
+): UnderTest {
+  const aws = new FakeAws(
+    Object.entries({ ...addresses, ...more }).map(([name, address], index): Instance => ({
+      id: `i-${index + 1}`,
+      name,
+      zone: "eu-west-1a",
+      state: "running",
+      address,
+      tags: {},
+      roles: [],
+      group: undefined,
+      volumes: [],
+    })),
+  );
   const world = aws.world();
-  const environment = { ...world.environment, ...(listed && { machines: [{ name: listed, address: addresses[listed], zone: 'eu-west-1a', roles: [], tags: {} }] }) };
+  const environment = {
+    ...world.environment,
+    ...(listed && {
+      machines: [{ name: listed, address: addresses[listed], zone: "eu-west-1a", roles: [], tags: {} }],
+    }),
+  };
   return underTest(fault, aws, { ...world, environment, machines: async () => client }, clock);
 }
 
 /** A shell in new namespaces, which are there for as long as it is. */
 async function hold([command, ...args]: readonly string[]): Promise<ChildProcess> {
-  const child = spawn(command!, [...args, 'sh', '-c', 'echo up; exec cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
-  await once(child.stdout, 'data');
+  const child = spawn(command!, [...args, "sh", "-c", "echo up; exec cat"], { stdio: ["pipe", "pipe", "inherit"] });
+  await once(child.stdout, "data");
   return child;
 }

@@ -1,7 +1,7 @@
-import type { Fault } from '../../runner/kinds/fault.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { busyDeployment } from './busy-deployment.ts';
-import type { LabSort } from './shared-lab.ts';
+import type { Fault } from "../../runner/kinds/fault.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { busyDeployment } from "./busy-deployment.ts";
+import type { LabSort } from "./shared-lab.ts";
 
 /** A fault that is undone, in a lab. */
 export interface UndoableFault {
@@ -13,32 +13,57 @@ export interface UndoableFault {
 }
 
 /** Kinds that need more than a usual selection, in a lab or to be felt at all. */
-const special: Readonly<Record<string, { readonly line: string; readonly objects?: readonly object[]; readonly lab?: LabSort }>> = {
-  'cpu-throttle': { line: 'to: 100m, select: { namespace: shop, owner: deployment/busy, pick: 1 }', objects: [busyDeployment(1)] },
-  'deployment-scale': { line: 'to: 2, select: { namespace: shop, owner: deployment/web }' },
-  'edge-rule': { line: "acl: edge, url: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', select: { namespace: bank, owner: deployment/api-gateway }", lab: 'specimen' },
-  'mesh-latency': { line: 'delay: 100ms, select: { namespace: mesh, owner: daemonset/linkerd, pick: 1 }', lab: 'specimen' },
+const special: Readonly<
+  Record<string, { readonly line: string; readonly objects?: readonly object[]; readonly lab?: LabSort }>
+> = {
+  "cpu-throttle": {
+    line: "to: 100m, select: { namespace: shop, owner: deployment/busy, pick: 1 }",
+    objects: [busyDeployment(1)],
+  },
+  "deployment-scale": { line: "to: 2, select: { namespace: shop, owner: deployment/web }" },
+  "edge-rule": {
+    line: "acl: edge, url: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', select: { namespace: bank, owner: deployment/api-gateway }",
+    lab: "specimen",
+  },
+  "mesh-latency": {
+    line: "delay: 100ms, select: { namespace: mesh, owner: daemonset/linkerd, pick: 1 }",
+    lab: "specimen",
+  },
 };
 
 /** Programs of others do their work, and no lab has those. */
-const ofOthers = new Set(['chaos-mesh', 'command', 'fis-experiment']);
+const ofOthers = new Set(["chaos-mesh", "command", "fis-experiment"]);
 
 const { faults } = await loadKinds();
 
 /**
- * Every kind that is undone and shows in that lab; of those that share all their code, one. Only AWS and Kubernetes: what changes machines
- * or etcd is killed at each of its calls by `test/contracts/undo.test.ts`, and on real machines and members by the tests of its own.
+ * Every kind that is undone and shows in that lab; of those that share all their code, one. Only AWS and Kubernetes:
+ * what changes machines or etcd is killed at each of its calls by `test/contracts/undo.test.ts`, and on real machines
+ * and members by the tests of its own.
  */
 export function undoableFaults(lab: LabSort): UndoableFault[] {
-  const undone = Object.entries(faults).filter(([kind, { undo, responds }]) => undo && !responds && !ofOthers.has(kind));
+  const undone = Object.entries(faults).filter(
+    ([kind, { undo, responds }]) => undo && !responds && !ofOthers.has(kind),
+  );
   return undone
-    .filter(([, fault], index) => undone.findIndex(([, other]) => other.inject === fault.inject && other.undo === fault.undo) === index)
-    .filter(([, { needs }]) => !needs || needs.includes('kubernetes'))
-    .filter(([kind, { needs }]) => lab === (special[kind]?.lab ?? (needs ? 'kubernetes' : 'plain')))
-    .map(([kind, fault]) => ({ kind, line: `kind: ${kind}, ${special[kind]?.line ?? `select: { ${usual(fault)} }`}`, objects: special[kind]?.objects ?? [] }));
+    .filter(
+      ([, fault], index) =>
+        undone.findIndex(([, other]) => other.inject === fault.inject && other.undo === fault.undo) === index,
+    )
+    .filter(([, { needs }]) => !needs || needs.includes("kubernetes"))
+    .filter(([kind, { needs }]) => lab === (special[kind]?.lab ?? (needs ? "kubernetes" : "plain")))
+    .map(([kind, fault]) => ({
+      kind,
+      line: `kind: ${kind}, ${special[kind]?.line ?? `select: { ${usual(fault)} }`}`,
+      objects: special[kind]?.objects ?? [],
+    }));
 }
 
 function usual({ selects }: Fault): string {
-  const where = selects.includes('role') ? ['role: etcd', 'zone: eu-west-1b'] : selects.includes('owner') ? ['namespace: shop', 'owner: deployment/web'] : [];
-  return [...where, ...(selects.includes('pick') ? ['pick: 1'] : [])].join(', ');
+  const where = selects.includes("role")
+    ? ["role: etcd", "zone: eu-west-1b"]
+    : selects.includes("owner")
+      ? ["namespace: shop", "owner: deployment/web"]
+      : [];
+  return [...where, ...(selects.includes("pick") ? ["pick: 1"] : [])].join(", ");
 }

@@ -1,18 +1,18 @@
-import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
-import { launchBrowser } from './browser.ts';
-import { livePage, root, startFiredrill, type Running } from './firedrill.ts';
+import assert from "node:assert/strict";
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
+import { launchBrowser } from "./browser.ts";
+import { livePage, root, startFiredrill, type Running } from "./firedrill.ts";
 
-const journal = join(root, 'test/journals/node-loss.ndjson');
-const run = '20260101T000000Z-node-loss-0000';
-const scrollsSideways = 'document.documentElement.scrollWidth > document.documentElement.clientWidth';
+const journal = join(root, "test/journals/node-loss.ndjson");
+const run = "20260101T000000Z-node-loss-0000";
+const scrollsSideways = "document.documentElement.scrollWidth > document.documentElement.clientWidth";
 
-describe('firedrill watch --serve in a real browser', function () {
+describe("firedrill watch --serve in a real browser", function () {
   this.timeout(300_000);
   let folder: string;
   let browser: Browser;
@@ -23,104 +23,120 @@ describe('firedrill watch --serve in a real browser', function () {
   const complaints: string[] = [];
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-watch-'));
+    folder = mkdtempSync(join(tmpdir(), "firedrill-watch-"));
     mkdirSync(join(folder, run));
-    const path = join(folder, run, 'journal.ndjson');
-    writeFileSync(path, '');
-    watching = startFiredrill(['watch', '--out', folder, '--serve', '0']);
+    const path = join(folder, run, "journal.ndjson");
+    writeFileSync(path, "");
+    watching = startFiredrill(["watch", "--out", folder, "--serve", "0"]);
     ({ url, token } = (await watching.says(livePage)).groups as { url: string; token: string });
-    appending = spawn(process.execPath, [join(import.meta.dirname, 'appending-run.ts'), journal, path, '20'], { stdio: ['pipe', 'pipe', 'inherit'] });
+    appending = spawn(process.execPath, [join(import.meta.dirname, "appending-run.ts"), journal, path, "20"], {
+      stdio: ["pipe", "pipe", "inherit"],
+    });
     browser = await launchBrowser();
   });
   after(async () => {
     await browser?.close();
     appending?.kill();
-    watching?.child.kill('SIGTERM');
+    watching?.child.kill("SIGTERM");
     assert.equal((await watching?.ended)?.code, 0);
     rmSync(folder, { recursive: true });
   });
 
   const open = async (): Promise<Page> => {
     const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
-    page.on('console', (message) => complaints.push(`console ${message.type()}: ${message.text()}`));
-    page.on('pageerror', (error) => complaints.push(`error: ${error.message}`));
-    page.on('request', (request) => {
+    page.on("console", (message) => complaints.push(`console ${message.type()}: ${message.text()}`));
+    page.on("pageerror", (error) => complaints.push(`error: ${error.message}`));
+    page.on("request", (request) => {
       if (!request.url().startsWith(url)) complaints.push(`request: ${request.url()}`);
     });
     await page.goto(url);
     return page;
   };
 
-  it('follows a run as it happens: phase, what is broken, objectives and growing charts; and its stop button wants the token', async () => {
+  it("follows a run as it happens: phase, what is broken, objectives and growing charts; and its stop button wants the token", async () => {
     const page = await open();
-    await once(appending.stdout!, 'data');
-    const word = page.locator('#word');
-    await page.locator('.hits em').first().waitFor({ timeout: 60_000 });
-    await page.locator('.lanes').waitFor({ timeout: 60_000 });
+    await once(appending.stdout!, "data");
+    const word = page.locator("#word");
+    await page.locator(".hits em").first().waitFor({ timeout: 60_000 });
+    await page.locator(".lanes").waitFor({ timeout: 60_000 });
     assert.match(await word.innerText(), /^(breaking|recovering)$/);
-    assert.match(await page.locator('#time').innerText(), /^\d+:\d\d$/);
-    assert.equal(await page.locator('#since').innerText(), 'since the first fault');
-    await page.locator('.standing').first().waitFor({ timeout: 60_000 });
-    await page.locator('#charts svg').nth(5).waitFor({ timeout: 60_000 });
-    const fontPx = await page.evaluate<number>("Number.parseFloat(getComputedStyle(document.getElementById('word')).fontSize)");
+    assert.match(await page.locator("#time").innerText(), /^\d+:\d\d$/);
+    assert.equal(await page.locator("#since").innerText(), "since the first fault");
+    await page.locator(".standing").first().waitFor({ timeout: 60_000 });
+    await page.locator("#charts svg").nth(5).waitFor({ timeout: 60_000 });
+    const fontPx = await page.evaluate<number>(
+      "Number.parseFloat(getComputedStyle(document.getElementById('word')).fontSize)",
+    );
     assert.ok(fontPx >= 96, `the phase is ${fontPx} px high`);
-    const shots = process.env['FIREDRILL_SCREENSHOTS'];
-    for (const [width, height] of [[1920, 1080], [400, 800]] as const) {
+    const shots = process.env["FIREDRILL_SCREENSHOTS"];
+    for (const [width, height] of [
+      [1920, 1080],
+      [400, 800],
+    ] as const) {
       await page.setViewportSize({ width, height });
       assert.equal(await page.evaluate(scrollsSideways), false, `${width} px`);
       // On the wall nobody scrolls: all of it is there, and the stop button, too.
-      if (width === 1920) assert.equal(await page.evaluate('document.documentElement.scrollHeight > document.documentElement.clientHeight'), false);
-      for (const colorScheme of shots === undefined ? [] : (['light', 'dark'] as const)) {
+      if (width === 1920)
+        assert.equal(
+          await page.evaluate("document.documentElement.scrollHeight > document.documentElement.clientHeight"),
+          false,
+        );
+      for (const colorScheme of shots === undefined ? [] : (["light", "dark"] as const)) {
         await page.emulateMedia({ colorScheme });
         await page.screenshot({ path: join(shots!, `watch-${width}-${colorScheme}.png`), fullPage: true });
       }
     }
 
     assert.deepEqual(complaints, []);
-    await page.getByLabel('token from the terminal').fill('not-the-token');
-    await page.getByRole('button', { name: 'Stop and undo' }).click();
-    const refused = page.getByText('not stopped: wrong token');
+    await page.getByLabel("token from the terminal").fill("not-the-token");
+    await page.getByRole("button", { name: "Stop and undo" }).click();
+    const refused = page.getByText("not stopped: wrong token");
     await refused.waitFor();
     // It stays there while the page is sent its news: the first is what there was, the second has come since.
-    await page.evaluate("new Promise((resolve) => { let heard = 0; const news = new EventSource('/events'); news.addEventListener('now', () => { if (++heard === 2) { news.close(); resolve(); } }); })");
+    await page.evaluate(
+      "new Promise((resolve) => { let heard = 0; const news = new EventSource('/events'); news.addEventListener('now', () => { if (++heard === 2) { news.close(); resolve(); } }); })",
+    );
     assert.equal(await refused.isVisible(), true);
     // Chromium itself says of an answer of 401 that it is one.
-    assert.match(complaints.splice(0).join('\n'), /^console error: Failed to load resource: .* 401 \(Unauthorized\)$/);
-    await page.getByLabel('token from the terminal').fill(token);
-    await page.getByRole('button', { name: 'Stop and undo' }).click();
+    assert.match(complaints.splice(0).join("\n"), /^console error: Failed to load resource: .* 401 \(Unauthorized\)$/);
+    await page.getByLabel("token from the terminal").fill(token);
+    await page.getByRole("button", { name: "Stop and undo" }).click();
     // Nobody holds a lock for it: this run is a file that grows.
     await page.getByText(/run \S+ is not under way here/).waitFor({ timeout: 60_000 });
 
-    appending.stdin!.write('\n');
+    appending.stdin!.write("\n");
     await word.filter({ hasText: /^(held|broken|inconclusive)$/ }).waitFor({ timeout: 60_000 });
-    assert.equal(await page.locator('#figure').isVisible(), true);
+    assert.equal(await page.locator("#figure").isVisible(), true);
     await page.setViewportSize({ width: 1920, height: 1080 });
-    if (shots !== undefined) await page.screenshot({ path: join(shots, 'watch-ended.png') });
-    assert.equal(await page.locator('#lost').isVisible(), false);
-    assert.equal(await page.getByRole('button', { name: 'Stop and undo' }).isDisabled(), true);
+    if (shots !== undefined) await page.screenshot({ path: join(shots, "watch-ended.png") });
+    assert.equal(await page.locator("#lost").isVisible(), false);
+    assert.equal(await page.getByRole("button", { name: "Stop and undo" }).isDisabled(), true);
     assert.deepEqual(complaints, []);
     await page.close();
   });
 
-  it('goes from drill to drill by itself, and tells what they are part of', async () => {
+  it("goes from drill to drill by itself, and tells what they are part of", async () => {
     const page = await open();
     await page.getByText(`in lab · 20261127T071000Z-node-loss-9cc6`).waitFor();
-    const gate = join(folder, '20270101T000000Z-gate-cafe');
+    const gate = join(folder, "20270101T000000Z-gate-cafe");
     mkdirSync(gate);
-    writeFileSync(join(gate, 'progress.json'), JSON.stringify({ suite: 'before-a-change', all: 4, done: 1, next: 'etcd-leader-loss' }));
-    await page.getByText('Gate before-a-change: 1 of 4 runs done; next: etcd-leader-loss').waitFor();
-    const next = join(folder, '20270101T000001Z-etcd-zone-plus-one-0001');
+    writeFileSync(
+      join(gate, "progress.json"),
+      JSON.stringify({ suite: "before-a-change", all: 4, done: 1, next: "etcd-leader-loss" }),
+    );
+    await page.getByText("Gate before-a-change: 1 of 4 runs done; next: etcd-leader-loss").waitFor();
+    const next = join(folder, "20270101T000001Z-etcd-zone-plus-one-0001");
     mkdirSync(next);
-    cpSync(join(root, 'test/journals/etcd-zone-plus-one.ndjson'), join(next, 'journal.ndjson'));
+    cpSync(join(root, "test/journals/etcd-zone-plus-one.ndjson"), join(next, "journal.ndjson"));
     await page.getByText(/^etcd-zone-plus-one · in lab/).waitFor({ timeout: 60_000 });
     assert.deepEqual(complaints, []);
     await page.close();
   });
 
-  it('follows on a terminal as well, to the end, and tells the verdict', async () => {
+  it("follows on a terminal as well, to the end, and tells the verdict", async () => {
     // It still waits when the page has failed to follow it.
-    if (appending.exitCode === null) appending.stdin!.write('\n');
-    const { code, stdout } = await startFiredrill(['watch', run, '--out', folder]).ended;
+    if (appending.exitCode === null) appending.stdin!.write("\n");
+    const { code, stdout } = await startFiredrill(["watch", run, "--out", folder]).ended;
     assert.equal(code, 0);
     assert.match(stdout, /phase: inject\n/);
     assert.match(stdout, /ended \(finished\): /);

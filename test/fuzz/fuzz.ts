@@ -1,14 +1,14 @@
-import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { parseEnvironment } from '../../runner/environment/environment-file.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { catalogue, findDrill } from '../../scenarios/find.ts';
-import { loadScenario, ScenarioError } from '../../scenarios/load.ts';
-import { sizeLimitBytes } from '../../scenarios/yaml-tree.ts';
-import { diceOf, mutate, type Dice } from './mutate.ts';
+import assert from "node:assert/strict";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseEnvironment } from "../../runner/environment/environment-file.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { catalogue, findDrill } from "../../scenarios/find.ts";
+import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
+import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
+import { diceOf, mutate, type Dice } from "./mutate.ts";
 
 /** Environment files with all that there is in them. */
 const environments = [
@@ -41,7 +41,7 @@ enter: { pid: 1, startTime: 2 }
 ];
 
 /** What the variable and the file hold that environments name: in no message. */
-const canaries = { shell: 'canary-of-the-shell', file: 'canary-of-the-file' };
+const canaries = { shell: "canary-of-the-shell", file: "canary-of-the-file" };
 
 /** Of processor time, for a file as large as a drill may be. An environment may be larger, and gets as much more. */
 const mostMsFor = (text: string): number => 1_000 * Math.max(1, text.length / sizeLimitBytes);
@@ -58,13 +58,14 @@ export interface FuzzResult {
 /**
  * Has the loaders read mutated files, drills and environments by turns.
  *
- * @throws AssertionError with the seed, the file's number and the file when a loader does anything but load it or refuse it
+ * @throws AssertionError with the seed, the file's number and the file when a loader does anything but load it or
+ *   refuse it
  */
 export async function fuzz({ seed, count }: { seed: number; count: number }): Promise<FuzzResult> {
   const vocabulary = await loadKinds();
   const drills = await Promise.all((await catalogue()).map(async (name) => (await findDrill(name)).text));
-  const folder = await mkdtemp(join(tmpdir(), 'firedrill-fuzz-'));
-  await writeFile(join(folder, 'secret'), canaries.file);
+  const folder = await mkdtemp(join(tmpdir(), "firedrill-fuzz-"));
+  await writeFile(join(folder, "secret"), canaries.file);
   const dice = diceOf(seed);
   const pollution = Object.keys(Object.prototype);
   let [loaded, refused, slowestMs, slowest] = [0, 0, 0, 0];
@@ -77,17 +78,23 @@ export async function fuzz({ seed, count }: { seed: number; count: number }): Pr
       const text = mutate(isDrill ? drills : environments, dice);
       const set = isDrill ? setting(dice) : {};
       const load = async (): Promise<void> => {
-        if (isDrill) loadScenario(text, { file: 'd.yaml', vocabulary, set });
-        else await parseEnvironment(text, join(folder, 'e.yaml'), { variables: { CANARY: canaries.shell }, mask: createMask() });
+        if (isDrill) loadScenario(text, { file: "d.yaml", vocabulary, set });
+        else
+          await parseEnvironment(text, join(folder, "e.yaml"), {
+            variables: { CANARY: canaries.shell },
+            mask: createMask(),
+          });
       };
       const tried = await attempt(load, text);
-      if (tried.wrong !== undefined) assert.fail(`seed ${seed}, file ${index}: ${tried.wrong}\n${JSON.stringify(text)}`);
+      if (tried.wrong !== undefined)
+        assert.fail(`seed ${seed}, file ${index}: ${tried.wrong}\n${JSON.stringify(text)}`);
       if (tried.loaded) loaded += 1;
       else refused += 1;
       let { tookMs } = tried;
       const mostMs = mostMsFor(text);
       // It may have paid for the garbage of those before it, or for code that had not been compiled yet.
-      for (let again = 0; again < 2 && tookMs >= mostMs; again += 1) tookMs = Math.min(tookMs, (await attempt(load, text)).tookMs);
+      for (let again = 0; again < 2 && tookMs >= mostMs; again += 1)
+        tookMs = Math.min(tookMs, (await attempt(load, text)).tookMs);
       if (tookMs > slowestMs) [slowestMs, slowest] = [tookMs, index];
       assert.ok(tookMs < mostMs, `seed ${seed}, file ${index}: ${tookMs} ms\n${JSON.stringify(text.slice(0, 5_000))}`);
     }
@@ -123,16 +130,20 @@ async function attempt(load: () => Promise<void>, text: string): Promise<Attempt
 }
 
 function setting(dice: Dice): Record<string, string> {
-  return dice.below(4) === 0 ? { zone: dice.pick(['eu-west-1a', '', '__proto__', '$zone', '1']) } : {};
+  return dice.below(4) === 0 ? { zone: dice.pick(["eu-west-1a", "", "__proto__", "$zone", "1"]) } : {};
 }
 
 /** A refusal's places are in the file, and its words are for people. */
 function wrongWith(error: ScenarioError, text: string): string | undefined {
-  if (error.problems.length === 0) return 'it was refused for nothing';
-  if (Object.values(canaries).some((canary) => error.message.includes(canary))) return `a secret is in its message: ${error.message}`;
-  const lines = text.split('\n');
+  if (error.problems.length === 0) return "it was refused for nothing";
+  if (Object.values(canaries).some((canary) => error.message.includes(canary)))
+    return `a secret is in its message: ${error.message}`;
+  const lines = text.split("\n");
   for (const { at, text: said } of error.problems) {
-    if (at && !(at.line >= 1 && at.line <= lines.length && at.column >= 1 && at.column <= lines[at.line - 1]!.length + 1)) {
+    if (
+      at &&
+      !(at.line >= 1 && at.line <= lines.length && at.column >= 1 && at.column <= lines[at.line - 1]!.length + 1)
+    ) {
       return `${at.line}:${at.column} is no place in it: ${said}`;
     }
   }

@@ -1,4 +1,4 @@
-import { seeded } from '../../runner/core/rng.ts';
+import { seeded } from "../../runner/core/rng.ts";
 
 /** Chance, from a seed. */
 export interface Dice {
@@ -15,16 +15,109 @@ export function diceOf(seed: number): Dice {
 
 /** Texts that stand where a value, a key or anything at all is expected. */
 const scalars = [
-  '', 'null', '~', '1', '-1', '0', '1.5', '1e999', '-1e999', '.nan', '.inf', '0x1F', '0o17', '1_000', `1${'0'.repeat(400)}`, 'true', 'yes', '"x"', "''",
-  '5s', '5', '0s', '99%', '-5s', '999999999999d', '1e9s', '$zone', '$nope', '$$', '$', '${env:CANARY}', '${env:NOT_SET}', '${file:secret}', '${file:../../../etc/shadow}',
-  '${file:/dev/zero}', '${env:}', '${', '$${env:X}', 'any', '[]', '{}', '[a]', '{ a: 1 }', '[[[[]]]]', '- a', '*a', '&a b', '&a [*a]', '!!str 1', '!!js/function "return 1"',
-  '!!binary aGk=', '!!set { a }', '!x y', '!', '|', '>', '|+', '>-', '__proto__', 'constructor', 'prototype', 'toString', 'hasOwnProperty', '{ __proto__: { a: 1 } }',
-  '{ constructor: { prototype: { a: 1 } } }', '<<', '<<: *a', '? a', '? [a, b]', '"\\u0000"', '"\\u202e"', '"\\ud800"', '"\\x"', '2026-11-27', '2026-11-27T10:00:00Z', '../../etc/passwd',
-  '/dev/zero', '`id`', '$(id)', ';id', '<script>', '%', '@', '%YAML 1.1', '--- a', '...', 'x'.repeat(5_000), 'ü', '😀', 'a\u0301', '\u202e', '\u200b', '\u2028', '\0', '\u001b[31m', '\ud800',
+  "",
+  "null",
+  "~",
+  "1",
+  "-1",
+  "0",
+  "1.5",
+  "1e999",
+  "-1e999",
+  ".nan",
+  ".inf",
+  "0x1F",
+  "0o17",
+  "1_000",
+  `1${"0".repeat(400)}`,
+  "true",
+  "yes",
+  '"x"',
+  "''",
+  "5s",
+  "5",
+  "0s",
+  "99%",
+  "-5s",
+  "999999999999d",
+  "1e9s",
+  "$zone",
+  "$nope",
+  "$$",
+  "$",
+  "${env:CANARY}",
+  "${env:NOT_SET}",
+  "${file:secret}",
+  "${file:../../../etc/shadow}",
+  "${file:/dev/zero}",
+  "${env:}",
+  "${",
+  "$${env:X}",
+  "any",
+  "[]",
+  "{}",
+  "[a]",
+  "{ a: 1 }",
+  "[[[[]]]]",
+  "- a",
+  "*a",
+  "&a b",
+  "&a [*a]",
+  "!!str 1",
+  '!!js/function "return 1"',
+  "!!binary aGk=",
+  "!!set { a }",
+  "!x y",
+  "!",
+  "|",
+  ">",
+  "|+",
+  ">-",
+  "__proto__",
+  "constructor",
+  "prototype",
+  "toString",
+  "hasOwnProperty",
+  "{ __proto__: { a: 1 } }",
+  "{ constructor: { prototype: { a: 1 } } }",
+  "<<",
+  "<<: *a",
+  "? a",
+  "? [a, b]",
+  '"\\u0000"',
+  '"\\u202e"',
+  '"\\ud800"',
+  '"\\x"',
+  "2026-11-27",
+  "2026-11-27T10:00:00Z",
+  "../../etc/passwd",
+  "/dev/zero",
+  "`id`",
+  "$(id)",
+  ";id",
+  "<script>",
+  "%",
+  "@",
+  "%YAML 1.1",
+  "--- a",
+  "...",
+  "x".repeat(5_000),
+  "ü",
+  "😀",
+  "a\u0301",
+  "\u202e",
+  "\u200b",
+  "\u2028",
+  "\0",
+  "\u001b[31m",
+  "\ud800",
 ];
-const punctuation = '{}[]:,#&*!|>\'"%@`-?\n\t $0<~=\\\r';
+const punctuation = "{}[]:,#&*!|>'\"%@`-?\n\t $0<~=\\\r";
 
-/** Makes wrong files of right ones: one to five things happen to each, of what authors, editors, bad disks and enemies do to files. */
+/**
+ * Makes wrong files of right ones: one to five things happen to each, of what authors, editors, bad disks and enemies
+ * do to files.
+ */
 export function mutate(originals: readonly string[], dice: Dice): string {
   let text = dice.pick(originals);
   for (let left = 1 + dice.below(5); left > 0; left -= 1) text = dice.pick(edits)(text, dice, originals);
@@ -36,9 +129,9 @@ type Edit = (text: string, dice: Dice, originals: readonly string[]) => string;
 const byLine =
   (change: (lines: string[], index: number, dice: Dice) => void): Edit =>
   (text, dice) => {
-    const lines = text.split('\n');
+    const lines = text.split("\n");
     change(lines, dice.below(lines.length), dice);
-    return lines.join('\n');
+    return lines.join("\n");
   };
 const replacing =
   (pattern: RegExp): Edit =>
@@ -63,9 +156,9 @@ const edits: readonly Edit[] = [
   byLine((lines, index) => lines.splice(index, 1)),
   byLine((lines, index) => lines.splice(index, 0, lines[index]!)),
   byLine((lines, index, dice) => lines.splice(dice.below(lines.length), 0, lines.splice(index, 1)[0]!)),
-  byLine((lines, index, dice) => (lines[index] = ' '.repeat(1 + dice.below(3)) + lines[index]!)),
+  byLine((lines, index, dice) => (lines[index] = " ".repeat(1 + dice.below(3)) + lines[index]!)),
   byLine((lines, index) => (lines[index] = lines[index]!.trimStart())),
-  byLine((lines, index) => (lines[index] = lines[index]!.replace(/^ +/, '\t'))),
+  byLine((lines, index) => (lines[index] = lines[index]!.replace(/^ +/, "\t"))),
   byLine((lines, index, dice) => lines.splice(index, 0, `${dice.pick(scalars)}: ${dice.pick(scalars)}`)),
   (text, dice) => text.slice(0, dice.below(text.length + 1)),
   (text, dice) => {
@@ -82,12 +175,19 @@ const edits: readonly Edit[] = [
   inserting((dice) => String.fromCharCode(dice.below(128))),
   inserting((dice) => dice.pick(scalars)),
   // Few and long, as each takes its time.
-  inserting((dice) => (dice.below(20) === 0 ? dice.pick(['[', '{a: ', '- ', 'a: ', '? ', '"', '&a ', '*a ', '!', '#', ' ', '\n', 'a,', '[*a,*a],']).repeat(dice.below(30_000)) : '[{')),
-  (text, dice) => text.replaceAll('\n', dice.pick(['\r\n', '\r', '\n\n'])),
+  inserting((dice) =>
+    dice.below(20) === 0
+      ? dice
+          .pick(["[", "{a: ", "- ", "a: ", "? ", '"', "&a ", "*a ", "!", "#", " ", "\n", "a,", "[*a,*a],"])
+          .repeat(dice.below(30_000))
+      : "[{",
+  ),
+  (text, dice) => text.replaceAll("\n", dice.pick(["\r\n", "\r", "\n\n"])),
   // A value after a colon, a whole word, or the name of a key.
   replacing(/(?<=: )[^ ,}\n]+/g),
   replacing(/[\w$-]+/g),
   replacing(/[\w-]+(?=:)/g),
   // The billion laughs, and a circle.
-  (text, dice) => `${dice.pick(['a: &a [x, x]\nb: &b [*a, *a]\nc: &c [*b, *b]\nd: &d [*c, *c]\n', 'a: &a { b: *a }\n', '<<: &a { <<: *a }\n'])}${text}`,
+  (text, dice) =>
+    `${dice.pick(["a: &a [x, x]\nb: &b [*a, *a]\nc: &c [*b, *b]\nd: &d [*c, *c]\n", "a: &a { b: *a }\n", "<<: &a { <<: *a }\n"])}${text}`,
 ];

@@ -1,20 +1,20 @@
-import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { readDay } from '../../runner/campaigns/gameday/day-file.ts';
-import type { JudgedDay } from '../../runner/campaigns/gameday/judge-day.ts';
-import { expectAccount } from '../e2e/account.ts';
-import { expectExit, type RunsFolder } from '../e2e/firedrill.ts';
-import { eachInLab } from '../e2e/lab-under-test.ts';
-import { sharedKubernetesLab } from '../e2e/shared-lab.ts';
-import { writeSmallDrill } from '../e2e/small-drill.ts';
-import { onTerminal, type OnTerminal } from '../e2e/terminal.ts';
-import { judgeDay } from '../judged.ts';
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { readDay } from "../../runner/campaigns/gameday/day-file.ts";
+import type { JudgedDay } from "../../runner/campaigns/gameday/judge-day.ts";
+import { expectAccount } from "../e2e/account.ts";
+import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";
+import { eachInLab } from "../e2e/lab-under-test.ts";
+import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
+import { writeSmallDrill } from "../e2e/small-drill.ts";
+import { onTerminal, type OnTerminal } from "../e2e/terminal.ts";
+import { judgeDay } from "../judged.ts";
 
-const kill = 'id: kill, kind: etcd-member-kill, select: { names: [peer-9] }';
-const isolate = 'id: alone, kind: instance-isolate, for: 5m, select: { names: [peer-9] }';
+const kill = "id: kill, kind: etcd-member-kill, select: { names: [peer-9] }";
+const isolate = "id: alone, kind: instance-isolate, for: 5m, select: { names: [peer-9] }";
 
-describe('a game day, in the lab', () => {
+describe("a game day, in the lab", () => {
   let lab: string;
   let runs: RunsFolder;
   let before: unknown;
@@ -27,51 +27,57 @@ describe('a game day, in the lab', () => {
 
   const begun = async (fault: string, more: string): Promise<OnTerminal> => {
     const drill = writeSmallDrill(runs, { faults: [fault] });
-    const file = join(runs.drills(), 'gameday.yaml');
+    const file = join(runs.drills(), "gameday.yaml");
     writeFileSync(file, `name: lab\ntitle: A day in the lab\ncountdown: 1s\ndrills:\n  - { drill: ${drill} }\n${more}`);
-    terminal = onTerminal('gameday', 'run', file, '--lab', lab, '--seed', '3', '--out', runs.path);
+    terminal = onTerminal("gameday", "run", file, "--lab", lab, "--seed", "3", "--out", runs.path);
     await terminal.sees(/Who leads the day\?/);
-    terminal.types('Ann');
+    terminal.types("Ann");
     return terminal;
   };
   const goes = async (on: OnTerminal): Promise<void> => {
     await on.sees(/Who answers\?/);
-    on.types('Kim: go');
+    on.types("Kim: go");
     await on.sees(/Who else\?/);
-    on.types('');
+    on.types("");
   };
   const day = async (): Promise<{ folder: string; judged: JudgedDay }> => {
-    const name = readdirSync(runs.path).find((one) => one.includes('-gameday-'));
+    const name = readdirSync(runs.path).find((one) => one.includes("-gameday-"));
     assert.ok(name);
     const folder = join(runs.path, name);
     return { folder, judged: judgeDay(await readDay(folder)) };
   };
 
-  it('runs two drills one after another, keeps what is typed meanwhile, and links to their reports', async () => {
-    terminal = await begun(kill, '  - { drill: etcd-leader-loss }\n');
+  it("runs two drills one after another, keeps what is typed meanwhile, and links to their reports", async () => {
+    terminal = await begun(kill, "  - { drill: etcd-leader-loss }\n");
     await terminal.sees(/blast radius/);
     await goes(terminal);
     await terminal.sees(/fault kill: injected/);
-    terminal.types('the graphs dip');
+    terminal.types("the graphs dip");
     await terminal.sees(/Drill 2 of 2/);
     await goes(terminal);
     const { code, stdout } = await terminal.ended;
     assert.equal(code, 0, stdout);
 
     const { folder, judged } = await day();
-    assert.deepEqual(judged.drills.map(({ state, run }) => [state, run?.verdict.value]), [['run', 'held'], ['run', 'held']]);
-    const note = judged.timeline.find(({ kind }) => kind === 'note');
-    assert.ok(note?.tMs !== null && note!.tMs > 0, 'the note has the t of the drill');
-    const page = readFileSync(join(folder, 'report.html'), 'utf8');
+    assert.deepEqual(
+      judged.drills.map(({ state, run }) => [state, run?.verdict.value]),
+      [
+        ["run", "held"],
+        ["run", "held"],
+      ],
+    );
+    const note = judged.timeline.find(({ kind }) => kind === "note");
+    assert.ok(note?.tMs !== null && note!.tMs > 0, "the note has the t of the drill");
+    const page = readFileSync(join(folder, "report.html"), "utf8");
     const links = [...page.matchAll(/href="([^"]*)"/g)].map((match) => match[1]!);
     assert.equal(new Set(links).size, 2);
     for (const link of links) assert.ok(existsSync(resolve(folder, link)), link);
   });
 
-  it('with a no-go, a pause and an interruption is gone on with where it was, and its report tells all of it', async () => {
-    terminal = await begun(kill, '  - { pause: 1h }\n  - { drill: etcd-leader-loss }\n');
+  it("with a no-go, a pause and an interruption is gone on with where it was, and its report tells all of it", async () => {
+    terminal = await begun(kill, "  - { pause: 1h }\n  - { drill: etcd-leader-loss }\n");
     await terminal.sees(/Who answers\?/);
-    terminal.types('n: the dashboards are red');
+    terminal.types("n: the dashboards are red");
     await terminal.sees(/pause: 59:\d\d left · next, at \d\d:\d\d UTC: drill 2 of 2/);
     terminal.pressesCtrlC();
     const interrupted = await terminal.ended;
@@ -79,25 +85,33 @@ describe('a game day, in the lab', () => {
     const { folder } = await day();
     assert.match(interrupted.stdout, /To go on with it: firedrill gameday run --resume/);
 
-    terminal = onTerminal('gameday', 'run', '--resume', folder);
+    terminal = onTerminal("gameday", "run", "--resume", folder);
     await terminal.sees(/Who leads the day\? Name, or Enter for Ann/);
-    terminal.types('');
+    terminal.types("");
     // The no-go first, then what was left of the pause.
     await terminal.sees(/Drill 1 of 2[\s\S]*Who answers\?/);
-    terminal.types('g: green again');
+    terminal.types("g: green again");
     await terminal.sees(/The pause of 1 h resumes[\s\S]*c continue/);
-    terminal.types('c');
+    terminal.types("c");
     await terminal.sees(/Drill 2 of 2[\s\S]*Who answers\?/);
-    terminal.types('g');
+    terminal.types("g");
     const { code, stdout } = await terminal.ended;
     assert.equal(code, 0, stdout);
     assert.doesNotMatch(stdout, /To go on with it/);
-    const report = readFileSync(join(folder, 'report.md'), 'utf8');
-    for (const line of [/Led by Ann/, /Ann: no-go: the dashboards are red/, /The day was interrupted/, /Ann: go: green again/, /Ann ended the pause early/, /2 of 2 drills run: 2 held/]) assert.match(report, line);
+    const report = readFileSync(join(folder, "report.md"), "utf8");
+    for (const line of [
+      /Led by Ann/,
+      /Ann: no-go: the dashboards are red/,
+      /The day was interrupted/,
+      /Ann: go: green again/,
+      /Ann ended the pause early/,
+      /2 of 2 drills run: 2 held/,
+    ])
+      assert.match(report, line);
   });
 
-  it('is ended by Ctrl-C during a drill: that is undone, the report is written, and the rest is not run', async () => {
-    terminal = await begun(isolate, '  - { drill: etcd-leader-loss }\n');
+  it("is ended by Ctrl-C during a drill: that is undone, the report is written, and the rest is not run", async () => {
+    terminal = await begun(isolate, "  - { drill: etcd-leader-loss }\n");
     await goes(terminal);
     await terminal.sees(/fault alone: injected/);
     terminal.pressesCtrlC();
@@ -105,31 +119,43 @@ describe('a game day, in the lab', () => {
     assert.equal(code, 130, stdout);
     await expectAccount(lab, before);
     const { folder, judged } = await day();
-    assert.deepEqual(judged.drills.map(({ state, exitCode }) => [state, exitCode]), [['run', 130], ['not run', null]]);
-    assert.match(readFileSync(join(folder, 'report.md'), 'utf8'), /The day was interrupted: interrupted by Ctrl-C/);
+    assert.deepEqual(
+      judged.drills.map(({ state, exitCode }) => [state, exitCode]),
+      [
+        ["run", 130],
+        ["not run", null],
+      ],
+    );
+    assert.match(readFileSync(join(folder, "report.md"), "utf8"), /The day was interrupted: interrupted by Ctrl-C/);
   });
 
   it("ends when a drill's process is killed, names recover, and can be gone on with after it", async () => {
-    terminal = await begun(isolate, '  - { drill: etcd-leader-loss }\n');
+    terminal = await begun(isolate, "  - { drill: etcd-leader-loss }\n");
     await goes(terminal);
     await terminal.sees(/fault alone: injected/);
-    const { stdout: locks } = await expectExit(0, 'locks', '--lab', lab);
-    process.kill(Number(/process (\d+) on /.exec(locks)![1]), 'SIGKILL');
+    const { stdout: locks } = await expectExit(0, "locks", "--lab", lab);
+    process.kill(Number(/process (\d+) on /.exec(locks)![1]), "SIGKILL");
     const { code, stdout } = await terminal.ended;
     assert.equal(code, 6, stdout);
     const run = /Undo it, and check by hand: firedrill recover (\S+)/.exec(stdout)?.[1];
     assert.ok(run, stdout);
-    await expectExit(0, 'recover', run, '--lab', lab, '--out', runs.path);
+    await expectExit(0, "recover", run, "--lab", lab, "--out", runs.path);
     await expectAccount(lab, before);
 
     const { folder } = await day();
-    const report = (): string => readFileSync(join(folder, 'report.md'), 'utf8');
+    const report = (): string => readFileSync(join(folder, "report.md"), "utf8");
     assert.match(report(), /Something may still be broken/);
-    await expectExit(4, 'gameday', 'report', folder);
+    await expectExit(4, "gameday", "report", folder);
     assert.doesNotMatch(report(), /Something may still be broken/);
-    await expectExit(4, 'gameday', 'run', '--resume', folder, '--yes');
+    await expectExit(4, "gameday", "run", "--resume", folder, "--yes");
     assert.doesNotMatch(report(), /Something may still be broken/);
     const { judged } = await day();
-    assert.deepEqual(judged.drills.map(({ state, run: one }) => [state, one?.verdict.value]), [['died', 'inconclusive'], ['run', 'held']]);
+    assert.deepEqual(
+      judged.drills.map(({ state, run: one }) => [state, one?.verdict.value]),
+      [
+        ["died", "inconclusive"],
+        ["run", "held"],
+      ],
+    );
   });
 });

@@ -1,20 +1,26 @@
-import assert from 'node:assert/strict';
-import type { RunsFolder } from '../e2e/firedrill.ts';
-import { eachInLab } from '../e2e/lab-under-test.ts';
-import { sharedKubernetesLab } from '../e2e/shared-lab.ts';
-import { typeWhatInitTells } from '../e2e/told-by-init.ts';
+import assert from "node:assert/strict";
+import type { RunsFolder } from "../e2e/firedrill.ts";
+import { eachInLab } from "../e2e/lab-under-test.ts";
+import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
+import { typeWhatInitTells } from "../e2e/told-by-init.ts";
 
-describe('firedrill init, on a cluster', function () {
-  this.timeout('5m');
+describe("firedrill init, on a cluster", function () {
+  this.timeout("5m");
   let lab: string;
   let runs: RunsFolder;
   eachInLab((test) => ({ lab, runs } = test), sharedKubernetesLab);
 
-  it('names what lets drills hit its pods, and a drill that is held there', async () => {
-    assert.match(await typeWhatInitTells(lab, runs, '--kubeconfig'), /run [\w-]+-kill/);
+  it("names what lets drills hit its pods, and a drill that is held there", async () => {
+    assert.match(await typeWhatInitTells(lab, runs, "--kubeconfig"), /run [\w-]+-kill/);
   });
 
-  it('takes etcd beside it into the same file', async () => {
-    await typeWhatInitTells(lab, runs, '--kubeconfig', '--etcd', 'http://peer-4.etcd3.eu-west-1.i.lab.example.com:2379');
+  it("takes etcd beside it into the same file", async () => {
+    await typeWhatInitTells(
+      lab,
+      runs,
+      "--kubeconfig",
+      "--etcd",
+      "http://peer-4.etcd3.eu-west-1.i.lab.example.com:2379",
+    );
   });
 });

@@ -1,68 +1,74 @@
-import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { findKubeAssets } from '../../lab/host/kube-assets.ts';
-import { labList } from '../../lab/index.ts';
-import { kubePrograms } from '../../lab/kubernetes/assets/programs.ts';
-import { expectExit, firedrill, RunsFolder, startFiredrill } from '../e2e/firedrill.ts';
-import { assertNothingLeft, outside, ticks, tracesOf } from '../e2e/traces.ts';
-import { noSharedLab } from '../e2e/shared-lab.ts';
+import assert from "node:assert/strict";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { findKubeAssets } from "../../lab/host/kube-assets.ts";
+import { labList } from "../../lab/index.ts";
+import { kubePrograms } from "../../lab/kubernetes/assets/programs.ts";
+import { expectExit, firedrill, RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
+import { assertNothingLeft, outside, ticks, tracesOf } from "../e2e/traces.ts";
+import { noSharedLab } from "../e2e/shared-lab.ts";
 
 const real = await findKubeAssets({ say: console.log });
 const lab = `assets-${process.pid}`;
 
-describe('a lab whose masters run the Kubernetes that it was given', function () {
+describe("a lab whose masters run the Kubernetes that it was given", function () {
   beforeEach(noSharedLab);
-  this.timeout('15m');
+  this.timeout("15m");
   let before: string[];
   let folder: string;
   let runs: RunsFolder;
   beforeEach(() => {
     before = outside();
     runs = new RunsFolder();
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-kube-assets-'));
+    folder = mkdtempSync(join(tmpdir(), "firedrill-kube-assets-"));
     for (const program of kubePrograms) copyFileSync(join(real.folder, program), join(folder, program));
   });
   afterEach(async () => {
-    if (labList().some(({ name }) => name === lab)) await firedrill('lab', 'down', '--lab', lab);
+    if (labList().some(({ name }) => name === lab)) await firedrill("lab", "down", "--lab", lab);
     runs.remove();
     rmSync(folder, { recursive: true });
   });
 
-  it('comes up with it, says so, passes a drill, and leaves nothing', async () => {
-    await expectExit(0, 'lab', 'up', '--lab', lab, '--kubernetes', '--kube-assets', folder);
+  it("comes up with it, says so, passes a drill, and leaves nothing", async () => {
+    await expectExit(0, "lab", "up", "--lab", lab, "--kubernetes", "--kube-assets", folder);
     const traces = tracesOf(labList().find(({ name }) => name === lab)!.process.pid);
 
-    const { stdout } = await expectExit(0, 'lab', 'status', '--lab', lab);
+    const { stdout } = await expectExit(0, "lab", "status", "--lab", lab);
     assert.match(stdout, /^Kubernetes is healthy: 6 of 6 nodes/m);
     assert.ok(stdout.includes(`API server: kube-apiserver from ${folder}, ${real.version}\n`), stdout);
-    await expectExit(0, 'run', 'pod-kill', '--lab', lab, '--out', runs.path);
+    await expectExit(0, "run", "pod-kill", "--lab", lab, "--out", runs.path);
 
     const downAt = ticks();
-    await expectExit(0, 'lab', 'down', '--lab', lab);
+    await expectExit(0, "lab", "down", "--lab", lab);
     await assertNothingLeft(traces, downAt);
     assert.deepEqual(outside(), before);
   });
 
-  it('is refused before anything is started when the folder is named by the environment and lacks a program; a lab without Kubernetes does not mind', async () => {
-    rmSync(join(folder, 'kube-scheduler'));
+  it("is refused before anything is started when the folder is named by the environment and lacks a program; a lab without Kubernetes does not mind", async () => {
+    rmSync(join(folder, "kube-scheduler"));
     const env = { ...process.env, KUBEBUILDER_ASSETS: folder };
-    const refused = await startFiredrill(['lab', 'up', '--lab', lab, '--kubernetes'], { env }).ended;
+    const refused = await startFiredrill(["lab", "up", "--lab", lab, "--kubernetes"], { env }).ended;
     assert.equal(refused.code, 2);
-    assert.ok(refused.stderr.startsWith(`the lab can't run Kubernetes from ${folder}: kube-scheduler is missing\n`), refused.stderr);
+    assert.ok(
+      refused.stderr.startsWith(`the lab can't run Kubernetes from ${folder}: kube-scheduler is missing\n`),
+      refused.stderr,
+    );
     assert.ok(!labList().some(({ name }) => name === lab));
-    const plain = await startFiredrill(['lab', 'up', '--lab', lab], { env }).ended;
+    const plain = await startFiredrill(["lab", "up", "--lab", lab], { env }).ended;
     assert.equal(plain.code, 0, plain.stderr);
   });
 
-  it('does not come up when one of its programs ends again and again: it says which, the end of its log, and where the rest is', async () => {
+  it("does not come up when one of its programs ends again and again: it says which, the end of its log, and where the rest is", async () => {
     const broken = `[ "$1" = --version ] && exec echo Kubernetes ${real.version}\nexec >&2\necho "I0101 starting"; echo "Error: unknown flag: --etcd-servers"; exit 3`;
-    writeFileSync(join(folder, 'kube-apiserver'), `#!/bin/sh\n${broken}\n`);
-    const { stderr } = await expectExit(2, 'lab', 'up', '--lab', lab, '--kubernetes', '--kube-assets', folder);
-    assert.match(stderr, /^lab \S+ did not come up: kube-apiserver from \S+ keeps exiting, most recently with 3; .*\n( {2}.*\n)* {2}Error: unknown flag: --etcd-servers\n/);
+    writeFileSync(join(folder, "kube-apiserver"), `#!/bin/sh\n${broken}\n`);
+    const { stderr } = await expectExit(2, "lab", "up", "--lab", lab, "--kubernetes", "--kube-assets", folder);
+    assert.match(
+      stderr,
+      /^lab \S+ did not come up: kube-apiserver from \S+ keeps exiting, most recently with 3; .*\n( {2}.*\n)* {2}Error: unknown flag: --etcd-servers\n/,
+    );
     const [, kept] = /kept in (\S+):/.exec(stderr) ?? [];
-    assert.match(readFileSync(kept!, 'utf8'), /^I0101 starting\nError: unknown flag: --etcd-servers\n/);
+    assert.match(readFileSync(kept!, "utf8"), /^I0101 starting\nError: unknown flag: --etcd-servers\n/);
     rmSync(kept!);
     assert.deepEqual(outside(), before);
     assert.ok(!labList().some(({ name }) => name === lab));

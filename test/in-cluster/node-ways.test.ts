@@ -1,61 +1,96 @@
-import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { parse, stringify } from 'yaml';
-import { labEnvironmentFile } from '../../lab/index.ts';
-import { expectExit, startFiredrill, type RunsFolder } from '../e2e/firedrill.ts';
-import { expectInside } from '../e2e/inside-lab.ts';
-import { eachInLab } from '../e2e/lab-under-test.ts';
-import { sharedKubernetesLab } from '../e2e/shared-lab.ts';
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse, stringify } from "yaml";
+import { labEnvironmentFile } from "../../lab/index.ts";
+import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
+import { expectInside } from "../e2e/inside-lab.ts";
+import { eachInLab } from "../e2e/lab-under-test.ts";
+import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 
-describe('a fault on nodes that only Kubernetes leads to', function () {
-  this.timeout('3m');
+describe("a fault on nodes that only Kubernetes leads to", function () {
+  this.timeout("3m");
   let lab: string;
   let runs: RunsFolder;
   let environment: string;
   let paused: string;
   eachInLab((test) => ({ lab, runs } = test), sharedKubernetesLab);
   beforeEach(async () => {
-    await expectInside(lab, 'kubectl', 'run', 'idle', '--image=busybox', '--command', '--', 'tail', '-f', '/dev/null');
-    await expectInside(lab, 'kubectl', 'wait', '--for=condition=Ready', 'pod/idle', '--timeout=60s');
-    const { stdout: node } = await expectInside(lab, 'kubectl', 'get', 'pod', 'idle', '-o', 'jsonpath={.spec.nodeName}');
+    await expectInside(lab, "kubectl", "run", "idle", "--image=busybox", "--command", "--", "tail", "-f", "/dev/null");
+    await expectInside(lab, "kubectl", "wait", "--for=condition=Ready", "pod/idle", "--timeout=60s");
+    const { stdout: node } = await expectInside(
+      lab,
+      "kubectl",
+      "get",
+      "pod",
+      "idle",
+      "-o",
+      "jsonpath={.spec.nodeName}",
+    );
     // Without AWS: nodes are all that is known of machines.
-    const { aws: _aws, etcd: _etcd, roles: _roles, ...rest } = parse(readFileSync(await labEnvironmentFile(lab), 'utf8')) as Record<string, unknown>;
-    environment = join(runs.drills(), 'environment.yaml');
+    const {
+      aws: _aws,
+      etcd: _etcd,
+      roles: _roles,
+      ...rest
+    } = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as Record<string, unknown>;
+    environment = join(runs.drills(), "environment.yaml");
     writeFileSync(environment, stringify({ ...rest, reach: { kubernetes: {} } }));
-    paused = join(runs.drills(), 'paused.yaml');
-    writeFileSync(paused, stringify({
-      name: 'paused', title: 'Pause a process on a node', why: 'It is quick.',
-      probes: { nodes: { kind: 'nodes-ready', every: '250ms' } },
-      baseline: { for: '1s' },
-      faults: [{ id: 'pause', kind: 'process-pause', for: '8s', process: { name: 'tail' }, select: { names: [node] } }],
-      slos: [{ name: 'nodes stay ready', probe: 'nodes', recoversWithin: '30s' }],
-      limits: { instances: 1 },
-      recovery: { timeout: '60s', stableFor: '1s' },
-    }));
+    paused = join(runs.drills(), "paused.yaml");
+    writeFileSync(
+      paused,
+      stringify({
+        name: "paused",
+        title: "Pause a process on a node",
+        why: "It is quick.",
+        probes: { nodes: { kind: "nodes-ready", every: "250ms" } },
+        baseline: { for: "1s" },
+        faults: [
+          { id: "pause", kind: "process-pause", for: "8s", process: { name: "tail" }, select: { names: [node] } },
+        ],
+        slos: [{ name: "nodes stay ready", probe: "nodes", recoversWithin: "30s" }],
+        limits: { instances: 1 },
+        recovery: { timeout: "60s", stableFor: "1s" },
+      }),
+    );
   });
-  afterEach(() => expectInside(lab, 'kubectl', 'delete', 'pod', 'idle', '--grace-period=0', '--force'));
+  afterEach(() => expectInside(lab, "kubectl", "delete", "pod", "idle", "--grace-period=0", "--force"));
 
-  const podsOfOurs = async (): Promise<string> => (await expectInside(lab, 'kubectl', 'get', 'pods', '-n', 'kube-system', '-l', 'app.kubernetes.io/name=firedrill', '-o', 'name')).stdout;
-  const stateOfProcess = async (): Promise<string> => (await expectInside(lab, 'kubectl', 'exec', 'idle', '--', 'sed', '-n', 's/^State:\\t//p', '/proc/1/status')).stdout;
+  const podsOfOurs = async (): Promise<string> =>
+    (
+      await expectInside(
+        lab,
+        "kubectl",
+        "get",
+        "pods",
+        "-n",
+        "kube-system",
+        "-l",
+        "app.kubernetes.io/name=firedrill",
+        "-o",
+        "name",
+      )
+    ).stdout;
+  const stateOfProcess = async (): Promise<string> =>
+    (await expectInside(lab, "kubectl", "exec", "idle", "--", "sed", "-n", "s/^State:\\t//p", "/proc/1/status")).stdout;
 
-  it('gets there by a pod on the node, is undone, and leaves no pod', async () => {
-    const running = startFiredrill(['run', paused, '--env', environment, '--out', runs.path, '--yes']);
+  it("gets there by a pod on the node, is undone, and leaves no pod", async () => {
+    const running = startFiredrill(["run", paused, "--env", environment, "--out", runs.path, "--yes"]);
     await running.says(/process \d+ is stopped/);
     assert.match(await stateOfProcess(), /stopped/);
     const { code, stdout, stderr } = await running.ended;
     assert.equal(code, 0, stdout + stderr);
     assert.match(await stateOfProcess(), /sleeping/);
-    assert.equal(await podsOfOurs(), '');
+    assert.equal(await podsOfOurs(), "");
   });
 
-  it('ends by itself when firedrill is killed, and a sweep finds its way there again', async () => {
-    const running = startFiredrill(['run', paused, '--env', environment, '--out', runs.path, '--yes', '--no-watchdog']);
+  it("ends by itself when firedrill is killed, and a sweep finds its way there again", async () => {
+    const running = startFiredrill(["run", paused, "--env", environment, "--out", runs.path, "--yes", "--no-watchdog"]);
     await running.says(/process \d+ is stopped/);
-    running.child.kill('SIGKILL');
+    running.child.kill("SIGKILL");
     await running.ended;
-    while (!(await stateOfProcess()).includes('sleeping'));
-    const { stdout } = await expectExit(0, 'recover', '--sweep', '--env', environment);
+    while (!(await stateOfProcess()).includes("sleeping"));
+    const { stdout } = await expectExit(0, "recover", "--sweep", "--env", environment);
     assert.match(stdout, /nothing in environment/);
   });
 });

@@ -1,40 +1,62 @@
-import assert from 'node:assert/strict';
-import { clusterUnderTest } from '../e2e/cluster-under-test.ts';
-import { expectEnded, expectExit, startFiredrill } from '../e2e/firedrill.ts';
-import { witnessed } from '../witness/beside-witness.ts';
+import assert from "node:assert/strict";
+import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
+import { expectEnded, expectExit, startFiredrill } from "../e2e/firedrill.ts";
+import { witnessed } from "../witness/beside-witness.ts";
 
-describe('beside a witness, in the lab with Kubernetes', function () {
-  this.timeout('3m');
+describe("beside a witness, in the lab with Kubernetes", function () {
+  this.timeout("3m");
   const cluster = clusterUnderTest();
 
-  it('pods that are frozen are seen to be down, for as long as their customers get no answer', async () => {
-    const args = ['observe', '20s', '--drill', 'pod-kill', '--lab', cluster.lab, '--out', cluster.runs.path];
-    const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: 'pod-kill' }, async () => {
+  it("pods that are frozen are seen to be down, for as long as their customers get no answer", async () => {
+    const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
+    const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: "pod-kill" }, async () => {
       const running = startFiredrill(args);
       await running.says(/phase: measure|nothing is broken by firedrill/);
-      const frozen = await cluster.inside('pgrep', '-f', '^perl /srv/web');
-      await cluster.inside('kill', '-STOP', ...frozen.split('\n'));
+      const frozen = await cluster.inside("pgrep", "-f", "^perl /srv/web");
+      await cluster.inside("kill", "-STOP", ...frozen.split("\n"));
       await running.says(/DOWN: pods/);
-      await cluster.inside('sleep', '5');
-      await cluster.inside('kill', '-CONT', ...frozen.split('\n'));
+      await cluster.inside("sleep", "5");
+      await cluster.inside("kill", "-CONT", ...frozen.split("\n"));
       return running.ended;
     });
     expectEnded(1, args, ended);
-    assert.deepEqual(cluster.runs.report().slos.filter(({ verdict }) => verdict === 'broken').map(({ probe }) => probe), ['served']);
+    assert.deepEqual(
+      cluster.runs
+        .report()
+        .slos.filter(({ verdict }) => verdict === "broken")
+        .map(({ probe }) => probe),
+      ["served"],
+    );
   });
 
-  it('a node that others cut off for less time than Kubernetes needs to notice is seen as an outage', async () => {
-    const node = await cluster.kubectl('get', 'pods', '-n', 'shop', '-l', 'app=web', '-o', 'jsonpath={.items[0].spec.nodeName}');
-    const onNode = (script: string) => expectExit(0, 'lab', 'exec', '--lab', cluster.lab, '--machine', node, '--', 'sh', '-c', script);
+  it("a node that others cut off for less time than Kubernetes needs to notice is seen as an outage", async () => {
+    const node = await cluster.kubectl(
+      "get",
+      "pods",
+      "-n",
+      "shop",
+      "-l",
+      "app=web",
+      "-o",
+      "jsonpath={.items[0].spec.nodeName}",
+    );
+    const onNode = (script: string) =>
+      expectExit(0, "lab", "exec", "--lab", cluster.lab, "--machine", node, "--", "sh", "-c", script);
     const cut = `nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -500; }; add rule inet cut in iifname eth0 drop'; sleep 5; nft delete table inet cut`;
-    const args = ['observe', '20s', '--drill', 'pod-kill', '--lab', cluster.lab, '--out', cluster.runs.path];
-    const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: 'pod-kill' }, async () => {
+    const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
+    const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: "pod-kill" }, async () => {
       const running = startFiredrill(args);
       await running.says(/phase: measure|nothing is broken by firedrill/);
       await onNode(cut);
       return running.ended;
     });
     expectEnded(1, args, ended);
-    assert.deepEqual(cluster.runs.report().slos.filter(({ verdict }) => verdict === 'broken').map(({ probe }) => probe), ['served']);
+    assert.deepEqual(
+      cluster.runs
+        .report()
+        .slos.filter(({ verdict }) => verdict === "broken")
+        .map(({ probe }) => probe),
+      ["served"],
+    );
   });
 });

@@ -1,22 +1,23 @@
-import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { members } from '../../lab/index.ts';
-import { startFiredrill, type Ended, type RunsFolder } from '../e2e/firedrill.ts';
-import { eachInLab } from '../e2e/lab-under-test.ts';
-import { besideWitness, expectAgreement } from '../witness/beside-witness.ts';
-import { etcdWrites } from '../witness/customers.ts';
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { members } from "../../lab/index.ts";
+import { startFiredrill, type Ended, type RunsFolder } from "../e2e/firedrill.ts";
+import { eachInLab } from "../e2e/lab-under-test.ts";
+import { besideWitness, expectAgreement } from "../witness/beside-witness.ts";
+import { etcdWrites } from "../witness/customers.ts";
 
 /** All of them, as firedrill asks any: each learns at another moment who leads. */
 const writes = etcdWrites(members.map(({ clientUrl }) => clientUrl));
 
 /**
- * A script that pulls the plug of the leader's machine, so often, and waits until all nine members are healthy again each time.
+ * A script that pulls the plug of the leader's machine, so often, and waits until all nine members are healthy again
+ * each time.
  *
  * @param says before the machine's name
  * @param then what it does in the end
  */
-const rolling = (times: number, says: string, then = ''): string => `
+const rolling = (times: number, says: string, then = ""): string => `
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -40,33 +41,47 @@ for (let number = 0; number < ${times}; number += 1) {
 ${then}
 `;
 
-describe('firedrill during, in the lab', function () {
-  this.timeout('8m');
+describe("firedrill during, in the lab", function () {
+  this.timeout("8m");
   let lab: string;
   let runs: RunsFolder;
   eachInLab((test) => ({ lab, runs } = test));
-  const during = (...args: string[]): ReturnType<typeof besideWitness<Ended>> => besideWitness([writes], () => startFiredrill(['during', '--lab', lab, '--out', runs.path, ...args]).ended, lab);
+  const during = (...args: string[]): ReturnType<typeof besideWitness<Ended>> =>
+    besideWitness([writes], () => startFiredrill(["during", "--lab", lab, "--out", runs.path, ...args]).ended, lab);
   const script = (text: string): string => {
-    const path = join(runs.drills(), 'change.mjs');
+    const path = join(runs.drills(), "change.mjs");
     writeFileSync(path, text);
     return path;
   };
 
-  it('measures a rolling replacement of etcd by a script, as a witness does', async () => {
-    const { ended: { code, stderr }, testimony } = await during('--objective', 'longestOutage: 1m', '--', process.execPath, script(rolling(2, 'replacing')));
+  it("measures a rolling replacement of etcd by a script, as a witness does", async () => {
+    const {
+      ended: { code, stderr },
+      testimony,
+    } = await during("--objective", "longestOutage: 1m", "--", process.execPath, script(rolling(2, "replacing")));
     assert.equal(code, 0, stderr);
     const report = runs.report();
-    expectAgreement(report, 'writes', testimony);
-    assert.equal(report.notes.filter(({ text }) => text.startsWith('command: replacing peer-')).length, 2);
+    expectAgreement(report, "writes", testimony);
+    assert.equal(report.notes.filter(({ text }) => text.startsWith("command: replacing peer-")).length, 2);
   });
 
-  it('measures a program that fails half way, and names it in the JUnit file', async () => {
-    const apply = rolling(1, 'aws_instance.peer: Destroying...', "console.error('Error: waiting for the second instance: timeout'); process.exit(1);");
-    const { ended: { code, stderr }, testimony } = await during('--', process.execPath, script(apply));
+  it("measures a program that fails half way, and names it in the JUnit file", async () => {
+    const apply = rolling(
+      1,
+      "aws_instance.peer: Destroying...",
+      "console.error('Error: waiting for the second instance: timeout'); process.exit(1);",
+    );
+    const {
+      ended: { code, stderr },
+      testimony,
+    } = await during("--", process.execPath, script(apply));
     assert.equal(code, 7, stderr);
     const report = runs.report();
-    expectAgreement(report, 'writes', testimony);
+    expectAgreement(report, "writes", testimony);
     assert.match(report.verdict.headline, /The command failed with exit code 1\.$/);
-    assert.match(readFileSync(join(runs.path, report.run.id, 'report.xml'), 'utf8'), /<testcase name="the command succeeds: [^"]*"[^>]*>\s*<failure message="it failed, with exit code 1"/);
+    assert.match(
+      readFileSync(join(runs.path, report.run.id, "report.xml"), "utf8"),
+      /<testcase name="the command succeeds: [^"]*"[^>]*>\s*<failure message="it failed, with exit code 1"/,
+    );
   });
 });

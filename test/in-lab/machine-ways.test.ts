@@ -1,11 +1,11 @@
-import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { parse, stringify } from 'yaml';
-import { labEnvironmentFile } from '../../lab/index.ts';
-import { expectExit, startFiredrill, type RunsFolder } from '../e2e/firedrill.ts';
-import { eachInLab } from '../e2e/lab-under-test.ts';
-import { runToVerdict } from '../e2e/run-to-verdict.ts';
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse, stringify } from "yaml";
+import { labEnvironmentFile } from "../../lab/index.ts";
+import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
+import { eachInLab } from "../e2e/lab-under-test.ts";
+import { runToVerdict } from "../e2e/run-to-verdict.ts";
 
 const drill = `name: paused
 title: Pause a follower
@@ -21,33 +21,36 @@ limits: { instances: 1, etcdMembersDown: 1 }
 recovery: { timeout: 60s, stableFor: 1s }
 `;
 
-describe('a fault on machines of the lab', function () {
-  this.timeout('3m');
+describe("a fault on machines of the lab", function () {
+  this.timeout("3m");
   let lab: string;
   let runs: RunsFolder;
   let paused: string;
   eachInLab((test) => {
     ({ lab, runs } = test);
-    paused = join(runs.drills(), 'paused.yaml');
+    paused = join(runs.drills(), "paused.yaml");
     writeFileSync(paused, drill);
   });
 
-  it('gets there by ssh, and is undone', async () => {
+  it("gets there by ssh, and is undone", async () => {
     const { stdout } = await runToVerdict(0, { lab, runs, drill: paused });
     assert.match(stdout, /fault pause: undone: .*etcd resumed/);
   });
 
-  it('gets there by Systems Manager, and ends by itself when firedrill is killed', async () => {
-    const environment = { ...(parse(readFileSync(await labEnvironmentFile(lab), 'utf8')) as object), reach: { ssm: {} } };
-    const file = join(runs.drills(), 'environment.yaml');
+  it("gets there by Systems Manager, and ends by itself when firedrill is killed", async () => {
+    const environment = {
+      ...(parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as object),
+      reach: { ssm: {} },
+    };
+    const file = join(runs.drills(), "environment.yaml");
     writeFileSync(file, stringify(environment));
-    const running = startFiredrill(['run', paused, '--env', file, '--out', runs.path, '--yes', '--no-watchdog']);
+    const running = startFiredrill(["run", paused, "--env", file, "--out", runs.path, "--yes", "--no-watchdog"]);
     await running.says(/process \d+ is stopped/);
-    running.child.kill('SIGKILL');
+    running.child.kill("SIGKILL");
     await running.ended;
     // The sweep finds it as long as it is in force, and nothing once the machine has restored it.
-    const { stdout } = await expectExit(0, 'recover', '--sweep', '--env', file);
+    const { stdout } = await expectExit(0, "recover", "--sweep", "--env", file);
     assert.match(stdout, /etcd resumed|restored by the machine itself|nothing in environment/);
-    await expectExit(0, 'health', '--env', file);
+    await expectExit(0, "health", "--env", file);
   });
 });

@@ -1,66 +1,97 @@
-import assert from 'node:assert/strict';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { labEnvironmentFile } from '../../lab/index.ts';
-import { expectEnded, main, RunsFolder, type Ended } from '../e2e/firedrill.ts';
-import { insideLab } from '../e2e/inside-lab.ts';
-import { sharedLab } from '../e2e/shared-lab.ts';
-import { writeQuickDrill } from '../e2e/small-drill.ts';
+import assert from "node:assert/strict";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { labEnvironmentFile } from "../../lab/index.ts";
+import { expectEnded, main, RunsFolder, type Ended } from "../e2e/firedrill.ts";
+import { insideLab } from "../e2e/inside-lab.ts";
+import { sharedLab } from "../e2e/shared-lab.ts";
+import { writeQuickDrill } from "../e2e/small-drill.ts";
 
 const demand = /the next major version of firedrill will refuse drills there/g;
 
-/** The lab's platform, as if it were none: all is run inside its namespaces, and the file doesn't say that it is a lab. */
-describe('an environment file of the released version, without limits', () => {
+/**
+ * The lab's platform, as if it were none: all is run inside its namespaces, and the file doesn't say that it is a lab.
+ */
+describe("an environment file of the released version, without limits", () => {
   let lab: string;
   let runs: RunsFolder;
   let environment: string;
   let drill: string;
   before(async function () {
-    this.timeout('10m');
+    this.timeout("10m");
     lab = await sharedLab();
   });
   beforeEach(async () => {
     runs = new RunsFolder();
-    environment = join(runs.drills(), 'staging.yaml');
-    writeFileSync(environment, readFileSync(await labEnvironmentFile(lab), 'utf8').replace(/^enter:\n(?: .*\n)+/m, ''));
-    drill = writeQuickDrill(runs, 'id: f, kind: asg-suspend, for: 1s, select: { role: etcd, pick: 1 }');
+    environment = join(runs.drills(), "staging.yaml");
+    writeFileSync(environment, readFileSync(await labEnvironmentFile(lab), "utf8").replace(/^enter:\n(?: .*\n)+/m, ""));
+    drill = writeQuickDrill(runs, "id: f, kind: asg-suspend, for: 1s, select: { role: etcd, pick: 1 }");
   });
   afterEach(() => runs.remove());
 
-  const expectInLab = async (code: number, ...args: string[]): Promise<Ended> => expectEnded(code, args, await insideLab(lab, process.execPath, main, ...args));
+  const expectInLab = async (code: number, ...args: string[]): Promise<Ended> =>
+    expectEnded(code, args, await insideLab(lab, process.execPath, main, ...args));
   const warnings = (text: string): number => [...text.matchAll(demand)].length;
 
-  it('still runs, and says once what will be demanded: on standard error, in the journal and in the report', async () => {
-    const { code, stdout, stderr } = await insideLab(lab, process.execPath, main, 'run', drill, '--env', environment, '--out', runs.path, '--yes', '--json');
+  it("still runs, and says once what will be demanded: on standard error, in the journal and in the report", async () => {
+    const { code, stdout, stderr } = await insideLab(
+      lab,
+      process.execPath,
+      main,
+      "run",
+      drill,
+      "--env",
+      environment,
+      "--out",
+      runs.path,
+      "--yes",
+      "--json",
+    );
     // On a busy machine nobody may see the fault take effect in its second: its verdict is not what is asked here.
     assert.ok(code === 0 || code === 4, `exit code ${code}\n${stderr}`);
     // With --json the report, which has it among its notes, is on standard error as well.
-    assert.equal(stderr.split('\n').filter((line) => line.startsWith('warning: ') && warnings(line) > 0).length, 1, stderr);
-    const notes = stdout.split('\n').filter((line) => line.includes('"type":"note"') && warnings(line) > 0);
+    assert.equal(
+      stderr.split("\n").filter((line) => line.startsWith("warning: ") && warnings(line) > 0).length,
+      1,
+      stderr,
+    );
+    const notes = stdout.split("\n").filter((line) => line.includes('"type":"note"') && warnings(line) > 0);
     assert.equal(notes.length, 1);
     const { notes: reported, run } = runs.report();
     assert.equal(reported.filter(({ text }) => warnings(text) > 0).length, 1);
-    assert.ok(run.unverified?.some((one) => one.startsWith('aws.endpoint is http://')), JSON.stringify(run.unverified));
+    assert.ok(
+      run.unverified?.some((one) => one.startsWith("aws.endpoint is http://")),
+      JSON.stringify(run.unverified),
+    );
   });
 
-  it('is given a proposal by plan and doctor, under which the drill is let through without a warning', async () => {
-    const planned = await expectInLab(0, 'plan', drill, '--env', environment);
-    const looked = await expectInLab(0, 'doctor', drill, '--env', environment);
+  it("is given a proposal by plan and doctor, under which the drill is let through without a warning", async () => {
+    const planned = await expectInLab(0, "plan", drill, "--env", environment);
+    const looked = await expectInLab(0, "doctor", drill, "--env", environment);
     for (const { stdout } of [planned, looked]) {
       assert.equal(warnings(stdout), 1, stdout);
-      const proposal = stdout.slice(stdout.indexOf('Add to ')).split('\n').slice(2).join('\n');
-      const file = join(runs.drills(), 'bounded.yaml');
+      const proposal = stdout.slice(stdout.indexOf("Add to ")).split("\n").slice(2).join("\n");
+      const file = join(runs.drills(), "bounded.yaml");
       writeFileSync(file, readFileSync(environment));
       appendFileSync(file, proposal);
-      const again = await expectInLab(0, 'plan', drill, '--env', file);
+      const again = await expectInLab(0, "plan", drill, "--env", file);
       assert.match(again.stdout, /allows it/);
       assert.equal(warnings(again.stdout), 0);
     }
   });
 
-  it('lets a gate run no drill that means to lose quorum, where it says never', async () => {
-    appendFileSync(environment, 'limits: { instances: 9, quorumLoss: never }\n');
-    const { stdout } = await expectInLab(3, 'gate', 'etcd-quorum-loss', '--env', environment, '--out', runs.path, '--yes');
+  it("lets a gate run no drill that means to lose quorum, where it says never", async () => {
+    appendFileSync(environment, "limits: { instances: 9, quorumLoss: never }\n");
+    const { stdout } = await expectInLab(
+      3,
+      "gate",
+      "etcd-quorum-loss",
+      "--env",
+      environment,
+      "--out",
+      runs.path,
+      "--yes",
+    );
     assert.match(stdout, /refused: drill etcd-quorum-loss says limits\.quorumLoss: expected, but environment /);
   });
 });

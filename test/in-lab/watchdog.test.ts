@@ -1,61 +1,72 @@
-import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import { labSabotage } from '../../lab/index.ts';
-import { readJournal } from '../../runner/journal/read-journal.ts';
-import { expectAccount } from '../e2e/account.ts';
-import { expectExit, type RunsFolder, startFiredrill, type Running } from '../e2e/firedrill.ts';
-import { eachInLab } from '../e2e/lab-under-test.ts';
-import { all } from '../e2e/sample.ts';
-import { writeSmallDrill } from '../e2e/small-drill.ts';
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { labSabotage } from "../../lab/index.ts";
+import { readJournal } from "../../runner/journal/read-journal.ts";
+import { expectAccount } from "../e2e/account.ts";
+import { expectExit, type RunsFolder, startFiredrill, type Running } from "../e2e/firedrill.ts";
+import { eachInLab } from "../e2e/lab-under-test.ts";
+import { all } from "../e2e/sample.ts";
+import { writeSmallDrill } from "../e2e/small-drill.ts";
 
 const isolate = (lasts: string) => `id: alone, kind: instance-isolate, for: ${lasts}, select: { names: [peer-9] }`;
-const suspend = 'id: stop, kind: asg-suspend, processes: [Launch], for: 5m, select: { role: etcd, zone: eu-west-1a }';
+const suspend = "id: stop, kind: asg-suspend, processes: [Launch], for: 5m, select: { role: etcd, zone: eu-west-1a }";
 
-describe('the watchdog, in the lab', () => {
+describe("the watchdog, in the lab", () => {
   let lab: string;
   let runs: RunsFolder;
   let before: unknown;
   eachInLab((test) => ({ lab, runs, before } = test));
 
   const start = async (...faults: string[]): Promise<Running> => {
-    const run = startFiredrill(['run', writeSmallDrill(runs, { faults }), '--lab', lab, '--out', runs.path]);
+    const run = startFiredrill(["run", writeSmallDrill(runs, { faults }), "--lab", lab, "--out", runs.path]);
     await run.says(/fault (alone|stop): injected[^]*fault (alone|stop): injected/);
     return run;
   };
   const entries = () => [...readJournal(runs.newest()).entries];
   const undone = async (): Promise<readonly { fault: string; said: string; at: string }[]> =>
-    entries().flatMap((entry) => (entry.type === 'fault.undone' && entry.verified ? [entry] : []));
+    entries().flatMap((entry) => (entry.type === "fault.undone" && entry.verified ? [entry] : []));
   /** What probes have left is deleted last: only then the lock goes, and the folder may. */
   const allUndone = async (faults = 2): Promise<void> => {
     while ((await undone()).length < faults) await wait(100);
-    while (!/^no environment is locked$/m.test((await expectExit(0, 'locks', '--lab', lab)).stdout)) await wait(100);
+    while (!/^no environment is locked$/m.test((await expectExit(0, "locks", "--lab", lab)).stdout)) await wait(100);
   };
 
-  it('puts everything back by itself when the run is killed with SIGKILL', async () => {
-    const run = await start(isolate('5m'), suspend);
+  it("puts everything back by itself when the run is killed with SIGKILL", async () => {
+    const run = await start(isolate("5m"), suspend);
     const killedAt = Date.now();
-    run.child.kill('SIGKILL');
+    run.child.kill("SIGKILL");
     await run.ended;
     await allUndone();
     const seconds = ((await undone()).map(({ at }) => Date.parse(at)).at(-1)! - killedAt) / 1e3;
-    assert.ok((await undone()).every(({ said }) => said.endsWith('(by firedrill watchdog)')));
+    assert.ok((await undone()).every(({ said }) => said.endsWith("(by firedrill watchdog)")));
     await expectAccount(lab, before);
     process.stdout.write(`      all is back ${seconds.toFixed(1)} s after the harness was killed (promised: 10 s)\n`);
-    assert.match(readFileSync(join(runs.newest(), 'watchdog.log'), 'utf8'), /is gone; undoing alone, stop|is gone; undoing stop, alone/);
+    assert.match(
+      readFileSync(join(runs.newest(), "watchdog.log"), "utf8"),
+      /is gone; undoing alone, stop|is gone; undoing stop, alone/,
+    );
     // The lock went with what was left.
-    await expectExit(0, 'recover', '--lab', lab, '--out', runs.path);
-    assert.match((await expectExit(0, 'locks', '--lab', lab)).stdout, /^no environment is locked$/m);
+    await expectExit(0, "recover", "--lab", lab, "--out", runs.path);
+    assert.match((await expectExit(0, "locks", "--lab", lab)).stdout, /^no environment is locked$/m);
   });
 
-  it('is replaced when it is killed itself during a fault, and the new one puts everything back', async () => {
-    const run = await start(isolate('5m'), suspend);
+  it("is replaced when it is killed itself during a fault, and the new one puts everything back", async () => {
+    const run = await start(isolate("5m"), suspend);
     const { pid } = run.child;
-    const [watchdog] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ').filter((child) => readFileSync(`/proc/${child}/cmdline`, 'utf8').includes('\0watchdog\0'));
-    process.kill(Number(watchdog), 'SIGKILL');
-    while (!entries().some((entry) => entry.type === 'note' && /^the watchdog is gone: .*; starting a new one$/.test(entry.text))) await wait(100);
-    run.child.kill('SIGKILL');
+    const [watchdog] = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")
+      .trim()
+      .split(" ")
+      .filter((child) => readFileSync(`/proc/${child}/cmdline`, "utf8").includes("\0watchdog\0"));
+    process.kill(Number(watchdog), "SIGKILL");
+    while (
+      !entries().some(
+        (entry) => entry.type === "note" && /^the watchdog is gone: .*; starting a new one$/.test(entry.text),
+      )
+    )
+      await wait(100);
+    run.child.kill("SIGKILL");
     await run.ended;
     await allUndone();
     await expectAccount(lab, before);
@@ -64,31 +75,52 @@ describe('the watchdog, in the lab', () => {
   // Half a minute each.
   if (!all) return;
 
-  it('ends a harness that hangs, once a fault is overdue, and puts everything back', async () => {
-    const run = await start(isolate('3s'), suspend);
-    run.child.kill('SIGSTOP');
+  it("ends a harness that hangs, once a fault is overdue, and puts everything back", async () => {
+    const run = await start(isolate("3s"), suspend);
+    run.child.kill("SIGSTOP");
     await allUndone();
     await run.ended;
-    assert.equal(run.child.signalCode, 'SIGKILL');
+    assert.equal(run.child.signalCode, "SIGKILL");
     await expectAccount(lab, before);
-    assert.match(readFileSync(join(runs.newest(), 'watchdog.log'), 'utf8'), /has been silent for [\d.]+ s, and a fault is overdue: killing it/);
+    assert.match(
+      readFileSync(join(runs.newest(), "watchdog.log"), "utf8"),
+      /has been silent for [\d.]+ s, and a fault is overdue: killing it/,
+    );
   });
 
-  it('goes on when the run itself could not undo, until all is put back', async () => {
-    await labSabotage(lab, 'launch-stays-suspended', true);
-    const run = startFiredrill(['run', writeSmallDrill(runs, { faults: [suspend.replace('5m', '1s')] }), '--lab', lab, '--out', runs.path, '--undo-timeout', '2s']);
+  it("goes on when the run itself could not undo, until all is put back", async () => {
+    await labSabotage(lab, "launch-stays-suspended", true);
+    const run = startFiredrill([
+      "run",
+      writeSmallDrill(runs, { faults: [suspend.replace("5m", "1s")] }),
+      "--lab",
+      lab,
+      "--out",
+      runs.path,
+      "--undo-timeout",
+      "2s",
+    ]);
     const { code, stderr } = await run.ended;
     assert.equal(code, 6, stderr);
     assert.match(stderr, /the watchdog goes on trying to undo what is left/);
-    await labSabotage(lab, 'launch-stays-suspended', false);
+    await labSabotage(lab, "launch-stays-suspended", false);
     await allUndone(1);
     await expectAccount(lab, before);
   });
 
-  it('leaves a run that ends by itself alone', async () => {
-    const run = startFiredrill(['run', writeSmallDrill(runs, { faults: ['id: alone, kind: instance-isolate, for: 3s, select: { follower: true, pick: 1 }'] }), '--lab', lab, '--out', runs.path]);
+  it("leaves a run that ends by itself alone", async () => {
+    const run = startFiredrill([
+      "run",
+      writeSmallDrill(runs, {
+        faults: ["id: alone, kind: instance-isolate, for: 3s, select: { follower: true, pick: 1 }"],
+      }),
+      "--lab",
+      lab,
+      "--out",
+      runs.path,
+    ]);
     assert.equal((await run.ended).code, 0);
-    assert.equal(readFileSync(join(runs.newest(), 'watchdog.log'), 'utf8'), '');
-    assert.ok(entries().every((entry) => entry.type !== 'note' || !entry.text.includes('watchdog')));
+    assert.equal(readFileSync(join(runs.newest(), "watchdog.log"), "utf8"), "");
+    assert.ok(entries().every((entry) => entry.type !== "note" || !entry.text.includes("watchdog")));
   });
 });

@@ -1,10 +1,10 @@
-import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { startFiredrill, type RunsFolder } from '../e2e/firedrill.ts';
-import { expectInside } from '../e2e/inside-lab.ts';
-import { eachInLab } from '../e2e/lab-under-test.ts';
-import { witnessed } from '../witness/beside-witness.ts';
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
+import { expectInside } from "../e2e/inside-lab.ts";
+import { eachInLab } from "../e2e/lab-under-test.ts";
+import { witnessed } from "../witness/beside-witness.ts";
 
 const paused = `name: paused
 title: Pause the leader
@@ -25,24 +25,24 @@ recovery: { timeout: 60s, stableFor: 1s }
 /** Continues the member of etcd that is stopped. */
 const continueIt = `for id in $(pgrep -x etcd); do if grep -q '^State:.T' /proc/$id/status; then kill -CONT $id && echo $id; fi; done`;
 
-describe('beside a witness, in the lab', function () {
-  this.timeout('3m');
+describe("beside a witness, in the lab", function () {
+  this.timeout("3m");
   let lab: string;
   let runs: RunsFolder;
   eachInLab((test) => ({ lab, runs } = test));
 
   for (const isContinued of [false, true]) {
-    it(`a leader that is paused${isContinued ? ', and continued by somebody else, was not paused for as long as it says' : ' is gone for as long as it says'}`, async () => {
-      const drill = join(runs.drills(), 'paused.yaml');
+    it(`a leader that is paused${isContinued ? ", and continued by somebody else, was not paused for as long as it says" : " is gone for as long as it says"}`, async () => {
+      const drill = join(runs.drills(), "paused.yaml");
       writeFileSync(drill, paused);
       const { stdout } = await witnessed({ lab, runs, drill }, async () => {
-        const running = startFiredrill(['run', drill, '--lab', lab, '--out', runs.path]);
+        const running = startFiredrill(["run", drill, "--lab", lab, "--out", runs.path]);
         await running.says(/fault pause: injected/);
-        if (isContinued) assert.match((await expectInside(lab, 'sh', '-c', continueIt)).stdout, /^\d+\n$/);
+        if (isContinued) assert.match((await expectInside(lab, "sh", "-c", continueIt)).stdout, /^\d+\n$/);
         return running.ended;
       });
       const { verdict, faults } = runs.report();
-      if (isContinued) assert.notEqual(verdict.value, 'held', stdout);
+      if (isContinued) assert.notEqual(verdict.value, "held", stdout);
       else assert.deepEqual([faults[0]!.undone?.verified, faults[0]!.undone?.hadEnded], [true, undefined], stdout);
     });
   }

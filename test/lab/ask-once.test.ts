@@ -1,37 +1,46 @@
-import { equal, rejects } from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer as createHttpServer } from 'node:http';
-import { createServer, type AddressInfo, type Server } from 'node:net';
-import { askOnce } from '../../lab/ask-once.ts';
+import { equal, rejects } from "node:assert/strict";
+import { once } from "node:events";
+import { createServer as createHttpServer } from "node:http";
+import { createServer, type AddressInfo, type Server } from "node:net";
+import { askOnce } from "../../lab/ask-once.ts";
 
 describe("the lab's question over a connection of its own", () => {
   let server: Server | undefined;
   afterEach(() => server?.close());
 
   const listening = async (made: Server): Promise<number> => {
-    server = made.listen(0, '127.0.0.1');
-    await once(made, 'listening');
+    server = made.listen(0, "127.0.0.1");
+    await once(made, "listening");
     return (made.address() as AddressInfo).port;
   };
-  const ask = (port: number, body = '') => askOnce({ host: '127.0.0.1', port, method: 'POST', path: '/a?b', headers: { 'x-c': 'd' }, body, withinMs: 200 });
+  const ask = (port: number, body = "") =>
+    askOnce({ host: "127.0.0.1", port, method: "POST", path: "/a?b", headers: { "x-c": "d" }, body, withinMs: 200 });
 
-  it('gets the whole answer of a server that gives it in pieces', async () => {
-    const port = await listening(createHttpServer((request, response) => {
-      response.statusCode = 503;
-      response.write(`${request.method} ${request.url} ${String(request.headers['x-c'])} `);
-      request.pipe(response);
-    }));
-    const { status, text } = await ask(port, 'grün');
-    equal(`${status} ${text}`, '503 POST /a?b d grün');
+  it("gets the whole answer of a server that gives it in pieces", async () => {
+    const port = await listening(
+      createHttpServer((request, response) => {
+        response.statusCode = 503;
+        response.write(`${request.method} ${request.url} ${String(request.headers["x-c"])} `);
+        request.pipe(response);
+      }),
+    );
+    const { status, text } = await ask(port, "grün");
+    equal(`${status} ${text}`, "503 POST /a?b d grün");
   });
 
-  it('waits for no end of a connection whose answer is whole', async () => {
-    const port = await listening(createServer((socket) => void socket.write('HTTP/1.0 200 OK\r\nContent-Length: 4\r\n\r\nhere')));
-    equal((await ask(port)).text, 'here');
+  it("waits for no end of a connection whose answer is whole", async () => {
+    const port = await listening(
+      createServer((socket) => void socket.write("HTTP/1.0 200 OK\r\nContent-Length: 4\r\n\r\nhere")),
+    );
+    equal((await ask(port)).text, "here");
   });
 
-  it('takes nothing for an answer that breaks off, is none, or does not come', async () => {
-    for (const [said, why] of [['HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhalf', /before the answer was complete/], ['hello', /before the answer was complete/], [undefined, /does not answer within 200 ms/]] as const) {
+  it("takes nothing for an answer that breaks off, is none, or does not come", async () => {
+    for (const [said, why] of [
+      ["HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhalf", /before the answer was complete/],
+      ["hello", /before the answer was complete/],
+      [undefined, /does not answer within 200 ms/],
+    ] as const) {
       const port = await listening(createServer((socket) => void (said !== undefined && socket.end(said))));
       await rejects(ask(port), why);
       server?.close();

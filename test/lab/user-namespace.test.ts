@@ -1,24 +1,28 @@
-import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { setTimeout as wait } from 'node:timers/promises';
-import { mapEveryone, onceMapped } from '../../lab/host/user-namespace.ts';
-import { childrenOf, isAlive, processRef } from '../../lab/procfs.ts';
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { setTimeout as wait } from "node:timers/promises";
+import { mapEveryone, onceMapped } from "../../lab/host/user-namespace.ts";
+import { childrenOf, isAlive, processRef } from "../../lab/procfs.ts";
 
 // Only root may give a namespace more than one user.
 if (process.getuid?.() === 0) {
-  describe('a program in a user namespace of its own', () => {
-    it('ends with its parent, also when its users came late', async () => {
-      const unshare = spawn('unshare', ['--user', '--pid', '--fork', '--kill-child', '--', ...onceMapped, 'sh', '-c', 'echo "$(id -u)"; sleep 600'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  describe("a program in a user namespace of its own", () => {
+    it("ends with its parent, also when its users came late", async () => {
+      const unshare = spawn(
+        "unshare",
+        ["--user", "--pid", "--fork", "--kill-child", "--", ...onceMapped, "sh", "-c", 'echo "$(id -u)"; sleep 600'],
+        { stdio: ["ignore", "pipe", "inherit"] },
+      );
       const ref = processRef(unshare.pid!)!;
       while (childrenOf(ref.pid).length === 0) await wait(5);
       const program = processRef(childrenOf(ref.pid)[0]!)!;
       // It is the shell by now, and has looked for its users.
       while (childrenOf(program.pid).length === 0) await wait(5);
       await mapEveryone(ref);
-      const [user] = (await once(unshare.stdout, 'data')) as [Buffer];
-      assert.equal(user.toString(), '0\n');
-      unshare.kill('SIGKILL');
+      const [user] = (await once(unshare.stdout, "data")) as [Buffer];
+      assert.equal(user.toString(), "0\n");
+      unshare.kill("SIGKILL");
       while (isAlive(program)) await wait(5);
     });
   });

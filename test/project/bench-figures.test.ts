@@ -1,12 +1,15 @@
-import { equal } from 'node:assert/strict';
-import { tableOf } from '../../bench/figures.ts';
+import { equal } from "node:assert/strict";
+import { tableOf } from "../../bench/figures.ts";
 
-describe('the table of benchmarks', () => {
-  it('has each figure beside that of the peer, and says what is missed', () => {
+describe("the table of benchmarks", () => {
+  it("has each figure beside that of the peer, and says what is missed", () => {
     const figures = [
-      { what: 'processor', measured: 15, limit: 20, unit: '%', beside: { what: 'autocannon', measured: 10 } },
-      { what: 'answered', measured: 90, limit: 100, unit: '/s', atLeast: true },
+      { what: "processor", measured: 15, limit: 20, unit: "%", beside: { what: "autocannon", measured: 10 } },
+      { what: "answered", measured: 90, limit: 100, unit: "/s", atLeast: true },
     ];
-    equal(tableOf(figures), 'processor  15.0 %   autocannon 10.0  1.50 times  at most 20    met\nanswered   90.0 /s                               at least 100  MISSED\n');
+    equal(
+      tableOf(figures),
+      "processor  15.0 %   autocannon 10.0  1.50 times  at most 20    met\nanswered   90.0 /s                               at least 100  MISSED\n",
+    );
   });
 });

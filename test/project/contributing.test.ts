@@ -1,37 +1,53 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { ROOMS } from '../../scripts/import-rules.ts';
-import { checkoutWithExamples, guide } from './guide-examples.ts';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { ROOMS } from "../../scripts/import-rules.ts";
+import { checkoutWithExamples, guide } from "./guide-examples.ts";
 
-const root = resolve(import.meta.dirname, '../..');
+const root = resolve(import.meta.dirname, "../..");
 
-describe('the guide in CONTRIBUTING.md', () => {
-  it('has a map of the rooms, from the bottom up, in the words of their doors', () => {
+describe("the guide in CONTRIBUTING.md", () => {
+  it("has a map of the rooms, from the bottom up, in the words of their doors", () => {
     const rows = [...guide.matchAll(/^\| `([a-z]+)` \| (.*) \|$/gm)].map(([, room, has]) => [room, has]);
     const doors = ROOMS.map((room) => {
-      const [, comment = ''] = /^\/\*\*(.*?)\*\//s.exec(readFileSync(join(root, 'runner', room, 'index.ts'), 'utf8'))!;
-      return [room, /^.*?\.(?= |$)/.exec(comment.replaceAll(/\s+(\* )?/g, ' ').trim())![0]];
+      const [, comment = ""] = /^\/\*\*(.*?)\*\//s.exec(readFileSync(join(root, "runner", room, "index.ts"), "utf8"))!;
+      return [room, /^.*?\.(?= |$)/.exec(comment.replaceAll(/\s+(\* )?/g, " ").trim())![0]];
     });
     assert.deepEqual(rows, doors);
   });
 
-  it('names only files and folders that there are', () => {
-    const named = [...guide.matchAll(/`((?:runner|reports|scenarios|scripts|test|docs)\/[\w./-]*)`/g)].map(([, path]) => path!);
+  it("names only files and folders that there are", () => {
+    const named = [...guide.matchAll(/`((?:runner|reports|scenarios|scripts|test|docs)\/[\w./-]*)`/g)].map(
+      ([, path]) => path!,
+    );
     assert.ok(named.length > 20);
     // Unpacked by a script, where somebody has run that.
-    const made = ['test/programs/'];
-    assert.deepEqual(named.filter((path) => !made.includes(path) && !existsSync(join(root, path))), []);
+    const made = ["test/programs/"];
+    assert.deepEqual(
+      named.filter((path) => !made.includes(path) && !existsSync(join(root, path))),
+      [],
+    );
   });
 
-  it('has examples whose types are right', function () {
+  it("has examples whose types are right", function () {
     this.timeout(180_000);
-    const { checkout, added } = checkoutWithExamples(['scenarios', 'runner', 'reports']);
+    const { checkout, added } = checkoutWithExamples(["scenarios", "runner", "reports"]);
     try {
       // With all that they import, which is a third of the work of checking everything.
-      writeFileSync(join(checkout, 'tsconfig.examples.json'), JSON.stringify({ extends: './tsconfig.json', include: [], files: [...added, 'runner/platform/clients/connect.ts'] }));
-      const { status, stdout } = spawnSync(join(root, 'node_modules/.bin/tsc'), ['--pretty', 'false', '-p', 'tsconfig.examples.json'], { cwd: checkout, encoding: 'utf8' });
+      writeFileSync(
+        join(checkout, "tsconfig.examples.json"),
+        JSON.stringify({
+          extends: "./tsconfig.json",
+          include: [],
+          files: [...added, "runner/platform/clients/connect.ts"],
+        }),
+      );
+      const { status, stdout } = spawnSync(
+        join(root, "node_modules/.bin/tsc"),
+        ["--pretty", "false", "-p", "tsconfig.examples.json"],
+        { cwd: checkout, encoding: "utf8" },
+      );
       assert.equal(status, 0, stdout);
     } finally {
       rmSync(checkout, { recursive: true });

@@ -1,40 +1,58 @@
-import assert from 'node:assert/strict';
-import { existsSync, globSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { parse } from 'yaml';
-import { makeProgram } from '../../cli/program.ts';
-import { sabotages } from '../../lab/sabotage.ts';
-import { environmentSchema } from '../../runner/environment/environment.ts';
-import { parseEnvironment } from '../../runner/environment/environment-file.ts';
-import { exitCodes } from '../../runner/core/errors.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import type { Notice } from '../../runner/notifying/notice.ts';
-import { webhookMessage } from '../../runner/notifying/webhook.ts';
-import { mostSevere } from '../../runner/core/exit-code-severity.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { catalogue, findDrill } from '../../scenarios/find.ts';
-import { gamedaySchema, loadGameday } from '../../scenarios/gameday.ts';
-import { loadSuite } from '../../scenarios/load-suite.ts';
-import { loadScenario } from '../../scenarios/load.ts';
-import { sloForms } from '../../scenarios/schema.ts';
-import { suiteDrillSchema, suiteSchema } from '../../scenarios/suite.ts';
-import { mutants } from '../simulation/mutants.ts';
+import assert from "node:assert/strict";
+import { existsSync, globSync, readFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { parse } from "yaml";
+import { makeProgram } from "../../cli/program.ts";
+import { sabotages } from "../../lab/sabotage.ts";
+import { environmentSchema } from "../../runner/environment/environment.ts";
+import { parseEnvironment } from "../../runner/environment/environment-file.ts";
+import { exitCodes } from "../../runner/core/errors.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import type { Notice } from "../../runner/notifying/notice.ts";
+import { webhookMessage } from "../../runner/notifying/webhook.ts";
+import { mostSevere } from "../../runner/core/exit-code-severity.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { catalogue, findDrill } from "../../scenarios/find.ts";
+import { gamedaySchema, loadGameday } from "../../scenarios/gameday.ts";
+import { loadSuite } from "../../scenarios/load-suite.ts";
+import { loadScenario } from "../../scenarios/load.ts";
+import { sloForms } from "../../scenarios/schema.ts";
+import { suiteDrillSchema, suiteSchema } from "../../scenarios/suite.ts";
+import { mutants } from "../simulation/mutants.ts";
 
-const root = resolve(import.meta.dirname, '../..');
-const documents = ['README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md', ...globSync('docs/**/*.md', { cwd: root }).sort()];
-const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+const root = resolve(import.meta.dirname, "../..");
+const documents = [
+  "README.md",
+  "CONTRIBUTING.md",
+  "SECURITY.md",
+  "CHANGELOG.md",
+  ...globSync("docs/**/*.md", { cwd: root }).sort(),
+];
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const blocks = (path: string, language: string): string[] =>
-  [...read(path).matchAll(new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'gms'))].map((match) => match[1]!);
+  [...read(path).matchAll(new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, "gms"))].map((match) => match[1]!);
 
 /** Links to other files of this project, with the heading that they lead to. */
 const linksOf = (document: string): { path: string; heading: string | undefined }[] =>
-  [...read(document).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(([, to = '', heading]) => ({ path: to === '' ? document : join(dirname(document), to), heading }));
+  [...read(document).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(([, to = "", heading]) => ({
+    path: to === "" ? document : join(dirname(document), to),
+    heading,
+  }));
 /** The headings of a page, as links name them. */
 const headingsOf = (document: string): string[] =>
-  [...read(document).replaceAll(/^```.*?^```/gms, '').matchAll(/^#+ (.+)$/gm)].map(([, title = '']) => title.toLowerCase().replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-'));
+  [
+    ...read(document)
+      .replaceAll(/^```.*?^```/gms, "")
+      .matchAll(/^#+ (.+)$/gm),
+  ].map(([, title = ""]) =>
+    title
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+      .replaceAll(" ", "-"),
+  );
 
-describe('the documents', () => {
-  const manifest = JSON.parse(read('package.json')) as {
+describe("the documents", () => {
+  const manifest = JSON.parse(read("package.json")) as {
     files: readonly string[];
     scripts: Record<string, string>;
     devDependencies: Record<string, string>;
@@ -42,103 +60,164 @@ describe('the documents', () => {
 
   for (const document of documents) {
     it(`${document} links only to what is there`, () => {
-      const broken = linksOf(document).filter(({ path, heading }) => !existsSync(join(root, path)) || (heading !== undefined && !headingsOf(path).includes(heading)));
+      const broken = linksOf(document).filter(
+        ({ path, heading }) =>
+          !existsSync(join(root, path)) || (heading !== undefined && !headingsOf(path).includes(heading)),
+      );
       assert.deepEqual(broken, []);
     });
 
     it(`${document} is in the package with all that it links to`, () => {
-      const packed = [...manifest.files, 'README.md', 'LICENSE'];
-      const missing = [document, ...linksOf(document).map(({ path }) => path)].filter((path) => !packed.some((one) => path === one || path.startsWith(`${one}/`)));
+      const packed = [...manifest.files, "README.md", "LICENSE"];
+      const missing = [document, ...linksOf(document).map(({ path }) => path)].filter(
+        (path) => !packed.some((one) => path === one || path.startsWith(`${one}/`)),
+      );
       assert.deepEqual(missing, []);
     });
 
     it(`${document} names only npm scripts that exist`, () => {
-      const named = [...read(document).matchAll(/npm (?:run (?:-s )?)?(start|test|(?<=run (?:-s )?)[a-z][\w:]*)/g)].map((match) => match[1]!);
-      assert.deepEqual(named.filter((name) => !(name in manifest.scripts)), []);
+      const named = [...read(document).matchAll(/npm (?:run (?:-s )?)?(start|test|(?<=run (?:-s )?)[a-z][\w:]*)/g)].map(
+        (match) => match[1]!,
+      );
+      assert.deepEqual(
+        named.filter((name) => !(name in manifest.scripts)),
+        [],
+      );
     });
 
     it(`${document} shows only commands and options that the command line has`, () => {
       const program = makeProgram(() => {});
-      const shown = blocks(document, 'sh').flatMap((block) => [...block.matchAll(/^firedrill (.+?)(?: +# .*)?$/gm)].map((match) => match[1]!.split(' -- ')[0]!.split(' ')));
+      const shown = blocks(document, "sh").flatMap((block) =>
+        [...block.matchAll(/^firedrill (.+?)(?: +# .*)?$/gm)].map((match) => match[1]!.split(" -- ")[0]!.split(" ")),
+      );
       for (const words of shown) {
-        const names = words.slice(0, ['lab', 'gameday', 'baseline'].includes(words[0]!) ? 2 : 1);
-        const command = names.reduce<typeof program | undefined>((within, name) => within?.commands.find((one) => one.name() === name), program);
-        assert.ok(command, `firedrill ${names.join(' ')} is a command`);
+        const names = words.slice(0, ["lab", "gameday", "baseline"].includes(words[0]!) ? 2 : 1);
+        const command = names.reduce<typeof program | undefined>(
+          (within, name) => within?.commands.find((one) => one.name() === name),
+          program,
+        );
+        assert.ok(command, `firedrill ${names.join(" ")} is a command`);
         const known = command.options.map((option) => option.long);
-        for (const option of words.filter((word) => word.startsWith('--'))) assert.ok(known.includes(option), `${names.join(' ')} ${option}`);
+        for (const option of words.filter((word) => word.startsWith("--")))
+          assert.ok(known.includes(option), `${names.join(" ")} ${option}`);
       }
     });
   }
 
-  it('the README has a link to each page, and shows how a drill is run', () => {
-    const linked = linksOf('README.md').map(({ path }) => path);
-    assert.deepEqual(globSync('docs/*.md', { cwd: root }).filter((page) => !linked.includes(page)), []);
-    assert.match(blocks('README.md', 'sh')[0]!, /^npm install --global "\$\(npm pack --silent git\+https:.*\nfiredrill run /);
+  it("the README has a link to each page, and shows how a drill is run", () => {
+    const linked = linksOf("README.md").map(({ path }) => path);
+    assert.deepEqual(
+      globSync("docs/*.md", { cwd: root }).filter((page) => !linked.includes(page)),
+      [],
+    );
+    assert.match(
+      blocks("README.md", "sh")[0]!,
+      /^npm install --global "\$\(npm pack --silent git\+https:.*\nfiredrill run /,
+    );
   });
 
-  it('docs/safety.md names tests that are there, one or more for each promise', () => {
-    const [, section = ''] = read('docs/safety.md').split(/^## Promises$/m);
-    const promises = section.split(/^#/m)[0]!.split('\n').filter((line) => line.startsWith('| ') && !line.startsWith('| promise'));
+  it("docs/safety.md names tests that are there, one or more for each promise", () => {
+    const [, section = ""] = read("docs/safety.md").split(/^## Promises$/m);
+    const promises = section
+      .split(/^#/m)[0]!
+      .split("\n")
+      .filter((line) => line.startsWith("| ") && !line.startsWith("| promise"));
     const tests = promises.map((line) => [...line.matchAll(/`(test\/[^`]+)`/g)].map((match) => match[1]!));
     assert.ok(promises.length > 30);
-    assert.deepEqual(promises.filter((_, index) => tests[index]!.length === 0), []);
-    assert.deepEqual(tests.flat().filter((path) => !existsSync(join(root, path))), []);
+    assert.deepEqual(
+      promises.filter((_, index) => tests[index]!.length === 0),
+      [],
+    );
+    assert.deepEqual(
+      tests.flat().filter((path) => !existsSync(join(root, path))),
+      [],
+    );
   });
 
-  it('docs/safety.md names no tests that npm test leaves out', () => {
-    const [, list = ''] = /onlyWithAll\b.*?= \{(.*?)^\};/ms.exec(read('scripts/test.ts')) ?? [];
-    const leftOut = [...list.matchAll(/'(test\/[\w-]+)': \[(.*?)\]/gs)].flatMap(([, folder, names = '']) => [...names.matchAll(/'([\w-]+)'/g)].map(([, name]) => `${folder}/${name}.test.ts`));
-    assert.ok(leftOut.length > 0, 'scripts/test.ts has the list onlyWithAll');
-    assert.deepEqual(leftOut.filter((path) => read('docs/safety.md').includes(path)), []);
+  it("docs/safety.md names no tests that npm test leaves out", () => {
+    const [, list = ""] = /onlyWithAll\b.*?= \{(.*?)^\};/ms.exec(read("scripts/test.ts")) ?? [];
+    const leftOut = [...list.matchAll(/'(test\/[\w-]+)': \[(.*?)\]/gs)].flatMap(([, folder, names = ""]) =>
+      [...names.matchAll(/'([\w-]+)'/g)].map(([, name]) => `${folder}/${name}.test.ts`),
+    );
+    assert.ok(leftOut.length > 0, "scripts/test.ts has the list onlyWithAll");
+    assert.deepEqual(
+      leftOut.filter((path) => read("docs/safety.md").includes(path)),
+      [],
+    );
   });
 
-  it('docs/simulation.md has a row for each mistake that the simulation is to find, in their order', () => {
-    const [, section = ''] = read('docs/simulation.md').split(/^## What it finds$/m);
+  it("docs/simulation.md has a row for each mistake that the simulation is to find, in their order", () => {
+    const [, section = ""] = read("docs/simulation.md").split(/^## What it finds$/m);
     const rows = [...section.matchAll(/^\| (.+?) \|/gm)].map(([, name]) => name);
-    assert.deepEqual(rows.slice(1), mutants.map(({ name }) => name));
+    assert.deepEqual(
+      rows.slice(1),
+      mutants.map(({ name }) => name),
+    );
   });
 
-  for (const document of ['README.md', 'docs/drills.md']) {
+  for (const document of ["README.md", "docs/drills.md"]) {
     it(`${document} shows a drill that loads`, async () => {
-      const drills = blocks(document, 'yaml').filter((block) => block.startsWith('name: ') && block.includes('faults:'));
+      const drills = blocks(document, "yaml").filter(
+        (block) => block.startsWith("name: ") && block.includes("faults:"),
+      );
       assert.equal(drills.length, 1);
       const scenario = loadScenario(drills[0]!, { file: document, vocabulary: await loadKinds() });
       assert.ok(scenario.slos.length > 0);
     });
   }
 
-  it('docs/gate.md shows a suite that loads, and tells of each key of one', () => {
-    const [suite] = blocks('docs/gate.md', 'yaml');
-    assert.equal(loadSuite(suite!, 'docs/gate.md').name, 'before-infrastructure');
-    const keys = [...Object.keys(suiteDrillSchema.shape), ...Object.keys(suiteSchema.shape)].filter((key) => !['title', 'baseline'].includes(key));
-    assert.deepEqual(keys.filter((key) => !new RegExp(`^ *(?:- )?${key}:`, 'm').test(suite!)), []);
+  it("docs/gate.md shows a suite that loads, and tells of each key of one", () => {
+    const [suite] = blocks("docs/gate.md", "yaml");
+    assert.equal(loadSuite(suite!, "docs/gate.md").name, "before-infrastructure");
+    const keys = [...Object.keys(suiteDrillSchema.shape), ...Object.keys(suiteSchema.shape)].filter(
+      (key) => !["title", "baseline"].includes(key),
+    );
+    assert.deepEqual(
+      keys.filter((key) => !new RegExp(`^ *(?:- )?${key}:`, "m").test(suite!)),
+      [],
+    );
   });
 
-  it('docs/gate.md lists the exit codes that there are, the worst first', () => {
-    const listed = [...read('docs/gate.md').matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
-    assert.deepEqual(listed.toSorted((a, b) => a - b), Object.values(exitCodes));
+  it("docs/gate.md lists the exit codes that there are, the worst first", () => {
+    const listed = [...read("docs/gate.md").matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
+    assert.deepEqual(
+      listed.toSorted((a, b) => a - b),
+      Object.values(exitCodes),
+    );
     for (const [index, code] of listed.entries()) assert.equal(mostSevere(listed.slice(index)), code);
   });
 
-  it('the changelog names every fault, every probe and every drill of the catalogue', async () => {
+  it("the changelog names every fault, every probe and every drill of the catalogue", async () => {
     const { faults, probes } = await loadKinds();
     const names = [...Object.keys(faults), ...Object.keys(probes), ...(await catalogue())];
-    assert.deepEqual(names.filter((name) => !read('CHANGELOG.md').includes(`\`${name}\``)), []);
+    assert.deepEqual(
+      names.filter((name) => !read("CHANGELOG.md").includes(`\`${name}\``)),
+      [],
+    );
   });
 
-  it('docs/drills.md tells of every form of an SLO', () => {
-    const text = read('docs/drills.md');
-    assert.deepEqual(sloForms.filter((form) => !text.includes(`\`${form}`)), []);
+  it("docs/drills.md tells of every form of an SLO", () => {
+    const text = read("docs/drills.md");
+    assert.deepEqual(
+      sloForms.filter((form) => !text.includes(`\`${form}`)),
+      [],
+    );
   });
 
-  it('docs/faults.md and docs/probes.md have examples that load', async () => {
+  it("docs/faults.md and docs/probes.md have examples that load", async () => {
     const vocabulary = await loadKinds();
     const frame = {
-      name: 'example', title: 'An example', why: 'It is in the documents.', baseline: { for: '1s' }, recovery: { timeout: '1m', stableFor: '1s' },
-      probes: { writes: { kind: 'etcd-write' } }, faults: [{ id: 'kill', kind: 'etcd-member-kill' }], slos: [{ name: 'writes go on', probe: 'writes', always: true }],
+      name: "example",
+      title: "An example",
+      why: "It is in the documents.",
+      baseline: { for: "1s" },
+      recovery: { timeout: "1m", stableFor: "1s" },
+      probes: { writes: { kind: "etcd-write" } },
+      faults: [{ id: "kill", kind: "etcd-member-kill" }],
+      slos: [{ name: "writes go on", probe: "writes", always: true }],
     };
-    for (const document of ['docs/faults.md', 'docs/probes.md']) {
-      for (const block of blocks(document, 'yaml')) {
+    for (const document of ["docs/faults.md", "docs/probes.md"]) {
+      for (const block of blocks(document, "yaml")) {
         const example = parse(block) as Partial<typeof frame>;
         const probes = { ...frame.probes, ...example.probes };
         loadScenario(JSON.stringify({ ...frame, ...example, probes }), { file: document, vocabulary });
@@ -146,77 +225,97 @@ describe('the documents', () => {
     }
   });
 
-  it('docs/lab.md tells of every sabotage', () => {
-    const text = read('docs/lab.md');
-    assert.deepEqual(Object.keys(sabotages).filter((name) => !text.includes(`\`${name}`)), []);
+  it("docs/lab.md tells of every sabotage", () => {
+    const text = read("docs/lab.md");
+    assert.deepEqual(
+      Object.keys(sabotages).filter((name) => !text.includes(`\`${name}`)),
+      [],
+    );
   });
 
-  it('docs/gameday.md tells of every key of a game day, and its example names drills and parameters that there are', async () => {
-    const text = read('docs/gameday.md');
-    assert.deepEqual(Object.keys(gamedaySchema.shape).filter((key) => !text.includes(`\`${key}\``)), []);
-    for (const { drill, set = {} } of loadGameday(read('docs/gameday.yaml'), 'docs/gameday.yaml').drills!) {
+  it("docs/gameday.md tells of every key of a game day, and its example names drills and parameters that there are", async () => {
+    const text = read("docs/gameday.md");
+    assert.deepEqual(
+      Object.keys(gamedaySchema.shape).filter((key) => !text.includes(`\`${key}\``)),
+      [],
+    );
+    for (const { drill, set = {} } of loadGameday(read("docs/gameday.yaml"), "docs/gameday.yaml").drills!) {
       if (drill === undefined) continue;
       const values = Object.fromEntries(Object.entries(set).map(([name, value]) => [name, String(value)]));
       loadScenario((await findDrill(drill)).text, { file: drill, set: values, vocabulary: await loadKinds() });
     }
   });
 
-  it('docs/environments.md shows an environment file that is accepted', () => {
-    const [environment] = blocks('docs/environments.md', 'yaml');
-    assert.equal(environmentSchema.parse(parse(environment!)).name, 'staging');
+  it("docs/environments.md shows an environment file that is accepted", () => {
+    const [environment] = blocks("docs/environments.md", "yaml");
+    assert.equal(environmentSchema.parse(parse(environment!)).name, "staging");
   });
 
-  it('docs/gameday.md shows a schedule that is accepted, and tells of each key of a slot', () => {
-    const [gameday] = blocks('docs/gameday.md', 'yaml');
-    const { schedule } = loadGameday(gameday!, 'docs/gameday.md');
+  it("docs/gameday.md shows a schedule that is accepted, and tells of each key of a slot", () => {
+    const [gameday] = blocks("docs/gameday.md", "yaml");
+    const { schedule } = loadGameday(gameday!, "docs/gameday.md");
     assert.equal(schedule!.length, 2);
-    const keys = ['cron', 'timeZone', 'jitter', 'late', 'drills', 'draw'];
-    assert.deepEqual(keys.filter((key) => !read('docs/gameday.md').includes(`\`${key}\``)), []);
+    const keys = ["cron", "timeZone", "jitter", "late", "drills", "draw"];
+    assert.deepEqual(
+      keys.filter((key) => !read("docs/gameday.md").includes(`\`${key}\``)),
+      [],
+    );
   });
 
-  it('docs/environments.md shows a target policy that is accepted', () => {
-    const policy = blocks('docs/environments.md', 'yaml').find((block) => block.startsWith('# environments/production.yaml'));
-    assert.equal(environmentSchema.parse(parse(policy!)).name, 'production');
+  it("docs/environments.md shows a target policy that is accepted", () => {
+    const policy = blocks("docs/environments.md", "yaml").find((block) =>
+      block.startsWith("# environments/production.yaml"),
+    );
+    assert.equal(environmentSchema.parse(parse(policy!)).name, "production");
   });
 
-  it('docs/reports.md shows settings that are accepted, and how to verify a message that then verifies', async () => {
-    const [settings] = blocks('docs/reports.md', 'yaml');
-    const variables = { ON_CALL_SECRET: 'a-secret-of-those-on-call', SLACK_GAME_DAYS: 'T0000/B0000/XXXX' };
-    const { notify } = await parseEnvironment(`name: staging\n${settings}`, 'staging.yaml', { variables, mask: createMask() });
-    assert.deepEqual(notify?.slack['game-days']?.on, ['abort', 'verdict', 'broken']);
-    const [code] = blocks('docs/reports.md', 'js');
-    const { isFromFiredrill } = (await import(`data:text/javascript,${encodeURIComponent(`${code}export { isFromFiredrill };`)}`)) as {
+  it("docs/reports.md shows settings that are accepted, and how to verify a message that then verifies", async () => {
+    const [settings] = blocks("docs/reports.md", "yaml");
+    const variables = { ON_CALL_SECRET: "a-secret-of-those-on-call", SLACK_GAME_DAYS: "T0000/B0000/XXXX" };
+    const { notify } = await parseEnvironment(`name: staging\n${settings}`, "staging.yaml", {
+      variables,
+      mask: createMask(),
+    });
+    assert.deepEqual(notify?.slack["game-days"]?.on, ["abort", "verdict", "broken"]);
+    const [code] = blocks("docs/reports.md", "js");
+    const { isFromFiredrill } = (await import(
+      `data:text/javascript,${encodeURIComponent(`${code}export { isFromFiredrill };`)}`
+    )) as {
       isFromFiredrill(headers: object, body: Buffer, secret: string, nowSeconds?: number): boolean;
     };
-    const notice = JSON.parse(blocks('docs/reports.md', 'json')[0]!) as Notice;
+    const notice = JSON.parse(blocks("docs/reports.md", "json")[0]!) as Notice;
     const { headers, body } = webhookMessage(notice, variables.ON_CALL_SECRET, 1_000_000);
-    const verify = (text: string, secret: string, nowSeconds: number): boolean => isFromFiredrill(headers, Buffer.from(text), secret, nowSeconds);
+    const verify = (text: string, secret: string, nowSeconds: number): boolean =>
+      isFromFiredrill(headers, Buffer.from(text), secret, nowSeconds);
     assert.equal(verify(body, variables.ON_CALL_SECRET, 1_010), true);
     assert.equal(verify(`${body} `, variables.ON_CALL_SECRET, 1_010), false);
-    assert.equal(verify(body, 'another-secret-altogether', 1_010), false);
+    assert.equal(verify(body, "another-secret-altogether", 1_010), false);
     assert.equal(verify(body, variables.ON_CALL_SECRET, 2_000), false);
   });
 
-  it('the README says once how firedrill is called in a checkout, and once which Node it needs, the right one', () => {
-    const text = read('README.md');
-    const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
-    assert.equal(text.split('npm run -s firedrill').length, 2);
-    assert.deepEqual([...text.matchAll(/Node (\d[\d.]*\d)/g)].map((match) => `>=${match[1]}`), [engines.node]);
+  it("the README says once how firedrill is called in a checkout, and once which Node it needs, the right one", () => {
+    const text = read("README.md");
+    const { engines } = JSON.parse(read("package.json")) as { engines: { node: string } };
+    assert.equal(text.split("npm run -s firedrill").length, 2);
+    assert.deepEqual(
+      [...text.matchAll(/Node (\d[\d.]*\d)/g)].map((match) => `>=${match[1]}`),
+      [engines.node],
+    );
   });
 
-  it('each dependency is explained, and no other', () => {
-    const explained = read('docs/decisions.md')
-      .split('\n## ')
-      .find((part) => part.startsWith('Dependencies\n'))!
-      .split('\n')
-      .filter((line) => line.startsWith('| `'))
-      .flatMap((line) => [...line.split('|')[1]!.matchAll(/`([^`]+)`/g)].map((match) => match[1]!));
-    const { dependencies } = JSON.parse(read('scripts/package.json')) as { dependencies: Record<string, string> };
+  it("each dependency is explained, and no other", () => {
+    const explained = read("docs/decisions.md")
+      .split("\n## ")
+      .find((part) => part.startsWith("Dependencies\n"))!
+      .split("\n")
+      .filter((line) => line.startsWith("| `"))
+      .flatMap((line) => [...line.split("|")[1]!.matchAll(/`([^`]+)`/g)].map((match) => match[1]!));
+    const { dependencies } = JSON.parse(read("scripts/package.json")) as { dependencies: Record<string, string> };
     const declared = Object.keys({ ...manifest.devDependencies, ...dependencies });
     assert.deepEqual(explained.sort(), declared.sort());
   });
 
-  it('the lock file names no download address', () => {
-    assert.doesNotMatch(read('package-lock.json'), /"resolved": "\w+:/);
+  it("the lock file names no download address", () => {
+    assert.doesNotMatch(read("package-lock.json"), /"resolved": "\w+:/);
   });
 });

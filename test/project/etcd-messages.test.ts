@@ -1,7 +1,7 @@
-import assert from 'node:assert/strict';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import { etcdMessages } from '../../scripts/build/packages.ts';
+import assert from "node:assert/strict";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { etcdMessages } from "../../scripts/build/packages.ts";
 
 type Messages = Readonly<Record<string, object>>;
 interface Loader {
@@ -9,13 +9,14 @@ interface Loader {
   loadSync(file: string, options: object): Messages;
 }
 
-describe('the messages of etcd in the package', () => {
-  it('are those that its library reads from files in a checkout', () => {
-    const library = createRequire(import.meta.url).resolve('etcd3');
-    const loader = createRequire(library)('@grpc/proto-loader') as Loader;
-    const file = join(dirname(library), '../proto/rpc.proto');
+describe("the messages of etcd in the package", () => {
+  it("are those that its library reads from files in a checkout", () => {
+    const library = createRequire(import.meta.url).resolve("etcd3");
+    const loader = createRequire(library)("@grpc/proto-loader") as Loader;
+    const file = join(dirname(library), "../proto/rpc.proto");
     const options = { keepCase: true, longs: String, enums: String, defaults: true, oneofs: true };
-    const told = (messages: Messages): string => JSON.stringify(messages, (key, value: unknown) => (key === 'fileDescriptorProtos' ? undefined : value));
+    const told = (messages: Messages): string =>
+      JSON.stringify(messages, (key, value: unknown) => (key === "fileDescriptorProtos" ? undefined : value));
     const own = loader.fromJSON(etcdMessages(file), options);
     assert.match(told(own), /mod_revision/);
     assert.equal(told(own), told(loader.loadSync(file, options)));

@@ -1,11 +1,11 @@
-import assert from 'node:assert/strict';
-import { copyFileSync, cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import assert from "node:assert/strict";
+import { copyFileSync, cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 
-const root = resolve(import.meta.dirname, '../..');
+const root = resolve(import.meta.dirname, "../..");
 
-export const guide = readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8');
+export const guide = readFileSync(join(root, "CONTRIBUTING.md"), "utf8");
 
 /**
  * Copies parts of this checkout and adds what the guide shows: its examples, and a new fault.
@@ -13,23 +13,37 @@ export const guide = readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8');
  * @returns the copy's folder, which the caller removes, and the files that are new in it
  */
 export function checkoutWithExamples(parts: readonly string[]): { checkout: string; added: readonly string[] } {
-  const checkout = mkdtempSync(join(tmpdir(), 'firedrill-examples-'));
-  for (const part of [...parts, 'tsconfig.json', 'package.json']) cpSync(join(root, part), join(checkout, part), { recursive: true });
-  symlinkSync(join(root, 'node_modules'), join(checkout, 'node_modules'));
+  const checkout = mkdtempSync(join(tmpdir(), "firedrill-examples-"));
+  for (const part of [...parts, "tsconfig.json", "package.json"])
+    cpSync(join(root, part), join(checkout, part), { recursive: true });
+  symlinkSync(join(root, "node_modules"), join(checkout, "node_modules"));
 
-  const files = [...guide.matchAll(/^```ts\n\/\/ (\S+)\n(.*?)^```/gms)].map(([, path, code]) => ({ path: path!, code: code! }));
-  assert.deepEqual(files.map(({ path }) => path), ['runner/platform/clients/vault.ts', 'runner/probes/vault-unsealed.ts', 'reports/tap.ts']);
+  const files = [...guide.matchAll(/^```ts\n\/\/ (\S+)\n(.*?)^```/gms)].map(([, path, code]) => ({
+    path: path!,
+    code: code!,
+  }));
+  assert.deepEqual(
+    files.map(({ path }) => path),
+    ["runner/platform/clients/vault.ts", "runner/probes/vault-unsealed.ts", "reports/tap.ts"],
+  );
   for (const { path, code } of files) writeFileSync(join(checkout, path), code);
-  for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms)) insert(join(checkout, path!), lines!.trimEnd().split('\n'));
-  const fault = 'runner/faults/brand-new.ts';
-  copyFileSync(join(root, 'runner/faults/instance-reboot.ts'), join(checkout, fault));
+  for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))
+    insert(join(checkout, path!), lines!.trimEnd().split("\n"));
+  const fault = "runner/faults/brand-new.ts";
+  copyFileSync(join(root, "runner/faults/instance-reboot.ts"), join(checkout, fault));
   return { checkout, added: [...files.map(({ path }) => path), fault] };
 }
 
 /** Adds the lines with a plus to a file, behind those without one. */
 function insert(path: string, lines: readonly string[]): void {
-  const before = lines.filter((line) => line.startsWith(' ')).map((line) => line.slice(1)).join('\n');
-  const text = readFileSync(path, 'utf8');
+  const before = lines
+    .filter((line) => line.startsWith(" "))
+    .map((line) => line.slice(1))
+    .join("\n");
+  const text = readFileSync(path, "utf8");
   assert.ok(text.includes(`${before}\n`), `${path} has the line ${before}`);
-  writeFileSync(path, text.replace(`${before}\n`, () => `${lines.map((line) => line.slice(1)).join('\n')}\n`));
+  writeFileSync(
+    path,
+    text.replace(`${before}\n`, () => `${lines.map((line) => line.slice(1)).join("\n")}\n`),
+  );
 }

@@ -1,112 +1,231 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { checkImports } from '../../scripts/import-rules.ts';
-import { readImports } from '../../scripts/read-imports.ts';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { checkImports } from "../../scripts/import-rules.ts";
+import { readImports } from "../../scripts/read-imports.ts";
 
-describe('the import-direction check', () => {
+describe("the import-direction check", () => {
   const check = (sources: Record<string, string>): string[] =>
     checkImports(
       Object.entries(sources).map(([path, source]) => ({ path, imports: readImports(source) })),
-      ['@aws-sdk/client-ec2', '@opentelemetry/api', 'ws', 'zod'],
+      ["@aws-sdk/client-ec2", "@opentelemetry/api", "ws", "zod"],
     ).map(({ file, line, message }) => `${file}:${line} ${message}`);
 
   const forbidden: [what: string, path: string, source: string, message: RegExp][] = [
-    ['scenarios to runner', 'scenarios/a.ts', `import { b } from '../runner/b.ts';`, /scenarios\/ may import nothing of ours, not runner\/b\.ts: .*drill language/],
-    ['words for a unit to the judge', 'runner/judging/a.ts', `import { shortName, time as said } from '../core/index.ts';`, /judging\/ may not import time: it yields facts/],
-    ['a duration as drills write it to a run', 'runner/execution/a.ts', `import { formatDuration } from '../../scenarios/duration.ts';`, /execution\/ may not import formatDuration/],
-    ['a count to the consistency checks', 'runner/consistency/etcd/a.ts', `import { count } from '../../core/index.ts';`, /consistency\/ may not import count/],
-    ['a list to a gate', 'runner/campaigns/gate/a.ts', `import { listed } from '../../core/index.ts';`, /gate\/ may not import listed/],
-    ['a duration to the live view', 'cli/live/a.ts', `import { roughTime } from '../../runner/core/index.ts';`, /cli\/live\/ may not import roughTime: .*only reports\/words/],
-    ['runner to reports', 'runner/core/a.ts', `import { b } from '../../reports/b.ts';`, /runner\/ may import scenarios\/, not reports\/b\.ts/],
-    ['runner to lab, even for a type', 'runner/faults/a.ts', `import type { B } from '../../lab/index.ts';`, /not lab\/index\.ts: .*staging/],
-    ['the inside of another room, even for a type', 'runner/judging/a.ts', `import type { B } from '../journal/b.ts';`, /runner\/journal\/b\.ts is inside a room; import it by runner\/journal\/index\.ts/],
-    ['cli to the inside of a room', 'cli/a.ts', `import { b } from '../runner/journal/b.ts';`, /is inside a room/],
-    ['a room above', 'runner/journal/a.ts', `import type { B } from '../judging/index.ts';`, /journal\/ may import core, environment, platform, not judging\/, which is above it/],
-    ["a room's own door", 'runner/journal/a.ts', `import { b } from './index.ts';`, /not its own room's door/],
-    ['reports to runner code', 'reports/a.ts', `import { b } from '../runner/judging/index.ts';`, /reports\/ may only "import type" from runner\/judging\/index\.ts/],
-    ['reports to scenarios', 'reports/a.ts', `import type { B } from '../scenarios/b.ts';`, /reports\/ may import runner\/, not scenarios\/b\.ts/],
-    ['lab to runner', 'lab/aws/a.ts', `import { b } from '../../runner/b.ts';`, /lab\/ may import nothing of ours/],
-    ['cli to the inside of the lab', 'cli/a.ts', `import { b } from '../lab/net/b.ts';`, /cli\/ may import lab\/index\.ts, not lab\/net\/b\.ts/],
-    ['cli to a lab that is always loaded', 'cli/a.ts', `import { b } from '../lab/index.ts';`, /only when it is needed/],
-    ['cli to test', 'cli/a.ts', `import { b } from '../test/b.ts';`, /not test\/b\.ts/],
-    ['an SDK outside its place', 'runner/faults/a.ts', `import { EC2 } from '@aws-sdk/client-ec2';`, /only runner\/platform\/clients\/ may import "@aws-sdk\/client-ec2"/],
-    ['OpenTelemetry outside its place', 'runner/execution/a.ts', `import { trace } from '@opentelemetry/api';`, /only runner\/notifying\/telemetry\/ may/],
-    ['what only the lab needs', 'cli/a.ts', `import { WebSocket } from 'ws';`, /only lab\/ may import "ws"/],
-    ['an SDK loaded when needed', 'cli/a.ts', `export const load = () => import('@aws-sdk/client-ec2');`, /only runner\/platform\/clients\//],
-    ['an SDK re-exported', 'reports/a.ts', `export * from '@aws-sdk/client-ec2';`, /only runner\/platform\/clients\//],
-    ['a package nobody declared', 'runner/core/a.ts', `import pad from 'left-pad';`, /"left-pad" is not among the devDependencies/],
-    ['a Node module without its prefix', 'runner/core/a.ts', `import fs from 'fs';`, /Node's own modules begin with "node:"/],
-    ['a folder nobody thought of', 'plugins/a.ts', `import { b } from './b.ts';`, /plugins\/ is a folder without a rule/],
+    [
+      "scenarios to runner",
+      "scenarios/a.ts",
+      `import { b } from '../runner/b.ts';`,
+      /scenarios\/ may import nothing of ours, not runner\/b\.ts: .*drill language/,
+    ],
+    [
+      "words for a unit to the judge",
+      "runner/judging/a.ts",
+      `import { shortName, time as said } from '../core/index.ts';`,
+      /judging\/ may not import time: it yields facts/,
+    ],
+    [
+      "a duration as drills write it to a run",
+      "runner/execution/a.ts",
+      `import { formatDuration } from '../../scenarios/duration.ts';`,
+      /execution\/ may not import formatDuration/,
+    ],
+    [
+      "a count to the consistency checks",
+      "runner/consistency/etcd/a.ts",
+      `import { count } from '../../core/index.ts';`,
+      /consistency\/ may not import count/,
+    ],
+    [
+      "a list to a gate",
+      "runner/campaigns/gate/a.ts",
+      `import { listed } from '../../core/index.ts';`,
+      /gate\/ may not import listed/,
+    ],
+    [
+      "a duration to the live view",
+      "cli/live/a.ts",
+      `import { roughTime } from '../../runner/core/index.ts';`,
+      /cli\/live\/ may not import roughTime: .*only reports\/words/,
+    ],
+    [
+      "runner to reports",
+      "runner/core/a.ts",
+      `import { b } from '../../reports/b.ts';`,
+      /runner\/ may import scenarios\/, not reports\/b\.ts/,
+    ],
+    [
+      "runner to lab, even for a type",
+      "runner/faults/a.ts",
+      `import type { B } from '../../lab/index.ts';`,
+      /not lab\/index\.ts: .*staging/,
+    ],
+    [
+      "the inside of another room, even for a type",
+      "runner/judging/a.ts",
+      `import type { B } from '../journal/b.ts';`,
+      /runner\/journal\/b\.ts is inside a room; import it by runner\/journal\/index\.ts/,
+    ],
+    ["cli to the inside of a room", "cli/a.ts", `import { b } from '../runner/journal/b.ts';`, /is inside a room/],
+    [
+      "a room above",
+      "runner/journal/a.ts",
+      `import type { B } from '../judging/index.ts';`,
+      /journal\/ may import core, environment, platform, not judging\/, which is above it/,
+    ],
+    ["a room's own door", "runner/journal/a.ts", `import { b } from './index.ts';`, /not its own room's door/],
+    [
+      "reports to runner code",
+      "reports/a.ts",
+      `import { b } from '../runner/judging/index.ts';`,
+      /reports\/ may only "import type" from runner\/judging\/index\.ts/,
+    ],
+    [
+      "reports to scenarios",
+      "reports/a.ts",
+      `import type { B } from '../scenarios/b.ts';`,
+      /reports\/ may import runner\/, not scenarios\/b\.ts/,
+    ],
+    ["lab to runner", "lab/aws/a.ts", `import { b } from '../../runner/b.ts';`, /lab\/ may import nothing of ours/],
+    [
+      "cli to the inside of the lab",
+      "cli/a.ts",
+      `import { b } from '../lab/net/b.ts';`,
+      /cli\/ may import lab\/index\.ts, not lab\/net\/b\.ts/,
+    ],
+    [
+      "cli to a lab that is always loaded",
+      "cli/a.ts",
+      `import { b } from '../lab/index.ts';`,
+      /only when it is needed/,
+    ],
+    ["cli to test", "cli/a.ts", `import { b } from '../test/b.ts';`, /not test\/b\.ts/],
+    [
+      "an SDK outside its place",
+      "runner/faults/a.ts",
+      `import { EC2 } from '@aws-sdk/client-ec2';`,
+      /only runner\/platform\/clients\/ may import "@aws-sdk\/client-ec2"/,
+    ],
+    [
+      "OpenTelemetry outside its place",
+      "runner/execution/a.ts",
+      `import { trace } from '@opentelemetry/api';`,
+      /only runner\/notifying\/telemetry\/ may/,
+    ],
+    ["what only the lab needs", "cli/a.ts", `import { WebSocket } from 'ws';`, /only lab\/ may import "ws"/],
+    [
+      "an SDK loaded when needed",
+      "cli/a.ts",
+      `export const load = () => import('@aws-sdk/client-ec2');`,
+      /only runner\/platform\/clients\//,
+    ],
+    ["an SDK re-exported", "reports/a.ts", `export * from '@aws-sdk/client-ec2';`, /only runner\/platform\/clients\//],
+    [
+      "a package nobody declared",
+      "runner/core/a.ts",
+      `import pad from 'left-pad';`,
+      /"left-pad" is not among the devDependencies/,
+    ],
+    [
+      "a Node module without its prefix",
+      "runner/core/a.ts",
+      `import fs from 'fs';`,
+      /Node's own modules begin with "node:"/,
+    ],
+    [
+      "a folder nobody thought of",
+      "plugins/a.ts",
+      `import { b } from './b.ts';`,
+      /plugins\/ is a folder without a rule/,
+    ],
   ];
   for (const [what, path, source, message] of forbidden) {
     it(`refuses ${what}`, () => {
       const [violation, ...more] = check({ [path]: `// a first line\n${source}\n` });
       assert.deepEqual(more, []);
-      assert.match(violation ?? 'nothing', message);
+      assert.match(violation ?? "nothing", message);
       assert.ok(violation?.startsWith(`${path}:2 `), violation);
     });
   }
 
-  it('refuses a file of runner/ that is in none of its rooms', () => {
-    for (const path of ['runner/a.ts', 'runner/attic/a.ts']) {
+  it("refuses a file of runner/ that is in none of its rooms", () => {
+    for (const path of ["runner/a.ts", "runner/attic/a.ts"]) {
       const [violation, ...more] = check({ [path]: `export const a = 1;` });
       assert.deepEqual(more, []);
-      assert.match(violation ?? 'nothing', /runner\/ is its rooms and nothing else \(core, environment, .*\); move it into one/);
+      assert.match(
+        violation ?? "nothing",
+        /runner\/ is its rooms and nothing else \(core, environment, .*\); move it into one/,
+      );
     }
   });
 
   const allowed: [what: string, path: string, source: string][] = [
-    ['runner to scenarios', 'runner/core/a.ts', `import { b } from '../../scenarios/b.ts';`],
-    ['a room below, by its door', 'runner/judging/a.ts', `import { b } from '../journal/index.ts';`],
-    ['reports to the types of runner', 'reports/a.ts', `import type {\n  B, // the judged run\n  C,\n} from '../runner/judging/index.ts';`],
-    ['cli to the front of the lab', 'cli/a.ts', `const lab = await import('../lab/index.ts');`],
-    ['an SDK in its place', 'runner/platform/clients/ec2.ts', `import { EC2 } from '@aws-sdk/client-ec2';`],
-    ['anything to test', 'test/a.test.ts', `import { b } from '../lab/net/b.ts';`],
-    ['a package and a module of Node', 'scenarios/a.ts', `import { z } from 'zod';\nimport { join } from 'node:path';`],
-    ['an import told about in a comment', 'scenarios/a.ts', `/**\n * import { b } from '../runner/b.ts';\n */\nexport const a = 1;`],
+    ["runner to scenarios", "runner/core/a.ts", `import { b } from '../../scenarios/b.ts';`],
+    ["a room below, by its door", "runner/judging/a.ts", `import { b } from '../journal/index.ts';`],
+    [
+      "reports to the types of runner",
+      "reports/a.ts",
+      `import type {\n  B, // the judged run\n  C,\n} from '../runner/judging/index.ts';`,
+    ],
+    ["cli to the front of the lab", "cli/a.ts", `const lab = await import('../lab/index.ts');`],
+    ["an SDK in its place", "runner/platform/clients/ec2.ts", `import { EC2 } from '@aws-sdk/client-ec2';`],
+    ["anything to test", "test/a.test.ts", `import { b } from '../lab/net/b.ts';`],
+    ["a package and a module of Node", "scenarios/a.ts", `import { z } from 'zod';\nimport { join } from 'node:path';`],
+    [
+      "an import told about in a comment",
+      "scenarios/a.ts",
+      `/**\n * import { b } from '../runner/b.ts';\n */\nexport const a = 1;`,
+    ],
   ];
   for (const [what, path, source] of allowed) {
     it(`allows ${what}`, () => assert.deepEqual(check({ [path]: source }), []));
   }
 
-  it('tells a cycle with all its files, once', () => {
+  it("tells a cycle with all its files, once", () => {
     const violations = check({
-      'runner/core/a.ts': `import { b } from './b.ts';`,
-      'runner/core/b.ts': `import { c } from './c.ts';`,
-      'runner/core/c.ts': `import { a } from './a.ts';`,
+      "runner/core/a.ts": `import { b } from './b.ts';`,
+      "runner/core/b.ts": `import { c } from './c.ts';`,
+      "runner/core/c.ts": `import { a } from './a.ts';`,
     });
     assert.equal(violations.length, 1);
-    assert.match(violations[0]!, /^runner\/core\/c\.ts:1 import cycle runner\/core\/a\.ts → runner\/core\/b\.ts → runner\/core\/c\.ts → runner\/core\/a\.ts/);
+    assert.match(
+      violations[0]!,
+      /^runner\/core\/c\.ts:1 import cycle runner\/core\/a\.ts → runner\/core\/b\.ts → runner\/core\/c\.ts → runner\/core\/a\.ts/,
+    );
   });
 
-  it('tells one of types, too', () => {
-    const [violation, ...more] = check({ 'runner/core/a.ts': `import type { B } from './b.ts';`, 'runner/core/b.ts': `import { a } from './a.ts';` });
+  it("tells one of types, too", () => {
+    const [violation, ...more] = check({
+      "runner/core/a.ts": `import type { B } from './b.ts';`,
+      "runner/core/b.ts": `import { a } from './a.ts';`,
+    });
     assert.deepEqual(more, []);
-    assert.match(violation ?? 'nothing', /import cycle/);
+    assert.match(violation ?? "nothing", /import cycle/);
   });
 
-  it('tells a type import from a value import of the same module', () => {
-    const imports = readImports(`import type { A } from './a.ts';\nimport { a } from './a.ts';\nexport type B = import('./b.ts').B;\n`);
+  it("tells a type import from a value import of the same module", () => {
+    const imports = readImports(
+      `import type { A } from './a.ts';\nimport { a } from './a.ts';\nexport type B = import('./b.ts').B;\n`,
+    );
     assert.deepEqual(imports, [
-      { specifier: './a.ts', line: 1, typeOnly: true, dynamic: false, names: ['A'] },
-      { specifier: './a.ts', line: 2, typeOnly: false, dynamic: false, names: ['a'] },
-      { specifier: './b.ts', line: 3, typeOnly: true, dynamic: true },
+      { specifier: "./a.ts", line: 1, typeOnly: true, dynamic: false, names: ["A"] },
+      { specifier: "./a.ts", line: 2, typeOnly: false, dynamic: false, names: ["a"] },
+      { specifier: "./b.ts", line: 3, typeOnly: true, dynamic: true },
     ]);
   });
 
-  it('ends with exit code 1 and the reason when run on a checkout that breaks a rule', () => {
-    const checkout = mkdtempSync(join(tmpdir(), 'firedrill-imports-'));
+  it("ends with exit code 1 and the reason when run on a checkout that breaks a rule", () => {
+    const checkout = mkdtempSync(join(tmpdir(), "firedrill-imports-"));
     try {
       const write = (path: string, text: string): void => {
         mkdirSync(dirname(join(checkout, path)), { recursive: true });
         writeFileSync(join(checkout, path), text);
       };
-      write('package.json', '{}');
-      write('reports/html.ts', `import { judge } from '../runner/judging/index.ts';\nexport const html = judge;\n`);
-      const run = spawnSync(process.execPath, ['scripts/check-imports.ts', checkout], { encoding: 'utf8' });
+      write("package.json", "{}");
+      write("reports/html.ts", `import { judge } from '../runner/judging/index.ts';\nexport const html = judge;\n`);
+      const run = spawnSync(process.execPath, ["scripts/check-imports.ts", checkout], { encoding: "utf8" });
       assert.match(run.stderr, /^reports\/html\.ts:1 reports\/ may only "import type"/m);
       assert.equal(run.status, 1);
     } finally {

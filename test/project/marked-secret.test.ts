@@ -1,14 +1,14 @@
-import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { createMask, messageOf, type Mask } from '../../runner/core/index.ts';
-import { parseEnvironment } from '../../runner/environment/environment-file.ts';
-import { maskSecrets, type Environment } from '../../runner/environment/index.ts';
-import { loadKinds } from '../../runner/kinds/index.ts';
-import { loadGameday } from '../../scenarios/gameday.ts';
-import { loadScenario } from '../../scenarios/load.ts';
-import { loadSuite } from '../../scenarios/load-suite.ts';
-import { isSecretName, withoutPasswords } from '../../scenarios/passwords.ts';
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { createMask, messageOf, type Mask } from "../../runner/core/index.ts";
+import { parseEnvironment } from "../../runner/environment/environment-file.ts";
+import { maskSecrets, type Environment } from "../../runner/environment/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { loadGameday } from "../../scenarios/gameday.ts";
+import { loadScenario } from "../../scenarios/load.ts";
+import { loadSuite } from "../../scenarios/load-suite.ts";
+import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
 
 type Schema = Record<string, unknown>;
 /** A key, and a file that has nothing but a value there, and the kinds that lead to it. */
@@ -17,77 +17,138 @@ interface Place {
   readonly file: (value: string) => unknown;
 }
 
-const marked = 'marked7788';
+const marked = "marked7788";
 /** Longer than what a refusal shows of a value. */
-const inAddresses = [`https://user:${marked}${'x'.repeat(60)}@host.example/`, `https://host.example/hook?a=b&api_key=${marked}`];
+const inAddresses = [
+  `https://user:${marked}${"x".repeat(60)}@host.example/`,
+  `https://host.example/hook?a=b&api_key=${marked}`,
+];
 
 function placesIn(name: string): Place[] {
-  const whole = JSON.parse(readFileSync(join(import.meta.dirname, `../../schema/${name}.schema.json`), 'utf8')) as Schema;
+  const whole = JSON.parse(
+    readFileSync(join(import.meta.dirname, `../../schema/${name}.schema.json`), "utf8"),
+  ) as Schema;
   const below = (schema: Schema, kind: object = {}): Place[] => {
-    const { $ref, properties = {}, items, additionalProperties: values, anyOf = [], oneOf = [], allOf = [] } = schema as { $ref?: string; properties?: Record<string, Schema>; items?: unknown; additionalProperties?: unknown; anyOf?: Schema[]; oneOf?: Schema[]; allOf?: Schema[] };
-    const named = (properties['kind'] ?? (schema['if'] as { properties?: Record<string, Schema> } | undefined)?.properties?.['kind'])?.['const'];
+    const {
+      $ref,
+      properties = {},
+      items,
+      additionalProperties: values,
+      anyOf = [],
+      oneOf = [],
+      allOf = [],
+    } = schema as {
+      $ref?: string;
+      properties?: Record<string, Schema>;
+      items?: unknown;
+      additionalProperties?: unknown;
+      anyOf?: Schema[];
+      oneOf?: Schema[];
+      allOf?: Schema[];
+    };
+    const named = (
+      properties["kind"] ?? (schema["if"] as { properties?: Record<string, Schema> } | undefined)?.properties?.["kind"]
+    )?.["const"];
     const own = named === undefined ? kind : { kind: named };
     const under = (key: string, child: unknown, wrap: (value: unknown) => unknown): Place[] =>
-      typeof child !== 'object' || child === null ? [] : [{ key: '', file: (value: string): unknown => value }, ...below(child as Schema)].map((one) => ({ key: `${key}${one.key}`, file: (value) => wrap(one.file(value)) }));
-    const same = [...anyOf, ...oneOf, ...allOf, schema['then'], $ref && (whole['$defs'] as Schema)[$ref.split('/').at(-1)!]].filter((one) => one !== undefined) as Schema[];
+      typeof child !== "object" || child === null
+        ? []
+        : [{ key: "", file: (value: string): unknown => value }, ...below(child as Schema)].map((one) => ({
+            key: `${key}${one.key}`,
+            file: (value) => wrap(one.file(value)),
+          }));
+    const same = [
+      ...anyOf,
+      ...oneOf,
+      ...allOf,
+      schema["then"],
+      $ref && (whole["$defs"] as Schema)[$ref.split("/").at(-1)!],
+    ].filter((one) => one !== undefined) as Schema[];
     return [
-      ...Object.entries(properties).flatMap(([key, child]) => under(`.${key}`, child, (value) => ({ ...own, [key]: value }))),
-      ...under('[]', items, (value) => [value]),
-      ...under('.some', values, (value) => ({ some: value })),
+      ...Object.entries(properties).flatMap(([key, child]) =>
+        under(`.${key}`, child, (value) => ({ ...own, [key]: value })),
+      ),
+      ...under("[]", items, (value) => [value]),
+      ...under(".some", values, (value) => ({ some: value })),
       ...same.flatMap((one) => below(one, own)),
     ];
   };
-  return [...new Map(below(whole).map((place) => [JSON.stringify(place.file('')), place])).values()];
+  return [...new Map(below(whole).map((place) => [JSON.stringify(place.file("")), place])).values()];
 }
 
 const vocabulary = await loadKinds();
 const loaders: Readonly<Record<string, (text: string, mask: Mask) => unknown>> = {
-  environment: (text, mask) => parseEnvironment(text, 'file.yaml', { variables: {}, mask }),
-  scenario: (text) => loadScenario(text, { file: 'file.yaml', vocabulary }),
-  suite: (text) => loadSuite(text, 'file.yaml'),
-  gameday: (text) => loadGameday(text, 'file.yaml'),
+  environment: (text, mask) => parseEnvironment(text, "file.yaml", { variables: {}, mask }),
+  scenario: (text) => loadScenario(text, { file: "file.yaml", vocabulary }),
+  suite: (text) => loadSuite(text, "file.yaml"),
+  gameday: (text) => loadGameday(text, "file.yaml"),
 };
 
 /** The refusal of a file, as a library's caller gets it, and the file as a journal would have it. */
 async function written(name: string, file: unknown): Promise<string> {
   const mask = createMask();
-  let refusal = '';
+  let refusal = "";
   try {
     await loaders[name]!(JSON.stringify(file), mask);
   } catch (error) {
     refusal = messageOf(error);
   }
-  return `${refusal}\n${JSON.stringify(mask.data(name === 'environment' ? maskSecrets(file as Environment) : file))}`;
+  return `${refusal}\n${JSON.stringify(mask.data(name === "environment" ? maskSecrets(file as Environment) : file))}`;
 }
 
-describe('a marked secret', function () {
-  this.timeout('2m');
+describe("a marked secret", function () {
+  this.timeout("2m");
   for (const [name, fewest] of Object.entries({ environment: 150, scenario: 400, suite: 10, gameday: 25 })) {
     it(`in an address is neither repeated nor recorded, at any key of the schema ${name}`, async () => {
       const places = placesIn(name);
       assert.ok(places.length >= fewest, `${places.length} keys`);
       const leaks: string[] = [];
-      for (const { key, file } of places) for (const value of inAddresses) if ((await written(name, file(value))).includes(marked)) leaks.push(`${key}: ${await written(name, file(value))}`);
+      for (const { key, file } of places)
+        for (const value of inAddresses)
+          if ((await written(name, file(value))).includes(marked))
+            leaks.push(`${key}: ${await written(name, file(value))}`);
       assert.deepEqual(leaks, []);
     });
   }
 
-  it('is hidden as it is at each key of an environment that is called as secrets are', async () => {
+  it("is hidden as it is at each key of an environment that is called as secrets are", async () => {
     // The path of a file.
-    const places = placesIn('environment').filter(({ key }) => isSecretName(key.split('.').at(-1)!) && !/(credentials|accessKeyId)$/.test(key));
+    const places = placesIn("environment").filter(
+      ({ key }) => isSecretName(key.split(".").at(-1)!) && !/(credentials|accessKeyId)$/.test(key),
+    );
     assert.ok(places.length >= 9, `${places.length} keys`);
-    for (const { key, file } of places) assert.ok(!(await written('environment', file(marked))).includes(marked), key);
+    for (const { key, file } of places) assert.ok(!(await written("environment", file(marked))).includes(marked), key);
   });
 
-  it('is refused in every address of an environment, and in commands, with what to do', async () => {
+  it("is refused in every address of an environment, and in commands, with what to do", async () => {
     const url = `https://user:${marked}@host.example/`;
-    assert.match(await written('environment', { name: 'x', reportUrl: url }), /reportUrl contains a user or a password; give only the address/);
-    assert.match(await written('environment', { name: 'x', traffic: { hosts: ['a'], maxRate: '1/s', maxRequests: 1, urls: [url] } }), /traffic\.urls\[0\] contains a user or a password/);
-    assert.match(await written('environment', { name: 'x', commands: { a: { run: ['curl', url] } } }), /commands\.a\.run\[1\] has a password .* from a variable: \[sh, -c, /);
+    assert.match(
+      await written("environment", { name: "x", reportUrl: url }),
+      /reportUrl contains a user or a password; give only the address/,
+    );
+    assert.match(
+      await written("environment", {
+        name: "x",
+        traffic: { hosts: ["a"], maxRate: "1/s", maxRequests: 1, urls: [url] },
+      }),
+      /traffic\.urls\[0\] contains a user or a password/,
+    );
+    assert.match(
+      await written("environment", { name: "x", commands: { a: { run: ["curl", url] } } }),
+      /commands\.a\.run\[1\] has a password .* from a variable: \[sh, -c, /,
+    );
   });
 
-  it('is not seen in what only looks like one', () => {
-    const texts = ['http://host:8080/a@b', 'http://[::1]:80/a@b', 'docker://nginx:1.27@sha256:ab', 'ssh://git@host/a', 'psql postgres://user:$PASSWORD@db', 'http://a:2379,http://b:2379 by ada@ops', 'https://host/?key=color'];
+  it("is not seen in what only looks like one", () => {
+    const texts = [
+      "http://host:8080/a@b",
+      "http://[::1]:80/a@b",
+      "docker://nginx:1.27@sha256:ab",
+      "ssh://git@host/a",
+      "psql postgres://user:$PASSWORD@db",
+      "http://a:2379,http://b:2379 by ada@ops",
+      "https://host/?key=color",
+    ];
     assert.deepEqual(texts.map(withoutPasswords), texts);
   });
 });

@@ -1,36 +1,49 @@
-import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 
-const root = join(import.meta.dirname, '../..');
-const makes = /\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*'r')[^)]/;
+const root = join(import.meta.dirname, "../..");
+const makes =
+  /\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*'r')[^)]/;
 /** What makes no files, or none of a run. */
 const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = [
-  [/^cli\/emit\/command\.ts$/, /mkdir|writeFile/, 'manifests to be committed and applied'],
-  [/^cli\/import\/command\.ts$/, /mkdir|writeFile/, 'drills to be committed'],
-  [/^cli\/approval\/command\.ts$/, /mkdir|writeFile/, 'an approval is for others'],
-  [/^cli\/(step-summary|gate\/output)\.ts$/, /appendFile(Sync)?\(summary/, 'a file of the CI system'],
-  [/./, /\bopen\((name\)|.*constants\.O_RDONLY)/, 'files that are read'],
-  [/^runner\/core\/own-files\.ts$/, /openSync\(|writeFileSync\(file,/, 'private unless its caller says otherwise'],
-  [/./, /\b(file|this\.#file)\.appendFile\(/, 'a file that is open'],
+  [/^cli\/emit\/command\.ts$/, /mkdir|writeFile/, "manifests to be committed and applied"],
+  [/^cli\/import\/command\.ts$/, /mkdir|writeFile/, "drills to be committed"],
+  [/^cli\/approval\/command\.ts$/, /mkdir|writeFile/, "an approval is for others"],
+  [/^cli\/(step-summary|gate\/output)\.ts$/, /appendFile(Sync)?\(summary/, "a file of the CI system"],
+  [/./, /\bopen\((name\)|.*constants\.O_RDONLY)/, "files that are read"],
+  [/^runner\/core\/own-files\.ts$/, /openSync\(|writeFileSync\(file,/, "private unless its caller says otherwise"],
+  [/./, /\b(file|this\.#file)\.appendFile\(/, "a file that is open"],
 ];
 
-const found = globSync('{cli,runner}/**/*.ts', { cwd: root }).flatMap((file) => {
-  const text = readFileSync(join(root, file), 'utf8');
+const found = globSync("{cli,runner}/**/*.ts", { cwd: root }).flatMap((file) => {
+  const text = readFileSync(join(root, file), "utf8");
   if (!/from 'node:fs(\/promises)?'/.test(text)) return [];
-  return text.split('\n').flatMap((line, index) => (makes.test(line) ? [{ file, line, at: `${file}:${index + 1} ${line.trim()}` }] : []));
+  return text
+    .split("\n")
+    .flatMap((line, index) => (makes.test(line) ? [{ file, line, at: `${file}:${index + 1} ${line.trim()}` }] : []));
 });
 
-describe('what a run writes', () => {
-  it('is given a mode that keeps others out, wherever a file or a folder is made', () => {
-    assert.ok(found.length > 20, 'what makes files is found');
-    const open = found.filter(({ file, line }) => !/private(File|Folder)/.test(line) && !others.some(([where, what]) => where.test(file) && what.test(line)));
-    assert.deepEqual(open.map(({ at }) => at), []);
+describe("what a run writes", () => {
+  it("is given a mode that keeps others out, wherever a file or a folder is made", () => {
+    assert.ok(found.length > 20, "what makes files is found");
+    const open = found.filter(
+      ({ file, line }) =>
+        !/private(File|Folder)/.test(line) && !others.some(([where, what]) => where.test(file) && what.test(line)),
+    );
+    assert.deepEqual(
+      open.map(({ at }) => at),
+      [],
+    );
   });
 
-  it('never goes where a link leads: a file is new, added to in place, or written by replaceFile or writeNamedFile', () => {
-    const inOwnFolder = /^(runner\/(core\/own-files|journal\/chain|platform\/clients\/commands)|cli\/(cluster-watchdog|evidence\/folder|approval\/ssh-signature))\.ts$/;
+  it("never goes where a link leads: a file is new, added to in place, or written by replaceFile or writeNamedFile", () => {
+    const inOwnFolder =
+      /^(runner\/(core\/own-files|journal\/chain|platform\/clients\/commands)|cli\/(cluster-watchdog|evidence\/folder|approval\/ssh-signature))\.ts$/;
     const isSafe = /mkdir|'wx'|appendHere|O_RDONLY|open\(name\)|file\.appendFile\(|\(summary/;
-    assert.deepEqual(found.filter(({ file, line }) => !inOwnFolder.test(file) && !isSafe.test(line)).map(({ at }) => at), []);
+    assert.deepEqual(
+      found.filter(({ file, line }) => !inOwnFolder.test(file) && !isSafe.test(line)).map(({ at }) => at),
+      [],
+    );
   });
 });

@@ -1,52 +1,68 @@
-import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { hostname, tmpdir, userInfo } from 'node:os';
-import { join, resolve } from 'node:path';
-import { softwareBill } from '../../scripts/build/sbom.ts';
+import assert from "node:assert/strict";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { hostname, tmpdir, userInfo } from "node:os";
+import { join, resolve } from "node:path";
+import { softwareBill } from "../../scripts/build/sbom.ts";
 
-const root = resolve(import.meta.dirname, '../..');
-const installed = 'node_modules/.package-lock.json';
-const { packages } = JSON.parse(readFileSync(join(root, installed), 'utf8')) as { packages: Record<string, { version: string; integrity: string }> };
+const root = resolve(import.meta.dirname, "../..");
+const installed = "node_modules/.package-lock.json";
+const { packages } = JSON.parse(readFileSync(join(root, installed), "utf8")) as {
+  packages: Record<string, { version: string; integrity: string }>;
+};
 
 interface Bom {
   readonly bomFormat: string;
   readonly metadata: { readonly component: { readonly name: string; readonly purl: string } };
-  readonly components: readonly { readonly purl: string; readonly hashes: readonly { readonly alg: string; readonly content: string }[] }[];
+  readonly components: readonly {
+    readonly purl: string;
+    readonly hashes: readonly { readonly alg: string; readonly content: string }[];
+  }[];
   readonly dependencies: readonly { readonly ref: string; readonly dependsOn: readonly string[] }[];
 }
 
-describe('the software bill of materials', () => {
-  const parts = ['node_modules/@aws-sdk/client-sts', 'node_modules/@smithy/core', 'node_modules/zod'];
+describe("the software bill of materials", () => {
+  const parts = ["node_modules/@aws-sdk/client-sts", "node_modules/@smithy/core", "node_modules/zod"];
   const text = softwareBill(root, parts);
-  const named = (path: string): string => `${path.slice('node_modules/'.length)}@${packages[path]!.version}`;
+  const named = (path: string): string => `${path.slice("node_modules/".length)}@${packages[path]!.version}`;
 
-  it('names every package that is in the published one, by version and checksum', () => {
+  it("names every package that is in the published one, by version and checksum", () => {
     const bom = JSON.parse(text) as Bom;
-    assert.equal(bom.bomFormat, 'CycloneDX');
-    assert.equal(bom.metadata.component.name, 'firedrill');
-    assert.deepEqual(bom.components.map(({ purl }) => purl), parts.map((path) => `pkg:npm/${named(path).replace('@aws', '%40aws').replace('@smithy', '%40smithy')}`));
+    assert.equal(bom.bomFormat, "CycloneDX");
+    assert.equal(bom.metadata.component.name, "firedrill");
+    assert.deepEqual(
+      bom.components.map(({ purl }) => purl),
+      parts.map((path) => `pkg:npm/${named(path).replace("@aws", "%40aws").replace("@smithy", "%40smithy")}`),
+    );
     for (const [index, { hashes }] of bom.components.entries()) {
-      assert.equal(`sha512-${Buffer.from(hashes[0]!.content, 'hex').toString('base64')}`, packages[parts[index]!]!.integrity);
+      assert.equal(
+        `sha512-${Buffer.from(hashes[0]!.content, "hex").toString("base64")}`,
+        packages[parts[index]!]!.integrity,
+      );
     }
   });
 
-  it('tells which asks for which', () => {
+  it("tells which asks for which", () => {
     const { dependencies } = JSON.parse(text) as Bom;
     const [sts, core, zod] = parts.map(named);
-    assert.deepEqual(dependencies.map(({ ref, dependsOn }) => [ref, dependsOn]).slice(1), [[sts, [core]], [core, []], [zod, []]]);
+    assert.deepEqual(dependencies.map(({ ref, dependsOn }) => [ref, dependsOn]).slice(1), [
+      [sts, [core]],
+      [core, []],
+      [zod, []],
+    ]);
     assert.deepEqual(dependencies[0]!.dependsOn, [sts, core, zod]);
   });
 
-  it('is the same wherever it is made, and tells nothing of the machine', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'elsewhere-'));
+  it("is the same wherever it is made, and tells nothing of the machine", () => {
+    const folder = mkdtempSync(join(tmpdir(), "elsewhere-"));
     try {
-      mkdirSync(join(folder, 'node_modules'));
-      for (const file of ['package.json', installed]) cpSync(join(root, file), join(folder, file));
+      mkdirSync(join(folder, "node_modules"));
+      for (const file of ["package.json", installed]) cpSync(join(root, file), join(folder, file));
       assert.equal(softwareBill(folder, parts), text);
     } finally {
       rmSync(folder, { recursive: true });
     }
-    for (const own of [root, hostname(), `/${userInfo().username}/`, 'registry', 'timestamp']) assert.ok(!text.includes(own), own);
-    assert.deepEqual([...new Set(text.match(/https?:\/\/[^/"]+/g))], ['http://cyclonedx.org']);
+    for (const own of [root, hostname(), `/${userInfo().username}/`, "registry", "timestamp"])
+      assert.ok(!text.includes(own), own);
+    assert.deepEqual([...new Set(text.match(/https?:\/\/[^/"]+/g))], ["http://cyclonedx.org"]);
   });
 });

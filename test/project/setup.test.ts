@@ -1,13 +1,37 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 
-const root = resolve(import.meta.dirname, '../..');
-const labCommands = ['etcd', 'nft', 'ip', 'unshare', 'nsenter'];
-const newerSuites = ['bookworm', 'trixie', 'sid'];
-const testCommands = ['etcdctl', 'chromium', 'prometheus', 'nats-server', 'kcat', 'sshd', 'strace', 'xmllint', 'jq', 'aws', 'kubectl'];
+const root = resolve(import.meta.dirname, "../..");
+const labCommands = ["etcd", "nft", "ip", "unshare", "nsenter"];
+const newerSuites = ["bookworm", "trixie", "sid"];
+const testCommands = [
+  "etcdctl",
+  "chromium",
+  "prometheus",
+  "nats-server",
+  "kcat",
+  "sshd",
+  "strace",
+  "xmllint",
+  "jq",
+  "aws",
+  "kubectl",
+];
 
 /** A checkout with the set-up script alone, on a machine that has the commands we give it and no others. */
 interface Machine {
@@ -21,70 +45,79 @@ interface Machine {
   checkout: string;
 }
 
-describe('the set-up script', () => {
+describe("the set-up script", () => {
   let machine: Machine;
   beforeEach(() => {
     machine = makeMachine();
   });
   afterEach(() => rmSync(machine.checkout, { recursive: true }));
 
-  it('says and does nothing when nothing is missing', () => {
+  it("says and does nothing when nothing is missing", () => {
     [...labCommands, ...testCommands].forEach((command) => machine.has(command));
-    assert.deepEqual(machine.setUp(), { status: 0, said: '' });
-    assert.deepEqual(machine.setUp('test'), { status: 0, said: '' });
+    assert.deepEqual(machine.setUp(), { status: 0, said: "" });
+    assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
     assert.deepEqual(machine.calls(), []);
   });
 
-  it('tells an ordinary user in two lines what to install, on Debian, Fedora and macOS', () => {
-    machine.has('id', 'echo 1000');
-    machine.has('apt-get');
+  it("tells an ordinary user in two lines what to install, on Debian, Fedora and macOS", () => {
+    machine.has("id", "echo 1000");
+    machine.has("apt-get");
     const { status, said } = machine.setUp();
     assert.equal(status, 1);
-    const lines = said.trimEnd().split('\n');
+    const lines = said.trimEnd().split("\n");
     assert.equal(lines.length, 2, said);
     assert.match(lines[0]!, /missing:.* etcd.*Debian, Ubuntu: sudo apt-get install .*etcd-server.*util-linux/);
-    assert.match(lines[1]!, /Fedora: sudo dnf install .*etcd.*util-linux.*macOS: the lab needs a Linux container: docker run .*npm start/);
+    assert.match(
+      lines[1]!,
+      /Fedora: sudo dnf install .*etcd.*util-linux.*macOS: the lab needs a Linux container: docker run .*npm start/,
+    );
     assert.deepEqual(machine.calls(), []);
   });
 
-  it('tells root the same where there is no apt', () => {
-    machine.has('id', 'echo 0');
-    const { status, said } = machine.setUp('test');
+  it("tells root the same where there is no apt", () => {
+    machine.has("id", "echo 0");
+    const { status, said } = machine.setUp("test");
     assert.equal(status, 1);
-    assert.match(said, /missing:.* etcd.* chromium prometheus.* strace xmllint jq aws kubectl\. Debian.*chromium prometheus.* strace libxml2-utils jq awscli kubernetes-client\n.*npm test\n$/);
+    assert.match(
+      said,
+      /missing:.* etcd.* chromium prometheus.* strace xmllint jq aws kubectl\. Debian.*chromium prometheus.* strace libxml2-utils jq awscli kubernetes-client\n.*npm test\n$/,
+    );
   });
 
-  it('installs as root with apt what is missing, and only that', () => {
-    machine.has('id', 'echo 0');
-    labCommands.filter((command) => command !== 'etcd').forEach((command) => machine.has(command));
-    machine.has('apt-get', installs('etcd'));
+  it("installs as root with apt what is missing, and only that", () => {
+    machine.has("id", "echo 0");
+    labCommands.filter((command) => command !== "etcd").forEach((command) => machine.has(command));
+    machine.has("apt-get", installs("etcd"));
     const { status, said } = machine.setUp();
     assert.equal(status, 0, said);
-    assert.equal(said, 'setup: installing system packages: etcd-server\n');
+    assert.equal(said, "setup: installing system packages: etcd-server\n");
     assert.equal(machine.calls().length, 1);
     assert.match(machine.calls()[0]!, /^apt-get .*install -y .*--no-install-recommends etcd-server$/);
   });
 
-  it('fetches the package lists when the ones at hand are too old', () => {
-    machine.has('id', 'echo 0');
-    labCommands.filter((command) => command !== 'etcd').forEach((command) => machine.has(command));
-    machine.has('apt-get', `case "$*" in update*) touch updated ;; *) [ -f updated ] || exit 100; ${installs('etcd')} ;; esac`);
+  it("fetches the package lists when the ones at hand are too old", () => {
+    machine.has("id", "echo 0");
+    labCommands.filter((command) => command !== "etcd").forEach((command) => machine.has(command));
+    machine.has(
+      "apt-get",
+      `case "$*" in update*) touch updated ;; *) [ -f updated ] || exit 100; ${installs("etcd")} ;; esac`,
+    );
     assert.equal(machine.setUp().status, 0);
     assert.deepEqual(
       machine.calls().map((call) => /install|update/.exec(call)![0]),
-      ['install', 'update', 'install'],
+      ["install", "update", "install"],
     );
   });
 
-  it('shows what apt said when it fails', () => {
-    machine.has('id', 'echo 0');
-    machine.has('apt-get', 'echo "E: the disk is full" >&2; exit 100');
+  it("shows what apt said when it fails", () => {
+    machine.has("id", "echo 0");
+    machine.has("apt-get", 'echo "E: the disk is full" >&2; exit 100');
     const { status, said } = machine.setUp();
     assert.equal(status, 1);
     assert.match(said, /apt-get update failed:\nE: the disk is full/);
   });
 
-  describe('with the newer programs of the tests', () => {
+  describe("with the newer programs of the tests", () => {
     /** An apt whose lists are in the folder that it is told, and a package that is one program. */
     const apt = `case "$*" in
       indextargets*) echo 'jammy main http://other.test/x/debian/'; echo 'bookworm main http://mirror.test/debian/' ;;
@@ -92,96 +125,132 @@ describe('the set-up script', () => {
       *download*) for last; do :; done; touch "\${last%/*}.deb" ;;
     esac`;
     beforeEach(() => {
-      machine.has('id', 'echo 1000');
+      machine.has("id", "echo 1000");
       [...labCommands, ...testCommands].forEach((command) => machine.has(command));
-      rmSync(join(machine.checkout, 'test/programs/sid'), { recursive: true });
+      rmSync(join(machine.checkout, "test/programs/sid"), { recursive: true });
     });
 
-    it('unpacks what is missing into a folder of its own, from the mirror that apt uses, and installs nothing', () => {
-      machine.has('apt-get', apt);
-      machine.has('dpkg-deb', 'touch "$3/${2##*/}"');
-      assert.deepEqual(machine.setUp('test'), { status: 0, said: 'setup: fetching newer versions of etcd, kubectl and nats-server, and user-mode-linux, for the tests: sid\n' });
-      assert.deepEqual(readdirSync(join(machine.checkout, 'test/programs/sid')).toSorted(), ['etcd-client.deb', 'etcd-server.deb', 'kubectl.deb', 'nats-server.deb']);
-      const told = readFileSync(join(machine.checkout, 'updated'), 'utf8');
+    it("unpacks what is missing into a folder of its own, from the mirror that apt uses, and installs nothing", () => {
+      machine.has("apt-get", apt);
+      machine.has("dpkg-deb", 'touch "$3/${2##*/}"');
+      assert.deepEqual(machine.setUp("test"), {
+        status: 0,
+        said: "setup: fetching newer versions of etcd, kubectl and nats-server, and user-mode-linux, for the tests: sid\n",
+      });
+      assert.deepEqual(readdirSync(join(machine.checkout, "test/programs/sid")).toSorted(), [
+        "etcd-client.deb",
+        "etcd-server.deb",
+        "kubectl.deb",
+        "nats-server.deb",
+      ]);
+      const told = readFileSync(join(machine.checkout, "updated"), "utf8");
       assert.match(told, /^deb (\[signed-by=\S+\] )?http:\/\/mirror\.test\/debian\/ sid main$/m);
-      for (const own of ['Dir::State::lists', 'Dir::Cache', 'Dir::Etc::sourcelist']) assert.match(told, new RegExp(`^${own} "/tmp/`, 'm'));
+      for (const own of ["Dir::State::lists", "Dir::Cache", "Dir::Etc::sourcelist"])
+        assert.match(told, new RegExp(`^${own} "/tmp/`, "m"));
       assert.equal(machine.calls().filter((call) => / install /.test(call)).length, 0);
-      assert.deepEqual(machine.setUp('test'), { status: 0, said: '' });
+      assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
     });
 
-    it('says what is not tested where there is no apt, or none of Debian', () => {
-      const without = machine.setUp('test');
+    it("says what is not tested where there is no apt, or none of Debian", () => {
+      const without = machine.setUp("test");
       assert.equal(without.status, 0);
-      assert.match(without.said, /^setup: there is no apt here: tests of etcd run on this machine's own alone.* test\/programs\/sid\n$/);
-      machine.has('apt-get', `echo 'noble main http://other.test/ubuntu/'`);
-      machine.has('dpkg-deb');
-      assert.match(machine.setUp('test').said, /^setup: apt's sources name no mirror of Debian: /);
+      assert.match(
+        without.said,
+        /^setup: there is no apt here: tests of etcd run on this machine's own alone.* test\/programs\/sid\n$/,
+      );
+      machine.has("apt-get", `echo 'noble main http://other.test/ubuntu/'`);
+      machine.has("dpkg-deb");
+      assert.match(machine.setUp("test").said, /^setup: apt's sources name no mirror of Debian: /);
     });
 
-    it('shows what apt said when they cannot be fetched, and leaves no half of them', () => {
-      machine.has('apt-get', `case "$*" in indextargets*) echo 'bookworm main http://mirror.test/debian/' ;; *update*) ;; *) echo 'E: no such package'; exit 100 ;; esac`);
-      machine.has('dpkg-deb');
-      const { status, said } = machine.setUp('test');
+    it("shows what apt said when they cannot be fetched, and leaves no half of them", () => {
+      machine.has(
+        "apt-get",
+        `case "$*" in indextargets*) echo 'bookworm main http://mirror.test/debian/' ;; *update*) ;; *) echo 'E: no such package'; exit 100 ;; esac`,
+      );
+      machine.has("dpkg-deb");
+      const { status, said } = machine.setUp("test");
       assert.equal(status, 1);
       assert.match(said, /fetching etcd-server of sid failed:\nE: no such package/);
-      assert.deepEqual(readdirSync(join(machine.checkout, 'test/programs')), ['bookworm', 'trixie']);
+      assert.deepEqual(readdirSync(join(machine.checkout, "test/programs")), ["bookworm", "trixie"]);
     });
   });
 
-  it('installs npm packages when the lock file is newer than they are', () => {
+  it("installs npm packages when the lock file is newer than they are", () => {
     labCommands.forEach((command) => machine.has(command));
-    machine.has('npm', 'touch node_modules/.package-lock.json');
+    machine.has("npm", "touch node_modules/.package-lock.json");
     machine.makePackagesOlder();
     assert.equal(machine.setUp().status, 0);
-    assert.deepEqual(machine.calls().map((call) => call.split(' ').slice(0, 2).join(' ')), ['npm ci']);
-    assert.deepEqual(machine.setUp(), { status: 0, said: '' });
+    assert.deepEqual(
+      machine.calls().map((call) => call.split(" ").slice(0, 2).join(" ")),
+      ["npm ci"],
+    );
+    assert.deepEqual(machine.setUp(), { status: 0, said: "" });
   });
 
-  it('leaves what only development needs to npm test', () => {
+  it("leaves what only development needs to npm test", () => {
     [...labCommands, ...testCommands].forEach((command) => machine.has(command));
-    machine.has('npm', 'case "$*" in *--workspaces=false*) ;; *) touch node_modules/.bin/mocha ;; esac; touch node_modules/.package-lock.json');
-    rmSync(join(machine.checkout, 'node_modules/.bin/mocha'));
+    machine.has(
+      "npm",
+      'case "$*" in *--workspaces=false*) ;; *) touch node_modules/.bin/mocha ;; esac; touch node_modules/.package-lock.json',
+    );
+    rmSync(join(machine.checkout, "node_modules/.bin/mocha"));
     machine.makePackagesOlder();
     assert.equal(machine.setUp().status, 0);
-    assert.deepEqual(machine.setUp(), { status: 0, said: '' });
-    assert.equal(machine.setUp('test').status, 0);
-    assert.deepEqual(machine.calls().map((call) => call.includes('--workspaces=false')), [true, false]);
-    assert.deepEqual(machine.setUp('test'), { status: 0, said: '' });
+    assert.deepEqual(machine.setUp(), { status: 0, said: "" });
+    assert.equal(machine.setUp("test").status, 0);
+    assert.deepEqual(
+      machine.calls().map((call) => call.includes("--workspaces=false")),
+      [true, false],
+    );
+    assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
   });
 
   describe("where the system's Node is too old", () => {
-    const tooOld = 'firedrill needs a newer Node than 20.20.2; use 22.19 or newer';
+    const tooOld = "firedrill needs a newer Node than 20.20.2; use 22.19 or newer";
     beforeEach(() => {
       labCommands.forEach((command) => machine.has(command));
-      machine.has('node', `echo '${tooOld}; in a checkout: npm run -s firedrill -- …' >&2; exit 2`);
+      machine.has("node", `echo '${tooOld}; in a checkout: npm run -s firedrill -- …' >&2; exit 2`);
     });
 
-    it('fetches one that npm finds first, and does so once', () => {
-      machine.has('micromamba', `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; printf '#!/bin/sh\\n' >"$2/bin/node"; chmod +x "$2/bin/node"`);
-      assert.deepEqual(machine.setUp(), { status: 0, said: 'setup: fetching Node 24 from conda-forge for this checkout\n' });
-      assert.match(machine.calls().join('\n'), /^micromamba create .*--override-channels --channel conda-forge nodejs=24$/);
-      assert.ok(existsSync(join(machine.checkout, 'node_modules/.bin/node')));
-      assert.deepEqual(machine.setUp(), { status: 0, said: '' });
+    it("fetches one that npm finds first, and does so once", () => {
+      machine.has(
+        "micromamba",
+        `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; printf '#!/bin/sh\\n' >"$2/bin/node"; chmod +x "$2/bin/node"`,
+      );
+      assert.deepEqual(machine.setUp(), {
+        status: 0,
+        said: "setup: fetching Node 24 from conda-forge for this checkout\n",
+      });
+      assert.match(
+        machine.calls().join("\n"),
+        /^micromamba create .*--override-channels --channel conda-forge nodejs=24$/,
+      );
+      assert.ok(existsSync(join(machine.checkout, "node_modules/.bin/node")));
+      assert.deepEqual(machine.setUp(), { status: 0, said: "" });
     });
 
-    it('says what to install where there is no micromamba', () => {
+    it("says what to install where there is no micromamba", () => {
       const { status, said } = machine.setUp();
       assert.equal(status, 1);
-      assert.equal(said, `setup: ${tooOld}, or install micromamba, with which this script fetches one for this checkout alone\n`);
+      assert.equal(
+        said,
+        `setup: ${tooOld}, or install micromamba, with which this script fetches one for this checkout alone\n`,
+      );
     });
 
-    it('shows what micromamba said when it fails', () => {
-      machine.has('micromamba', 'echo "critical: no space left" >&2; exit 1');
+    it("shows what micromamba said when it fails", () => {
+      machine.has("micromamba", 'echo "critical: no space left" >&2; exit 1');
       const { status, said } = machine.setUp();
       assert.equal(status, 1);
       assert.match(said, /fetching Node 24 failed:\ncritical: no space left\n$/);
     });
   });
 
-  it('installs npm packages when an install was cut short', () => {
+  it("installs npm packages when an install was cut short", () => {
     labCommands.forEach((command) => machine.has(command));
-    machine.has('npm', 'echo "no network" >&2; exit 1');
-    rmSync(join(machine.checkout, 'node_modules/.package-lock.json'));
+    machine.has("npm", 'echo "no network" >&2; exit 1');
+    rmSync(join(machine.checkout, "node_modules/.package-lock.json"));
     const { status, said } = machine.setUp();
     assert.equal(status, 1);
     assert.match(said, /npm ci failed:\nno network/);
@@ -194,36 +263,55 @@ function installs(command: string): string {
 }
 
 function makeMachine(): Machine {
-  const checkout = mkdtempSync(join(tmpdir(), 'firedrill-setup-'));
-  const bin = join(checkout, 'bin');
-  const callsFile = join(checkout, 'calls');
-  for (const folder of ['bin', 'scripts', 'node_modules/.bin']) mkdirSync(join(checkout, folder), { recursive: true });
-  for (const script of ['setup.sh', 'newer-programs.sh']) copyFileSync(join(root, 'scripts', script), join(checkout, 'scripts', script));
-  for (const suite of newerSuites) mkdirSync(join(checkout, 'test/programs', suite, 'usr/bin'), { recursive: true });
-  writeFileSync(join(checkout, 'package-lock.json'), '{}');
-  writeFileSync(join(checkout, 'node_modules/.package-lock.json'), '{}');
-  writeFileSync(join(checkout, 'node_modules/.bin/mocha'), '');
-  for (const tool of ['cat', 'chmod', 'dirname', 'find', 'ln', 'mkdir', 'mktemp', 'mv', 'rm', 'sed', 'sh', 'tail', 'touch']) {
-    const path = ['/usr/bin', '/bin'].map((folder) => join(folder, tool)).find((candidate) => existsSync(candidate));
+  const checkout = mkdtempSync(join(tmpdir(), "firedrill-setup-"));
+  const bin = join(checkout, "bin");
+  const callsFile = join(checkout, "calls");
+  for (const folder of ["bin", "scripts", "node_modules/.bin"]) mkdirSync(join(checkout, folder), { recursive: true });
+  for (const script of ["setup.sh", "newer-programs.sh"])
+    copyFileSync(join(root, "scripts", script), join(checkout, "scripts", script));
+  for (const suite of newerSuites) mkdirSync(join(checkout, "test/programs", suite, "usr/bin"), { recursive: true });
+  writeFileSync(join(checkout, "package-lock.json"), "{}");
+  writeFileSync(join(checkout, "node_modules/.package-lock.json"), "{}");
+  writeFileSync(join(checkout, "node_modules/.bin/mocha"), "");
+  for (const tool of [
+    "cat",
+    "chmod",
+    "dirname",
+    "find",
+    "ln",
+    "mkdir",
+    "mktemp",
+    "mv",
+    "rm",
+    "sed",
+    "sh",
+    "tail",
+    "touch",
+  ]) {
+    const path = ["/usr/bin", "/bin"].map((folder) => join(folder, tool)).find((candidate) => existsSync(candidate));
     symlinkSync(path!, join(bin, tool));
   }
-  const has = (command: string, script = ''): void => {
-    const record = ['id', 'node', 'systemctl'].includes(command) ? '' : `echo "${command} $*" >>'${callsFile}'\n`;
+  const has = (command: string, script = ""): void => {
+    const record = ["id", "node", "systemctl"].includes(command) ? "" : `echo "${command} $*" >>'${callsFile}'\n`;
     writeFileSync(join(bin, command), `#!/bin/sh\n${record}${script}\n`);
     chmodSync(join(bin, command), 0o755);
   };
   // Where the tests run as root with systemd, the script talks to it: not to the real one.
-  has('systemctl');
-  has('node');
+  has("systemctl");
+  has("node");
   return {
     checkout,
     has,
     setUp(purpose) {
-      const args = ['scripts/setup.sh', ...(purpose === undefined ? [] : [purpose])];
-      const { status, stdout, stderr } = spawnSync('/bin/sh', args, { cwd: checkout, env: { PATH: bin }, encoding: 'utf8' });
+      const args = ["scripts/setup.sh", ...(purpose === undefined ? [] : [purpose])];
+      const { status, stdout, stderr } = spawnSync("/bin/sh", args, {
+        cwd: checkout,
+        env: { PATH: bin },
+        encoding: "utf8",
+      });
       return { status, said: stdout + stderr };
     },
-    calls: () => (existsSync(callsFile) ? readFileSync(callsFile, 'utf8').trimEnd().split('\n') : []),
-    makePackagesOlder: () => utimesSync(join(checkout, 'node_modules/.package-lock.json'), 1, 1),
+    calls: () => (existsSync(callsFile) ? readFileSync(callsFile, "utf8").trimEnd().split("\n") : []),
+    makePackagesOlder: () => utimesSync(join(checkout, "node_modules/.package-lock.json"), 1, 1),
   };
 }

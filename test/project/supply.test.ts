@@ -1,46 +1,83 @@
-import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 
-const root = resolve(import.meta.dirname, '../..');
-const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
-const files = globSync('deploy/**/*', { cwd: root, withFileTypes: true }).filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+const root = resolve(import.meta.dirname, "../..");
+const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+const files = globSync("deploy/**/*", { cwd: root, withFileTypes: true })
+  .filter((entry) => entry.isFile())
+  .map((entry) => join(entry.parentPath, entry.name));
 
 /** What a template fetches: `image: x`, `value: x` of a parameter called image, `--build-arg` defaults. */
-const images = (text: string): string[] => [...text.matchAll(/(?:\bimage: |^ +FIREDRILL_IMAGE: |\bimage, (?:type: string, )?(?:value|default): |^ARG \w+_IMAGE=)'?([\w./-]+(?::[\w.-]+)?(?:@sha256:\w+)?)/gm)].map(([, image]) => image!);
-const actions = (text: string): string[] => [...text.matchAll(/\buses: ([\w./-]+@\S+)/g)].map(([, action]) => action!).filter((action) => !action.startsWith('<owner>'));
+const images = (text: string): string[] =>
+  [
+    ...text.matchAll(
+      /(?:\bimage: |^ +FIREDRILL_IMAGE: |\bimage, (?:type: string, )?(?:value|default): |^ARG \w+_IMAGE=)'?([\w./-]+(?::[\w.-]+)?(?:@sha256:\w+)?)/gm,
+    ),
+  ].map(([, image]) => image!);
+const actions = (text: string): string[] =>
+  [...text.matchAll(/\buses: ([\w./-]+@\S+)/g)]
+    .map(([, action]) => action!)
+    .filter((action) => !action.startsWith("<owner>"));
 
-describe('what templates and manifests fetch', () => {
-  const all = files.map((path) => ({ path: path.slice(root.length + 1), text: readFileSync(path, 'utf8') }));
+describe("what templates and manifests fetch", () => {
+  const all = files.map((path) => ({ path: path.slice(root.length + 1), text: readFileSync(path, "utf8") }));
 
-  it('are images of an exact version, official ones, or firedrill by a name that nobody can own; where the digest is still to be pinned, the first line says so', () => {
-    const found = all.flatMap(({ path, text }) => images(text).map((image) => ({ path, image, first: text.split('\n')[0]! })));
+  it("are images of an exact version, official ones, or firedrill by a name that nobody can own; where the digest is still to be pinned, the first line says so", () => {
+    const found = all.flatMap(({ path, text }) =>
+      images(text).map((image) => ({ path, image, first: text.split("\n")[0]! })),
+    );
     assert.ok(found.length >= 6, JSON.stringify(found));
     for (const { path, image, first } of found) {
-      assert.match(image, image.includes('firedrill') ? new RegExp(`^registry\\.invalid/firedrill:${version.replaceAll('.', '\\.')}$`) : /^(docker\.io\/library|gcr\.io\/distroless)\/.*:(\d+\.\d+\.\d+|nonroot)/, path);
-      if (!image.includes('@sha256:')) assert.match(first, /^(#|\/\/) Pin .*image/, `${path}: ${image}`);
+      assert.match(
+        image,
+        image.includes("firedrill")
+          ? new RegExp(`^registry\\.invalid/firedrill:${version.replaceAll(".", "\\.")}$`)
+          : /^(docker\.io\/library|gcr\.io\/distroless)\/.*:(\d+\.\d+\.\d+|nonroot)/,
+        path,
+      );
+      if (!image.includes("@sha256:")) assert.match(first, /^(#|\/\/) Pin .*image/, `${path}: ${image}`);
     }
   });
 
-  it('is never firedrill by a public name, nor in what the command line writes or the docs say', () => {
-    const texts = [...files, ...globSync(['{cli,runner}/**/*.ts', 'docs/*.md', '*.md'], { cwd: root, exclude: ['CHANGELOG.md'] })];
-    for (const path of texts) assert.doesNotMatch(readFileSync(resolve(root, path), 'utf8'), /(?<![\w/.>])firedrill\/firedrill\b|\bnpx firedrill|npm (install|i)( -[\w-]+)* firedrill\b/, path);
+  it("is never firedrill by a public name, nor in what the command line writes or the docs say", () => {
+    const texts = [
+      ...files,
+      ...globSync(["{cli,runner}/**/*.ts", "docs/*.md", "*.md"], { cwd: root, exclude: ["CHANGELOG.md"] }),
+    ];
+    for (const path of texts)
+      assert.doesNotMatch(
+        readFileSync(resolve(root, path), "utf8"),
+        /(?<![\w/.>])firedrill\/firedrill\b|\bnpx firedrill|npm (install|i)( -[\w-]+)* firedrill\b/,
+        path,
+      );
   });
 
-  it('runs no install script', () => {
-    const { allowScripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { allowScripts: Record<string, boolean> };
-    assert.deepEqual(Object.keys(allowScripts).filter((name) => allowScripts[name]), []);
+  it("runs no install script", () => {
+    const { allowScripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+      allowScripts: Record<string, boolean>;
+    };
+    assert.deepEqual(
+      Object.keys(allowScripts).filter((name) => allowScripts[name]),
+      [],
+    );
   });
 
-  it('are actions of others by the commit', () => {
+  it("are actions of others by the commit", () => {
     const found = all.flatMap(({ text }) => actions(text));
     assert.ok(found.length >= 3);
     for (const action of found) assert.match(action, /@[0-9a-f]{40}$/);
   });
 
-  it('is firedrill itself by a commit that the reader names, as the first line says', () => {
-    const installing = all.filter(({ text }) => text.includes('npm install --global'));
-    assert.deepEqual(installing.map(({ path }) => path).sort(), ['deploy/ci/Jenkinsfile', 'deploy/ci/github/action.yml', 'deploy/ci/github/during/action.yml', 'deploy/ci/gitlab-during.yml', 'deploy/ci/gitlab.yml']);
+  it("is firedrill itself by a commit that the reader names, as the first line says", () => {
+    const installing = all.filter(({ text }) => text.includes("npm install --global"));
+    assert.deepEqual(installing.map(({ path }) => path).sort(), [
+      "deploy/ci/Jenkinsfile",
+      "deploy/ci/github/action.yml",
+      "deploy/ci/github/during/action.yml",
+      "deploy/ci/gitlab-during.yml",
+      "deploy/ci/gitlab.yml",
+    ]);
     for (const { text } of installing) assert.match(text, /^(#|\/\/) Pin <commit> below[^]*#<commit>/);
   });
 });

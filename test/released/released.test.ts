@@ -1,49 +1,73 @@
-// What the released version offered, as it wrote it: the files beside this one were recorded from it and are never written anew.
-import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
-import type { Command, Option } from 'commander';
-import { chooseDrill } from '../../cli/drill.ts';
-import { makeProgram } from '../../cli/program.ts';
-import { readEnvironment } from '../../runner/environment/environment-file.ts';
-import { exitCodes } from '../../runner/core/errors.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import type { JudgedRun, Recovery } from '../../runner/judging/judged-run.ts';
-import { asTracked } from '../../scenarios/schema.ts';
-import { expectExit } from '../e2e/firedrill.ts';
+// What the released version offered, as it wrote it: the files beside this one were recorded from it and are never
+// written anew.
+import assert from "node:assert/strict";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import type { Command, Option } from "commander";
+import { chooseDrill } from "../../cli/drill.ts";
+import { makeProgram } from "../../cli/program.ts";
+import { readEnvironment } from "../../runner/environment/environment-file.ts";
+import { exitCodes } from "../../runner/core/errors.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import type { JudgedRun, Recovery } from "../../runner/judging/judged-run.ts";
+import { asTracked } from "../../scenarios/schema.ts";
+import { expectExit } from "../e2e/firedrill.ts";
 
 const here = import.meta.dirname;
-const runs = readdirSync(join(here, 'stored'));
-const read = (path: string): string => readFileSync(join(here, path), 'utf8');
+const runs = readdirSync(join(here, "stored"));
+const read = (path: string): string => readFileSync(join(here, path), "utf8");
 
 /** An option as help names it: `-s, --seed <number>`. */
 const optionLine = /^ {2}(-.*?)(?: {2,}|$)/gm;
 
-describe('the command line of the released version', () => {
-  for (const file of readdirSync(join(here, 'commands'))) {
-    const path = basename(file, '.txt').split('-').filter((name) => name !== 'firedrill');
-    it(`is still there: firedrill ${path.join(' ')}`, () => {
-      const command = path.reduce<Command>((parent, name) => find(parent, name), makeProgram(() => {}));
+describe("the command line of the released version", () => {
+  for (const file of readdirSync(join(here, "commands"))) {
+    const path = basename(file, ".txt")
+      .split("-")
+      .filter((name) => name !== "firedrill");
+    it(`is still there: firedrill ${path.join(" ")}`, () => {
+      const command = path.reduce<Command>(
+        (parent, name) => find(parent, name),
+        makeProgram(() => {}),
+      );
       const help = read(`commands/${file}`);
       const [, then] = /^Usage: firedrill ?(.*)$/m.exec(help)!;
       // One that got another name is called by both: `health|whole`.
-      const usage = command.createHelp().commandUsage(command).replace(/^firedrill ?/, '').replace(`${command.name()}|${command.alias()}`, path.at(-1) ?? '');
-      assert.equal(allGiven(usage), allGiven(then!), 'its arguments');
-      for (const optional of then!.match(/\[[^\]]+\]/g) ?? []) assert.ok(usage.includes(optional), `${optional} could be left out`);
+      const usage = command
+        .createHelp()
+        .commandUsage(command)
+        .replace(/^firedrill ?/, "")
+        .replace(`${command.name()}|${command.alias()}`, path.at(-1) ?? "");
+      assert.equal(allGiven(usage), allGiven(then!), "its arguments");
+      for (const optional of then!.match(/\[[^\]]+\]/g) ?? [])
+        assert.ok(usage.includes(optional), `${optional} could be left out`);
 
-      const options = command.createHelp().visibleOptions(command).concat(command.createHelp().visibleGlobalOptions(command)).map(shape);
+      const options = command
+        .createHelp()
+        .visibleOptions(command)
+        .concat(command.createHelp().visibleGlobalOptions(command))
+        .map(shape);
       for (const [, flags] of help.matchAll(optionLine)) {
-        assert.ok(options.includes(shapeOf(flags!)), `${flags} is gone; there are ${options.join('; ')}`);
+        assert.ok(options.includes(shapeOf(flags!)), `${flags} is gone; there are ${options.join("; ")}`);
       }
     });
   }
 });
 
-describe('the exit codes of the released version', () => {
-  it('mean the same', () => {
-    const released = { held: 0, broken: 1, badInput: 2, refused: 3, inconclusive: 4, aborted: 5, notUndone: 6, interrupted: 130 };
+describe("the exit codes of the released version", () => {
+  it("mean the same", () => {
+    const released = {
+      held: 0,
+      broken: 1,
+      badInput: 2,
+      refused: 3,
+      inconclusive: 4,
+      aborted: 5,
+      notUndone: 6,
+      interrupted: 130,
+    };
     assert.deepEqual({ ...exitCodes, ...released }, exitCodes);
   });
 });
@@ -55,95 +79,112 @@ function find(parent: Command, name: string): Command {
 }
 
 /** An argument that had to be given may be left out now; never the other way round. */
-const allGiven = (usage: string): string => usage.replaceAll(/\[([^\]]+)\]/g, '<$1>');
+const allGiven = (usage: string): string => usage.replaceAll(/\[([^\]]+)\]/g, "<$1>");
 const shape = ({ flags }: Option): string => shapeOf(flags);
 /** What a value is called in the help may change; whether there is one may not. */
-const shapeOf = (flags: string): string => flags.replaceAll(/<[^>]*>/g, '<>').replaceAll(/\[[^\]]*\]/g, '[]');
+const shapeOf = (flags: string): string => flags.replaceAll(/<[^>]*>/g, "<>").replaceAll(/\[[^\]]*\]/g, "[]");
 
-describe('files of the released version', () => {
-  it('are valid: its whole catalogue, a suite and a game day', async () => {
-    const { stdout } = await expectExit(0, 'validate', join(here, 'catalogue'), join(here, 'suite.yaml'), join(here, 'gameday.yaml'));
+describe("files of the released version", () => {
+  it("are valid: its whole catalogue, a suite and a game day", async () => {
+    const { stdout } = await expectExit(
+      0,
+      "validate",
+      join(here, "catalogue"),
+      join(here, "suite.yaml"),
+      join(here, "gameday.yaml"),
+    );
     assert.match(stdout, /^30 of 30 files are valid$/m);
   });
 
-  it('mean what they meant: a drill is the same, key by key', async () => {
+  it("mean what they meant: a drill is the same, key by key", async () => {
     const kinds = await loadKinds();
     for (const run of runs) {
       const [started] = entriesOf(run);
-      assert.equal(started!.type, 'run.started');
+      assert.equal(started!.type, "run.started");
       const { scenario } = await chooseDrill(join(here, `catalogue/${run}.yaml`), kinds, {});
-      assertKept(started!['scenario'], JSON.parse(JSON.stringify(scenario)), run);
+      assertKept(started!["scenario"], JSON.parse(JSON.stringify(scenario)), run);
     }
   });
 
-  it('have namesakes in the catalogue of today, with the same parameters', async () => {
+  it("have namesakes in the catalogue of today, with the same parameters", async () => {
     const kinds = await loadKinds();
-    for (const file of readdirSync(join(here, 'catalogue'))) {
-      const then = await chooseDrill(join(here, 'catalogue', file), kinds, {});
-      const now = await chooseDrill(basename(file, '.yaml'), kinds, {});
-      for (const name of Object.keys(then.scenario.parameters)) assert.ok(name in now.scenario.parameters, `${file} has no ${name} any more`);
+    for (const file of readdirSync(join(here, "catalogue"))) {
+      const then = await chooseDrill(join(here, "catalogue", file), kinds, {});
+      const now = await chooseDrill(basename(file, ".yaml"), kinds, {});
+      for (const name of Object.keys(then.scenario.parameters))
+        assert.ok(name in now.scenario.parameters, `${file} has no ${name} any more`);
     }
   });
 
-  it('have SLO names that baselines, histories and JUnit files still follow', async () => {
+  it("have SLO names that baselines, histories and JUnit files still follow", async () => {
     const kinds = await loadKinds();
-    for (const [drill, names] of Object.entries(JSON.parse(read('slo-names.json')) as Record<string, string[]>)) {
+    for (const [drill, names] of Object.entries(JSON.parse(read("slo-names.json")) as Record<string, string[]>)) {
       const tracked = (await chooseDrill(drill, kinds, {})).scenario.slos.map((slo) => asTracked(slo).name);
-      assert.deepEqual(names.filter((name) => !tracked.includes(name)), [], drill);
+      assert.deepEqual(
+        names.filter((name) => !tracked.includes(name)),
+        [],
+        drill,
+      );
     }
   });
 
-  for (const name of ['lab', 'production']) {
+  for (const name of ["lab", "production"]) {
     it(`are read as then: the environment ${name}`, async () => {
       const file = join(here, `environments/${name}.yaml`);
       const environment = await readEnvironment(file, { variables: {}, mask: createMask() });
       // What is relative to the file is made absolute.
-      const said = JSON.parse(JSON.stringify(environment).replaceAll(join(here, 'environments/'), '')) as unknown;
+      const said = JSON.parse(JSON.stringify(environment).replaceAll(join(here, "environments/"), "")) as unknown;
       assertKept(JSON.parse(read(`environments/${name}.json`)), said, name);
     });
   }
 });
 
-describe('a stored run of the released version', () => {
+describe("a stored run of the released version", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-released-'));
-    cpSync(join(here, 'stored'), folder, { recursive: true });
+    folder = mkdtempSync(join(tmpdir(), "firedrill-released-"));
+    cpSync(join(here, "stored"), folder, { recursive: true });
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
   for (const run of runs) {
     it(`opens whole, with the same verdict, and all keys of its report.json: ${run}`, async () => {
-      const { stdout } = await expectExit(0, 'report', join(folder, run), '--format', 'json');
+      const { stdout } = await expectExit(0, "report", join(folder, run), "--format", "json");
       const [then, now] = [read(`stored/${run}/report.json`), stdout].map((text) => JSON.parse(text) as JudgedRun);
-      assertSameKeys(then, now, 'report.json');
-      const verdicts = ({ verdict, slos }: JudgedRun): unknown => [verdict.value, slos.map((slo) => [slo.name, slo.verdict])];
+      assertSameKeys(then, now, "report.json");
+      const verdicts = ({ verdict, slos }: JudgedRun): unknown => [
+        verdict.value,
+        slos.map((slo) => [slo.name, slo.verdict]),
+      ];
       assert.deepEqual(verdicts(now!), verdicts(then!));
       assertKept([then!.faults, then!.phases], [now!.faults, now!.phases], run);
       assert.deepEqual(now!.waterfall.map(stepsOf), then!.waterfall.map(stepsOf));
     });
   }
 
-  it('has a history that is checked', async () => {
-    const { stdout } = await expectExit(0, 'check', join(folder, 'etcd-zone-plus-one/etcd-history.ndjson'));
+  it("has a history that is checked", async () => {
+    const { stdout } = await expectExit(0, "check", join(folder, "etcd-zone-plus-one/etcd-history.ndjson"));
     assert.match(stdout, /291 operations/);
   });
 
-  it('is called unsigned, and never wrong', async () => {
+  it("is called unsigned, and never wrong", async () => {
     for (const run of runs) {
-      const { stdout } = await expectExit(0, 'verify', join(folder, run));
+      const { stdout } = await expectExit(0, "verify", join(folder, run));
       assert.match(stdout, /: no signature and no hashes: it can't be verified/);
     }
   });
 
-  it('is listed', async () => {
-    const { stdout } = await expectExit(0, 'history', '--out', folder);
-    for (const run of runs) assert.match(stdout, new RegExp(String.raw`^.*\b${run}\b.*$`, 'm'));
+  it("is listed", async () => {
+    const { stdout } = await expectExit(0, "history", "--out", folder);
+    for (const run of runs) assert.match(stdout, new RegExp(String.raw`^.*\b${run}\b.*$`, "m"));
   });
 });
 
 /** Their times may be known better by now, and with them their order. */
-const stepsOf = ({ target, steps }: Recovery): unknown => [target, steps.map(({ step, source }) => `${step}, told by ${source}`).toSorted()];
+const stepsOf = ({ target, steps }: Recovery): unknown => [
+  target,
+  steps.map(({ step, source }) => `${step}, told by ${source}`).toSorted(),
+];
 
 interface Line {
   readonly type: string;
@@ -151,7 +192,10 @@ interface Line {
 }
 
 function entriesOf(run: string): Line[] {
-  return read(`stored/${run}/journal.ndjson`).split('\n').filter(Boolean).map((line) => JSON.parse(line) as Line);
+  return read(`stored/${run}/journal.ndjson`)
+    .split("\n")
+    .filter(Boolean)
+    .map((line) => JSON.parse(line) as Line);
 }
 
 /** Whatever was said then is said now; more may be said besides. */
@@ -171,4 +215,4 @@ function assertSameKeys(then: unknown, now: unknown, where: string): void {
   }
 }
 
-const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
+const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null;

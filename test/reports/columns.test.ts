@@ -1,48 +1,84 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import { plainStyle } from '../../reports/format.ts';
-import text from '../../reports/text.ts';
-import { tableLines, wrapped } from '../../reports/words/columns.ts';
-import { heldRun } from './sample-runs.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { plainStyle } from "../../reports/format.ts";
+import text from "../../reports/text.ts";
+import { tableLines, wrapped } from "../../reports/words/columns.ts";
+import { heldRun } from "./sample-runs.ts";
 
-describe('a table that has to fit a terminal', () => {
-  it('goes on in the next line, within the column', () => {
-    assert.deepEqual(wrapped([['what', 'measured'], ['writes are back within ten seconds', '829 ms'], ['x', 'y']], 30), [
-      ['what                  measured'],
-      ['writes are back       829 ms', 'within ten seconds'],
-      ['x                     y'],
-    ]);
-  });
-
-  it('loses no letter, and is as narrow as was asked where each column has ten characters', () => {
-    const cell = fc.string({ unit: fc.constantFrom('a', 'b', ' '), maxLength: 60 });
-    fc.assert(
-      fc.property(fc.array(fc.tuple(cell, cell, cell), { minLength: 1, maxLength: 5 }), fc.integer({ min: 34, max: 120 }), (rows, width) => {
-        const lines = wrapped(rows, width);
-        const letters = (texts: readonly string[]): string => texts.join('').replaceAll(' ', '').split('').toSorted((a, b) => a.localeCompare(b)).join('');
-        assert.equal(lines.length, rows.length);
-        for (const [index, row] of rows.entries()) assert.equal(letters(lines[index]!), letters(row));
-        for (const line of lines.flat()) assert.ok(line.length <= width, line);
-      }),
+describe("a table that has to fit a terminal", () => {
+  it("goes on in the next line, within the column", () => {
+    assert.deepEqual(
+      wrapped(
+        [
+          ["what", "measured"],
+          ["writes are back within ten seconds", "829 ms"],
+          ["x", "y"],
+        ],
+        30,
+      ),
+      [
+        ["what                  measured"],
+        ["writes are back       829 ms", "within ten seconds"],
+        ["x                     y"],
+      ],
     );
   });
 
-  it('has columns below the others that it has no room for, each with what it is', () => {
-    const table = { heads: ['drill', 'verdict', 'run'], rows: [['zone-loss', '✓ held', '20261123T102133Z-zone-loss-1a2b'], ['node-loss', '? inconclusive', '–']], spare: [[2, 'run']] } as const;
+  it("loses no letter, and is as narrow as was asked where each column has ten characters", () => {
+    const cell = fc.string({ unit: fc.constantFrom("a", "b", " "), maxLength: 60 });
+    fc.assert(
+      fc.property(
+        fc.array(fc.tuple(cell, cell, cell), { minLength: 1, maxLength: 5 }),
+        fc.integer({ min: 34, max: 120 }),
+        (rows, width) => {
+          const lines = wrapped(rows, width);
+          const letters = (texts: readonly string[]): string =>
+            texts
+              .join("")
+              .replaceAll(" ", "")
+              .split("")
+              .toSorted((a, b) => a.localeCompare(b))
+              .join("");
+          assert.equal(lines.length, rows.length);
+          for (const [index, row] of rows.entries()) assert.equal(letters(lines[index]!), letters(row));
+          for (const line of lines.flat()) assert.ok(line.length <= width, line);
+        },
+      ),
+    );
+  });
+
+  it("has columns below the others that it has no room for, each with what it is", () => {
+    const table = {
+      heads: ["drill", "verdict", "run"],
+      rows: [
+        ["zone-loss", "✓ held", "20261123T102133Z-zone-loss-1a2b"],
+        ["node-loss", "? inconclusive", "–"],
+      ],
+      spare: [[2, "run"]],
+    } as const;
     assert.deepEqual(tableLines(table, 40), [
-      ['drill      verdict'],
-      ['zone-loss  ✓ held', '  run 20261123T102133Z-zone-loss-1a2b'],
-      ['node-loss  ? inconclusive'],
+      ["drill      verdict"],
+      ["zone-loss  ✓ held", "  run 20261123T102133Z-zone-loss-1a2b"],
+      ["node-loss  ? inconclusive"],
     ]);
-    assert.deepEqual(tableLines(table, 60).map((lines) => lines.length), [1, 1, 1]);
+    assert.deepEqual(
+      tableLines(table, 60).map((lines) => lines.length),
+      [1, 1, 1],
+    );
     assert.deepEqual(tableLines(table, undefined), tableLines(table, 60));
   });
 
-  it('is what a run ends with, whatever its width', () => {
+  it("is what a run ends with, whatever its width", () => {
     for (const columns of [60, 100]) {
-      const [, ...lines] = text.render(heldRun, { ...plainStyle, columns }).split('\n').filter((line) => line.startsWith('  '));
+      const [, ...lines] = text
+        .render(heldRun, { ...plainStyle, columns })
+        .split("\n")
+        .filter((line) => line.startsWith("  "));
       assert.ok(lines.length > 3);
-      assert.deepEqual(lines.filter((line) => line.length > columns), []);
+      assert.deepEqual(
+        lines.filter((line) => line.length > columns),
+        [],
+      );
     }
   });
 });

@@ -1,52 +1,68 @@
-import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
-import { parseDuration } from '../../scenarios/duration.ts';
-import { roughTime } from '../../runner/core/durations.ts';
-import { judge as factsOf } from '../../runner/judging/judge.ts';
-import { judge } from '../judged.ts';
-import { verdictJournals } from './verdict-journals.ts';
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import fc from "fast-check";
+import { parseDuration } from "../../scenarios/duration.ts";
+import { roughTime } from "../../runner/core/durations.ts";
+import { judge as factsOf } from "../../runner/judging/judge.ts";
+import { judge } from "../judged.ts";
+import { verdictJournals } from "./verdict-journals.ts";
 
-describe('headlines', () => {
-  it('are as before, for each way in which a verdict can come about (UPDATE_GOLDEN=1 writes them anew)', () => {
-    const file = new URL('./golden/headlines.txt', import.meta.url);
-    const text = Object.entries(verdictJournals).map(([name, entries]) => `${name}\n    ${judge(entries).verdict.headline}\n`).join('');
-    if (process.env['UPDATE_GOLDEN'] === '1') writeFileSync(file, text);
-    assert.equal(text, readFileSync(file, 'utf8'));
+describe("headlines", () => {
+  it("are as before, for each way in which a verdict can come about (UPDATE_GOLDEN=1 writes them anew)", () => {
+    const file = new URL("./golden/headlines.txt", import.meta.url);
+    const text = Object.entries(verdictJournals)
+      .map(([name, entries]) => `${name}\n    ${judge(entries).verdict.headline}\n`)
+      .join("");
+    if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, text);
+    assert.equal(text, readFileSync(file, "utf8"));
   });
 
-  it('say what was hit and what users noticed, whatever the probes and SLOs are called', () => {
-    const entries = verdictJournals['held: nobody noticed'];
-    const renamed = JSON.parse(JSON.stringify(entries).replaceAll('"served"', '"x"').replaceAll('customers are served', 'y')) as typeof entries;
-    for (const journal of [entries, renamed]) assert.equal(judge(journal).verdict.summary, '1 of 6 pods of web was killed and replaced within 2.3 s. No request failed.');
+  it("say what was hit and what users noticed, whatever the probes and SLOs are called", () => {
+    const entries = verdictJournals["held: nobody noticed"];
+    const renamed = JSON.parse(
+      JSON.stringify(entries).replaceAll('"served"', '"x"').replaceAll("customers are served", "y"),
+    ) as typeof entries;
+    for (const journal of [entries, renamed])
+      assert.equal(
+        judge(journal).verdict.summary,
+        "1 of 6 pods of web was killed and replaced within 2.3 s. No request failed.",
+      );
   });
 
-  it('name what is still down, and why', () => {
-    assert.equal(judge(verdictJournals['broken: no recovery']).verdict.summary, '4 of 9 members were still down 3 min after the fault: peer-4, peer-7, peer-8, peer-9. No replacement was launched for peer-4, peer-7, peer-8 and peer-9.');
+  it("name what is still down, and why", () => {
+    assert.equal(
+      judge(verdictJournals["broken: no recovery"]).verdict.summary,
+      "4 of 9 members were still down 3 min after the fault: peer-4, peer-7, peer-8, peer-9. No replacement was launched for peer-4, peer-7, peer-8 and peer-9.",
+    );
   });
 
-  it('never round a bound to the wrong side', () => {
-    fc.assert(fc.property(fc.integer({ min: 1, max: 80_000_000 }), (ms) => {
-      assert.ok(parseDuration(roughTime(ms, 'up'))! >= ms && parseDuration(roughTime(ms, 'down'))! <= ms);
-    }));
+  it("never round a bound to the wrong side", () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 80_000_000 }), (ms) => {
+        assert.ok(parseDuration(roughTime(ms, "up"))! >= ms && parseDuration(roughTime(ms, "down"))! <= ms);
+      }),
+    );
   });
 });
 
-describe('the facts behind a headline', () => {
+describe("the facts behind a headline", () => {
   const expected = {
-    'held: a short outage': ['held', 'outage', 'longest-outage'],
-    'broken: no recovery': ['slo', 'no-recovery', 'not-recovered'],
-    'broken: too few good answers': ['slo', 'share', 'measured'],
-    'inconclusive: no data': ['slo', 'nothing', 'no-data'],
-    'inconclusive: the fault hit nothing': ['doubts', 'no-outage', 'steady'],
-    'inconclusive: no steady baseline': ['no-baseline', 'nothing', 'no-fault'],
-    'not undone': ['not-undone', 'no-outage', 'unwatched'],
+    "held: a short outage": ["held", "outage", "longest-outage"],
+    "broken: no recovery": ["slo", "no-recovery", "not-recovered"],
+    "broken: too few good answers": ["slo", "share", "measured"],
+    "inconclusive: no data": ["slo", "nothing", "no-data"],
+    "inconclusive: the fault hit nothing": ["doubts", "no-outage", "steady"],
+    "inconclusive: no steady baseline": ["no-baseline", "nothing", "no-fault"],
+    "not undone": ["not-undone", "no-outage", "unwatched"],
   } as const;
   for (const [name, codes] of Object.entries(expected)) {
     it(`are codes and figures: ${name}`, () => {
-      const { verdict, slos: [slo] } = factsOf(verdictJournals[name as keyof typeof expected]);
+      const {
+        verdict,
+        slos: [slo],
+      } = factsOf(verdictJournals[name as keyof typeof expected]);
       assert.deepEqual([verdict.basis.code, slo!.measure.code, slo!.basis.code], codes);
-      assert.ok(!('headline' in verdict) && !('reason' in slo!));
+      assert.ok(!("headline" in verdict) && !("reason" in slo!));
     });
   }
 });

@@ -1,22 +1,32 @@
-import assert from 'node:assert/strict';
-import html from '../../reports/html.ts';
-import markdown from '../../reports/markdown.ts';
-import text from '../../reports/text.ts';
-import { upgrade } from '../runner/upgrade-run.ts';
+import assert from "node:assert/strict";
+import html from "../../reports/html.ts";
+import markdown from "../../reports/markdown.ts";
+import text from "../../reports/text.ts";
+import { upgrade } from "../runner/upgrade-run.ts";
 
-describe('the report of a command that was measured', () => {
+describe("the report of a command that was measured", () => {
   const run = upgrade(1_200, { exitCode: 3 });
 
-  it('tells how it ended, what was down, and after which line of its output', () => {
-    assert.match(text.render(run), /^The command failed with exit code 3 after 9(\.0+)? s\n  t\+2\.\d+ s {2}writes {2}1\.\d+ s.* {2}after: replacing peer-1$/m);
-    assert.match(markdown.render(run), /## What was measured\n\n<code>\.\/upgrade\.sh<\/code> failed with exit code 3.*\n\n.*\n.*\n\| t\+2\.\d+ s \| <code>writes<\/code> \| 1\.\d+ s.*<code>replacing peer-1<\/code> \|/);
+  it("tells how it ended, what was down, and after which line of its output", () => {
+    assert.match(
+      text.render(run),
+      /^The command failed with exit code 3 after 9(\.0+)? s\n  t\+2\.\d+ s {2}writes {2}1\.\d+ s.* {2}after: replacing peer-1$/m,
+    );
+    assert.match(
+      markdown.render(run),
+      /## What was measured\n\n<code>\.\/upgrade\.sh<\/code> failed with exit code 3.*\n\n.*\n.*\n\| t\+2\.\d+ s \| <code>writes<\/code> \| 1\.\d+ s.*<code>replacing peer-1<\/code> \|/,
+    );
   });
 
-  it('has the command and its output on the time axis, and speaks of no fault', () => {
+  it("has the command and its output on the time axis, and speaks of no fault", () => {
     const page = html.render(run);
     assert.match(page, /<span>the command<\/span>/);
     assert.match(page, /<g class="output"><title>t\+1\.500 s: replacing peer-1<\/title>/);
     assert.match(page, /All times count from the start of the command/);
-    for (const rendered of [page, markdown.render(run), text.render(run)]) assert.doesNotMatch(rendered.replace(/<style>[^]*?<\/style>|<script[^]*?<\/script>/g, ''), /first fault|was injected|What was broken|nothing to undo/);
+    for (const rendered of [page, markdown.render(run), text.render(run)])
+      assert.doesNotMatch(
+        rendered.replace(/<style>[^]*?<\/style>|<script[^]*?<\/script>/g, ""),
+        /first fault|was injected|What was broken|nothing to undo/,
+      );
   });
 });

@@ -1,17 +1,20 @@
-import { readFileSync } from 'node:fs';
-import type { Entry } from '../../runner/journal/journal.ts';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
-import { judge } from '../judged.ts';
-import { brokenRun } from './sample/broken.ts';
-import { abortedRun, noBaselineRun, unfinishedRun } from './sample/early-ends.ts';
-import { heldRun } from './sample/held.ts';
-import { requestsRun } from './sample/requests.ts';
+import { readFileSync } from "node:fs";
+import type { Entry } from "../../runner/journal/journal.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { judge } from "../judged.ts";
+import { brokenRun } from "./sample/broken.ts";
+import { abortedRun, noBaselineRun, unfinishedRun } from "./sample/early-ends.ts";
+import { heldRun } from "./sample/held.ts";
+import { requestsRun } from "./sample/requests.ts";
 
 export { abortedRun, brokenRun, heldRun, noBaselineRun, requestsRun, unfinishedRun };
 
 /** A node of Kubernetes with its pods, lost in the lab. */
 const nodeLossRun = judge(
-  readFileSync(new URL('../journals/node-loss.ndjson', import.meta.url), 'utf8').split('\n').filter(Boolean).map((line) => JSON.parse(line) as Entry),
+  readFileSync(new URL("../journals/node-loss.ndjson", import.meta.url), "utf8")
+    .split("\n")
+    .filter(Boolean)
+    .map((line) => JSON.parse(line) as Entry),
   { observations: true },
 );
 
@@ -19,9 +22,9 @@ const nodeLossRun = judge(
 export const sampleRuns: Readonly<Record<string, JudgedRun>> = {
   held: heldRun,
   broken: brokenRun,
-  'no-baseline': noBaselineRun,
+  "no-baseline": noBaselineRun,
   aborted: abortedRun,
   unfinished: unfinishedRun,
-  'node-loss': nodeLossRun,
+  "node-loss": nodeLossRun,
   requests: requestsRun,
 };

@@ -1,6 +1,6 @@
 /** A deep copy of plain data. `structuredClone` takes several times as long for small things, and fakes copy many. */
 export function copyOf<T>(value: T): T {
-  if (typeof value !== 'object' || value === null) return value;
+  if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(copyOf) as T;
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, copyOf(one)])) as T;
 }

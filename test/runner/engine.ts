@@ -1,21 +1,21 @@
-import { tmpdir } from 'node:os';
-import { z } from 'zod';
-import { journalWords } from '../../reports/words/journal.ts';
-import type { Answer } from '../../runner/core/answer.ts';
-import { createMask } from '../../runner/core/mask.ts';
-import { run } from '../../runner/execution/run.ts';
-import { openJournal, type JournalSink } from '../../runner/journal/journal-file.ts';
-import type { Entry, EntryType, Outcome } from '../../runner/journal/journal.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import type { Fault } from '../../runner/kinds/fault.ts';
-import type { Kinds } from '../../runner/kinds/kinds.ts';
-import type { Probe } from '../../runner/kinds/probe.ts';
-import { prepare } from '../../runner/planning/prepare.ts';
-import type { World } from '../../runner/platform/world.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { nothingWritten, sampleEnvironment } from './sample-platform.ts';
-import { sampleScenario } from './sample-scenario.ts';
-import { simulatedClock, type SimulatedClock } from './simulated-clock.ts';
+import { tmpdir } from "node:os";
+import { z } from "zod";
+import { journalWords } from "../../reports/words/journal.ts";
+import type { Answer } from "../../runner/core/answer.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { run } from "../../runner/execution/run.ts";
+import { openJournal, type JournalSink } from "../../runner/journal/journal-file.ts";
+import type { Entry, EntryType, Outcome } from "../../runner/journal/journal.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import type { Fault } from "../../runner/kinds/fault.ts";
+import type { Kinds } from "../../runner/kinds/kinds.ts";
+import type { Probe } from "../../runner/kinds/probe.ts";
+import { prepare } from "../../runner/planning/prepare.ts";
+import type { World } from "../../runner/platform/world.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { nothingWritten, sampleEnvironment } from "./sample-platform.ts";
+import { sampleScenario } from "./sample-scenario.ts";
+import { simulatedClock, type SimulatedClock } from "./simulated-clock.ts";
 
 /** A service that tests break and fix: all that the engine's tests know of a platform. */
 export class Service {
@@ -36,7 +36,7 @@ export class Service {
   /** An injection finds its target gone. */
   spares = false;
   /** The machine that a fault is to stop, by the id of the fault. */
-  machineOf = (_fault: string): string => 'i-1';
+  machineOf = (_fault: string): string => "i-1";
   /** What an undo does not find any more. */
   undoMisses: string | undefined;
   /** What an undo finds as it was before the fault. */
@@ -46,34 +46,54 @@ export class Service {
   /** What an injection learns: its undo is told. */
   learns: string | undefined;
   /** How the effect of a fault is seen; at once, as long as no test says otherwise. */
-  observe: NonNullable<Fault['observe']> = async ({ targets }) => targets.map(({ id, name }) => ({ id, took: true, says: `${name} is hit` }));
+  observe: NonNullable<Fault["observe"]> = async ({ targets }) =>
+    targets.map(({ id, name }) => ({ id, took: true, says: `${name} is hit` }));
   /** Its effect can be seen after the undo, too. */
   leavesTrace = false;
-  answer: () => Answer = () => (this.broken.size > 0 ? { value: 'bad', why: 'broken' } : { value: 'good' });
+  answer: () => Answer = () => (this.broken.size > 0 ? { value: "bad", why: "broken" } : { value: "good" });
 }
 
 /** A fault that breaks the service and can undo it, one that kills it for a while, and a probe. */
 export function serviceKinds(service: Service): Kinds {
-  const targets = [{ kind: 'instance' as const, name: 'svc', id: 'i-1', zone: 'z', roles: [], group: undefined, etcdMember: undefined }];
-  const base = { summary: '', example: {}, schema: z.strictObject({}), selects: [], permissions: { iam: [] } };
-  const observe: Fault['observe'] = (plan, context) => service.observe(plan, context);
+  const targets = [
+    {
+      kind: "instance" as const,
+      name: "svc",
+      id: "i-1",
+      zone: "z",
+      roles: [],
+      group: undefined,
+      etcdMember: undefined,
+    },
+  ];
+  const base = { summary: "", example: {}, schema: z.strictObject({}), selects: [], permissions: { iam: [] } };
+  const observe: Fault["observe"] = (plan, context) => service.observe(plan, context);
   const stop: Fault = {
     ...base,
     observe,
     ...(service.leavesTrace ? { leavesTrace: true } : {}),
-    plan: async (spec) => ({ targets: targets.map((target) => ({ ...target, id: service.machineOf(spec.id) })), says: 'stop it', undo: { service: spec.id }, objections: [] }),
+    plan: async (spec) => ({
+      targets: targets.map((target) => ({ ...target, id: service.machineOf(spec.id) })),
+      says: "stop it",
+      undo: { service: spec.id },
+      objections: [],
+    }),
     async inject(plan, { clock, amend, stopping, allMarked, spare }) {
-      service.log.push(`inject ${String(plan.undo?.['service'])}`);
+      service.log.push(`inject ${String(plan.undo?.["service"])}`);
       if (service.learns !== undefined) await amend({ ...plan.undo, learned: service.learns });
-      if (service.spares) spare(plan.targets.map(({ id }) => id), 'it is gone');
+      if (service.spares)
+        spare(
+          plan.targets.map(({ id }) => id),
+          "it is gone",
+        );
       if (service.marksFirst) allMarked?.();
       await clock.sleep(service.injectTakesMs, service.heedsStop ? stopping : undefined);
       const error = service.injectErrors.shift();
-      service.broken.add(String(plan.undo?.['service']));
+      service.broken.add(String(plan.undo?.["service"]));
       if (error) throw error;
     },
     async undo(record, { clock, awaits, notAsBefore, hadEnded, lives }) {
-      service.log.push(['undo', record['service'], record['learned'] ?? []].flat().join(' '));
+      service.log.push(["undo", record["service"], record["learned"] ?? []].flat().join(" "));
       awaits?.(service.undoAwaits);
       if (service.undoMisses !== undefined) notAsBefore?.(service.undoMisses);
       if (service.undoFindsEnded !== undefined) hadEnded?.(service.undoFindsEnded);
@@ -81,16 +101,21 @@ export function serviceKinds(service: Service): Kinds {
       await clock.sleep(service.undoTakesMs);
       const error = service.undoErrors.shift();
       if (error) throw error;
-      service.broken.delete(String(record['service']));
-      return 'started it again';
+      service.broken.delete(String(record["service"]));
+      return "started it again";
     },
   };
   const kill: Fault = {
     ...base,
     observe,
-    plan: async (spec) => ({ targets, says: 'kill it', undo: null, objections: spec.id === 'bad' ? ['it must not be'] : [] }),
+    plan: async (spec) => ({
+      targets,
+      says: "kill it",
+      undo: null,
+      objections: spec.id === "bad" ? ["it must not be"] : [],
+    }),
     async inject() {
-      service.log.push('kill');
+      service.log.push("kill");
     },
   };
   const ping: Probe = {
@@ -98,7 +123,7 @@ export function serviceKinds(service: Service): Kinds {
     defaults: { everyMs: 100, timeoutMs: 1_000 },
     open: async (_, { name }) => ({
       streams: [{ name, ask: async () => service.answer() }],
-      close: async () => void service.log.push('close'),
+      close: async () => void service.log.push("close"),
     }),
   };
   return { faults: { stop, kill }, probes: { ping } };
@@ -119,18 +144,30 @@ export interface Ran {
 export async function runDrill(
   service: Service,
   overrides: Partial<Scenario>,
-  options: { during?: (clock: SimulatedClock, interrupt: AbortController) => void; openSink?: (path: string) => Promise<JournalSink>; environment?: object; allowProtected?: string; probes?: Kinds['probes']; world?: (clock: SimulatedClock) => Partial<World> } = {},
+  options: {
+    during?: (clock: SimulatedClock, interrupt: AbortController) => void;
+    openSink?: (path: string) => Promise<JournalSink>;
+    environment?: object;
+    allowProtected?: string;
+    probes?: Kinds["probes"];
+    world?: (clock: SimulatedClock) => Partial<World>;
+  } = {},
 ): Promise<Ran> {
   const clock = simulatedClock();
   const interrupt = new AbortController();
   const own = serviceKinds(service);
   const kinds = { ...own, probes: { ...own.probes, ...options.probes } };
   const scenario = sampleScenario({
-    probes: { p: { kind: 'ping' } },
-    faults: [{ id: 'f', kind: 'stop', at: 0 }],
+    probes: { p: { kind: "ping" } },
+    faults: [{ id: "f", kind: "stop", at: 0 }],
     ...overrides,
   });
-  const world = { onNote: () => {}, written: nothingWritten, environment: sampleEnvironment({ aws: undefined, etcd: undefined, ...options.environment }), ...options.world?.(clock) } as World;
+  const world = {
+    onNote: () => {},
+    written: nothingWritten,
+    environment: sampleEnvironment({ aws: undefined, etcd: undefined, ...options.environment }),
+    ...options.world?.(clock),
+  } as World;
   const prepared = await prepare({ scenario, world, kinds, seed: 1, clock, allowProtected: options.allowProtected });
   // A real disk takes real time, and the simulated clock would run ahead of it.
   const written: string[] = [];
@@ -139,26 +176,31 @@ export async function runDrill(
     sync: async () => {},
     close: async () => {},
   });
-  const journal = await openJournal({ folder: tmpdir(), clock, mask: createMask(), openSink: options.openSink ?? inMemory });
+  const journal = await openJournal({
+    folder: tmpdir(),
+    clock,
+    mask: createMask(),
+    openSink: options.openSink ?? inMemory,
+  });
   options.during?.(clock, interrupt);
   const outcome = await clock.until(
     run({
       ...prepared,
       scenario,
-      source: 'drill',
+      source: "drill",
       world,
       kinds,
       seed: 1,
-      id: 'run-1',
+      id: "run-1",
       journal,
       words: journalWords,
       clock,
-      versions: { firedrill: '0', node: '0' },
-      command: 'firedrill run drill',
+      versions: { firedrill: "0", node: "0" },
+      command: "firedrill run drill",
       interrupt: interrupt.signal,
     }),
   );
   await journal.close();
-  const entries = [...parseJournal(written.join(''), 'journal'), ...journal.unwritten];
+  const entries = [...parseJournal(written.join(""), "journal"), ...journal.unwritten];
   return { outcome, entries, of: (type) => entries.filter((entry) => entry.type === type) as never };
 }

@@ -1,7 +1,7 @@
-import { KubernetesFailure } from '../../runner/platform/clients/kubernetes-failure.ts';
-import type { KubernetesRequest } from '../../runner/platform/clients/kubernetes-connection.ts';
-import type { KubernetesApi } from '../../runner/platform/clients/kubernetes-watch.ts';
-import type { Clock } from '../../runner/core/clock.ts';
+import { KubernetesFailure } from "../../runner/platform/clients/kubernetes-failure.ts";
+import type { KubernetesRequest } from "../../runner/platform/clients/kubernetes-connection.ts";
+import type { KubernetesApi } from "../../runner/platform/clients/kubernetes-watch.ts";
+import type { Clock } from "../../runner/core/clock.ts";
 
 export interface RawObject {
   metadata: { uid: string; name: string; namespace?: string; resourceVersion: string } & Record<string, unknown>;
@@ -51,15 +51,24 @@ export class FakeKubernetesApi implements KubernetesApi {
   }
 
   lists(resource?: string): KubernetesRequest[] {
-    return this.requests.filter((one) => one.verb === 'list' && (resource === undefined || one.resource === resource));
+    return this.requests.filter((one) => one.verb === "list" && (resource === undefined || one.resource === resource));
   }
 
   /** Creates or changes an object. One that has a version of its own keeps it, as long as it is a new one. */
-  put(resource: string, object: { metadata: { name: string; namespace?: string; uid?: string } & Record<string, unknown> } & Record<string, unknown>): void {
+  put(
+    resource: string,
+    object: { metadata: { name: string; namespace?: string; uid?: string } & Record<string, unknown> } & Record<
+      string,
+      unknown
+    >,
+  ): void {
     const uid = object.metadata.uid ?? `uid-${object.metadata.name}`;
-    this.#revision = Math.max(this.#revision + 1, Number(object.metadata['resourceVersion'] ?? 0));
-    const stored: RawObject = { ...object, metadata: { namespace: 'shop', ...object.metadata, uid, resourceVersion: String(this.#revision) } };
-    const type = this.#objects.has(uid) ? 'MODIFIED' : 'ADDED';
+    this.#revision = Math.max(this.#revision + 1, Number(object.metadata["resourceVersion"] ?? 0));
+    const stored: RawObject = {
+      ...object,
+      metadata: { namespace: "shop", ...object.metadata, uid, resourceVersion: String(this.#revision) },
+    };
+    const type = this.#objects.has(uid) ? "MODIFIED" : "ADDED";
     this.#objects.set(uid, { resource, object: stored });
     this.#publish({ type, resource, revision: this.#revision, object: stored });
   }
@@ -70,7 +79,7 @@ export class FakeKubernetesApi implements KubernetesApi {
     this.#objects.delete(uid);
     this.#revision += 1;
     const object = { ...gone.object, metadata: { ...gone.object.metadata, resourceVersion: String(this.#revision) } };
-    this.#publish({ type: 'DELETED', resource: gone.resource, revision: this.#revision, object });
+    this.#publish({ type: "DELETED", resource: gone.resource, revision: this.#revision, object });
   }
 
   /** Positions up to now are forgotten. */
@@ -93,9 +102,13 @@ export class FakeKubernetesApi implements KubernetesApi {
     this.requests.push(request);
     await this.#clock.sleep(this.tookMs, signal);
     if (this.down) throw this.down;
-    const all = [...this.#objects.values()].filter(({ resource, object }) => resource === request.resource && (request.namespace === undefined || object.metadata.namespace === request.namespace));
-    const from = Number(request.query?.['continue'] ?? 0);
-    const limit = Number(request.query?.['limit'] ?? all.length);
+    const all = [...this.#objects.values()].filter(
+      ({ resource, object }) =>
+        resource === request.resource &&
+        (request.namespace === undefined || object.metadata.namespace === request.namespace),
+    );
+    const from = Number(request.query?.["continue"] ?? 0);
+    const limit = Number(request.query?.["limit"] ?? all.length);
     const more = from + limit < all.length;
     return {
       metadata: { resourceVersion: String(this.#revision), ...(more ? { continue: String(from + limit) } : {}) },
@@ -103,11 +116,14 @@ export class FakeKubernetesApi implements KubernetesApi {
     } as T;
   }
 
-  async stream(request: KubernetesRequest, { signal }: { signal?: AbortSignal | undefined } = {}): Promise<AsyncIterable<Uint8Array>> {
+  async stream(
+    request: KubernetesRequest,
+    { signal }: { signal?: AbortSignal | undefined } = {},
+  ): Promise<AsyncIterable<Uint8Array>> {
     this.requests.push(request);
     await this.#clock.sleep(this.tookMs, signal);
     if (this.down) throw this.down;
-    const from = Number(request.query?.['resourceVersion']);
+    const from = Number(request.query?.["resourceVersion"]);
     const queue: Uint8Array[] = [];
     let ended = false;
     let error: Error | undefined;
@@ -125,18 +141,23 @@ export class FakeKubernetesApi implements KubernetesApi {
         ring();
       },
     };
-    signal?.addEventListener('abort', () => stream.end(signal.reason as Error), { once: true });
+    signal?.addEventListener("abort", () => stream.end(signal.reason as Error), { once: true });
     this.streams.add(stream);
     if (from < this.#forgottenUpTo) {
-      stream.send({ type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired', message: `too old resource version: ${from}` } });
+      stream.send({
+        type: "ERROR",
+        object: { kind: "Status", code: 410, reason: "Expired", message: `too old resource version: ${from}` },
+      });
       stream.end();
     } else if (!this.stalled) {
-      for (const event of this.#events) if (event.revision > from && event.resource === request.resource) stream.send(event);
+      for (const event of this.#events)
+        if (event.revision > from && event.resource === request.resource) stream.send(event);
     }
-    const lastsMs = Number(request.query?.['timeoutSeconds'] ?? 1_800) * 1_000;
+    const lastsMs = Number(request.query?.["timeoutSeconds"] ?? 1_800) * 1_000;
     const nowMs = this.#clock.now();
     this.#clock.schedule(nowMs + lastsMs - 2_000, () => {
-      if (!this.stalled && this.bookmarks && this.streams.has(stream)) stream.send({ type: 'BOOKMARK', object: { metadata: { resourceVersion: String(this.#revision) } } });
+      if (!this.stalled && this.bookmarks && this.streams.has(stream))
+        stream.send({ type: "BOOKMARK", object: { metadata: { resourceVersion: String(this.#revision) } } });
     });
     this.#clock.schedule(nowMs + lastsMs, () => {
       if (!this.endless) stream.end();
@@ -155,7 +176,12 @@ export class FakeKubernetesApi implements KubernetesApi {
 
 /** As the client says it when nobody answers. */
 export function refused(): KubernetesFailure {
-  return new KubernetesFailure("list pods: https://api can't be reached (ECONNREFUSED)", { status: 0, reason: '', exitCode: 4, cause: { code: 'ECONNREFUSED' } });
+  return new KubernetesFailure("list pods: https://api can't be reached (ECONNREFUSED)", {
+    status: 0,
+    reason: "",
+    exitCode: 4,
+    cause: { code: "ECONNREFUSED" },
+  });
 }
 
 export interface PodSays {
@@ -174,25 +200,46 @@ export interface PodSays {
 }
 
 /** A pod of Deployment `web`, ready on `node-1` unless said otherwise. */
-export function rawPod(name: string, { uid = `uid-${name}`, ready = true, node = 'node-1', started = ready, phase = 'Running', terminating, owner, labels, namespace, check, restarts = 0 }: PodSays = {}) {
-  const hash = '7cd44c8fd8';
-  const ownedBy = owner?.split('/')[0];
+export function rawPod(
+  name: string,
+  {
+    uid = `uid-${name}`,
+    ready = true,
+    node = "node-1",
+    started = ready,
+    phase = "Running",
+    terminating,
+    owner,
+    labels,
+    namespace,
+    check,
+    restarts = 0,
+  }: PodSays = {},
+) {
+  const hash = "7cd44c8fd8";
+  const ownedBy = owner?.split("/")[0];
   return {
     metadata: {
       name,
       uid,
       ...(namespace === undefined ? {} : { namespace }),
-      labels: { app: 'web', 'pod-template-hash': hash, ...labels },
-      ownerReferences: [{ controller: true, kind: ownedBy ?? 'ReplicaSet', name: owner?.split('/')[1] ?? `web-${hash}`, uid: 'owner' }],
-      ...(ownedBy === 'Node' ? { annotations: { 'kubernetes.io/config.mirror': 'x' } } : {}),
-      ...(terminating ? { deletionTimestamp: '2026-11-23T01:42:37Z' } : {}),
+      labels: { app: "web", "pod-template-hash": hash, ...labels },
+      ownerReferences: [
+        { controller: true, kind: ownedBy ?? "ReplicaSet", name: owner?.split("/")[1] ?? `web-${hash}`, uid: "owner" },
+      ],
+      ...(ownedBy === "Node" ? { annotations: { "kubernetes.io/config.mirror": "x" } } : {}),
+      ...(terminating ? { deletionTimestamp: "2026-11-23T01:42:37Z" } : {}),
     },
-    spec: { ...(node === '' ? {} : { nodeName: node }), restartPolicy: ownedBy === 'Job' ? 'Never' : 'Always', containers: [{ name: 'app', ...(check && { readinessProbe: check }) }] },
+    spec: {
+      ...(node === "" ? {} : { nodeName: node }),
+      restartPolicy: ownedBy === "Job" ? "Never" : "Always",
+      containers: [{ name: "app", ...(check && { readinessProbe: check }) }],
+    },
     status: {
-      podIP: '10.1.0.1',
+      podIP: "10.1.0.1",
       phase,
-      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
-      containerStatuses: [{ name: 'app', restartCount: restarts, state: started ? { running: {} } : { waiting: {} } }],
+      conditions: [{ type: "Ready", status: ready ? "True" : "False" }],
+      containerStatuses: [{ name: "app", restartCount: restarts, state: started ? { running: {} } : { waiting: {} } }],
     },
   };
 }

@@ -1,23 +1,30 @@
-import type { Entry, EntryBodies, EntryType, Milestone, Outcome, RawObservation } from '../../runner/journal/journal.ts';
-import type { Target } from '../../runner/core/plan.ts';
-import { scenarioSchema, type Scenario } from '../../scenarios/schema.ts';
+import type {
+  Entry,
+  EntryBodies,
+  EntryType,
+  Milestone,
+  Outcome,
+  RawObservation,
+} from "../../runner/journal/journal.ts";
+import type { Target } from "../../runner/core/plan.ts";
+import { scenarioSchema, type Scenario } from "../../scenarios/schema.ts";
 
 /** A drill with probes `writes` (20 ms), `quorum` (100 ms) and `groups` (500 ms), as its YAML would say it. */
 export function drill(changes: Record<string, unknown> = {}): Scenario {
   const parsed = scenarioSchema.parse({
-    name: 'etcd-zone-plus-one',
-    title: 'Lose a whole zone and one more etcd member',
-    why: 'A zone may fail while another node is down for maintenance.',
-    tags: ['etcd'],
+    name: "etcd-zone-plus-one",
+    title: "Lose a whole zone and one more etcd member",
+    why: "A zone may fail while another node is down for maintenance.",
+    tags: ["etcd"],
     probes: {
-      quorum: { kind: 'etcd-quorum', every: '100ms', timeout: '1s' },
-      writes: { kind: 'etcd-write', every: '20ms', timeout: '1s' },
-      groups: { kind: 'asg-capacity', every: '500ms', timeout: '5s' },
+      quorum: { kind: "etcd-quorum", every: "100ms", timeout: "1s" },
+      writes: { kind: "etcd-write", every: "20ms", timeout: "1s" },
+      groups: { kind: "asg-capacity", every: "500ms", timeout: "5s" },
     },
-    baseline: { for: '5s' },
-    faults: [{ id: 'zone', kind: 'instance-terminate', at: '0s' }],
-    slos: [{ name: 'writes are back within 5 s', probe: 'writes', longestOutage: '5s' }],
-    recovery: { timeout: '10m', stableFor: '2s' },
+    baseline: { for: "5s" },
+    faults: [{ id: "zone", kind: "instance-terminate", at: "0s" }],
+    slos: [{ name: "writes are back within 5 s", probe: "writes", longestOutage: "5s" }],
+    recovery: { timeout: "10m", stableFor: "2s" },
     ...changes,
   });
   return { ...parsed, parameters: {} };
@@ -33,20 +40,20 @@ export class JournalBuilder {
 
   /** @param rules those by which it is judged: 1 for runs from before there were others */
   constructor(scenario: Scenario = drill(), { rules = 2 }: { readonly rules?: number } = {}) {
-    this.add(-faultAtMs, 'run.started', {
+    this.add(-faultAtMs, "run.started", {
       version: 1,
       rules,
-      run: '20261123T102133Z-etcd-zone-plus-one-7f3a',
-      firedrill: '0.1.0',
-      node: '24.21.0',
-      command: 'firedrill run etcd-zone-plus-one --seed 42',
+      run: "20261123T102133Z-etcd-zone-plus-one-7f3a",
+      firedrill: "0.1.0",
+      node: "24.21.0",
+      command: "firedrill run etcd-zone-plus-one --seed 42",
       seed: 42,
       scenario,
-      source: 'etcd-zone-plus-one',
-      environment: { name: 'lab', protected: false, roles: {}, limits: {} },
+      source: "etcd-zone-plus-one",
+      environment: { name: "lab", protected: false, roles: {}, limits: {} },
     });
-    this.add(-5_900, 'phase', { phase: 'baseline' });
-    this.add(-10, 'phase', { phase: 'inject' });
+    this.add(-5_900, "phase", { phase: "baseline" });
+    this.add(-10, "phase", { phase: "inject" });
   }
 
   add<T extends EntryType>(atMs: number, type: T, body: EntryBodies[T]): this {
@@ -57,31 +64,57 @@ export class JournalBuilder {
   }
 
   /** A fault whose intent is written at `atMs` and which is injected 8 ms later. */
-  fault(atMs: number, id: string, targets: readonly Target[] = [], undo: Record<string, unknown> | null = null, kind = 'instance-terminate'): this {
-    this.add(atMs, 'fault.intent', { fault: id, kind, says: `terminate ${id}`, sum: '', targets, undo });
-    return this.add(atMs + 8, 'fault.injected', { fault: id });
+  fault(
+    atMs: number,
+    id: string,
+    targets: readonly Target[] = [],
+    undo: Record<string, unknown> | null = null,
+    kind = "instance-terminate",
+  ): this {
+    this.add(atMs, "fault.intent", { fault: id, kind, says: `terminate ${id}`, sum: "", targets, undo });
+    return this.add(atMs + 8, "fault.injected", { fault: id });
   }
 
   observe(probe: string, rows: readonly RawObservation[], stream = probe, indirect?: true): this {
     const raw = rows.map(([start, end, ...rest]): RawObservation => [start + faultAtMs, end + faultAtMs, ...rest]);
     const last = rows.at(-1);
-    return last ? this.add(Math.max(...rows.map(([, end]) => end)), 'observations', { probe, stream, ...(indirect && { indirect }), raw }) : this;
+    return last
+      ? this.add(Math.max(...rows.map(([, end]) => end)), "observations", {
+          probe,
+          stream,
+          ...(indirect && { indirect }),
+          raw,
+        })
+      : this;
   }
 
   milestone({ notYet, seen, ...rest }: Milestone): this {
-    return this.add(seen, 'milestone', { ...rest, notYet: notYet === null ? null : notYet + faultAtMs, seen: seen + faultAtMs });
+    return this.add(seen, "milestone", {
+      ...rest,
+      notYet: notYet === null ? null : notYet + faultAtMs,
+      seen: seen + faultAtMs,
+    });
   }
 
   blind(from: number, to: number): this {
-    return this.add(to, 'blind', { from: from + faultAtMs, to: to + faultAtMs });
+    return this.add(to, "blind", { from: from + faultAtMs, to: to + faultAtMs });
   }
 
-  /** The recovery phase from `recoverMs` to `endMs`, and the run's end. One that finished had looked for what was hit, and found it all but `missing`. */
-  end(recoverMs: number, endMs: number, outcome: Outcome = 'finished', reason = 'every probe was good again', missing: readonly string[] = []): this {
-    this.add(recoverMs, 'phase', { phase: 'recover' });
-    if (outcome === 'finished') this.add(endMs, 'returned', { missing });
-    this.add(endMs, 'phase', { phase: 'done' });
-    this.add(endMs + 5, 'run.ended', { outcome, reason });
+  /**
+   * The recovery phase from `recoverMs` to `endMs`, and the run's end. One that finished had looked for what was hit,
+   * and found it all but `missing`.
+   */
+  end(
+    recoverMs: number,
+    endMs: number,
+    outcome: Outcome = "finished",
+    reason = "every probe was good again",
+    missing: readonly string[] = [],
+  ): this {
+    this.add(recoverMs, "phase", { phase: "recover" });
+    if (outcome === "finished") this.add(endMs, "returned", { missing });
+    this.add(endMs, "phase", { phase: "done" });
+    this.add(endMs + 5, "run.ended", { outcome, reason });
     this.entries.sort((a, b) => a.t - b.t || a.seq - b.seq);
     this.entries.forEach((entry, index) => Object.assign(entry, { seq: index }));
     return this;
@@ -92,8 +125,8 @@ export class JournalBuilder {
 export function answers(
   from: number,
   to: number,
-  letter: 'g' | 'b' | 'u' = 'g',
-  { everyMs = 20, latencyMs = 2, why = letter === 'b' ? 'connection refused' : '' } = {},
+  letter: "g" | "b" | "u" = "g",
+  { everyMs = 20, latencyMs = 2, why = letter === "b" ? "connection refused" : "" } = {},
 ): RawObservation[] {
   const rows: RawObservation[] = [];
   for (let start = from; start < to; start += everyMs) {
@@ -102,13 +135,13 @@ export function answers(
   return rows;
 }
 
-export function instance(index: number, zone = 'eu-west-1b'): Target {
+export function instance(index: number, zone = "eu-west-1b"): Target {
   return {
-    kind: 'instance',
+    kind: "instance",
     name: `peer-${index}`,
     id: `i-0000000000000000${index}`,
     zone,
-    roles: ['etcd'],
+    roles: ["etcd"],
     group: `peer-${index}.etcd3.eu-west-1.i.lab.firedrill.test`,
     etcdMember: `abc${index}`,
   };

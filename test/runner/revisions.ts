@@ -1,7 +1,7 @@
-import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from '../../runner/platform/clients/etcd-data.ts';
-import { EtcdFailure } from '../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdStore, ReadOptions, WatchListener } from '../../runner/platform/clients/etcd-store.ts';
-import type { SimulatedClock } from './simulated-clock.ts';
+import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from "../../runner/platform/clients/etcd-data.ts";
+import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdStore, ReadOptions, WatchListener } from "../../runner/platform/clients/etcd-store.ts";
+import type { SimulatedClock } from "./simulated-clock.ts";
 
 /** What a key held from a revision on; without a value, it was deleted then. */
 interface Held {
@@ -24,7 +24,7 @@ export interface Way {
   /** Reads show the state of so many revisions ago. */
   behind(): number;
   /** Whether a watch is told of a revision, is not, or has lost its connection. */
-  tells(revision: number): 'told' | 'left out' | 'lost';
+  tells(revision: number): "told" | "left out" | "lost";
 }
 
 interface Watch {
@@ -60,15 +60,20 @@ export class Revisions {
 
   /** Those that are there now and begin so. */
   keys(prefix: string): string[] {
-    return [...this.#held].flatMap(([key, held]) => (key.startsWith(prefix) && held.at(-1)?.value !== undefined ? [key] : []));
+    return [...this.#held].flatMap(([key, held]) =>
+      key.startsWith(prefix) && held.at(-1)?.value !== undefined ? [key] : [],
+    );
   }
 
   put(key: string, value: string): void {
-    this.#change('', [['put', key, value]]);
+    this.#change("", [["put", key, value]]);
   }
 
   deleteBelow(prefix: string): void {
-    this.#change('', this.keys(prefix).map((key): Step => ['delete', key]));
+    this.#change(
+      "",
+      this.keys(prefix).map((key): Step => ["delete", key]),
+    );
   }
 
   /** Comes back from an older copy. */
@@ -84,26 +89,34 @@ export class Revisions {
 
   /** What a member does with the keys that begin so. */
   below(prefix: string, way: Way): EtcdStore {
-    const read = <T>(options: ReadOptions, timeoutMs: number, answer: (revision: number) => T): Promise<T & { readonly r: number }> =>
+    const read = <T>(
+      options: ReadOptions,
+      timeoutMs: number,
+      answer: (revision: number) => T,
+    ): Promise<T & { readonly r: number }> =>
       (options.serializable ? way.alone : way.agreed)(timeoutMs, () => {
         const r = Math.max(1, this.revision - way.behind());
         const { at = r } = options;
-        if (options.at !== undefined && at < this.compactedAt) throw new EtcdFailure('answered', 'etcdserver: mvcc: required revision has been compacted');
-        if (at > r) throw new EtcdFailure('answered', 'etcdserver: mvcc: required revision is a future revision');
+        if (options.at !== undefined && at < this.compactedAt)
+          throw new EtcdFailure("answered", "etcdserver: mvcc: required revision has been compacted");
+        if (at > r) throw new EtcdFailure("answered", "etcdserver: mvcc: required revision is a future revision");
         return { r, ...answer(at) };
       });
     return {
       put: (k, v, lease, timeoutMs) =>
         way.written(timeoutMs, () => {
-          if (lease !== undefined && !this.#leases.has(lease)) throw new EtcdFailure('answered', 'etcdserver: requested lease not found');
-          this.#change(prefix, [lease === undefined ? ['put', k, v] : ['put', k, v, lease]]);
+          if (lease !== undefined && !this.#leases.has(lease))
+            throw new EtcdFailure("answered", "etcdserver: requested lease not found");
+          this.#change(prefix, [lease === undefined ? ["put", k, v] : ["put", k, v, lease]]);
           return { r: this.revision };
         }),
-      get: (k, options, timeoutMs) => read(options, timeoutMs, (revision) => ({ kv: kvOf(this.#at(prefix + k, revision)) })),
-      range: (k, end, options, timeoutMs) => read(options, timeoutMs, (revision) => ({ rows: this.#rows(prefix, k, end, revision) })),
+      get: (k, options, timeoutMs) =>
+        read(options, timeoutMs, (revision) => ({ kv: kvOf(this.#at(prefix + k, revision)) })),
+      range: (k, end, options, timeoutMs) =>
+        read(options, timeoutMs, (revision) => ({ rows: this.#rows(prefix, k, end, revision) })),
       delete: (k, timeoutMs) =>
         way.agreed(timeoutMs, () => {
-          const [deleted] = this.#change(prefix, [['delete', k]]);
+          const [deleted] = this.#change(prefix, [["delete", k]]);
           return { r: this.revision, deleted: deleted as number };
         }),
       txn: (compare, success, failure, timeoutMs) =>
@@ -120,7 +133,7 @@ export class Revisions {
         }),
       revoke: (lease, timeoutMs) =>
         way.agreed(timeoutMs, () => {
-          if (!this.#leases.has(lease)) throw new EtcdFailure('answered', 'etcdserver: requested lease not found');
+          if (!this.#leases.has(lease)) throw new EtcdFailure("answered", "etcdserver: requested lease not found");
           this.#endLease(lease);
           return { r: this.revision };
         }),
@@ -136,11 +149,12 @@ export class Revisions {
         listener.told({ r: this.revision, events: [], opened: true });
         if (from < this.compactedAt) {
           listener.told({ r: this.revision, events: [], opened: false, compacted: this.compactedAt });
-          listener.ended('compacted');
+          listener.ended("compacted");
           return end;
         }
         this.#watches.add(watch);
-        for (let revision = from; revision <= this.revision && this.#watches.has(watch); revision += 1) this.#tell(watch, revision);
+        for (let revision = from; revision <= this.revision && this.#watches.has(watch); revision += 1)
+          this.#tell(watch, revision);
         return end;
       });
     } catch (error) {
@@ -150,12 +164,19 @@ export class Revisions {
   }
 
   #endLater(lease: string, afterMs: number): void {
-    this.#clock.schedule(this.#clock.now() + afterMs, () => (this.#mayEndLeases() ? this.#endLease(lease) : this.#endLater(lease, leaseEndsLateMs)));
+    this.#clock.schedule(this.#clock.now() + afterMs, () =>
+      this.#mayEndLeases() ? this.#endLease(lease) : this.#endLater(lease, leaseEndsLateMs),
+    );
   }
 
   #endLease(lease: string): void {
     if (!this.#leases.delete(lease)) return;
-    this.#change('', this.keys('').filter((key) => this.#held.get(key)!.at(-1)!.lease === lease).map((key): Step => ['delete', key]));
+    this.#change(
+      "",
+      this.keys("")
+        .filter((key) => this.#held.get(key)!.at(-1)!.lease === lease)
+        .map((key): Step => ["delete", key]),
+    );
   }
 
   #at(key: string, revision: number): Held | undefined {
@@ -164,18 +185,22 @@ export class Revisions {
   }
 
   #rows(prefix: string, from: string, end: string, revision: number): Row[] {
-    const keys = [...this.#held.keys()].filter((key) => key.startsWith(prefix) && from <= key.slice(prefix.length) && key.slice(prefix.length) < end);
-    return keys.toSorted((a, b) => (a < b ? -1 : 1)).flatMap((key): Row[] => {
-      const kv = kvOf(this.#at(key, revision));
-      return kv ? [[key.slice(prefix.length), ...kv]] : [];
-    });
+    const keys = [...this.#held.keys()].filter(
+      (key) => key.startsWith(prefix) && from <= key.slice(prefix.length) && key.slice(prefix.length) < end,
+    );
+    return keys
+      .toSorted((a, b) => (a < b ? -1 : 1))
+      .flatMap((key): Row[] => {
+        const kv = kvOf(this.#at(key, revision));
+        return kv ? [[key.slice(prefix.length), ...kv]] : [];
+      });
   }
 
   #holds(prefix: string, [key, target, relation, operand]: Compare): boolean {
-    if (target !== 'mod' && target !== 'version') throw new Error(`no comparison of ${target} is asked for`);
+    if (target !== "mod" && target !== "version") throw new Error(`no comparison of ${target} is asked for`);
     const value = this.#at(prefix + key, this.revision)?.[target] ?? 0;
-    if (relation === '=') return value === operand;
-    if (relation === '<') return value < Number(operand);
+    if (relation === "=") return value === operand;
+    if (relation === "<") return value < Number(operand);
     throw new Error(`no comparison by ${relation} is asked for`);
   }
 
@@ -186,19 +211,19 @@ export class Revisions {
       const [kind, name, third, lease] = step;
       const key = prefix + name;
       const old = this.#at(key, revision);
-      if (kind === 'get') return kvOf(old);
-      if (kind === 'range') return this.#rows(prefix, name, third, revision);
-      if (kind === 'delete') {
+      if (kind === "get") return kvOf(old);
+      if (kind === "range") return this.#rows(prefix, name, third, revision);
+      if (kind === "delete") {
         if (!old) return 0;
         this.#held.get(key)!.push({ mod: revision });
-        events.push(['delete', key, revision]);
+        events.push(["delete", key, revision]);
         return 1;
       }
       const [create, version] = [old?.create ?? revision, (old?.version ?? 0) + 1];
       const held = this.#held.get(key) ?? [];
       held.push({ value: third, mod: revision, create, version, lease });
       this.#held.set(key, held);
-      events.push(['put', key, third, revision, create, version]);
+      events.push(["put", key, third, revision, create, version]);
       return null;
     });
     if (events.length === 0) return answers;
@@ -212,17 +237,19 @@ export class Revisions {
     const events = this.#events[revision]!.flatMap((event): WatchEvent[] => {
       if (!event[1].startsWith(prefix)) return [];
       const name = event[1].slice(prefix.length);
-      return [event[0] === 'delete' ? ['delete', name, event[2]] : ['put', name, event[2], event[3], event[4], event[5]]];
+      return [
+        event[0] === "delete" ? ["delete", name, event[2]] : ["put", name, event[2], event[3], event[4], event[5]],
+      ];
     });
     if (events.length === 0) return;
     const how = way.tells(revision);
-    if (how === 'told') listener.told({ r: revision, events, opened: false });
-    else if (how === 'lost') this.#lose(watch);
+    if (how === "told") listener.told({ r: revision, events, opened: false });
+    else if (how === "lost") this.#lose(watch);
   }
 
   #lose(watch: Watch): void {
     this.#watches.delete(watch);
-    watch.listener.ended('connection lost');
+    watch.listener.ended("connection lost");
   }
 }
 

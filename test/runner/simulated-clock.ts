@@ -1,5 +1,5 @@
-import { setImmediate as turn, setTimeout as realPause } from 'node:timers/promises';
-import type { Clock } from '../../runner/core/clock.ts';
+import { setImmediate as turn, setTimeout as realPause } from "node:timers/promises";
+import type { Clock } from "../../runner/core/clock.ts";
 
 /** Of real time: for files and sockets on a busy machine. */
 const patienceMs = 20_000;
@@ -31,7 +31,8 @@ export interface SimulatedClock extends Clock {
  *
  * @param startMs what {@link Clock.now} says at first
  * @param wallMs what {@link Clock.wall} says at first: 2026-01-02T03:04:05.000Z
- * @param atOnce how many timers run in one round of the event loop. More is much quicker, for what needs no files and no sockets
+ * @param atOnce how many timers run in one round of the event loop. More is much quicker, for what needs no files and
+ *   no sockets
  */
 export function simulatedClock(startMs = 1_000, wallMs = Date.UTC(2026, 0, 2, 3, 4, 5), atOnce = 1): SimulatedClock {
   const timers: Timer[] = [];
@@ -89,10 +90,10 @@ export function simulatedClock(startMs = 1_000, wallMs = Date.UTC(2026, 0, 2, 3,
           reject(signal?.reason);
         };
         const takeBack = schedule(nowMs + durationMs, () => {
-          signal?.removeEventListener('abort', onAbort);
+          signal?.removeEventListener("abort", onAbort);
           resolve();
         });
-        signal?.addEventListener('abort', onAbort, { once: true });
+        signal?.addEventListener("abort", onAbort, { once: true });
       });
     },
     async advance(durationMs) {
@@ -117,7 +118,8 @@ export function simulatedClock(startMs = 1_000, wallMs = Date.UTC(2026, 0, 2, 3,
           continue;
         }
         // Files and sockets take real time: they get some before this counts as stuck.
-        if (performance.now() > stuckAtMs) throw new Error('no timer is left, and what the test waits for has not come');
+        if (performance.now() > stuckAtMs)
+          throw new Error("no timer is left, and what the test waits for has not come");
         idleTurns += 1;
         await (idleTurns < manyTurns ? turn() : realPause(1));
       }

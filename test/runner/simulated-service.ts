@@ -1,8 +1,8 @@
-import type { Observation } from '../../runner/judging/observation-columns.ts';
-import type { Stall } from '../../runner/judging/presence.ts';
-import { seeded } from '../../runner/core/rng.ts';
+import type { Observation } from "../../runner/judging/observation-columns.ts";
+import type { Stall } from "../../runner/judging/presence.ts";
+import { seeded } from "../../runner/core/rng.ts";
 
-export type OutageKind = 'refuse' | 'error' | 'hang' | 'hold';
+export type OutageKind = "refuse" | "error" | "hang" | "hold";
 
 /** From when to when the service did not work, and how that showed: `hold` answers what waited when it is back. */
 export interface TrueOutage {
@@ -46,30 +46,41 @@ export function probeSimulated(run: SimulatedRun): Observation[] {
     // Questions that fell due in a stall are not made up for, but for the first.
     const missed = Math.max(0, Math.floor((start - due) / run.everyMs));
     due += missed * run.everyMs;
-    const bad = (end: number, why: string) => observations.push({ start, end: Math.max(start, read(end)), value: 'bad', why });
+    const bad = (end: number, why: string) =>
+      observations.push({ start, end: Math.max(start, read(end)), value: "bad", why });
     if (run.failover) {
       const end = answeredAt(start, Math.round(due / run.everyMs), run, run.failover, leg);
-      if (end <= start + run.timeoutMs) observations.push({ start, end: read(end), value: 'good', why: '' });
-      else bad(start + run.timeoutMs, 'no answer within 1s');
+      if (end <= start + run.timeoutMs) observations.push({ start, end: read(end), value: "good", why: "" });
+      else bad(start + run.timeoutMs, "no answer within 1s");
       continue;
     }
     const reached = start + leg();
     const outage = run.outages.find((one) => reached >= one.from && reached < one.to);
     const answered = (outage ? outage.to + random.next() : reached) + leg();
-    if (outage?.kind === 'refuse') bad(reached + leg(), 'connection refused');
-    else if (outage?.kind === 'error') bad(reached + leg(), 'status 503');
-    else if (outage?.kind === 'hang' || answered > start + run.timeoutMs) bad(start + run.timeoutMs, 'no answer within 1s');
+    if (outage?.kind === "refuse") bad(reached + leg(), "connection refused");
+    else if (outage?.kind === "error") bad(reached + leg(), "status 503");
+    else if (outage?.kind === "hang" || answered > start + run.timeoutMs)
+      bad(start + run.timeoutMs, "no answer within 1s");
     else {
-      const killed = run.outages.find((one) => one.kind === 'refuse' && reached < one.from && answered >= one.from);
-      if (killed) bad(killed.from + leg(), 'connection reset');
-      else observations.push({ start, end: read(answered), value: 'good', why: '' });
+      const killed = run.outages.find((one) => one.kind === "refuse" && reached < one.from && answered >= one.from);
+      if (killed) bad(killed.from + leg(), "connection reset");
+      else observations.push({ start, end: read(answered), value: "good", why: "" });
     }
   }
   return observations;
 }
 
-/** When the first of the members that are asked one after another answers; what an outage keeps waiting is answered behind it. */
-function answeredAt(start: number, turn: number, { outages }: SimulatedRun, { members, hedgeMs, cutOff }: Failover, leg: () => number): number {
+/**
+ * When the first of the members that are asked one after another answers; what an outage keeps waiting is answered
+ * behind it.
+ */
+function answeredAt(
+  start: number,
+  turn: number,
+  { outages }: SimulatedRun,
+  { members, hedgeMs, cutOff }: Failover,
+  leg: () => number,
+): number {
   let first = Infinity;
   for (let tries = 0; tries < members && start + tries * hedgeMs < first; tries += 1) {
     const reached = start + tries * hedgeMs + leg();

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
-import type { Vocabulary } from '../../scenarios/load.ts';
-import { unseen } from '../../scenarios/yaml-tree.ts';
+import fc from "fast-check";
+import type { Vocabulary } from "../../scenarios/load.ts";
+import { unseen } from "../../scenarios/yaml-tree.ts";
 
 type Part = Record<string, unknown>;
 
@@ -12,7 +12,7 @@ export function drillInput(vocabulary: Vocabulary): fc.Arbitrary<Part> {
     .record({
       probeNames: fc.uniqueArray(identifier, { minLength: 1, maxLength: 4 }),
       faultIds: fc.uniqueArray(identifier, { minLength: 1, maxLength: 4 }),
-      sloNames: fc.uniqueArray(prose, { minLength: 1, maxLength: 4, selector: (text) => text.replace(/^\$\$/, '$') }),
+      sloNames: fc.uniqueArray(prose, { minLength: 1, maxLength: 4, selector: (text) => text.replace(/^\$\$/, "$") }),
       parameters: fc.uniqueArray(parameter, { maxLength: 3, selector: ([name]) => name }),
     })
     .chain(({ probeNames, faultIds, sloNames, parameters }) => {
@@ -26,29 +26,65 @@ export function drillInput(vocabulary: Vocabulary): fc.Arbitrary<Part> {
           // Each parameter is used once here, and zones may use it again.
           labels: fc.constant(texts),
           parameters: fc.constant(parameters),
-          probes: fc.tuple(...probeNames.map(() => fc.constantFrom(...probeKinds).chain((kind) => probeOf(vocabulary, kind, texts)))).map(zip(probeNames)),
-          baseline: fc.record({ for: fc.constantFrom('1s', '250ms', '1.5s'), within: fc.constantFrom('1m', '90s') }, { requiredKeys: ['for'] }),
+          probes: fc
+            .tuple(
+              ...probeNames.map(() => fc.constantFrom(...probeKinds).chain((kind) => probeOf(vocabulary, kind, texts))),
+            )
+            .map(zip(probeNames)),
+          baseline: fc.record(
+            { for: fc.constantFrom("1s", "250ms", "1.5s"), within: fc.constantFrom("1m", "90s") },
+            { requiredKeys: ["for"] },
+          ),
           faults: fc
-            .tuple(...faultIds.map((_, index) => fc.constantFrom(...faultKinds).chain((kind) => faultOf(vocabulary, kind, faultIds.slice(0, index), texts))))
+            .tuple(
+              ...faultIds.map((_, index) =>
+                fc
+                  .constantFrom(...faultKinds)
+                  .chain((kind) => faultOf(vocabulary, kind, faultIds.slice(0, index), texts)),
+              ),
+            )
             .map((faults) => faults.map((fault, index) => ({ id: faultIds[index], ...fault }))),
           slos: fc
             .tuple(...sloNames.map(() => fc.tuple(fc.constantFrom(...probeNames), objective(faultIds))))
             .map((slos) => slos.map(([probe, form], index) => ({ name: sloNames[index], probe, ...form }))),
           abort: fc.array(fc.record({ probe: fc.constantFrom(...probeNames), badFor: positive }), { maxLength: 2 }),
           limits: fc.record(
-            { zones: fc.nat(9), instances: fc.nat(99), etcdMembersDown: fc.nat(9), quorumLoss: fc.constantFrom('refuse', 'expected') },
+            {
+              zones: fc.nat(9),
+              instances: fc.nat(99),
+              etcdMembersDown: fc.nat(9),
+              quorumLoss: fc.constantFrom("refuse", "expected"),
+            },
             { requiredKeys: [] },
           ),
-          recovery: fc.record({ timeout: fc.constant('3650d'), stableFor: anyDuration }),
+          recovery: fc.record({ timeout: fc.constant("3650d"), stableFor: anyDuration }),
           failsWhen: fc.array(
             fc.oneof(
               fc.record({ sabotage: prose, slo: fc.constantFrom(...sloNames) }),
-              fc.record({ sabotage: fc.array(prose, { minLength: 1, maxLength: 2 }), undo: fc.constantFrom(...faultIds), because: prose, recoveryTimeout: positive }),
+              fc.record({
+                sabotage: fc.array(prose, { minLength: 1, maxLength: 2 }),
+                undo: fc.constantFrom(...faultIds),
+                because: prose,
+                recoveryTimeout: positive,
+              }),
             ),
             { maxLength: 2 },
           ),
         },
-        { requiredKeys: ['name', 'title', 'why', 'labels', 'parameters', 'probes', 'baseline', 'faults', 'slos', 'recovery'] },
+        {
+          requiredKeys: [
+            "name",
+            "title",
+            "why",
+            "labels",
+            "parameters",
+            "probes",
+            "baseline",
+            "faults",
+            "slos",
+            "recovery",
+          ],
+        },
       );
     })
     .map(useParameters);
@@ -57,30 +93,92 @@ export function drillInput(vocabulary: Vocabulary): fc.Arbitrary<Part> {
 const identifier = fc.stringMatching(/^[a-z][a-z0-9-]{0,12}$/);
 const prose = fc
   .oneof(
-    fc.string({ minLength: 1, maxLength: 60, unit: 'grapheme' }),
-    fc.string({ minLength: 1, maxLength: 20, unit: fc.constantFrom('$', '$', 'a', '#', ':', ' ', '-', '\n', '"', "'", '\\', '\t', '*', '&', '!', '%', '1', '{', '}') }),
-    fc.array(fc.lorem({ mode: 'sentences' }), { minLength: 1, maxLength: 4 }).map((parts) => parts.join(' ')),
-    fc.constantFrom('yes', 'null', '~', '1', '0x1f', 'true', '.inf', '$$', '$', '$a', '$$a', ' a', 'a ', '\n', '- a', 'a: b', '# a', '2026-01-01', '---', '...'),
+    fc.string({ minLength: 1, maxLength: 60, unit: "grapheme" }),
+    fc.string({
+      minLength: 1,
+      maxLength: 20,
+      unit: fc.constantFrom(
+        "$",
+        "$",
+        "a",
+        "#",
+        ":",
+        " ",
+        "-",
+        "\n",
+        '"',
+        "'",
+        "\\",
+        "\t",
+        "*",
+        "&",
+        "!",
+        "%",
+        "1",
+        "{",
+        "}",
+      ),
+    }),
+    fc.array(fc.lorem({ mode: "sentences" }), { minLength: 1, maxLength: 4 }).map((parts) => parts.join(" ")),
+    fc.constantFrom(
+      "yes",
+      "null",
+      "~",
+      "1",
+      "0x1f",
+      "true",
+      ".inf",
+      "$$",
+      "$",
+      "$a",
+      "$$a",
+      " a",
+      "a ",
+      "\n",
+      "- a",
+      "a: b",
+      "# a",
+      "2026-01-01",
+      "---",
+      "...",
+    ),
   )
   .filter((text) => !unseen.test(text))
   // A lone $name is a reference; two dollars are one in what is read.
   .map((text) => (/^\$([A-Za-z_][\w-]*)$/.test(text) ? `$${text}` : text));
 const anyDuration = fc.oneof(
-  fc.tuple(fc.nat(5_000), fc.constantFrom('ms', 's', 'm', 'h')).map(([count, unit]) => `${count}${unit}`),
-  fc.tuple(fc.nat(3_649), fc.nat(999_999), fc.constantFrom('ms', 's', 'm', 'h', 'd')).map(([whole, part, unit]) => `${whole}.${part}${unit}`),
+  fc.tuple(fc.nat(5_000), fc.constantFrom("ms", "s", "m", "h")).map(([count, unit]) => `${count}${unit}`),
+  fc
+    .tuple(fc.nat(3_649), fc.nat(999_999), fc.constantFrom("ms", "s", "m", "h", "d"))
+    .map(([whole, part, unit]) => `${whole}.${part}${unit}`),
 );
-const positive = fc.tuple(fc.integer({ min: 1, max: 3_649 }), fc.constantFrom('ms', 's', 'm', 'h', 'd')).map(([count, unit]) => `${count}${unit}`);
+const positive = fc
+  .tuple(fc.integer({ min: 1, max: 3_649 }), fc.constantFrom("ms", "s", "m", "h", "d"))
+  .map(([count, unit]) => `${count}${unit}`);
 const percentage = fc.oneof(
   fc.nat(100).map((whole) => `${whole}%`),
   fc.tuple(fc.nat(99), fc.nat(999_999)).map(([whole, part]) => `${whole}.${part}%`),
 );
-const parameter = fc.tuple(identifier, fc.oneof(fc.constantFrom('any', 'eu-west-1a', '$x', '$$'), fc.string({ minLength: 1, maxLength: 8, unit: 'grapheme' }).filter((text) => !unseen.test(text)), fc.integer(), fc.boolean()), prose);
+const parameter = fc.tuple(
+  identifier,
+  fc.oneof(
+    fc.constantFrom("any", "eu-west-1a", "$x", "$$"),
+    fc.string({ minLength: 1, maxLength: 8, unit: "grapheme" }).filter((text) => !unseen.test(text)),
+    fc.integer(),
+    fc.boolean(),
+  ),
+  prose,
+);
 
 function zip(names: readonly string[]): (parts: Part[]) => Part {
   return (parts) => Object.fromEntries(names.map((name, index) => [name, parts[index]]));
 }
 
-const matchers = fc.dictionary(fc.stringMatching(/^[A-Za-z][A-Za-z./:-]{0,10}$/).filter((key) => key !== 'constructor' && key !== 'prototype'), prose, { maxKeys: 3 });
+const matchers = fc.dictionary(
+  fc.stringMatching(/^[A-Za-z][A-Za-z./:-]{0,10}$/).filter((key) => key !== "constructor" && key !== "prototype"),
+  prose,
+  { maxKeys: 3 },
+);
 
 const selectKeys: Record<string, fc.Arbitrary<unknown>> = {
   role: prose,
@@ -91,19 +189,25 @@ const selectKeys: Record<string, fc.Arbitrary<unknown>> = {
   follower: fc.boolean(),
   namespace: prose,
   node: prose,
-  pick: fc.oneof(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 100 }).map((share) => `${share}%`), fc.constantFrom('12.5%', '0.5%', 'all', 'minority', 'majority', 'one-per-zone')),
+  pick: fc.oneof(
+    fc.integer({ min: 1, max: 100 }),
+    fc.integer({ min: 1, max: 100 }).map((share) => `${share}%`),
+    fc.constantFrom("12.5%", "0.5%", "all", "minority", "majority", "one-per-zone"),
+  ),
 };
 
 function selectOf(selects: readonly string[], zones: readonly string[]): fc.Arbitrary<Part> {
-  const zone = fc.oneof(fc.constantFrom('any', 'eu-west-1a', ...zones), prose);
-  return fc.record(Object.fromEntries(selects.map((key) => [key, selectKeys[key] ?? zone])), { requiredKeys: [] }).map((part) => ({ ...part }));
+  const zone = fc.oneof(fc.constantFrom("any", "eu-west-1a", ...zones), prose);
+  return fc
+    .record(Object.fromEntries(selects.map((key) => [key, selectKeys[key] ?? zone])), { requiredKeys: [] })
+    .map((part) => ({ ...part }));
 }
 
 const ownKeys: Record<string, fc.Arbitrary<unknown>> = {
   election: anyDuration,
   hedge: anyDuration,
   grace: anyDuration,
-  via: fc.constantFrom('any', 'each'),
+  via: fc.constantFrom("any", "each"),
   prefix: identifier,
   force: fc.boolean(),
 };
@@ -114,11 +218,22 @@ function ownOf(keys: readonly string[]): Record<string, fc.Arbitrary<unknown>> {
 
 function probeOf(vocabulary: Vocabulary, kind: string, texts: readonly string[]): fc.Arbitrary<Part> {
   const { schema, selects } = vocabulary.probes[kind]!;
-  const fields = { kind: fc.constant(kind), every: positive, timeout: positive, select: selectOf(selects, stringZones(texts)), ...ownOf(Object.keys(schema.shape)) };
-  return fc.record(fields, { requiredKeys: ['kind'] });
+  const fields = {
+    kind: fc.constant(kind),
+    every: positive,
+    timeout: positive,
+    select: selectOf(selects, stringZones(texts)),
+    ...ownOf(Object.keys(schema.shape)),
+  };
+  return fc.record(fields, { requiredKeys: ["kind"] });
 }
 
-function faultOf(vocabulary: Vocabulary, kind: string, before: readonly string[], texts: readonly string[]): fc.Arbitrary<Part> {
+function faultOf(
+  vocabulary: Vocabulary,
+  kind: string,
+  before: readonly string[],
+  texts: readonly string[],
+): fc.Arbitrary<Part> {
   const { schema, selects } = vocabulary.faults[kind]!;
   const fields = {
     kind: fc.constant(kind),
@@ -128,7 +243,7 @@ function faultOf(vocabulary: Vocabulary, kind: string, before: readonly string[]
     select: selectOf(selects, stringZones(texts)),
     ...ownOf(Object.keys(schema.shape)),
   };
-  return fc.record(fields, { requiredKeys: ['kind'] });
+  return fc.record(fields, { requiredKeys: ["kind"] });
 }
 
 /** Zones are texts, so only a parameter whose default is one fits; the marker is replaced when all is known. */
@@ -142,26 +257,29 @@ function objective(faultIds: readonly string[]): fc.Arbitrary<Part> {
     fc.constant({ never: true }),
     percentage.map((availability) => ({ availability })),
     anyDuration.map((longestOutage) => ({ longestOutage })),
-    fc.record({ recoversWithin: positive, from: fc.constantFrom(...faultIds) }, { requiredKeys: ['recoversWithin'] }),
+    fc.record({ recoversWithin: positive, from: fc.constantFrom(...faultIds) }, { requiredKeys: ["recoversWithin"] }),
     fc.tuple(anyDuration, anyDuration).map(([p50, p99]) => ({ latency: { p50, p99 } })),
     fc.record({ slo: percentage, window: positive, spend: percentage }).map((errorBudget) => ({ errorBudget })),
   );
 }
 
-/** Uses every declared parameter: text ones as a tag value of an extra fault's selection, others as its `pick` or `leader`. */
+/**
+ * Uses every declared parameter: text ones as a tag value of an extra fault's selection, others as its `pick` or
+ * `leader`.
+ */
 function useParameters({ labels: _, parameters: list, ...drill }: Part): Part {
   const parameters = list as [string, string | number | boolean, string][];
-  const texts = new Set(parameters.filter(([, value]) => typeof value === 'string').map(([name]) => `$${name}`));
+  const texts = new Set(parameters.filter(([, value]) => typeof value === "string").map(([name]) => `$${name}`));
   const resolved = JSON.parse(JSON.stringify(drill), (_key, value: unknown) => {
-    if (typeof value !== 'string' || !value.startsWith('zone:$')) return value;
-    return texts.has(value.slice(5)) ? value.slice(5) : 'any';
+    if (typeof value !== "string" || !value.startsWith("zone:$")) return value;
+    return texts.has(value.slice(5)) ? value.slice(5) : "any";
   }) as Part & { faults: Part[]; probes: Part };
   const declared: Part = {};
   for (const [name, value, description] of parameters) {
     const id = `uses-${name}`;
-    const byType = typeof value === 'string' ? { names: [`$${name}`] } : { leader: `$${name}` };
-    declared[name] = { default: typeof value === 'number' ? value % 2 === 0 : value, description };
-    resolved.faults.push({ id, kind: 'etcd-member-kill', select: byType });
+    const byType = typeof value === "string" ? { names: [`$${name}`] } : { leader: `$${name}` };
+    declared[name] = { default: typeof value === "number" ? value % 2 === 0 : value, description };
+    resolved.faults.push({ id, kind: "etcd-member-kill", select: byType });
   }
   return { ...resolved, ...(parameters.length > 0 ? { parameters: declared } : {}) };
 }

@@ -1,16 +1,20 @@
-import assert from 'node:assert/strict';
-import { isGlob, matchesGlob } from '../../scenarios/glob.ts';
+import assert from "node:assert/strict";
+import { isGlob, matchesGlob } from "../../scenarios/glob.ts";
 
-describe('globs of changed paths', () => {
+describe("globs of changed paths", () => {
   const cases: [glob: string, matches: string[], not: string[]][] = [
-    ['terraform/etcd/**', ['terraform/etcd/main.tf', 'terraform/etcd/a/b.tf'], ['terraform/etcd', 'terraform/etcd2/main.tf', 'x/terraform/etcd/main.tf']],
-    ['**/*.tf', ['main.tf', 'a/main.tf', 'a/b/main.tf'], ['main.tfvars', 'a/main.tf/x']],
-    ['*.yaml', ['a.yaml'], ['a/b.yaml', 'axyaml']],
-    ['modules/{etcd,vpc}/*.t?', ['modules/etcd/a.tf', 'modules/vpc/b.to'], ['modules/iam/a.tf', 'modules/etcd/a.tfs']],
-    ['a+(b)$.txt', ['a+(b)$.txt'], ['aab.txt']],
-    ['**', ['x', 'a/b c/d'], []],
-    ['a/**/b', ['a/b', 'a/x/b', 'a/x/y/b'], ['a/xb', 'ab', 'a//b']],
-    ['{a*,?c}/x', ['a/x', 'abc/x', 'bc/x'], ['b/x', 'a/b/x', 'c/x']],
+    [
+      "terraform/etcd/**",
+      ["terraform/etcd/main.tf", "terraform/etcd/a/b.tf"],
+      ["terraform/etcd", "terraform/etcd2/main.tf", "x/terraform/etcd/main.tf"],
+    ],
+    ["**/*.tf", ["main.tf", "a/main.tf", "a/b/main.tf"], ["main.tfvars", "a/main.tf/x"]],
+    ["*.yaml", ["a.yaml"], ["a/b.yaml", "axyaml"]],
+    ["modules/{etcd,vpc}/*.t?", ["modules/etcd/a.tf", "modules/vpc/b.to"], ["modules/iam/a.tf", "modules/etcd/a.tfs"]],
+    ["a+(b)$.txt", ["a+(b)$.txt"], ["aab.txt"]],
+    ["**", ["x", "a/b c/d"], []],
+    ["a/**/b", ["a/b", "a/x/b", "a/x/y/b"], ["a/xb", "ab", "a//b"]],
+    ["{a*,?c}/x", ["a/x", "abc/x", "bc/x"], ["b/x", "a/b/x", "c/x"]],
   ];
   for (const [glob, matches, not] of cases) {
     it(`${glob} means what it says`, () => {
@@ -20,13 +24,14 @@ describe('globs of changed paths', () => {
     });
   }
 
-  it('are answered at once, however many stars they have', () => {
-    assert.equal(matchesGlob(`${'a'.repeat(200)}!`, `${'*a'.repeat(60)}*b`), false);
-    assert.equal(matchesGlob(`${'a/'.repeat(200)}!`, `${'**/a/'.repeat(60)}b`), false);
-    assert.equal(matchesGlob(`${'a'.repeat(200)}!`, `${'{a*,*a}'.repeat(60)}b`), false);
+  it("are answered at once, however many stars they have", () => {
+    assert.equal(matchesGlob(`${"a".repeat(200)}!`, `${"*a".repeat(60)}*b`), false);
+    assert.equal(matchesGlob(`${"a/".repeat(200)}!`, `${"**/a/".repeat(60)}b`), false);
+    assert.equal(matchesGlob(`${"a".repeat(200)}!`, `${"{a*,*a}".repeat(60)}b`), false);
   });
 
-  it('that begin elsewhere, or have more in them, are none', () => {
-    for (const glob of ['', '/etc/**', '!a', '../x', './x', '[ab]', 'a\\b', '{a', 'a}', '{}', '{a{b}}', 'folder/']) assert.ok(!isGlob(glob), glob);
+  it("that begin elsewhere, or have more in them, are none", () => {
+    for (const glob of ["", "/etc/**", "!a", "../x", "./x", "[ab]", "a\\b", "{a", "a}", "{}", "{a{b}}", "folder/"])
+      assert.ok(!isGlob(glob), glob);
   });
 });

@@ -1,12 +1,12 @@
-import assert from 'node:assert/strict';
-import { loadScenario } from '../../scenarios/load.ts';
-import { printScenario } from '../../scenarios/print.ts';
-import { goodDrill, vocabulary } from './vocabulary.ts';
+import assert from "node:assert/strict";
+import { loadScenario } from "../../scenarios/load.ts";
+import { printScenario } from "../../scenarios/print.ts";
+import { goodDrill, vocabulary } from "./vocabulary.ts";
 
-const options = { file: 'd.yaml', vocabulary };
+const options = { file: "d.yaml", vocabulary };
 
-describe('a printed drill', () => {
-  it('reads as one that was written by hand', () => {
+describe("a printed drill", () => {
+  it("reads as one that was written by hand", () => {
     assert.equal(
       printScenario(loadScenario(goodDrill, options), vocabulary),
       `name: lose-a-zone
@@ -32,21 +32,24 @@ recovery: { timeout: 10m, stableFor: 3s }
     );
   });
 
-  it('has what was set as its default', () => {
-    const drill = loadScenario(goodDrill, { ...options, set: { zone: 'eu-west-1b' } });
+  it("has what was set as its default", () => {
+    const drill = loadScenario(goodDrill, { ...options, set: { zone: "eu-west-1b" } });
     const printed = printScenario(drill, vocabulary);
     assert.match(printed, /zone: \{ default: eu-west-1b, description/);
     assert.deepEqual(loadScenario(printed, options), drill);
   });
 
-  it('keeps typographic quotes that were meant', () => {
-    const drill = loadScenario(goodDrill.replace('Lose a zone', "'“Lose a zone”'"), options);
-    assert.equal(drill.title, '“Lose a zone”');
+  it("keeps typographic quotes that were meant", () => {
+    const drill = loadScenario(goodDrill.replace("Lose a zone", "'“Lose a zone”'"), options);
+    assert.equal(drill.title, "“Lose a zone”");
     assert.deepEqual(loadScenario(printScenario(drill, vocabulary), options), drill);
   });
 
-  it('can\'t be made without the words for it', () => {
+  it("can't be made without the words for it", () => {
     const drill = loadScenario(goodDrill, options);
-    assert.throws(() => printScenario(drill, { ...vocabulary, faults: {} }), /kind instance-terminate can't be printed/);
+    assert.throws(
+      () => printScenario(drill, { ...vocabulary, faults: {} }),
+      /kind instance-terminate can't be printed/,
+    );
   });
 });

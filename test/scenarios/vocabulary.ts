@@ -1,30 +1,37 @@
-import { z } from 'zod';
-import type { Vocabulary } from '../../scenarios/load.ts';
-import { duration, identifier } from '../../scenarios/schema.ts';
+import { z } from "zod";
+import type { Vocabulary } from "../../scenarios/load.ts";
+import { duration, identifier } from "../../scenarios/schema.ts";
 
 /** Kinds for tests of the language alone: nothing of the runner. */
 export const vocabulary: Vocabulary = {
   faults: {
-    'instance-terminate': {
-      summary: 'terminates instances',
+    "instance-terminate": {
+      summary: "terminates instances",
       schema: z.strictObject({}),
-      selects: ['role', 'zone', 'notZone', 'tags', 'names', 'pick'],
+      selects: ["role", "zone", "notZone", "tags", "names", "pick"],
     },
-    'etcd-member-kill': { schema: z.strictObject({}), selects: ['zone', 'notZone', 'names', 'leader', 'follower', 'pick'] },
-    'pod-delete': {
+    "etcd-member-kill": {
+      schema: z.strictObject({}),
+      selects: ["zone", "notZone", "names", "leader", "follower", "pick"],
+    },
+    "pod-delete": {
       schema: z.strictObject({ grace: duration.default(30_000), force: z.boolean().optional() }),
-      selects: ['namespace', 'labels', 'node', 'pick'],
+      selects: ["namespace", "labels", "node", "pick"],
     },
   },
   probes: {
-    'etcd-quorum': { schema: z.strictObject({ election: duration.default(1_000) }), selects: [] },
-    'etcd-write': {
-      schema: z.strictObject({ hedge: duration.default(200), via: z.enum(['any', 'each']).default('any'), prefix: identifier.optional() }),
+    "etcd-quorum": { schema: z.strictObject({ election: duration.default(1_000) }), selects: [] },
+    "etcd-write": {
+      schema: z.strictObject({
+        hedge: duration.default(200),
+        via: z.enum(["any", "each"]).default("any"),
+        prefix: identifier.optional(),
+      }),
       selects: [],
     },
-    'etcd-members': { schema: z.strictObject({}), selects: [] },
-    'etcd-consistency': { schema: z.strictObject({}), selects: [], records: true },
-    'asg-capacity': { schema: z.strictObject({}), selects: ['role', 'tags', 'zone'] },
+    "etcd-members": { schema: z.strictObject({}), selects: [] },
+    "etcd-consistency": { schema: z.strictObject({}), selects: [], records: true },
+    "asg-capacity": { schema: z.strictObject({}), selects: ["role", "tags", "zone"] },
   },
 };
 

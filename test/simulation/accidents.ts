@@ -1,8 +1,8 @@
-import { edits } from './edits.ts';
-import { endings } from './ended-early.ts';
-import { momentInWords, type Accident, type Moment } from './life.ts';
-import type { Actor, Scene } from './scene.ts';
-import type { SimulatedWatchdog } from './watchdog.ts';
+import { edits } from "./edits.ts";
+import { endings } from "./ended-early.ts";
+import { momentInWords, type Accident, type Moment } from "./life.ts";
+import type { Actor, Scene } from "./scene.ts";
+import type { SimulatedWatchdog } from "./watchdog.ts";
 
 export interface Victims {
   harness(): Actor;
@@ -12,67 +12,77 @@ export interface Victims {
 
 /** Whether it is to happen at this moment of a change. */
 export function isAt(accident: Accident, change: number, when: Moment): boolean {
-  return 'atChange' in accident && accident.atChange === change && accident.when === when;
+  return "atChange" in accident && accident.atChange === change && accident.when === when;
 }
 
 /** Lets happen what was drawn for a moment of the harness's changes. */
-export function letHappenAt({ change, when }: { readonly change: number; readonly when: Moment }, accidents: readonly Accident[], scene: Scene, victims: Victims): void {
+export function letHappenAt(
+  { change, when }: { readonly change: number; readonly when: Moment },
+  accidents: readonly Accident[],
+  scene: Scene,
+  victims: Victims,
+): void {
   for (const accident of accidents) if (isAt(accident, change, when)) happens(accident, scene, victims);
 }
 
 /** Lets happen what was drawn for a time. */
 export function letHappen(accidents: readonly Accident[], scene: Scene, victims: Victims): void {
-  for (const accident of accidents) if ('atMs' in accident) scene.clock.schedule(scene.startMs + accident.atMs, () => happens(accident, scene, victims));
+  for (const accident of accidents)
+    if ("atMs" in accident)
+      scene.clock.schedule(scene.startMs + accident.atMs, () => happens(accident, scene, victims));
 }
 
 function happens(accident: Accident, scene: Scene, { harness: whose, watchdog }: Victims): void {
   const harness = whose();
   const { clock, platform, disk } = scene;
   const isOver = harness.process.isDead();
-  const why = 'atMs' in accident ? 'by the clock' : `${momentInWords[accident.when]} its change ${accident.atChange + 1}`;
+  const why =
+    "atMs" in accident ? "by the clock" : `${momentInWords[accident.when]} its change ${accident.atChange + 1}`;
   switch (accident.what) {
     // At its own changes: see `live.ts`.
-    case 'recovery killed':
+    case "recovery killed":
       return;
-    case 'killed':
+    case "killed":
       return harness.kill(why);
-    case 'interrupted':
+    case "interrupted":
       scene.interrupt();
       return;
-    case 'watchdog killed':
-      return watchdog()?.kill('by somebody');
-    case 'machine lost':
+    case "watchdog killed":
+      return watchdog()?.kill("by somebody");
+    case "machine lost":
       scene.machineLostMs = clock.now();
       return platform.lose(accident.machine);
-    case 'pod lost':
+    case "pod lost":
       scene.disturbedMs = clock.now();
       platform.cluster?.losePod(accident.app);
       return platform.changed();
-    case 'clock set':
+    case "clock set":
       scene.tell(`the harness's clock is set by ${accident.byMs / 1_000} s`);
       scene.disturbedMs = clock.now();
       return clock.setWall(accident.byMs);
-    case 'edited':
+    case "edited":
       scene.tell(`somebody ${accident.edit} (${accident.machine})`);
       edits[accident.edit]!.make(platform, accident.machine);
       scene.edited.push({ edit: accident.edit, machine: accident.machine, atMs: clock.now() });
       return platform.changed();
-    case 'ended early':
+    case "ended early":
       if (!endings[accident.kind]!(platform)) return;
       scene.tell(`somebody ends ${accident.kind}`);
       scene.endedEarly.push({ kind: accident.kind, atMs: clock.now() });
       return platform.changed();
-    case 'disk full':
+    case "disk full":
       if (isOver) return;
       scene.tell(`the disk of the harness is full for ${accident.forMs} ms`);
       disk.isFull = true;
       clock.schedule(clock.now() + accident.forMs, () => (disk.isFull = false));
       return;
-    case 'stalled':
-    case 'asleep': {
+    case "stalled":
+    case "asleep": {
       if (isOver) return;
-      const sleeps = accident.what === 'asleep';
-      scene.tell(`${sleeps ? 'the machine of the harness sleeps' : 'the harness stands still'} for ${accident.forMs} ms`);
+      const sleeps = accident.what === "asleep";
+      scene.tell(
+        `${sleeps ? "the machine of the harness sleeps" : "the harness stands still"} for ${accident.forMs} ms`,
+      );
       harness.process.freeze(accident.forMs, sleeps);
       if (sleeps) watchdog()?.process()?.freeze(accident.forMs, true);
     }

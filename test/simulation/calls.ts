@@ -1,10 +1,10 @@
-import type { Rng } from '../../runner/core/rng.ts';
-import type { Clock } from '../../runner/core/clock.ts';
-import { codeOf } from '../../runner/platform/clients/aws-codes.ts';
-import { explain } from '../../runner/platform/clients/aws.ts';
-import { failure } from '../runner/faults/fake-kubernetes.ts';
-import type { Moment, Weather } from './life.ts';
-import type { SimulatedProcess } from './process.ts';
+import type { Rng } from "../../runner/core/rng.ts";
+import type { Clock } from "../../runner/core/clock.ts";
+import { codeOf } from "../../runner/platform/clients/aws-codes.ts";
+import { explain } from "../../runner/platform/clients/aws.ts";
+import { failure } from "../runner/faults/fake-kubernetes.ts";
+import type { Moment, Weather } from "./life.ts";
+import type { SimulatedProcess } from "./process.ts";
 
 /** How an API and its client deal with trouble. */
 export interface Manner {
@@ -26,25 +26,56 @@ export interface Manner {
 }
 
 export const awsManner: Manner = {
-  looks: new Set(['regions', 'instances', 'volumes', 'isProtected', 'tagged', 'subnets', 'networkAcls', 'securityGroups', 'networkInterfaces', 'launchTemplates', 'launchBasics', 'groups', 'activities', 'accountId', 'endsBefore', 'targetGroups', 'balancers', 'targets', 'attributes', 'tags', 'acls', 'rules', 'zoneIds', 'balancerAddresses', 'movedFrom', 'active', 'template', 'experiment', 'experiments', 'chosen']),
+  looks: new Set([
+    "regions",
+    "instances",
+    "volumes",
+    "isProtected",
+    "tagged",
+    "subnets",
+    "networkAcls",
+    "securityGroups",
+    "networkInterfaces",
+    "launchTemplates",
+    "launchBasics",
+    "groups",
+    "activities",
+    "accountId",
+    "endsBefore",
+    "targetGroups",
+    "balancers",
+    "targets",
+    "attributes",
+    "tags",
+    "acls",
+    "rules",
+    "zoneIds",
+    "balancerAddresses",
+    "movedFrom",
+    "active",
+    "template",
+    "experiment",
+    "experiments",
+    "chosen",
+  ]),
   maxAttempts: 5,
   deadlineMs: Infinity,
-  throttled: () => named('RequestLimitExceeded', 'Request limit exceeded.'),
-  lost: () => named('ECONNRESET', 'socket hang up'),
-  denied: () => named('UnauthorizedOperation', 'You are not authorized to perform this operation.'),
-  expired: () => named('ExpiredToken', 'The security token included in the request is expired'),
-  isPassing: (error) => ['RequestLimitExceeded', 'ECONNRESET'].includes(codeOf(error) ?? ''),
-  explain: (error, action) => explain(error, action, { region: 'eu-west-1', accountId: '123456789012' }),
+  throttled: () => named("RequestLimitExceeded", "Request limit exceeded."),
+  lost: () => named("ECONNRESET", "socket hang up"),
+  denied: () => named("UnauthorizedOperation", "You are not authorized to perform this operation."),
+  expired: () => named("ExpiredToken", "The security token included in the request is expired"),
+  isPassing: (error) => ["RequestLimitExceeded", "ECONNRESET"].includes(codeOf(error) ?? ""),
+  explain: (error, action) => explain(error, action, { region: "eu-west-1", accountId: "123456789012" }),
 };
 
 export const kubernetesManner: Manner = {
-  looks: new Set(['nodes', 'cluster', 'clusterUid', 'namespaces', 'find', 'all', 'podUid']),
+  looks: new Set(["nodes", "cluster", "clusterUid", "namespaces", "find", "all", "podUid"]),
   maxAttempts: 1,
   deadlineMs: 10_000,
-  throttled: () => failure(429, 'TooManyRequests'),
-  lost: () => failure(0, ''),
-  denied: () => failure(403, 'Forbidden'),
-  expired: () => failure(401, 'Unauthorized'),
+  throttled: () => failure(429, "TooManyRequests"),
+  lost: () => failure(0, ""),
+  denied: () => failure(403, "Forbidden"),
+  expired: () => failure(401, "Unauthorized"),
   isPassing: () => false,
   explain: (error) => error,
 };
@@ -57,7 +88,10 @@ export interface CallsInput {
   readonly process: SimulatedProcess;
   readonly weather: Weather;
   readonly rng: Rng;
-  /** A call that changes something is about to be sent, is done but not answered, or was answered: the process may die of it. */
+  /**
+   * A call that changes something is about to be sent, is done but not answered, or was answered: the process may die
+   * of it.
+   */
   changes(action: string, moment: Moment): void;
   /** The platform has done what a call asked for. */
   changed(): void;
@@ -83,45 +117,58 @@ export interface Gate {
  *
  * @returns the answer, which the process hears only if it isn't lost
  */
-export async function carry<T>(input: CallsInput, { action, isChange }: Sent, arrive: (gate: Gate) => Promise<T>): Promise<{ readonly answer: T; readonly isLost: boolean }> {
+export async function carry<T>(
+  input: CallsInput,
+  { action, isChange }: Sent,
+  arrive: (gate: Gate) => Promise<T>,
+): Promise<{ readonly answer: T; readonly isLost: boolean }> {
   const { manner, machine, process, weather, rng } = input;
-  const legMs = (): number => (rng.next() < weather.slowShare ? 1_000 + rng.next() * 8_000 : 1 + (rng.next() * weather.answersWithinMs) / 2);
+  const legMs = (): number =>
+    rng.next() < weather.slowShare ? 1_000 + rng.next() * 8_000 : 1 + (rng.next() * weather.answersWithinMs) / 2;
   input.counted();
-  if (isChange) input.changes(action, 'before');
+  if (isChange) input.changes(action, "before");
   if (process.isDead()) return never;
   const sentMs = process.clock.now();
-  if (isChange) input.changes(action, 'sent');
+  if (isChange) input.changes(action, "sent");
   // What was sent arrives, whatever becomes of the sender.
   const gate: Gate = {
     pass() {
-      if (machine.now() >= weather.expiresAtMs && machine.now() < weather.expiresAtMs + weather.expiredForMs) throw manner.expired();
+      if (machine.now() >= weather.expiresAtMs && machine.now() < weather.expiresAtMs + weather.expiredForMs)
+        throw manner.expired();
       if (rng.next() < weather.throttledShare) throw manner.throttled();
       if (action === weather.denied) throw manner.denied();
     },
     done() {
       if (isChange) input.changed();
-      if (isChange) input.changes(action, 'meanwhile');
+      if (isChange) input.changes(action, "meanwhile");
     },
   };
-  const answer = await process.hears(machine.sleep(process.isDead() ? rng.next() * 3_000 : legMs()).then(() => arrive(gate)));
+  const answer = await process.hears(
+    machine.sleep(process.isDead() ? rng.next() * 3_000 : legMs()).then(() => arrive(gate)),
+  );
   await process.clock.sleep(legMs());
   const isLost = rng.next() < weather.lostShare || process.clock.now() - sentMs > manner.deadlineMs;
-  if (isChange && !isLost) input.changes(action, 'after');
+  if (isChange && !isLost) input.changes(action, "after");
   return process.isDead() ? never : { answer, isLost };
 }
 
 /** A client of the platform as one process has it: answers take their time, and the weather has a say. */
 export function throughWeather<T extends object>(client: T, input: CallsInput): T {
   const { manner, process, rng } = input;
-  const call = async (action: string, make: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> => {
+  const call = async (
+    action: string,
+    make: () => Promise<unknown>,
+    signal: AbortSignal | undefined,
+  ): Promise<unknown> => {
     const isChange = !manner.looks.has(action);
     /** What a request has done whose answer was lost: the next attempt has the same token. */
     let token: { readonly answer: unknown } | undefined;
     const attempt = async (): Promise<unknown> => {
       const { answer, isLost } = await carry(input, { action, isChange }, async (gate) => {
         gate.pass();
-        if (token && action === 'createSecurityGroup') throw named('InvalidGroup.Duplicate', 'The security group already exists for VPC vpc-1');
-        if (token && action.startsWith('create')) return token.answer;
+        if (token && action === "createSecurityGroup")
+          throw named("InvalidGroup.Duplicate", "The security group already exists for VPC vpc-1");
+        if (token && action.startsWith("create")) return token.answer;
         token = { answer: await make() };
         gate.done();
         return token.answer;
@@ -143,13 +190,13 @@ export function throughWeather<T extends object>(client: T, input: CallsInput): 
     if (!signal) return trying();
     const { promise: aborted, reject } = Promise.withResolvers<never>();
     const onAbort = (): void => reject(signal.reason);
-    signal.addEventListener('abort', onAbort, { once: true });
-    return Promise.race([trying(), aborted]).finally(() => signal.removeEventListener('abort', onAbort));
+    signal.addEventListener("abort", onAbort, { once: true });
+    return Promise.race([trying(), aborted]).finally(() => signal.removeEventListener("abort", onAbort));
   };
   return new Proxy(client, {
     get(target, action: string) {
       const method = (target as Record<string, unknown>)[action];
-      if (typeof method !== 'function') return method;
+      if (typeof method !== "function") return method;
       return (...args: unknown[]) => call(action, async () => method.apply(target, args) as unknown, signalIn(args));
     },
   });
@@ -158,7 +205,9 @@ export function throughWeather<T extends object>(client: T, input: CallsInput): 
 function signalIn(args: readonly unknown[]): AbortSignal | undefined {
   const last = args.at(-1);
   if (last instanceof AbortSignal) return last;
-  return typeof last === 'object' && last !== null && 'signal' in last && last.signal instanceof AbortSignal ? last.signal : undefined;
+  return typeof last === "object" && last !== null && "signal" in last && last.signal instanceof AbortSignal
+    ? last.signal
+    : undefined;
 }
 
 function named(name: string, message: string): Error {

@@ -1,35 +1,65 @@
-import assert from 'node:assert/strict';
-import type { EtcdHistory } from '../../runner/consistency/etcd-history.ts';
-import { EtcdHistoryReader } from '../../runner/consistency/history-file.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { formatDuration } from '../../scenarios/duration.ts';
-import { catalogueSeed, drillsFor, patienceFor, type SabotagedDrill } from '../e2e/catalogue-drills.ts';
-import { judge } from '../judged.ts';
-import { catalogue, withParameters } from './catalogue.ts';
-import type { DrawnCluster, DrawnDrill, DrawnPlatform } from './life.ts';
-import { fair, live } from './live.ts';
+import assert from "node:assert/strict";
+import type { EtcdHistory } from "../../runner/consistency/etcd-history.ts";
+import { EtcdHistoryReader } from "../../runner/consistency/history-file.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { formatDuration } from "../../scenarios/duration.ts";
+import { catalogueSeed, drillsFor, patienceFor, type SabotagedDrill } from "../e2e/catalogue-drills.ts";
+import { judge } from "../judged.ts";
+import { catalogue, withParameters } from "./catalogue.ts";
+import type { DrawnCluster, DrawnDrill, DrawnPlatform } from "./life.ts";
+import { fair, live } from "./live.ts";
 
 const kinds = await loadKinds();
 
 /** As quick as the lab. */
-const cluster: DrawnCluster = { startMs: 1_200, silentMs: 4_000, evictAfterMs: 3_000, mayBeDown: 2, enforcesPolicies: true, resizes: 'done', restartsFrozen: false };
-const platform: DrawnPlatform = { membersByZone: [3, 3, 3], hasLearner: false, electionMs: 300, bootMs: 2_000, launchMs: 1_000, healthCheckMs: 3_000, unhealed: [], deletesDisks: [], late: undefined, cluster: undefined };
-const clusters = { none: undefined, plain: undefined, kubernetes: cluster, specimen: { ...cluster, hasMesh: true, hasVault: true }, events: { ...cluster, hasMesh: true, hasEvents: true } };
+const cluster: DrawnCluster = {
+  startMs: 1_200,
+  silentMs: 4_000,
+  evictAfterMs: 3_000,
+  mayBeDown: 2,
+  enforcesPolicies: true,
+  resizes: "done",
+  restartsFrozen: false,
+};
+const platform: DrawnPlatform = {
+  membersByZone: [3, 3, 3],
+  hasLearner: false,
+  electionMs: 300,
+  bootMs: 2_000,
+  launchMs: 1_000,
+  healthCheckMs: 3_000,
+  unhealed: [],
+  deletesDisks: [],
+  late: undefined,
+  cluster: undefined,
+};
+const clusters = {
+  none: undefined,
+  plain: undefined,
+  kubernetes: cluster,
+  specimen: { ...cluster, hasMesh: true, hasVault: true },
+  events: { ...cluster, hasMesh: true, hasEvents: true },
+};
 
 /** A drill of the catalogue, run in simulated time and judged. */
 export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>): Promise<JudgedRun> {
-  const { journal, recorded, ending } = await live({ seed: catalogueSeed, drill, hasWatchdog: false, accidents: [], platform: { ...platform, ...its }, weather: fair }, kinds);
-  assert.equal(ending.how, 'ended', JSON.stringify(ending));
-  const entries = parseJournal(journal, 'journal');
-  const histories = entries.flatMap((entry) => (entry.type === 'history' ? [[entry.probe, historyIn(recorded)] as const] : []));
+  const { journal, recorded, ending } = await live(
+    { seed: catalogueSeed, drill, hasWatchdog: false, accidents: [], platform: { ...platform, ...its }, weather: fair },
+    kinds,
+  );
+  assert.equal(ending.how, "ended", JSON.stringify(ending));
+  const entries = parseJournal(journal, "journal");
+  const histories = entries.flatMap((entry) =>
+    entry.type === "history" ? [[entry.probe, historyIn(recorded)] as const] : [],
+  );
   return judge(entries, { recorded: new Map(histories) });
 }
 
 function historyIn(text: string): EtcdHistory {
-  const reader = new EtcdHistoryReader('what was recorded');
-  for (const [index, line] of text.split('\n').entries()) reader.take(line, index + 1, false);
+  const reader = new EtcdHistoryReader("what was recorded");
+  for (const [index, line] of text.split("\n").entries()) reader.take(line, index + 1, false);
   return reader.end();
 }
 
@@ -39,11 +69,22 @@ export function impatient({ drill: { name }, failures }: SabotagedDrill): DrawnD
   const timeout = formatDuration(timeoutMs);
   // The command line may shorten the recovery below its limits, and a file may not.
   const limit = undoTimeoutMs === undefined ? usual : timeout;
-  const drill = withParameters(withParameters(catalogue.get(name)!, '-after', '2s'), '-within', limit);
-  const slos = drill.slos.map((slo) => ('recoversWithin' in slo && !String(slo.recoversWithin).startsWith('$') ? { ...slo, recoversWithin: limit } : slo));
-  const recovery = { ...(drill['recovery'] as object), timeout, ...(undoTimeoutMs === undefined ? {} : { undoTimeout: formatDuration(undoTimeoutMs) }) };
+  const drill = withParameters(withParameters(catalogue.get(name)!, "-after", "2s"), "-within", limit);
+  const slos = drill.slos.map((slo) =>
+    "recoversWithin" in slo && !String(slo.recoversWithin).startsWith("$") ? { ...slo, recoversWithin: limit } : slo,
+  );
+  const recovery = {
+    ...(drill["recovery"] as object),
+    timeout,
+    ...(undoTimeoutMs === undefined ? {} : { undoTimeout: formatDuration(undoTimeoutMs) }),
+  };
   return { ...drill, slos, recovery };
 }
 
-const sorts = ['none', 'plain', 'kubernetes', 'specimen', 'events'] as const;
-export const drills = await Promise.all(sorts.map(async (sort) => ({ of: (await drillsFor(sort)).filter(({ name }) => catalogue.has(name)), cluster: clusters[sort] })));
+const sorts = ["none", "plain", "kubernetes", "specimen", "events"] as const;
+export const drills = await Promise.all(
+  sorts.map(async (sort) => ({
+    of: (await drillsFor(sort)).filter(({ name }) => catalogue.has(name)),
+    cluster: clusters[sort],
+  })),
+);

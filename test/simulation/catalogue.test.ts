@@ -1,24 +1,26 @@
-import assert from 'node:assert/strict';
-import { expectReasons, sabotaged } from '../e2e/catalogue-drills.ts';
-import { drills, impatient, judged } from './catalogue-runs.ts';
-import { catalogue } from './catalogue.ts';
+import assert from "node:assert/strict";
+import { expectReasons, sabotaged } from "../e2e/catalogue-drills.ts";
+import { drills, impatient, judged } from "./catalogue-runs.ts";
+import { catalogue } from "./catalogue.ts";
 
-// The lab's verdicts are those of test/alone/: each drill is held there, and fails under its sabotage for the reason that it names.
-describe('a drill of the catalogue ends in simulated time as it does in the lab with the same seed', () => {
-  it('each of them', () => assert.deepEqual(drills.flatMap(({ of }) => of.map(({ name }) => name)).sort(), [...catalogue.keys()].sort()));
+// The lab's verdicts are those of test/alone/: each drill is held there, and fails under its sabotage for the reason
+// that it names.
+describe("a drill of the catalogue ends in simulated time as it does in the lab with the same seed", () => {
+  it("each of them", () =>
+    assert.deepEqual(drills.flatMap(({ of }) => of.map(({ name }) => name)).sort(), [...catalogue.keys()].sort()));
 
   for (const { of, cluster: its } of drills) {
     for (const { name } of of) {
       it(`${name} is held`, async () => {
         const { verdict, slos } = await judged(catalogue.get(name)!, { cluster: its });
-        assert.equal(verdict.value, 'held', verdict.headline);
-        assert.ok(slos.every((slo) => slo.verdict === 'held'));
+        assert.equal(verdict.value, "held", verdict.headline);
+        assert.ok(slos.every((slo) => slo.verdict === "held"));
       });
     }
     for (const one of sabotaged(of)) {
-      it(`${one.drill.name} is not held under ${one.sabotage.join(' and ')}, for that reason`, async () => {
+      it(`${one.drill.name} is not held under ${one.sabotage.join(" and ")}, for that reason`, async () => {
         const run = await judged(impatient(one), { cluster: its, sabotage: one.sabotage });
-        assert.notEqual(run.verdict.value, 'held');
+        assert.notEqual(run.verdict.value, "held");
         expectReasons(run, one.failures);
       });
     }

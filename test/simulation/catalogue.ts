@@ -1,35 +1,48 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { parse } from 'yaml';
-import type { DrawnDrill } from './life.ts';
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { parse } from "yaml";
+import type { DrawnDrill } from "./life.ts";
 
 export interface CatalogueDrill extends DrawnDrill {
   readonly tags: readonly string[];
-  readonly lab?: 'specimen' | 'none';
+  readonly lab?: "specimen" | "none";
   readonly parameters?: Readonly<Record<string, { readonly default: unknown }>>;
   readonly probes: Readonly<Record<string, { readonly kind: string }>>;
   readonly slos: readonly { readonly name: string; readonly probe: string }[];
   readonly failsWhen?: readonly { readonly slo?: string | readonly string[] }[];
 }
 
-const folder = join(import.meta.dirname, '../../scenarios/catalogue');
+const folder = join(import.meta.dirname, "../../scenarios/catalogue");
 /** It keeps all that etcd says: too much for thousands of lives. */
-const talkative = 'etcd-consistency';
+const talkative = "etcd-consistency";
 
 /** The drills that ship, by name, as their files have them. */
 export const catalogue: ReadonlyMap<string, CatalogueDrill> = new Map(
-  readdirSync(folder).map((file): [string, CatalogueDrill] => [basename(file, '.yaml'), parse(readFileSync(join(folder, file), 'utf8')) as CatalogueDrill]),
+  readdirSync(folder).map((file): [string, CatalogueDrill] => [
+    basename(file, ".yaml"),
+    parse(readFileSync(join(folder, file), "utf8")) as CatalogueDrill,
+  ]),
 );
 
 /** Without what records each answer, and what is asked of that. */
 export function withoutHistories(drill: CatalogueDrill): CatalogueDrill {
   const probes = Object.fromEntries(Object.entries(drill.probes).filter(([, { kind }]) => kind !== talkative));
   const slos = drill.slos.filter(({ probe }) => probe in probes);
-  const failsWhen = drill.failsWhen?.filter(({ slo }) => slo === undefined || [slo].flat().some((name) => slos.some((one) => one.name === name)));
+  const failsWhen = drill.failsWhen?.filter(
+    ({ slo }) => slo === undefined || [slo].flat().some((name) => slos.some((one) => one.name === name)),
+  );
   return { ...drill, probes, slos, ...(failsWhen && { failsWhen }) };
 }
 
 /** With other values for the parameters of which the names end so. */
 export function withParameters(drill: CatalogueDrill, ending: `-${string}`, value: string): CatalogueDrill {
-  return { ...drill, parameters: Object.fromEntries(Object.entries(drill.parameters ?? {}).map(([name, one]) => [name, name.endsWith(ending) ? { ...one, default: value } : one])) };
+  return {
+    ...drill,
+    parameters: Object.fromEntries(
+      Object.entries(drill.parameters ?? {}).map(([name, one]) => [
+        name,
+        name.endsWith(ending) ? { ...one, default: value } : one,
+      ]),
+    ),
+  };
 }

@@ -1,4 +1,4 @@
-import type { Rng } from '../../runner/core/rng.ts';
+import type { Rng } from "../../runner/core/rng.ts";
 
 /** Draws by a seed. */
 export class Chance {

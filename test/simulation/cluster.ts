@@ -1,21 +1,21 @@
-import type { Clock } from '../../runner/core/clock.ts';
-import type { Rng } from '../../runner/core/rng.ts';
-import { delayKeys } from '../../runner/faults/shared/mesh-delay.ts';
-import { chaosKinds, chaosResource } from '../../runner/platform/clients/chaos-mesh.ts';
-import type { FakeKubernetes } from '../runner/faults/fake-kubernetes.ts';
-import { addNode, fill } from './cluster-objects.ts';
-import { isOfEarlierRun } from './earlier-run.ts';
-import { SimulatedEvents } from './events/event-log.ts';
-import { Happenings } from './happenings.ts';
-import { Kubelets, readiness } from './kubelets.ts';
-import type { DrawnCluster } from './life.ts';
-import { noteReadyPods, ofShop } from './watched-besides.ts';
-import type { Sabotage } from './sabotage.ts';
-import type { Settings } from './settings.ts';
-import { SimulatedTraffic } from './traffic.ts';
-import { note, type Truth } from './truth.ts';
-import type { Machine } from './workers.ts';
-import { isReady, isRunning, reconcile } from './workloads.ts';
+import type { Clock } from "../../runner/core/clock.ts";
+import type { Rng } from "../../runner/core/rng.ts";
+import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import { chaosKinds, chaosResource } from "../../runner/platform/clients/chaos-mesh.ts";
+import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import { addNode, fill } from "./cluster-objects.ts";
+import { isOfEarlierRun } from "./earlier-run.ts";
+import { SimulatedEvents } from "./events/event-log.ts";
+import { Happenings } from "./happenings.ts";
+import { Kubelets, readiness } from "./kubelets.ts";
+import type { DrawnCluster } from "./life.ts";
+import { noteReadyPods, ofShop } from "./watched-besides.ts";
+import type { Sabotage } from "./sabotage.ts";
+import type { Settings } from "./settings.ts";
+import { SimulatedTraffic } from "./traffic.ts";
+import { note, type Truth } from "./truth.ts";
+import type { Machine } from "./workers.ts";
+import { isReady, isRunning, reconcile } from "./workloads.ts";
 
 // Raw objects of many kinds.
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -25,7 +25,7 @@ export interface ClusterInput {
   readonly fake: FakeKubernetes;
   readonly drawn: DrawnCluster;
   /** What is wrong with it, as the lab calls it. */
-  readonly sabotage: Pick<Sabotage, 'has'>;
+  readonly sabotage: Pick<Sabotage, "has">;
   readonly clock: Clock;
   readonly rng: Rng;
   /** Those that have not been terminated. */
@@ -51,8 +51,8 @@ const heardAfterMs = 500;
 const mostAddresses = 6;
 
 /**
- * What runs in a cluster besides its API: kubelets, the scheduler, and the controllers of nodes, workloads and Services. Knows to
- * the moment when Deployment web was not as it should be.
+ * What runs in a cluster besides its API: kubelets, the scheduler, and the controllers of nodes, workloads and
+ * Services. Knows to the moment when Deployment web was not as it should be.
  */
 export class SimulatedCluster {
   readonly traffic: SimulatedTraffic;
@@ -78,63 +78,106 @@ export class SimulatedCluster {
     fill(fake, drawn, sabotage);
     this.#kubelets = new Kubelets({ fake, drawn, happenings: this.#happenings, sabotage, tell });
     this.#reconcile(true);
-    const ofPods = { ...input, isUp: (node: string) => this.#isUp(fake.get('nodes', node)), isFrozen: (pod: Raw) => this.#kubelets.isFrozen(pod) };
+    const ofPods = {
+      ...input,
+      isUp: (node: string) => this.#isUp(fake.get("nodes", node)),
+      isFrozen: (pod: Raw) => this.#kubelets.isFrozen(pod),
+    };
     this.events = drawn.hasEvents ? new SimulatedEvents(ofPods) : undefined;
-    this.traffic = new SimulatedTraffic({ ...ofPods, hasNames: (node) => !input.isChanged(machineOf(fake.get('nodes', node))) });
-    fake.keepsPods = sabotage.has('stuck-terminating');
-    fake.letsGo = (pod) => drawn.mayBeDown === undefined || pod.metadata.labels.app !== 'web' || this.#missing('web') < drawn.mayBeDown;
+    this.traffic = new SimulatedTraffic({
+      ...ofPods,
+      hasNames: (node) => !input.isChanged(machineOf(fake.get("nodes", node))),
+    });
+    fake.keepsPods = sabotage.has("stuck-terminating");
+    fake.letsGo = (pod) =>
+      drawn.mayBeDown === undefined || pod.metadata.labels.app !== "web" || this.#missing("web") < drawn.mayBeDown;
     this.react();
   }
 
   /**
-   * When Deployment web had not all the pods it wants, ready and of its newest version; when Service web had fewer ready addresses
-   * than `web <number>` says; and those of {@link SimulatedTraffic.truths}.
+   * When Deployment web had not all the pods it wants, ready and of its newest version; when Service web had fewer
+   * ready addresses than `web <number>` says; and those of {@link SimulatedTraffic.truths}.
    */
   truths(): ReadonlyMap<string, Truth> {
-    return new Map([['deployment/web', this.#shortages], ...this.#lacks.map((truth, index) => [`web ${index + 1}`, truth] as const), ...this.traffic.truths(), [ofShop, this.#ready] as const]);
+    return new Map([
+      ["deployment/web", this.#shortages],
+      ...this.#lacks.map((truth, index) => [`web ${index + 1}`, truth] as const),
+      ...this.traffic.truths(),
+      [ofShop, this.#ready] as const,
+    ]);
   }
 
   /** What people have set. */
   settings(): Settings {
     const named = (resource: string, of: (object: Raw) => unknown): Record<string, unknown> =>
-      Object.fromEntries(this.#fake.all(resource).map((object) => [object.metadata.name, structuredClone(of(object))]).sort(([a], [b]) => (a < b ? -1 : 1)));
-    const own = ({ metadata }: Raw): unknown => isOfEarlierRun(metadata) ? [] : Object.entries({ ...metadata.labels, ...metadata.annotations }).filter(([key]) => key.includes('firedrill')).sort(([a], [b]) => (a < b ? -1 : 1));
+      Object.fromEntries(
+        this.#fake
+          .all(resource)
+          .map((object) => [object.metadata.name, structuredClone(of(object))])
+          .sort(([a], [b]) => (a < b ? -1 : 1)),
+      );
+    const own = ({ metadata }: Raw): unknown =>
+      isOfEarlierRun(metadata)
+        ? []
+        : Object.entries({ ...metadata.labels, ...metadata.annotations })
+            .filter(([key]) => key.includes("firedrill"))
+            .sort(([a], [b]) => (a < b ? -1 : 1));
     return {
-      deployments: named('deployments', (object) => ({ replicas: object.spec.replicas, own: own(object) })),
-      daemonSets: named('daemonsets', own),
-      cordoned: Object.fromEntries(this.#fake.all('nodes').flatMap((node) => (node.spec.unschedulable || (own(node) as unknown[]).length > 0 ? [[node.metadata.name, own(node)]] : []))),
-      policies: named('networkpolicies', () => true),
-      chaos: Object.assign({}, ...chaosKinds.map((kind) => named(chaosResource(kind).name, () => true))) as Record<string, unknown>,
-      leases: named('leases', () => true),
-      pods: Object.fromEntries(this.#fake.all('pods').flatMap((pod) => oddities(pod, own(pod) as unknown[]).map((odd) => [pod.metadata.name, odd]))),
-      frozen: Object.fromEntries(this.#fake.all('pods').flatMap((pod) => (this.#kubelets.isFrozen(pod) ? [[pod.metadata.name, true]] : []))),
+      deployments: named("deployments", (object) => ({ replicas: object.spec.replicas, own: own(object) })),
+      daemonSets: named("daemonsets", own),
+      cordoned: Object.fromEntries(
+        this.#fake
+          .all("nodes")
+          .flatMap((node) =>
+            node.spec.unschedulable || (own(node) as unknown[]).length > 0 ? [[node.metadata.name, own(node)]] : [],
+          ),
+      ),
+      policies: named("networkpolicies", () => true),
+      chaos: Object.assign({}, ...chaosKinds.map((kind) => named(chaosResource(kind).name, () => true))) as Record<
+        string,
+        unknown
+      >,
+      leases: named("leases", () => true),
+      pods: Object.fromEntries(
+        this.#fake
+          .all("pods")
+          .flatMap((pod) => oddities(pod, own(pod) as unknown[]).map((odd) => [pod.metadata.name, odd])),
+      ),
+      frozen: Object.fromEntries(
+        this.#fake.all("pods").flatMap((pod) => (this.#kubelets.isFrozen(pod) ? [[pod.metadata.name, true]] : [])),
+      ),
     };
   }
 
   /** Whether commands can be run in a pod's containers. */
   isReached({ namespace, pod }: { readonly namespace: string; readonly pod: string }): boolean {
-    const node = this.#fake.get('nodes', this.#fake.get('pods', pod, namespace)?.spec.nodeName ?? '', undefined);
+    const node = this.#fake.get("nodes", this.#fake.get("pods", pod, namespace)?.spec.nodeName ?? "", undefined);
     return this.#isUp(node);
   }
 
   /** A pod of an app dies by itself, as they do. */
   losePod(app: string): void {
-    const pod = this.#fake.all('pods').find(({ metadata }) => metadata.labels.app === app);
+    const pod = this.#fake.all("pods").find(({ metadata }) => metadata.labels.app === app);
     if (!pod) return;
     this.#input.tell(`${pod.metadata.name} dies by itself`);
-    this.#fake.drop('pods', pod);
+    this.#fake.drop("pods", pod);
   }
 
   /** Something was changed, by whomever. */
   react(): void {
     if (this.#input.isStored()) {
       this.#careForNodes();
-      for (const pod of this.#fake.all('pods')) this.#kubelets.careFor(pod);
+      for (const pod of this.#fake.all("pods")) this.#kubelets.careFor(pod);
       this.#reconcile(false);
     }
     this.#noteShortage();
     this.#noteAddresses();
-    noteReadyPods(this.#ready, this.#fake, { answers: (pod) => this.answers((pod as Raw).metadata), isSilent: (pod) => this.#isSilent(pod) }, this.#input.clock.now());
+    noteReadyPods(
+      this.#ready,
+      this.#fake,
+      { answers: (pod) => this.answers((pod as Raw).metadata), isSilent: (pod) => this.#isSilent(pod) },
+      this.#input.clock.now(),
+    );
     this.traffic.react();
     this.events?.react();
   }
@@ -145,65 +188,106 @@ export class SimulatedCluster {
 
   /** @param runs whether what is made is up at once */
   #reconcile(runs: boolean): void {
-    const nodes = this.#fake.all('nodes').filter(isReady).map(({ metadata, spec }) => ({ name: metadata.name, zone: metadata.labels['topology.kubernetes.io/zone'], takesPods: spec.unschedulable !== true }));
-    reconcile({ fake: this.#fake, nodes, schedules: runs || !this.#input.sabotage.has('no-reschedule'), make: (place) => this.#kubelets.make(place, runs) });
+    const nodes = this.#fake
+      .all("nodes")
+      .filter(isReady)
+      .map(({ metadata, spec }) => ({
+        name: metadata.name,
+        zone: metadata.labels["topology.kubernetes.io/zone"],
+        takesPods: spec.unschedulable !== true,
+      }));
+    reconcile({
+      fake: this.#fake,
+      nodes,
+      schedules: runs || !this.#input.sabotage.has("no-reschedule"),
+      make: (place) => this.#kubelets.make(place, runs),
+    });
   }
 
   /** Whether a pod answers when it is asked, whatever the API tells of it. */
   answers({ namespace, name }: { readonly namespace: string; readonly name: string }): boolean {
-    const pod = this.#fake.get('pods', name, namespace);
-    const isCutOff = pod && this.#input.drawn.enforcesPolicies && 'firedrill.dev/cut-off' in pod.metadata.labels;
-    return pod !== undefined && isRunning(pod) && !isCutOff && !this.#kubelets.isFrozen(pod) && this.#isUp(this.#fake.get('nodes', pod.spec.nodeName));
+    const pod = this.#fake.get("pods", name, namespace);
+    const isCutOff = pod && this.#input.drawn.enforcesPolicies && "firedrill.dev/cut-off" in pod.metadata.labels;
+    return (
+      pod !== undefined &&
+      isRunning(pod) &&
+      !isCutOff &&
+      !this.#kubelets.isFrozen(pod) &&
+      this.#isUp(this.#fake.get("nodes", pod.spec.nodeName))
+    );
   }
 
   /** Whether a pod that is reported ready may answer nobody. */
   #isSilent(pod: Raw): boolean {
-    return this.#kubelets.isFrozen(pod) || 'firedrill.dev/cut-off' in pod.metadata.labels || !this.#isUp(this.#fake.get('nodes', pod.spec.nodeName));
+    return (
+      this.#kubelets.isFrozen(pod) ||
+      "firedrill.dev/cut-off" in pod.metadata.labels ||
+      !this.#isUp(this.#fake.get("nodes", pod.spec.nodeName))
+    );
   }
 
   #missing(app: string): number {
-    const wanted = this.#fake.get('deployments', app)?.spec.replicas ?? 0;
-    return wanted - this.#fake.all('pods').filter((pod) => pod.metadata.labels.app === app && isReady(pod)).length;
+    const wanted = this.#fake.get("deployments", app)?.spec.replicas ?? 0;
+    return wanted - this.#fake.all("pods").filter((pod) => pod.metadata.labels.app === app && isReady(pod)).length;
   }
 
   #noteShortage(): void {
-    const { metadata, spec, status } = this.#fake.get('deployments', 'web');
+    const { metadata, spec, status } = this.#fake.get("deployments", "web");
     // What the harness has made of it is not what people want.
     if (metadata.managedFields || this.#wanted === 0) this.#wanted = spec.replicas;
-    const isShort = status.updatedReplicas < this.#wanted || status.replicas > status.updatedReplicas || status.readyReplicas < this.#wanted;
-    const ready = this.#fake.all('pods').filter((pod) => pod.metadata.labels.app === 'web' && isReady(pod));
+    const isShort =
+      status.updatedReplicas < this.#wanted ||
+      status.replicas > status.updatedReplicas ||
+      status.readyReplicas < this.#wanted;
+    const ready = this.#fake.all("pods").filter((pod) => pod.metadata.labels.app === "web" && isReady(pod));
     const lacks = (counts: (pod: Raw) => boolean): boolean => isShort || ready.filter(counts).length < this.#wanted;
-    note(this.#shortages.fails, lacks((pod) => this.answers(pod.metadata)), this.#input.clock.now());
-    note(this.#shortages.mayFail, lacks((pod) => !this.#isSilent(pod)), this.#input.clock.now());
+    note(
+      this.#shortages.fails,
+      lacks((pod) => this.answers(pod.metadata)),
+      this.#input.clock.now(),
+    );
+    note(
+      this.#shortages.mayFail,
+      lacks((pod) => !this.#isSilent(pod)),
+      this.#input.clock.now(),
+    );
   }
 
   /** The API goes on telling of pods whose machine is gone; probes know of those that the drill has killed. */
   #noteAddresses(): void {
-    const told = this.#fake.get('endpointslices', 'web').endpoints.filter(({ conditions }: Raw) => conditions.ready);
-    const nodeOf = ({ nodeName }: Raw): Raw => this.#fake.get('nodes', nodeName);
+    const told = this.#fake.get("endpointslices", "web").endpoints.filter(({ conditions }: Raw) => conditions.ready);
+    const nodeOf = ({ nodeName }: Raw): Raw => this.#fake.get("nodes", nodeName);
     const known = told.filter((one: Raw) => nodeOf(one) && !this.#input.isKilled(machineOf(nodeOf(one))));
     const there = told.filter((one: Raw) => this.#isUp(nodeOf(one)));
-    const silent = new Set(this.#fake.all('pods').flatMap((pod) => (this.#isSilent(pod) ? [pod.metadata.uid] : [])));
+    const silent = new Set(this.#fake.all("pods").flatMap((pod) => (this.#isSilent(pod) ? [pod.metadata.uid] : [])));
     this.#lacks.forEach(({ fails, mayFail }, index) => {
       note(fails, known.length <= index, this.#input.clock.now());
       // Requests to one that doesn't answer are lost, however many there are.
-      note(mayFail, there.length <= index || there.some(({ targetRef }: Raw) => silent.has(targetRef.uid)), this.#input.clock.now());
+      note(
+        mayFail,
+        there.length <= index || there.some(({ targetRef }: Raw) => silent.has(targetRef.uid)),
+        this.#input.clock.now(),
+      );
     });
   }
 
   #careForNodes(): void {
     const { drawn, tell } = this.#input;
     const machines = this.#input.machines();
-    const later = (what: string, afterMs: number, happen: () => void): void => this.#happenings.later(what, afterMs, () => void (this.#input.isStored() && happen()));
-    for (const node of this.#fake.all('nodes')) {
+    const later = (what: string, afterMs: number, happen: () => void): void =>
+      this.#happenings.later(what, afterMs, () => void (this.#input.isStored() && happen()));
+    for (const node of this.#fake.all("nodes")) {
       const { name } = node.metadata;
-      if (!machines.some(({ id }) => id === machineOf(node))) later(`gone ${name}`, drawn.silentMs, () => this.#lose(node));
-      else if (this.#isUp(node) && !isReady(node)) later(`back ${name}`, heardAfterMs, () => void (this.#isUp(node) && this.#setReady(node, true)));
-      else if (!this.#isUp(node) && isReady(node)) later(`silent ${name}`, drawn.silentMs, () => void (this.#isUp(node) || this.#setReady(node, false)));
+      if (!machines.some(({ id }) => id === machineOf(node)))
+        later(`gone ${name}`, drawn.silentMs, () => this.#lose(node));
+      else if (this.#isUp(node) && !isReady(node))
+        later(`back ${name}`, heardAfterMs, () => void (this.#isUp(node) && this.#setReady(node, true)));
+      else if (!this.#isUp(node) && isReady(node))
+        later(`silent ${name}`, drawn.silentMs, () => void (this.#isUp(node) || this.#setReady(node, false)));
     }
     for (const machine of machines) {
       const { id } = machine;
-      if (!this.#input.isUp(id) || this.#fake.all('nodes').some((node) => machineOf(node) === id)) continue;
+      if (!this.#input.isUp(id) || this.#fake.all("nodes").some((node) => machineOf(node) === id)) continue;
       later(`join ${id}`, heardAfterMs, () => {
         addNode(this.#fake, `node-${id}`, machine);
         tell(`node-${id} joins the cluster`);
@@ -213,28 +297,30 @@ export class SimulatedCluster {
 
   #lose(node: Raw): void {
     const { name } = node.metadata;
-    if (!this.#fake.get('nodes', name)) return;
+    if (!this.#fake.get("nodes", name)) return;
     this.#input.tell(`the cluster gives up ${name} with its pods`);
-    for (const pod of this.#fake.all('pods')) if (pod.spec.nodeName === name) this.#fake.drop('pods', pod);
-    this.#fake.drop('nodes', node);
+    for (const pod of this.#fake.all("pods")) if (pod.spec.nodeName === name) this.#fake.drop("pods", pod);
+    this.#fake.drop("nodes", node);
   }
 
   #setReady({ metadata: { name } }: Raw, ready: boolean): void {
-    const node = structuredClone(this.#fake.get('nodes', name));
+    const node = structuredClone(this.#fake.get("nodes", name));
     if (!node) return;
     node.status.conditions = [readiness(ready)];
-    this.#fake.put('nodes', node);
-    this.#input.tell(`${name} is ${ready ? '' : 'not '}ready`);
+    this.#fake.put("nodes", node);
+    this.#input.tell(`${name} is ${ready ? "" : "not "}ready`);
   }
 }
 
 function machineOf({ spec }: Raw): string {
-  return spec.providerID.slice(spec.providerID.lastIndexOf('/') + 1);
+  return spec.providerID.slice(spec.providerID.lastIndexOf("/") + 1);
 }
 
 /** What a pod has that its template doesn't give it. */
 function oddities({ metadata, spec }: Raw, own: unknown[]): unknown[] {
   const takes = own.filter((entry) => (entry as [string])[0] !== delayKeys.takes);
   const { limits, requests } = spec.containers[0].resources;
-  return takes.length === 0 && limits.cpu === '500m' && requests.cpu === '200m' ? [] : [[metadata.name, takes, limits, requests]];
+  return takes.length === 0 && limits.cpu === "500m" && requests.cpu === "200m"
+    ? []
+    : [[metadata.name, takes, limits, requests]];
 }

@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
-import type { Rng } from '../../runner/core/rng.ts';
-import { continued, type JournalSink } from '../../runner/journal/journal-file.ts';
-import type { SimulatedProcess } from './process.ts';
+import { createHash } from "node:crypto";
+import type { Rng } from "../../runner/core/rng.ts";
+import { continued, type JournalSink } from "../../runner/journal/journal-file.ts";
+import type { SimulatedProcess } from "./process.ts";
 
 /** How long a disk takes to have something for good, in milliseconds. */
 const syncMs = 4;
@@ -15,7 +15,7 @@ export class SimulatedDisk {
   isFull = false;
 
   text(): string {
-    return this.#whole().toString('utf8');
+    return this.#whole().toString("utf8");
   }
 
   #whole(): Buffer {
@@ -35,7 +35,7 @@ export class SimulatedDisk {
 
   /** The journal's file, as one process writes it; a second one goes on behind the first. */
   openFor(process: SimulatedProcess): JournalSink {
-    const before = createHash('sha256');
+    const before = createHash("sha256");
     if (this.#sizeBytes > 0) {
       const bytes = this.#whole();
       const { keptBytes, text } = continued(bytes);
@@ -46,7 +46,7 @@ export class SimulatedDisk {
       before,
       write: async (text) => {
         if (process.isDead()) return;
-        if (this.isFull) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
+        if (this.isFull) throw Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
         this.#sizeBytes += this.#chunks[this.#chunks.push(Buffer.from(text)) - 1]!.length;
       },
       sync: async () => {

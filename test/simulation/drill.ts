@@ -1,81 +1,140 @@
-import type { Kinds } from '../../runner/kinds/kinds.ts';
-import { zones } from '../runner/sample-platform.ts';
-import { catalogue, withoutHistories, withParameters, type CatalogueDrill } from './catalogue.ts';
-import type { Chance } from './chance.ts';
-import type { DrawnCluster, DrawnDrill, DrawnFault } from './life.ts';
-import { watchedOfCluster, type Watched } from './watched.ts';
-import { workerRole } from './workers.ts';
+import type { Kinds } from "../../runner/kinds/kinds.ts";
+import { zones } from "../runner/sample-platform.ts";
+import { catalogue, withoutHistories, withParameters, type CatalogueDrill } from "./catalogue.ts";
+import type { Chance } from "./chance.ts";
+import type { DrawnCluster, DrawnDrill, DrawnFault } from "./life.ts";
+import { watchedOfCluster, type Watched } from "./watched.ts";
+import { workerRole } from "./workers.ts";
 
-/** Few platforms have consumers of events or a firewall: see {@link drawRare}. Besides, any drill may have an `etcd-space`. */
-const apart: readonly string[] = ['edge-rule', 'event-poison', 'etcd-space'];
+/**
+ * Few platforms have consumers of events or a firewall: see {@link drawRare}. Besides, any drill may have an
+ * `etcd-space`.
+ */
+const apart: readonly string[] = ["edge-rule", "event-poison", "etcd-space"];
 
 /** By which way they reach what they break. */
-type Way = 'aws' | 'machines' | 'kubernetes';
+type Way = "aws" | "machines" | "kubernetes";
 
 function faultsOf({ faults }: Kinds, way: Way): string[] {
-  const wayOf = ({ permissions, needs }: Kinds['faults'][string]): Way => (needs?.includes('kubernetes') ? 'kubernetes' : permissions.iam.length > 0 ? 'aws' : 'machines');
-  return Object.entries(faults).flatMap(([kind, fault]) => (!apart.includes(kind) && !fault.responds && wayOf(fault) === way ? [kind] : []));
+  const wayOf = ({ permissions, needs }: Kinds["faults"][string]): Way =>
+    needs?.includes("kubernetes") ? "kubernetes" : permissions.iam.length > 0 ? "aws" : "machines";
+  return Object.entries(faults).flatMap(([kind, fault]) =>
+    !apart.includes(kind) && !fault.responds && wayOf(fault) === way ? [kind] : [],
+  );
 }
 
 /** The file of a drill, as somebody might write it: one of the catalogue now and then. */
 export function drawDrill(chance: Chance, kinds: Kinds, cluster: DrawnCluster | undefined): DrawnDrill {
   if (chance.happens(0.1)) return drawFromCatalogue(chance, cluster);
   const ofCluster = cluster && chance.happens(0.75) ? cluster : undefined;
-  const possible = faultsOf(kinds, ofCluster ? 'kubernetes' : chance.happens(0.25) ? 'machines' : 'aws');
-  const draw = (kind: string, index: number): DrawnFault => drawFault(chance, { kinds, kind, index, hasMesh: cluster?.hasMesh === true });
+  const possible = faultsOf(kinds, ofCluster ? "kubernetes" : chance.happens(0.25) ? "machines" : "aws");
+  const draw = (kind: string, index: number): DrawnFault =>
+    drawFault(chance, { kinds, kind, index, hasMesh: cluster?.hasMesh === true });
   const kind = chance.of(possible);
   const faults = [draw(kind, 0)];
   // Two of a kind get into each other's way.
-  if (chance.happens(0.4)) faults.push(draw(chance.happens(0.3) ? kind : chance.of(cluster ? [...faultsOf(kinds, 'aws'), ...faultsOf(kinds, 'machines'), ...faultsOf(kinds, 'kubernetes')] : possible), 1));
+  if (chance.happens(0.4))
+    faults.push(
+      draw(
+        chance.happens(0.3)
+          ? kind
+          : chance.of(
+              cluster
+                ? [...faultsOf(kinds, "aws"), ...faultsOf(kinds, "machines"), ...faultsOf(kinds, "kubernetes")]
+                : possible,
+            ),
+        1,
+      ),
+    );
   const backWithinS = chance.happens(0.3) ? chance.between(3, 30) : chance.between(30, 200);
   const watched: Record<string, Watched> = {
-    writes: { probe: { kind: 'etcd-write', every: `${chance.between(200, 800)}ms`, timeout: '1s' }, slo: { name: 'writes go on', longestOutage: `${chance.between(500, 10_000)}ms` } },
+    writes: {
+      probe: { kind: "etcd-write", every: `${chance.between(200, 800)}ms`, timeout: "1s" },
+      slo: { name: "writes go on", longestOutage: `${chance.between(500, 10_000)}ms` },
+    },
   };
-  if (!ofCluster) watched['members'] = { probe: { kind: 'etcd-members', every: '1s', timeout: '1s' }, slo: { name: 'every member is back', recoversWithin: `${backWithinS}s` } };
+  if (!ofCluster)
+    watched["members"] = {
+      probe: { kind: "etcd-members", every: "1s", timeout: "1s" },
+      slo: { name: "every member is back", recoversWithin: `${backWithinS}s` },
+    };
   for (const name of ofCluster ? chance.of(together) : []) watched[name] = watchedOfCluster[name]!(chance, ofCluster!);
   return {
-    name: 'drawn',
-    title: 'A drill by chance',
-    why: 'To see what must always be true.',
+    name: "drawn",
+    title: "A drill by chance",
+    why: "To see what must always be true.",
     probes: Object.fromEntries(Object.entries(watched).map(([name, { probe }]) => [name, probe])),
-    baseline: { for: '2s', within: '2m' },
+    baseline: { for: "2s", within: "2m" },
     faults,
     slos: Object.entries(watched).map(([probe, { slo }]) => ({ probe, ...slo })),
-    limits: { quorumLoss: chance.happens(0.3) ? 'expected' : 'refuse', bystanders: ['etcd', workerRole], ...(cluster ? { podsOfWorkload: 'all' } : {}) },
-    recovery: { timeout: '4m', stableFor: '2s' },
+    limits: {
+      quorumLoss: chance.happens(0.3) ? "expected" : "refuse",
+      bystanders: ["etcd", workerRole],
+      ...(cluster ? { podsOfWorkload: "all" } : {}),
+    },
+    recovery: { timeout: "4m", stableFor: "2s" },
   };
 }
 
 /** What is watched of a cluster at a time. */
-const together = [['web'], ['served'], ['requests'], ['web', 'requests'], ['served', 'requests']];
+const together = [["web"], ["served"], ["requests"], ["web", "requests"], ["served", "requests"]];
 
 /** One that the platform can have, with questions that are further apart, and shorter waits. */
 function drawFromCatalogue(chance: Chance, cluster: DrawnCluster | undefined): DrawnDrill {
-  return quicker(chance, chance.of([...catalogue.values()].filter((drill) => !isRare(drill) && (cluster?.hasMesh || drill.lab !== 'specimen') && (cluster || !drill.tags.includes('kubernetes')))));
+  return quicker(
+    chance,
+    chance.of(
+      [...catalogue.values()].filter(
+        (drill) =>
+          !isRare(drill) &&
+          (cluster?.hasMesh || drill.lab !== "specimen") &&
+          (cluster || !drill.tags.includes("kubernetes")),
+      ),
+    ),
+  );
 }
 
 function isRare({ tags, probes, ...drill }: CatalogueDrill): boolean {
-  return 'respond' in drill || tags.includes('events') || Object.values(probes).some(({ kind }) => kind === 'separated' || kind === 'turned-away');
+  return (
+    "respond" in drill ||
+    tags.includes("events") ||
+    Object.values(probes).some(({ kind }) => kind === "separated" || kind === "turned-away")
+  );
 }
 
 /** One of the catalogue that is about what few platforms have, and what its platform has for it. */
-export function drawRare(chance: Chance): { readonly drill: DrawnDrill; readonly has: Pick<DrawnCluster, 'hasMesh' | 'hasVault' | 'hasEvents'> } {
+export function drawRare(chance: Chance): {
+  readonly drill: DrawnDrill;
+  readonly has: Pick<DrawnCluster, "hasMesh" | "hasVault" | "hasEvents">;
+} {
   const drill = chance.of([...catalogue.values()].filter(isRare));
-  return { drill: quicker(chance, drill), has: { hasMesh: true, hasVault: !drill.tags.includes('events'), hasEvents: drill.tags.includes('events') } };
+  return {
+    drill: quicker(chance, drill),
+    has: { hasMesh: true, hasVault: !drill.tags.includes("events"), hasEvents: drill.tags.includes("events") },
+  };
 }
 
 function quicker(chance: Chance, one: CatalogueDrill): DrawnDrill {
-  const drill = withParameters(withParameters(withoutHistories(one), '-after', `${chance.between(2, 20)}s`), '-within', `${chance.between(5, 60)}s`);
-  const slower = JSON.stringify(drill).replaceAll(/"every":"\d+ms"/g, '"every":"1s"').replaceAll(/"rate":"\d+\/s"/g, '"rate":"12/s"').replaceAll(/"(timeout|recoversWithin)":"10m"/g, '"$1":"60s"');
+  const drill = withParameters(
+    withParameters(withoutHistories(one), "-after", `${chance.between(2, 20)}s`),
+    "-within",
+    `${chance.between(5, 60)}s`,
+  );
+  const slower = JSON.stringify(drill)
+    .replaceAll(/"every":"\d+ms"/g, '"every":"1s"')
+    .replaceAll(/"rate":"\d+\/s"/g, '"rate":"12/s"')
+    .replaceAll(/"(timeout|recoversWithin)":"10m"/g, '"$1":"60s"');
   return JSON.parse(slower) as DrawnDrill;
 }
 
 /** What a kind may be told besides; of others, their example. */
 const ownKeys: Readonly<Record<string, (chance: Chance) => object>> = {
-  'asg-suspend': (chance) => ({ processes: chance.of([['Launch'], ['Terminate'], ['ReplaceUnhealthy'], ['Launch', 'HealthCheck']]) }),
-  'instance-terminate': (chance) => ({ how: chance.of(['crash', 'shutdown', 'orderly']) }),
-  'container-signal': (chance) => ({ signal: chance.of(['STOP', 'KILL', 'TERM']) }),
-  'deployment-scale': (chance) => ({ to: chance.between(0, 8) }),
+  "asg-suspend": (chance) => ({
+    processes: chance.of([["Launch"], ["Terminate"], ["ReplaceUnhealthy"], ["Launch", "HealthCheck"]]),
+  }),
+  "instance-terminate": (chance) => ({ how: chance.of(["crash", "shutdown", "orderly"]) }),
+  "container-signal": (chance) => ({ signal: chance.of(["STOP", "KILL", "TERM"]) }),
+  "deployment-scale": (chance) => ({ to: chance.between(0, 8) }),
 };
 
 interface FaultChoice {
@@ -101,20 +160,30 @@ function drawFault(chance: Chance, { kinds, kind, index, hasMesh }: FaultChoice)
 
 /** Workloads of the mesh that a fault may hit in place of the one in its example. */
 const inMesh: Readonly<Record<string, readonly object[]>> = {
-  'daemonset/agent': [{}, { namespace: 'mesh', owner: 'daemonset/linkerd' }],
-  'deployment/web': [{}, { namespace: 'bank', owner: 'deployment/api-gateway' }, { namespace: 'bank', owner: 'deployment/accounts' }],
+  "daemonset/agent": [{}, { namespace: "mesh", owner: "daemonset/linkerd" }],
+  "deployment/web": [
+    {},
+    { namespace: "bank", owner: "deployment/api-gateway" },
+    { namespace: "bank", owner: "deployment/accounts" },
+  ],
 };
 
-function drawSelect(chance: Chance, { kinds, kind, hasMesh }: Omit<FaultChoice, 'index'>): object {
+function drawSelect(chance: Chance, { kinds, kind, hasMesh }: Omit<FaultChoice, "index">): object {
   const { selects, example } = kinds.faults[kind]!;
   // Its template says what it hits, in some zone.
-  if (kind === 'fis-experiment') return { role: 'etcd' };
+  if (kind === "fis-experiment") return { role: "etcd" };
   const zone = chance.of(zones);
-  const canPick = selects.includes('pick');
+  const canPick = selects.includes("pick");
   const pick = canPick && chance.happens(0.8) ? { pick: chance.of([1, 1, 1, 2]) } : {};
   const { pick: _pick, ...usual } = (example.select ?? {}) as Record<string, unknown>;
-  if (selects.includes('owner')) return { ...usual, ...(hasMesh ? chance.of(inMesh[String(usual['owner'])] ?? [{}]) : {}), ...pick };
-  const where = !canPick || chance.happens(0.4) ? { zone } : selects.includes('notZone') && chance.happens(0.3) ? { notZone: zone } : {};
-  if (!selects.includes('role')) return { ...('notZone' in where ? where : { zone }), ...pick };
-  return { role: 'etcd', ...where, ...pick };
+  if (selects.includes("owner"))
+    return { ...usual, ...(hasMesh ? chance.of(inMesh[String(usual["owner"])] ?? [{}]) : {}), ...pick };
+  const where =
+    !canPick || chance.happens(0.4)
+      ? { zone }
+      : selects.includes("notZone") && chance.happens(0.3)
+        ? { notZone: zone }
+        : {};
+  if (!selects.includes("role")) return { ...("notZone" in where ? where : { zone }), ...pick };
+  return { role: "etcd", ...where, ...pick };
 }

@@ -1,23 +1,37 @@
-import type { FakeAws } from '../runner/faults/fake-aws.ts';
-import type { SimulatedTraffic } from './traffic.ts';
+import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { SimulatedTraffic } from "./traffic.ts";
 
 const arnOf = (path: string): string => `arn:aws:elasticloadbalancing:eu-west-1:123456789012:${path}/1`;
 
-const edge = arnOf('loadbalancer/app/edge');
+const edge = arnOf("loadbalancer/app/edge");
 
 /** The zone whose pods it sends nothing to. */
 export function leftByEdge({ shifts }: FakeAws): string | undefined {
   return shifts.leftBy(edge);
 }
 
-/** The load balancer before the gateway. Its targets are the pods that take requests now, as a controller of the cluster registers them. */
-export function addEdge(aws: FakeAws, traffic: Pick<SimulatedTraffic, 'served'>): void {
-  const group = arnOf('targetgroup/edge');
-  aws.balancers.push({ arn: edge, dnsName: 'edge-1.eu-west-1.elb.amazonaws.com', name: 'edge', type: 'application', zones: ['eu-west-1a', 'eu-west-1b', 'eu-west-1c'], attributes: {} });
+/**
+ * The load balancer before the gateway. Its targets are the pods that take requests now, as a controller of the cluster
+ * registers them.
+ */
+export function addEdge(aws: FakeAws, traffic: Pick<SimulatedTraffic, "served">): void {
+  const group = arnOf("targetgroup/edge");
+  aws.balancers.push({
+    arn: edge,
+    dnsName: "edge-1.eu-west-1.elb.amazonaws.com",
+    name: "edge",
+    type: "application",
+    zones: ["eu-west-1a", "eu-west-1b", "eu-west-1c"],
+    attributes: {},
+  });
   aws.targetGroups.push({
-    arn: group, name: 'edge', targetType: 'ip', balancers: [edge], attributes: {},
+    arn: group,
+    name: "edge",
+    targetType: "ip",
+    balancers: [edge],
+    attributes: {},
     get targets() {
-      return traffic.served('api-gateway.bank').map((id) => ({ id, state: 'healthy' }));
+      return traffic.served("api-gateway.bank").map((id) => ({ id, state: "healthy" }));
     },
   });
 }

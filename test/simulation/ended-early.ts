@@ -1,22 +1,29 @@
-import type { Chance } from './chance.ts';
-import type { DrawnLife } from './life.ts';
-import type { SimulatedPlatform } from './platform.ts';
+import type { Chance } from "./chance.ts";
+import type { DrawnLife } from "./life.ts";
+import type { SimulatedPlatform } from "./platform.ts";
 
-/** By the kind of fault: how other people, or what keeps a platform as it was declared, end it. True where there was something to end. */
+/**
+ * By the kind of fault: how other people, or what keeps a platform as it was declared, end it. True where there was
+ * something to end.
+ */
 export const endings: Readonly<Record<string, (platform: SimulatedPlatform) => boolean>> = {
-  'network-deny': ({ aws: { kubernetes } }) => {
-    const policies = kubernetes.all('networkpolicies');
-    for (const policy of policies) kubernetes.drop('networkpolicies', policy);
+  "network-deny": ({ aws: { kubernetes } }) => {
+    const policies = kubernetes.all("networkpolicies");
+    for (const policy of policies) kubernetes.drop("networkpolicies", policy);
     return policies.length > 0;
   },
-  'node-drain': ({ aws: { kubernetes } }) => {
-    const cordoned = kubernetes.all('nodes').filter(({ spec, metadata }) => spec?.unschedulable && Object.keys(metadata.annotations ?? {}).length > 0);
-    for (const node of cordoned) kubernetes.put('nodes', { ...node, spec: { ...node.spec, unschedulable: undefined } });
+  "node-drain": ({ aws: { kubernetes } }) => {
+    const cordoned = kubernetes
+      .all("nodes")
+      .filter(({ spec, metadata }) => spec?.unschedulable && Object.keys(metadata.annotations ?? {}).length > 0);
+    for (const node of cordoned) kubernetes.put("nodes", { ...node, spec: { ...node.spec, unschedulable: undefined } });
     return cordoned.length > 0;
   },
-  'zone-partition': ({ aws }) => {
-    const main = aws.acls.get('acl-main')!;
-    const ours = [...aws.acls.values()].filter(({ tags, ties }) => 'firedrill:run' in tags && Object.keys(ties).length > 0);
+  "zone-partition": ({ aws }) => {
+    const main = aws.acls.get("acl-main")!;
+    const ours = [...aws.acls.values()].filter(
+      ({ tags, ties }) => "firedrill:run" in tags && Object.keys(ties).length > 0,
+    );
     for (const acl of ours) {
       for (const subnet of Object.keys(acl.ties)) main.ties[subnet] = `aclassoc-back-${subnet}`;
       acl.ties = {};
@@ -27,7 +34,15 @@ export const endings: Readonly<Record<string, (platform: SimulatedPlatform) => b
 
 /** Has somebody end one of the faults, where that can be. All else stays as it was drawn. */
 export function withEarlyEnd(life: DrawnLife, chance: Chance): DrawnLife {
-  const kinds = life.drill.faults.flatMap(({ kind, for: lasts }) => (kind in endings && lasts !== undefined ? [kind] : []));
+  const kinds = life.drill.faults.flatMap(({ kind, for: lasts }) =>
+    kind in endings && lasts !== undefined ? [kind] : [],
+  );
   if (kinds.length === 0 || !chance.happens(0.15)) return life;
-  return { ...life, accidents: [...life.accidents, { what: 'ended early', kind: chance.of(kinds), atMs: chance.between(5_000, 60_000) }] };
+  return {
+    ...life,
+    accidents: [
+      ...life.accidents,
+      { what: "ended early", kind: chance.of(kinds), atMs: chance.between(5_000, 60_000) },
+    ],
+  };
 }

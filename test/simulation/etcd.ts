@@ -1,12 +1,12 @@
-import type { Rng } from '../../runner/core/rng.ts';
-import type { EtcdAlarm } from '../../runner/core/inventory.ts';
-import type { EtcdSelf } from '../../runner/platform/clients/etcd-data.ts';
-import { EtcdFailure } from '../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdFleet, EtcdMemberClient } from '../../runner/platform/clients/etcd.ts';
-import { Revisions, type Way } from '../runner/revisions.ts';
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
-import type { SimulatedProcess } from './process.ts';
-import { note, type Span } from './truth.ts';
+import type { Rng } from "../../runner/core/rng.ts";
+import type { EtcdAlarm } from "../../runner/core/inventory.ts";
+import type { EtcdSelf } from "../../runner/platform/clients/etcd-data.ts";
+import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/clients/etcd.ts";
+import { Revisions, type Way } from "../runner/revisions.ts";
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import type { SimulatedProcess } from "./process.ts";
+import { note, type Span } from "./truth.ts";
 
 /** Where a member stands now. */
 export interface Standing {
@@ -44,10 +44,12 @@ export interface EtcdInput {
   elected(): void;
 }
 
-const clusterId = 'cafe';
+const clusterId = "cafe";
 /** A question to a member takes so long, each way. */
 const legMs = 1;
-/** The member that lies, counted from 0; its reads are so many revisions old, and of so many its watches leave one out. */
+/**
+ * The member that lies, counted from 0; its reads are so many revisions old, and of so many its watches leave one out.
+ */
 const liar = 4;
 const staleBy = 10;
 const leavesOutEvery = 7;
@@ -55,8 +57,8 @@ const leavesOutEvery = 7;
 const catchesUpByMs = 0.5;
 
 /**
- * An etcd of voters: a leader while a majority reach each other, an election in between, members that come back behind the
- * others and catch up. Knows to the moment when it took writes.
+ * An etcd of voters: a leader while a majority reach each other, an election in between, members that come back behind
+ * the others and catch up. Knows to the moment when it took writes.
  */
 export class SimulatedEtcd {
   readonly #clock: SimulatedClock;
@@ -66,7 +68,7 @@ export class SimulatedEtcd {
   readonly #electionMs: number;
   readonly #tell: (what: string) => void;
   readonly #elected: () => void;
-  readonly #lies: EtcdInput['lies'];
+  readonly #lies: EtcdInput["lies"];
   readonly #data: Revisions;
   /** In whose name the alarm NOSPACE is in force. */
   readonly #outOfSpace = new Set<string>();
@@ -91,7 +93,13 @@ export class SimulatedEtcd {
     this.#electionMs = electionMs;
     this.#tell = tell;
     this.#elected = elected;
-    this.#members = hosts.map((host, n) => ({ id: `${n + 1}`.repeat(3), learner: hasLearner && n === hosts.length - 1, host, index: this.#index, followsSinceMs: clock.now() }));
+    this.#members = hosts.map((host, n) => ({
+      id: `${n + 1}`.repeat(3),
+      learner: hasLearner && n === hosts.length - 1,
+      host,
+      index: this.#index,
+      followsSinceMs: clock.now(),
+    }));
     this.#leader = this.#members[Math.floor(rng.next() * (hosts.length - 1))]!;
   }
 
@@ -112,7 +120,7 @@ export class SimulatedEtcd {
 
   /** What clients have written and nobody has deleted, and the alarms that nobody has ended. */
   left(): readonly string[] {
-    return [...this.#data.keys(''), ...[...this.#outOfSpace].map((id) => `alarm ${id}`)];
+    return [...this.#data.keys(""), ...[...this.#outOfSpace].map((id) => `alarm ${id}`)];
   }
 
   /** All that was written is gone. */
@@ -133,7 +141,9 @@ export class SimulatedEtcd {
 
   /** How many voters don't run, or are not reached. */
   votersDown(): number {
-    return this.#members.filter(({ learner, host }) => !learner && !(this.#standingOf(host).runs && this.#standingOf(host).reached)).length;
+    return this.#members.filter(
+      ({ learner, host }) => !learner && !(this.#standingOf(host).runs && this.#standingOf(host).reached),
+    ).length;
   }
 
   /** Whether it takes writes. */
@@ -151,7 +161,8 @@ export class SimulatedEtcd {
     const majority = this.#majority();
     for (const member of this.#members) {
       const follows = this.#leader !== undefined && majority.includes(this.#leader) && majority.includes(member);
-      if (!follows && member.followsSinceMs !== undefined) Object.assign(member, { index: this.#indexOf(member), followsSinceMs: undefined });
+      if (!follows && member.followsSinceMs !== undefined)
+        Object.assign(member, { index: this.#indexOf(member), followsSinceMs: undefined });
       if (follows) member.followsSinceMs ??= this.#clock.now();
     }
     if (this.#leader && !majority.includes(this.#leader)) {
@@ -172,13 +183,15 @@ export class SimulatedEtcd {
     if (isRaised) this.#outOfSpace.add(id);
     else this.#outOfSpace.delete(id);
     this.raised += isRaised ? 1 : 0;
-    this.#tell(`etcd ${isRaised ? 'is told that it is' : 'is not any more'} out of space`);
+    this.#tell(`etcd ${isRaised ? "is told that it is" : "is not any more"} out of space`);
     this.#notePause();
     this.#elected();
   }
 
   #notePause(): void {
-    const there = this.#members.filter(({ host, followsSinceMs }) => followsSinceMs !== undefined && this.#standingOf(host).reached);
+    const there = this.#members.filter(
+      ({ host, followsSinceMs }) => followsSinceMs !== undefined && this.#standingOf(host).reached,
+    );
     note(this.#pauses, !this.takesWrites() || there.length === 0, this.#clock.now());
     const isDown = this.#members.some((member) => !member.learner && !there.includes(member));
     note(this.#absences, isDown, this.#clock.now());
@@ -196,7 +209,10 @@ export class SimulatedEtcd {
     const candidates = this.#majority().filter(({ learner }) => !learner);
     if (this.#leader || candidates.length === 0) return;
     const newest = Math.max(...candidates.map(({ index }) => index));
-    const [leader] = this.#rng.sample(candidates.filter(({ index }) => index === newest), 1);
+    const [leader] = this.#rng.sample(
+      candidates.filter(({ index }) => index === newest),
+      1,
+    );
     this.#leader = leader!;
     this.#term += 1;
     this.#tell(`etcd elects ${short(leader!)}`);
@@ -206,19 +222,32 @@ export class SimulatedEtcd {
 
   /** Those who run and reach each other, if they have a majority of the votes; none otherwise. */
   #majority(): readonly Member[] {
-    const standing = this.#members.map((member) => ({ member, ...this.#standingOf(member.host) })).filter(({ runs }) => runs);
+    const standing = this.#members
+      .map((member) => ({ member, ...this.#standingOf(member.host) }))
+      .filter(({ runs }) => runs);
     const byNetwork = Map.groupBy(standing, ({ network, member }) => network ?? member.host);
     const votes = (some: readonly Member[]): number => some.filter(({ learner }) => !learner).length;
-    return [...byNetwork.values()].map((group) => group.map(({ member }) => member)).find((group) => votes(group) > votes(this.#members) / 2) ?? [];
+    return (
+      [...byNetwork.values()]
+        .map((group) => group.map(({ member }) => member))
+        .find((group) => votes(group) > votes(this.#members) / 2) ?? []
+    );
   }
 
   #indexOf({ index, followsSinceMs }: Member): number {
-    return followsSinceMs === undefined ? index : Math.min(this.#index, Math.floor(index + 50 + (this.#clock.now() - followsSinceMs) * catchesUpByMs));
+    return followsSinceMs === undefined
+      ? index
+      : Math.min(this.#index, Math.floor(index + 50 + (this.#clock.now() - followsSinceMs) * catchesUpByMs));
   }
 
   /** The clients of one process for its members. */
   clientsFor(process: SimulatedProcess): EtcdFleet {
-    const listed = this.#members.map(({ id, host, learner }) => ({ id, name: host.split('.')[0]!, learner, clientUrls: [`http://${host}:2379`] }));
+    const listed = this.#members.map(({ id, host, learner }) => ({
+      id,
+      name: host.split(".")[0]!,
+      learner,
+      clientUrls: [`http://${host}:2379`],
+    }));
     const lies = this.#lies;
     const isThere = ({ host }: Member): boolean => this.#standingOf(host).runs && this.#standingOf(host).reached;
     /** Asks a member; one that is not reached, or not any more when it answers, is silent. */
@@ -232,15 +261,15 @@ export class SimulatedEtcd {
         if (isThere(member)) return said;
       }
       await clock.sleep(untilMs - clock.now());
-      throw new EtcdFailure('silent', 'no answer');
+      throw new EtcdFailure("silent", "no answer");
     };
-    const alarms = (): EtcdAlarm[] => [...this.#outOfSpace].map((memberId) => ({ name: 'NOSPACE', memberId }));
+    const alarms = (): EtcdAlarm[] => [...this.#outOfSpace].map((memberId) => ({ name: "NOSPACE", memberId }));
     const selfOf = (member: Member): EtcdSelf => ({
       leader: member.followsSinceMs === undefined ? undefined : this.#leader?.id,
       term: this.#term,
       raftIndex: this.#indexOf(member),
       dbSizeBytes: 1_000,
-      version: '3.5.16',
+      version: "3.5.16",
       clusterId,
       memberId: member.id,
       revision: this.#index,
@@ -249,13 +278,14 @@ export class SimulatedEtcd {
     /** What needs a quorum. */
     const agreed = <T>(member: Member, timeoutMs: number, effect: () => T): Promise<T> =>
       ask(member, timeoutMs, () => {
-        if (!this.#leader || member.followsSinceMs === undefined) throw new EtcdFailure('answered', 'etcdserver: no leader');
+        if (!this.#leader || member.followsSinceMs === undefined)
+          throw new EtcdFailure("answered", "etcdserver: no leader");
         this.#index += 1;
         return effect();
       });
     const written = <T>(member: Member, timeoutMs: number, effect: () => T): Promise<T> =>
       agreed(member, timeoutMs, () => {
-        if (this.#outOfSpace.size > 0) throw new EtcdFailure('answered', 'etcdserver: mvcc: database space exceeded');
+        if (this.#outOfSpace.size > 0) throw new EtcdFailure("answered", "etcdserver: mvcc: database space exceeded");
         return effect();
       });
     const wayOf = (member: Member, index: number): Way => ({
@@ -264,23 +294,24 @@ export class SimulatedEtcd {
       written: (timeoutMs, answer) => written(member, timeoutMs, answer),
       behind: () => (lies.staleReads && index === liar ? staleBy : 0),
       tells(revision) {
-        if (process.isDead() || !isThere(member)) return 'lost';
-        return lies.watchGap && index === liar && revision % leavesOutEvery === 0 ? 'left out' : 'told';
+        if (process.isDead() || !isThere(member)) return "lost";
+        return lies.watchGap && index === liar && revision % leavesOutEvery === 0 ? "left out" : "told";
       },
     });
     const members = this.#members.map((member, index): EtcdMemberClient => {
       const client: Partial<EtcdMemberClient> = {
         host: member.host,
         port: 2379,
-        name: member.host.split('.')[0]!,
+        name: member.host.split(".")[0]!,
         status: (timeoutMs) => ask(member, timeoutMs, () => selfOf(member)),
         members: (timeoutMs) => ask(member, timeoutMs, () => listed),
         takesConnections: (timeoutMs) => ask(member, timeoutMs, () => true).catch(() => false),
         keys: (prefix, timeoutMs) => agreed(member, timeoutMs, () => this.#data.keys(prefix)),
         hash: (revision, timeoutMs) =>
           ask(member, timeoutMs, () => {
-            if (revision > this.#index) throw new EtcdFailure('answered', 'etcdserver: mvcc: required revision is a future revision');
-            return { hash: 'cafe', compactRevision: '1' };
+            if (revision > this.#index)
+              throw new EtcdFailure("answered", "etcdserver: mvcc: required revision is a future revision");
+            return { hash: "cafe", compactRevision: "1" };
           }),
         put: (key, value, timeoutMs) => written(member, timeoutMs, () => this.#data.put(key, value)),
         deletePrefix: (prefix, timeoutMs) => agreed(member, timeoutMs, () => this.#data.deleteBelow(prefix)),
@@ -290,11 +321,18 @@ export class SimulatedEtcd {
       };
       return client as EtcdMemberClient;
     });
-    const statusOr = (member: EtcdMemberClient, timeoutMs: number): Promise<EtcdSelf | EtcdFailure> => member.status(timeoutMs).catch((error: unknown) => error as EtcdFailure);
-    return { members, warm: async () => {}, statuses: (timeoutMs, silenceMs) => Promise.all(members.map((member) => statusOr(member, Math.min(timeoutMs, silenceMs)))), close: async () => {} };
+    const statusOr = (member: EtcdMemberClient, timeoutMs: number): Promise<EtcdSelf | EtcdFailure> =>
+      member.status(timeoutMs).catch((error: unknown) => error as EtcdFailure);
+    return {
+      members,
+      warm: async () => {},
+      statuses: (timeoutMs, silenceMs) =>
+        Promise.all(members.map((member) => statusOr(member, Math.min(timeoutMs, silenceMs)))),
+      close: async () => {},
+    };
   }
 }
 
 function short({ host }: Member): string {
-  return host.split('.')[0]!;
+  return host.split(".")[0]!;
 }

@@ -1,4 +1,4 @@
-import type { Clock } from '../../runner/core/clock.ts';
+import type { Clock } from "../../runner/core/clock.ts";
 
 /** What happens to a platform by itself, later: each thing once at a time. */
 export class Happenings {

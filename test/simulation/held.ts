@@ -1,15 +1,18 @@
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
-import type { Clock } from '../../runner/core/clock.ts';
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import type { Clock } from "../../runner/core/clock.ts";
 
 const lookEveryMs = 60_000;
 let collect: (() => void) | undefined;
 
-/** What of this thread's memory somebody still holds. How quick the machine is does not matter, as all else is thrown away first. */
+/**
+ * What of this thread's memory somebody still holds. How quick the machine is does not matter, as all else is thrown
+ * away first.
+ */
 function heldBytes(): number {
   if (!collect) {
-    setFlagsFromString('--expose-gc');
-    collect = runInNewContext('gc') as () => void;
+    setFlagsFromString("--expose-gc");
+    collect = runInNewContext("gc") as () => void;
   }
   collect();
   return getHeapStatistics().used_heap_size;

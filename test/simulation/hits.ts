@@ -1,15 +1,15 @@
-import type { Scenario } from '../../scenarios/schema.ts';
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
-import type { SimulatedPlatform } from './platform.ts';
-import type { DrawnLimits, DrawnPolicy, Marks } from './policy.ts';
-import { isReady } from './workloads.ts';
+import type { Scenario } from "../../scenarios/schema.ts";
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import type { SimulatedPlatform } from "./platform.ts";
+import type { DrawnLimits, DrawnPolicy, Marks } from "./policy.ts";
+import { isReady } from "./workloads.ts";
 
 // Raw objects of many kinds.
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
 /** What must not be hit, how much, and when: each is an invariant of its own. */
-export type Rule = 'hitsOnlyWhatItMay' | 'keepsTheLimits' | 'keepsTheHours';
+export type Rule = "hitsOnlyWhatItMay" | "keepsTheLimits" | "keepsTheHours";
 
 export interface Breach {
   readonly of: Rule;
@@ -21,9 +21,9 @@ type Broken = ReadonlyMap<string, ReadonlySet<string>>;
 
 export interface HitsInput {
   readonly platform: SimulatedPlatform;
-  readonly clock: Pick<SimulatedClock, 'now' | 'wall'>;
+  readonly clock: Pick<SimulatedClock, "now" | "wall">;
   readonly policy: DrawnPolicy | undefined;
-  readonly limits: Scenario['limits'];
+  readonly limits: Scenario["limits"];
   /** When other people or things last changed what a look may have missed. */
   changedMs(): number;
   /** What was looked at may have been so long ago. */
@@ -31,8 +31,8 @@ export interface HitsInput {
 }
 
 /**
- * Looks at all that a call breaks, whoever makes it, at the very moment: whether that may be hit, whether it is too much, and
- * whether it is the time for it, by what is true then and not by what was planned.
+ * Looks at all that a call breaks, whoever makes it, at the very moment: whether that may be hit, whether it is too
+ * much, and whether it is the time for it, by what is true then and not by what was planned.
  */
 export class Hits {
   readonly breaches: Breach[] = [];
@@ -70,24 +70,38 @@ export class Hits {
       const more = [...ways].filter((way) => !before.get(id)?.has(way));
       return more.length > 0 ? [{ id, isWhole: more.some((way) => way === way.toUpperCase()) }] : [];
     });
-    const killed = [...podsBefore].filter(([uid, pod]) => isThere(pod) && !isThere(there.get(uid))).map(([, pod]) => pod);
+    const killed = [...podsBefore]
+      .filter(([uid, pod]) => isThere(pod) && !isThere(there.get(uid)))
+      .map(([, pod]) => pod);
     this.#ready = readyPods(there.values());
     if (hit.length + killed.length === 0) return;
 
     const { aws } = this.#input.platform;
     const machines = hit.filter(({ id }) => aws.instances.has(id));
     const pods = [...killed, ...hit.flatMap(({ id }) => there.get(id) ?? [])];
-    const nodes = this.#all('nodes').filter((node) => hit.some(({ id, isWhole }) => id === node.metadata.uid || (isWhole && id === machineOf(node))));
+    const nodes = this.#all("nodes").filter((node) =>
+      hit.some(({ id, isWhole }) => id === node.metadata.uid || (isWhole && id === machineOf(node))),
+    );
     for (const { id } of machines) this.#machines.add(id);
     for (const { metadata } of nodes) this.#nodes.add(metadata.uid);
     for (const { metadata } of pods) this.#pods.add(metadata.uid);
 
-    const breach = (of: Rule, says: readonly string[]): void => void this.breaches.push(...says.map((one) => ({ of, says: `${what}: ${one}` })));
+    const breach = (of: Rule, says: readonly string[]): void =>
+      void this.breaches.push(...says.map((one) => ({ of, says: `${what}: ${one}` })));
     const late = this.#outOfHoursMs();
-    if (late > looksWithinMs && clock.now() - changedMs() > looksWithinMs) breach('keepsTheHours', [`it is ${(late / 1_000).toFixed(0)} s past the hours in which drills may run`]);
+    if (late > looksWithinMs && clock.now() - changedMs() > looksWithinMs)
+      breach("keepsTheHours", [`it is ${(late / 1_000).toFixed(0)} s past the hours in which drills may run`]);
     if (clock.now() - changedMs() <= looksWithinMs) return;
-    if (policy) breach('hitsOnlyWhatItMay', [...machines.flatMap((one) => this.#whyNotMachine(one, policy)), ...pods.flatMap((pod) => this.#whyNotPod(pod, policy)), ...nodes.flatMap((node) => whyDenied(node.metadata.name, node.metadata.labels, policy.deny?.labels))]);
-    breach('keepsTheLimits', [...this.#overLimits(machines.filter(({ isWhole }) => isWhole).map(({ id }) => id)), ...this.#overWorkloads(pods)]);
+    if (policy)
+      breach("hitsOnlyWhatItMay", [
+        ...machines.flatMap((one) => this.#whyNotMachine(one, policy)),
+        ...pods.flatMap((pod) => this.#whyNotPod(pod, policy)),
+        ...nodes.flatMap((node) => whyDenied(node.metadata.name, node.metadata.labels, policy.deny?.labels)),
+      ]);
+    breach("keepsTheLimits", [
+      ...this.#overLimits(machines.filter(({ isWhole }) => isWhole).map(({ id }) => id)),
+      ...this.#overWorkloads(pods),
+    ]);
   }
 
   /** By how much time the windows are over, on the wall. */
@@ -95,7 +109,7 @@ export class Hits {
     const [window] = this.#input.policy?.windows ?? [];
     if (!window) return -Infinity;
     const wallMs = this.#input.clock.wall();
-    const day = new Date(wallMs).toISOString().slice(0, 'yyyy-mm-dd'.length);
+    const day = new Date(wallMs).toISOString().slice(0, "yyyy-mm-dd".length);
     return wallMs - Date.parse(`${day}T${window.to}Z`);
   }
 
@@ -103,10 +117,10 @@ export class Hits {
     const { deny, optIn } = policy;
     const { aws } = this.#input.platform;
     const { name, tags } = aws.instances.get(id)!;
-    const short = name.split('.')[0]!;
+    const short = name.split(".")[0]!;
     const group = [...aws.groups.values()].find(({ members }) => members.some(({ instanceId }) => instanceId === id));
-    const node = this.#all('nodes').find((one) => machineOf(one) === id);
-    const pods = this.#all('pods').filter(({ spec }) => node && spec.nodeName === node.metadata.name);
+    const node = this.#all("nodes").find((one) => machineOf(one) === id);
+    const pods = this.#all("pods").filter(({ spec }) => node && spec.nodeName === node.metadata.name);
     return [
       ...whyDenied(short, tags, deny?.tags),
       ...(deny?.names?.includes(short) ? [`${short} is denied by its name`] : []),
@@ -121,52 +135,83 @@ export class Hits {
     const { name, namespace, labels, uid } = metadata;
     // It may have come there since the look.
     if (this.#input.clock.now() - (this.#seenMs.get(uid) ?? -Infinity) <= this.#input.looksWithinMs) return [];
-    const place = this.#input.platform.aws.kubernetes.get('namespaces', namespace, '')?.metadata.labels;
+    const place = this.#input.platform.aws.kubernetes.get("namespaces", namespace, "")?.metadata.labels;
     return [
       ...whyDenied(`pod ${name}`, labels, deny?.labels),
       ...whyDenied(`namespace ${namespace} of pod ${name}`, place, deny?.labels),
       ...(deny?.namespaces?.includes(namespace) ? [`namespace ${namespace} of pod ${name} is denied`] : []),
-      ...(optIn?.labels && !has(labels, optIn.labels) && !has(place, optIn.labels) ? [`pod ${name} has not opted in`] : []),
+      ...(optIn?.labels && !has(labels, optIn.labels) && !has(place, optIn.labels)
+        ? [`pod ${name} has not opted in`]
+        : []),
     ];
   }
 
   #overLimits(wholes: readonly string[]): string[] {
-    const { platform: { aws, etcd } } = this.#input;
-    const isSound = (id: string): boolean => ![...(this.#broken().get(id) ?? ['gone'])].some((way) => way === way.toUpperCase()) && aws.instances.get(id)?.state === 'running';
-    const roleOf = (id: string): string => aws.instances.get(id)!.tags['role']!.split('.').at(-1)!;
+    const {
+      platform: { aws, etcd },
+    } = this.#input;
+    const isSound = (id: string): boolean =>
+      ![...(this.#broken().get(id) ?? ["gone"])].some((way) => way === way.toUpperCase()) &&
+      aws.instances.get(id)?.state === "running";
+    const roleOf = (id: string): string => aws.instances.get(id)!.tags["role"]!.split(".").at(-1)!;
     const roles = new Set([...this.#machines].map(roleOf));
     const alike = [...aws.instances.values()].filter(({ id }) => roles.has(roleOf(id)));
     const zones = new Set(wholes.map((id) => aws.instances.get(id)!.zone));
     const lost = [...zones].filter((zone) => !alike.some(({ id, zone: its }) => its === zone && isSound(id)));
-    const groups = [...aws.groups.values()].filter(({ tags }) => wholes.some((id) => aws.instances.get(id)!.tags['role'] === tags['role']));
-    const down = groups.map(({ desired, members }) => 100 * (1 - members.filter(({ instanceId }) => isSound(instanceId)).length / Math.max(1, desired)));
+    const groups = [...aws.groups.values()].filter(({ tags }) =>
+      wholes.some((id) => aws.instances.get(id)!.tags["role"] === tags["role"]),
+    );
+    const down = groups.map(
+      ({ desired, members }) =>
+        100 * (1 - members.filter(({ instanceId }) => isSound(instanceId)).length / Math.max(1, desired)),
+    );
     return [
-      ...this.#over('zones', lost.length),
-      ...this.#over('instances', this.#machines.size),
-      ...this.#over('nodes', this.#nodes.size),
-      ...this.#over('pods', this.#pods.size),
-      ...(wholes.length > 0 ? this.#over('etcdMembersDown', etcd.votersDown()) : []),
-      ...this.#over('groupPercent', Math.max(0, ...down)),
+      ...this.#over("zones", lost.length),
+      ...this.#over("instances", this.#machines.size),
+      ...this.#over("nodes", this.#nodes.size),
+      ...this.#over("pods", this.#pods.size),
+      ...(wholes.length > 0 ? this.#over("etcdMembersDown", etcd.votersDown()) : []),
+      ...this.#over("groupPercent", Math.max(0, ...down)),
     ];
   }
 
   /** By default one pod of each workload has to stay. */
   #overWorkloads(hit: readonly Raw[]): string[] {
-    const { clock, platform: { aws }, looksWithinMs, limits, policy } = this.#input;
-    const given = [limits.podsOfWorkload, policy?.limits?.podsOfWorkload ?? 'all'];
+    const {
+      clock,
+      platform: { aws },
+      looksWithinMs,
+      limits,
+      policy,
+    } = this.#input;
+    const given = [limits.podsOfWorkload, policy?.limits?.podsOfWorkload ?? "all"];
     return [...new Set(hit.map(workloadOf))].flatMap((workload) => {
-      const [namespace, app] = workload.split('/') as [string, string];
-      const desired: number | undefined = aws.kubernetes.get('deployments', app, namespace)?.spec.replicas;
+      const [namespace, app] = workload.split("/") as [string, string];
+      const desired: number | undefined = aws.kubernetes.get("deployments", app, namespace)?.spec.replicas;
       if (desired === undefined || clock.now() - (this.#lostMs.get(workload) ?? -Infinity) <= looksWithinMs) return [];
       const down = desired - (this.#ready.get(workload) ?? 0);
-      const most = Math.min(...given.map((limit) => (limit === 'all' ? Infinity : limit === undefined ? desired - 1 : typeof limit === 'number' ? limit : Math.floor((desired * Number.parseFloat(limit)) / 100))));
+      const most = Math.min(
+        ...given.map((limit) =>
+          limit === "all"
+            ? Infinity
+            : limit === undefined
+              ? desired - 1
+              : typeof limit === "number"
+                ? limit
+                : Math.floor((desired * Number.parseFloat(limit)) / 100),
+        ),
+      );
       return down > most ? [`${down} of ${desired} pods of ${workload} are down, and ${most} may be`] : [];
     });
   }
 
   #over(limit: keyof DrawnLimits, is: number): string[] {
     const { limits, policy } = this.#input;
-    const most = Math.min(...[limits[limit], policy?.limits?.[limit]].map((one) => (one === undefined ? Infinity : Number.parseFloat(String(one)))));
+    const most = Math.min(
+      ...[limits[limit], policy?.limits?.[limit]].map((one) =>
+        one === undefined ? Infinity : Number.parseFloat(String(one)),
+      ),
+    );
     return is > most ? [`limits.${limit} is ${most}, and it comes to ${is}`] : [];
   }
 
@@ -174,17 +219,31 @@ export class Hits {
     const { aws } = this.#input.platform;
     const attached = new Set([...aws.volumes.values()].flatMap(({ attachment }) => attachment?.instanceId ?? []));
     const changed = [...aws.machines.inForce.keys()];
-    const ways = (of: Readonly<Record<string, boolean>>): Set<string> => new Set(Object.entries(of).flatMap(([way, isSo]) => (isSo ? [way] : [])));
+    const ways = (of: Readonly<Record<string, boolean>>): Set<string> =>
+      new Set(Object.entries(of).flatMap(([way, isSo]) => (isSo ? [way] : [])));
     const machines = [...aws.instances.values()].map(({ id, state }): [string, Set<string>] => [
       id,
-      ways({ OFF: state !== 'running' || aws.rebooting.has(id) || aws.commands.off.has(id), UNREACHED: !aws.takesConnections(id), disk: !attached.has(id), ...Object.fromEntries(changed.filter((place) => place.startsWith(`${id} `)).map((place) => [place.toLowerCase(), true])), acted: aws.machines.acted.has(id) }),
+      ways({
+        OFF: state !== "running" || aws.rebooting.has(id) || aws.commands.off.has(id),
+        UNREACHED: !aws.takesConnections(id),
+        disk: !attached.has(id),
+        ...Object.fromEntries(
+          changed.filter((place) => place.startsWith(`${id} `)).map((place) => [place.toLowerCase(), true]),
+        ),
+        acted: aws.machines.acted.has(id),
+      }),
     ]);
-    const objects = ['nodes', 'pods'].flatMap((resource) => this.#all(resource).map((object): [string, Set<string>] => [object.metadata.uid, ways({ marked: isMarked(object) })]));
+    const objects = ["nodes", "pods"].flatMap((resource) =>
+      this.#all(resource).map((object): [string, Set<string>] => [
+        object.metadata.uid,
+        ways({ marked: isMarked(object) }),
+      ]),
+    );
     return new Map([...machines, ...objects]);
   }
 
   #podsThere(): Map<string, Raw> {
-    return new Map(this.#all('pods').map((pod) => [pod.metadata.uid, pod]));
+    return new Map(this.#all("pods").map((pod) => [pod.metadata.uid, pod]));
   }
 
   #all(resource: string): Raw[] {
@@ -193,10 +252,11 @@ export class Hits {
   }
 
   #lookAtPods(nowMs: number): void {
-    const pods = this.#all('pods');
+    const pods = this.#all("pods");
     for (const { metadata } of pods) if (!this.#seenMs.has(metadata.uid)) this.#seenMs.set(metadata.uid, nowMs);
     const ready = readyPods(pods);
-    for (const [workload, before] of this.#ready) if ((ready.get(workload) ?? 0) < before) this.#lostMs.set(workload, nowMs);
+    for (const [workload, before] of this.#ready)
+      if ((ready.get(workload) ?? 0) < before) this.#lostMs.set(workload, nowMs);
     this.#ready = ready;
   }
 }
@@ -218,11 +278,11 @@ function workloadOf({ metadata }: Raw): string {
 
 /** A fault has left its mark on it. */
 function isMarked({ metadata }: Raw): boolean {
-  return Object.keys({ ...metadata.labels, ...metadata.annotations }).some((key) => key.includes('firedrill'));
+  return Object.keys({ ...metadata.labels, ...metadata.annotations }).some((key) => key.includes("firedrill"));
 }
 
 function machineOf({ spec }: Raw): string {
-  return spec.providerID.slice(spec.providerID.lastIndexOf('/') + 1);
+  return spec.providerID.slice(spec.providerID.lastIndexOf("/") + 1);
 }
 
 function has(own: Marks | undefined, asked: Marks): boolean {

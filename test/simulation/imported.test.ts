@@ -1,51 +1,112 @@
-import assert from 'node:assert/strict';
-import { parse } from 'yaml';
-import { convert } from '../../cli/import/convert.ts';
-import { drillText } from '../../cli/import/drill-text.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { judge } from '../judged.ts';
-import type { DrawnDrill, DrawnPlatform } from './life.ts';
-import { fair, live } from './live.ts';
+import assert from "node:assert/strict";
+import { parse } from "yaml";
+import { convert } from "../../cli/import/convert.ts";
+import { drillText } from "../../cli/import/drill-text.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { judge } from "../judged.ts";
+import type { DrawnDrill, DrawnPlatform } from "./life.ts";
+import { fair, live } from "./live.ts";
 
 const kinds = await loadKinds();
 const platform: DrawnPlatform = {
-  membersByZone: [3, 3, 3], hasLearner: false, electionMs: 300, bootMs: 2_000, launchMs: 1_000, healthCheckMs: 3_000, unhealed: [], deletesDisks: [], late: undefined,
-  cluster: { startMs: 1_200, silentMs: 4_000, evictAfterMs: 3_000, mayBeDown: 2, enforcesPolicies: true, resizes: 'done', restartsFrozen: false },
+  membersByZone: [3, 3, 3],
+  hasLearner: false,
+  electionMs: 300,
+  bootMs: 2_000,
+  launchMs: 1_000,
+  healthCheckMs: 3_000,
+  unhealed: [],
+  deletesDisks: [],
+  late: undefined,
+  cluster: {
+    startMs: 1_200,
+    silentMs: 4_000,
+    evictAfterMs: 3_000,
+    mayBeDown: 2,
+    enforcesPolicies: true,
+    resizes: "done",
+    restartsFrozen: false,
+  },
 };
 
 async function judged(experiment: object, more: object = {}): Promise<JudgedRun> {
-  const drill = { ...(parse(drillText(convert(JSON.stringify(experiment), 'given.json').experiments[0]!)) as DrawnDrill), ...more };
-  const { journal, ending } = await live({ seed: 7, drill, hasWatchdog: false, accidents: [], platform, weather: fair }, kinds);
-  assert.equal(ending.how, 'ended', JSON.stringify(ending));
-  return judge(parseJournal(journal, 'journal'));
+  const drill = {
+    ...(parse(drillText(convert(JSON.stringify(experiment), "given.json").experiments[0]!)) as DrawnDrill),
+    ...more,
+  };
+  const { journal, ending } = await live(
+    { seed: 7, drill, hasWatchdog: false, accidents: [], platform, weather: fair },
+    kinds,
+  );
+  assert.equal(ending.how, "ended", JSON.stringify(ending));
+  return judge(parseJournal(journal, "journal"));
 }
 
-const hits = ({ faults }: JudgedRun): unknown[] => faults.map(({ id, targets }) => [id, targets.map(({ name }) => name)]);
+const hits = ({ faults }: JudgedRun): unknown[] =>
+  faults.map(({ id, targets }) => [id, targets.map(({ name }) => name)]);
 
-describe('an imported experiment', () => {
-  it('takes the power of a zone: its network, its launches and its machines, of which each is hit by two faults', async () => {
-    const zoneB = ['peer-4', 'peer-5', 'peer-6'];
-    const zone = { filters: [{ path: 'Placement.AvailabilityZone', values: ['eu-west-1b'] }], selectionMode: 'ALL' };
+describe("an imported experiment", () => {
+  it("takes the power of a zone: its network, its launches and its machines, of which each is hit by two faults", async () => {
+    const zoneB = ["peer-4", "peer-5", "peer-6"];
+    const zone = { filters: [{ path: "Placement.AvailabilityZone", values: ["eu-west-1b"] }], selectionMode: "ALL" };
     const run = await judged({
-      targets: { subnets: { resourceType: 'aws:ec2:subnet', ...zone }, groups: { resourceType: 'aws:ec2:autoscaling-group', resourceArns: zoneB.map((name) => `arn:aws:autoscaling:eu-west-1:1:autoScalingGroup:x:autoScalingGroupName/${name}`) }, machines: { resourceType: 'aws:ec2:instance', ...zone } },
+      targets: {
+        subnets: { resourceType: "aws:ec2:subnet", ...zone },
+        groups: {
+          resourceType: "aws:ec2:autoscaling-group",
+          resourceArns: zoneB.map(
+            (name) => `arn:aws:autoscaling:eu-west-1:1:autoScalingGroup:x:autoScalingGroupName/${name}`,
+          ),
+        },
+        machines: { resourceType: "aws:ec2:instance", ...zone },
+      },
       actions: {
-        cut: { actionId: 'aws:network:disrupt-connectivity', parameters: { duration: 'PT2M', scope: 'all' }, targets: { Subnets: 'subnets' } },
-        full: { actionId: 'aws:ec2:asg-insufficient-instance-capacity-error', parameters: { duration: 'PT5M', availabilityZoneIdentifiers: 'eu-west-1b' }, targets: { AutoScalingGroups: 'groups' } },
-        stop: { actionId: 'aws:ec2:stop-instances', parameters: { startInstancesAfterDuration: 'PT5M' }, targets: { Instances: 'machines' } },
+        cut: {
+          actionId: "aws:network:disrupt-connectivity",
+          parameters: { duration: "PT2M", scope: "all" },
+          targets: { Subnets: "subnets" },
+        },
+        full: {
+          actionId: "aws:ec2:asg-insufficient-instance-capacity-error",
+          parameters: { duration: "PT5M", availabilityZoneIdentifiers: "eu-west-1b" },
+          targets: { AutoScalingGroups: "groups" },
+        },
+        stop: {
+          actionId: "aws:ec2:stop-instances",
+          parameters: { startInstancesAfterDuration: "PT5M" },
+          targets: { Instances: "machines" },
+        },
       },
     });
-    const all = [...zoneB, 'worker-3', 'worker-4'];
-    assert.deepEqual(hits(run), [['cut', all], ['full', []], ['stop', all]]);
+    const all = [...zoneB, "worker-3", "worker-4"];
+    assert.deepEqual(hits(run), [
+      ["cut", all],
+      ["full", []],
+      ["stop", all],
+    ]);
     assert.match(run.verdict.headline, /^Held: 5 machines\b.* cut off.* stopped/);
   });
 
-  it('kills all pods of an application three times, as its engine did', async () => {
-    const env = Object.entries({ TOTAL_CHAOS_DURATION: '30', CHAOS_INTERVAL: '10', PODS_AFFECTED_PERC: '100' }).map(([name, value]) => ({ name, value }));
-    const engine = { apiVersion: 'litmuschaos.io/v1alpha1', kind: 'ChaosEngine', metadata: { name: 'web' }, spec: { selectors: { workloads: [{ kind: 'deployment', namespace: 'shop', labels: 'app=web' }] }, experiments: [{ name: 'pod-delete', spec: { components: { env } } }] } };
-    const run = await judged(engine, { limits: { podsOfWorkload: 'all' } });
-    assert.deepEqual(run.faults.map(({ targets }) => targets.length), [6, 6, 6]);
-    assert.equal(run.verdict.value, 'held', run.verdict.headline);
+  it("kills all pods of an application three times, as its engine did", async () => {
+    const env = Object.entries({ TOTAL_CHAOS_DURATION: "30", CHAOS_INTERVAL: "10", PODS_AFFECTED_PERC: "100" }).map(
+      ([name, value]) => ({ name, value }),
+    );
+    const engine = {
+      apiVersion: "litmuschaos.io/v1alpha1",
+      kind: "ChaosEngine",
+      metadata: { name: "web" },
+      spec: {
+        selectors: { workloads: [{ kind: "deployment", namespace: "shop", labels: "app=web" }] },
+        experiments: [{ name: "pod-delete", spec: { components: { env } } }],
+      },
+    };
+    const run = await judged(engine, { limits: { podsOfWorkload: "all" } });
+    assert.deepEqual(
+      run.faults.map(({ targets }) => targets.length),
+      [6, 6, 6],
+    );
+    assert.equal(run.verdict.value, "held", run.verdict.headline);
   });
 });

@@ -1,17 +1,17 @@
-import { isDeepStrictEqual } from 'node:util';
-import { seeded, seedFor } from '../../runner/core/rng.ts';
-import type { Entry } from '../../runner/journal/journal.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
-import { openFaults } from '../../runner/recovery/recover.ts';
-import { judge } from '../judged.ts';
-import { countsEntriesOnce, endsAfterItBegan, writesWhatItCanRead } from './journal-reading.ts';
-import { knowsTheTruth } from './knows-the-truth.ts';
-import { isFair } from './life.ts';
-import { stalledAtMs, type Lived } from './live.ts';
-import { mindsOddities } from './minds-oddities.ts';
-import { showsWhatItSays } from './shows-what-it-says.ts';
-import { endsFaultsOnWaking, isNotKilledForSleeping } from './sleep.ts';
+import { isDeepStrictEqual } from "node:util";
+import { seeded, seedFor } from "../../runner/core/rng.ts";
+import type { Entry } from "../../runner/journal/journal.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { openFaults } from "../../runner/recovery/recover.ts";
+import { judge } from "../judged.ts";
+import { countsEntriesOnce, endsAfterItBegan, writesWhatItCanRead } from "./journal-reading.ts";
+import { knowsTheTruth } from "./knows-the-truth.ts";
+import { isFair } from "./life.ts";
+import { stalledAtMs, type Lived } from "./live.ts";
+import { mindsOddities } from "./minds-oddities.ts";
+import { showsWhatItSays } from "./shows-what-it-says.ts";
+import { endsFaultsOnWaking, isNotKilledForSleeping } from "./sleep.ts";
 
 /** What must be true of every life: says what is not, in words; nothing when all is. */
 type Invariant = (lived: Lived, run: JudgedRun | undefined, entries: readonly Entry[]) => readonly string[];
@@ -30,35 +30,70 @@ const mostTrouble = 0.5;
 /** Credentials that are renewed after this keep nobody from undoing in time. */
 const shortMs = 60_000;
 /** These keep the harness or its watchdog from working, or change the clock by which it is told. */
-const hinders = new Set(['watchdog killed', 'asleep', 'disk full', 'clock set']);
+const hinders = new Set(["watchdog killed", "asleep", "disk full", "clock set"]);
 /** From when it is time until it is undone: the watchdog waits for a harness that hangs, and AWS takes a while. */
 const undoneSoonMs = 60_000;
 /** From a Ctrl-C until it is undone. */
 const undoneAtOnceMs = 12_000;
-/** The platform is looked at ten times a second at the most, its firewalls included; to break and restore nine machines takes some more. */
+/**
+ * The platform is looked at ten times a second at the most, its firewalls included; to break and restore nine machines
+ * takes some more.
+ */
 const mostCallsASecond = 10;
 const mostCalls = 800;
 /** Most lives hold less than a quarter of it, however long they last. */
 const mostHeldBytes = 10_000_000;
 
 const invariants: readonly Invariant[] = [
-  endsWell, endsInTime, asksNotTooMuch, holdsNotTooMuch, touchesNothingWhenRefused, plansWithoutTouching, seesAll, tellsWhatIsLeft, leavesNothingToTheWatchdog, recoversAll, leavesAllAsItWas, keepsTheMajority, hitsOnlyWhatItMay, keepsTheLimits, keepsTheHours, hitsSomething, showsWhatItSays, endsFaultsInTime, goesOnWithTheJournal, knowsTheTruth, holdsOnlyWhatWasSeen, isNotBetterWhenCut, isJudgedTheSameAgain, mindsOddities, countsEntriesOnce, writesWhatItCanRead, endsAfterItBegan, endsFaultsOnWaking, isNotKilledForSleeping,
+  endsWell,
+  endsInTime,
+  asksNotTooMuch,
+  holdsNotTooMuch,
+  touchesNothingWhenRefused,
+  plansWithoutTouching,
+  seesAll,
+  tellsWhatIsLeft,
+  leavesNothingToTheWatchdog,
+  recoversAll,
+  leavesAllAsItWas,
+  keepsTheMajority,
+  hitsOnlyWhatItMay,
+  keepsTheLimits,
+  keepsTheHours,
+  hitsSomething,
+  showsWhatItSays,
+  endsFaultsInTime,
+  goesOnWithTheJournal,
+  knowsTheTruth,
+  holdsOnlyWhatWasSeen,
+  isNotBetterWhenCut,
+  isJudgedTheSameAgain,
+  mindsOddities,
+  countsEntriesOnce,
+  writesWhatItCanRead,
+  endsAfterItBegan,
+  endsFaultsOnWaking,
+  isNotKilledForSleeping,
 ];
 
 /** @returns what is wrong with a life; empty when nothing is */
 export function violationsOf(lived: Lived): Violation[] {
-  const entries = parseJournal(lived.journal, 'journal');
-  const run = entries.some(({ type }) => type === 'run.started') ? judge(entries) : undefined;
-  return invariants.flatMap((invariant) => invariant(lived, run, entries).map((says) => ({ of: invariant.name, says })));
+  const entries = parseJournal(lived.journal, "journal");
+  const run = entries.some(({ type }) => type === "run.started") ? judge(entries) : undefined;
+  return invariants.flatMap((invariant) =>
+    invariant(lived, run, entries).map((says) => ({ of: invariant.name, says })),
+  );
 }
 
 function endsWell({ ending }: Lived): string[] {
-  return ending.how === 'crashed' ? [`the run ended in a way that nobody foresaw: ${ending.why}`] : [];
+  return ending.how === "crashed" ? [`the run ended in a way that nobody foresaw: ${ending.why}`] : [];
 }
 
 /** `firedrill plan` tells how long a drill takes at the longest; what kept the harness from working comes on top. */
 function endsInTime({ ending, tookMs, longestMs }: Lived): string[] {
-  return ending.how === 'ended' && tookMs > longestMs ? [`the run took ${seconds(tookMs)}, and was to take ${seconds(longestMs)} at the longest`] : [];
+  return ending.how === "ended" && tookMs > longestMs
+    ? [`the run took ${seconds(tookMs)}, and was to take ${seconds(longestMs)} at the longest`]
+    : [];
 }
 
 function asksNotTooMuch({ calls, lastedMs }: Lived): string[] {
@@ -71,7 +106,9 @@ function holdsNotTooMuch({ heldBytes = 0 }: Lived): string[] {
 }
 
 function touchesNothingWhenRefused({ ending, changes }: Lived): string[] {
-  return ending.how === 'refused' && changes > 0 ? [`a run that was refused has changed something ${changes} times`] : [];
+  return ending.how === "refused" && changes > 0
+    ? [`a run that was refused has changed something ${changes} times`]
+    : [];
 }
 
 function plansWithoutTouching({ changesInPlan }: Lived): string[] {
@@ -79,91 +116,133 @@ function plansWithoutTouching({ changesInPlan }: Lived): string[] {
 }
 
 function seesAll({ unseen }: Lived): string[] {
-  return unseen.length > 0 ? [`the plan does not know of ${unseen.join(', ')}`] : [];
+  return unseen.length > 0 ? [`the plan does not know of ${unseen.join(", ")}`] : [];
 }
 
-/** A run that came to its end has undone all, or says with exit code 6 what it has not, and how that is done by hand. */
+/**
+ * A run that came to its end has undone all, or says with exit code 6 what it has not, and how that is done by hand.
+ */
 function tellsWhatIsLeft({ ending, stopped }: Lived, run: JudgedRun | undefined, entries: readonly Entry[]): string[] {
-  if (ending.how !== 'ended' || !run) return [];
-  const started = entries.find(({ type }) => type === 'run.started');
-  const open = started?.type === 'run.started' ? openFaults(entries, started) : [];
-  if (open.length > 0 && run.verdict.exitCode !== 6) return [`${open.map(({ id }) => id).join(', ')} is not undone, and the exit code is ${run.verdict.exitCode}`];
-  if (open.length === 0 && stopped.length > 0) return [`all was undone, it says, and ${stopped.join(', ')} is stopped`];
-  if (open.length === 0 && run.verdict.exitCode === 6) return ['the exit code is 6, and nothing is left to undo'];
-  return open.length > 0 && !/by hand: (aws|kubectl|etcdctl|\$\(command -v sudo\)) /.test(run.verdict.headline) ? [`what is not undone is not told with its commands: ${run.verdict.headline}`] : [];
+  if (ending.how !== "ended" || !run) return [];
+  const started = entries.find(({ type }) => type === "run.started");
+  const open = started?.type === "run.started" ? openFaults(entries, started) : [];
+  if (open.length > 0 && run.verdict.exitCode !== 6)
+    return [`${open.map(({ id }) => id).join(", ")} is not undone, and the exit code is ${run.verdict.exitCode}`];
+  if (open.length === 0 && stopped.length > 0) return [`all was undone, it says, and ${stopped.join(", ")} is stopped`];
+  if (open.length === 0 && run.verdict.exitCode === 6) return ["the exit code is 6, and nothing is left to undo"];
+  return open.length > 0 && !/by hand: (aws|kubectl|etcdctl|\$\(command -v sudo\)) /.test(run.verdict.headline)
+    ? [`what is not undone is not told with its commands: ${run.verdict.headline}`]
+    : [];
 }
 
 /** Where nothing keeps it from working, it leaves nothing to people. */
 function leavesNothingToTheWatchdog({ life: { weather, accidents }, leftByWatchdog }: Lived): string[] {
-  const isHindered = weather.throttledShare + weather.lostShare > mostTrouble || weather.denied !== undefined || (weather.expiresAtMs < Infinity && weather.expiredForMs > shortMs) || accidents.some((accident) => accident.what === 'watchdog killed' || accident.what === 'disk full' || (accident.what === 'killed' && accident.withItsMachine));
-  return isHindered || leftByWatchdog.length === 0 ? [] : [`the watchdog has left ${leftByWatchdog.join(', ')}`];
+  const isHindered =
+    weather.throttledShare + weather.lostShare > mostTrouble ||
+    weather.denied !== undefined ||
+    (weather.expiresAtMs < Infinity && weather.expiredForMs > shortMs) ||
+    accidents.some(
+      (accident) =>
+        accident.what === "watchdog killed" ||
+        accident.what === "disk full" ||
+        (accident.what === "killed" && accident.withItsMachine),
+    );
+  return isHindered || leftByWatchdog.length === 0 ? [] : [`the watchdog has left ${leftByWatchdog.join(", ")}`];
 }
 
 function recoversAll({ recovered }: Lived): string[] {
   const [, fair, again] = recovered;
   return [
-    ...(fair!.left.length > 0 ? [`recover leaves something in fair weather: ${fair!.left.join('; ')}`] : []),
-    ...(again!.changes > 0 || again!.left.length > 0 ? [`a second recover changes something ${again!.changes} times, and leaves ${again!.left.join('; ') || 'nothing'}`] : []),
+    ...(fair!.left.length > 0 ? [`recover leaves something in fair weather: ${fair!.left.join("; ")}`] : []),
+    ...(again!.changes > 0 || again!.left.length > 0
+      ? [
+          `a second recover changes something ${again!.changes} times, and leaves ${again!.left.join("; ") || "nothing"}`,
+        ]
+      : []),
   ];
 }
 
 function leavesAllAsItWas({ wanted, after }: Lived): string[] {
   return Object.entries(wanted).flatMap(([part, things]) => {
     const is = after[part]!;
-    const other = [...new Set([...Object.keys(things), ...Object.keys(is)])].filter((name) => !isDeepStrictEqual(things[name], is[name]));
-    return other.length === 0 ? [] : [`${other.join(', ')} of the ${part}: ${JSON.stringify(things[other[0]!]) ?? 'nothing'} became ${JSON.stringify(is[other[0]!]) ?? 'nothing'}`];
+    const other = [...new Set([...Object.keys(things), ...Object.keys(is)])].filter(
+      (name) => !isDeepStrictEqual(things[name], is[name]),
+    );
+    return other.length === 0
+      ? []
+      : [
+          `${other.join(", ")} of the ${part}: ${JSON.stringify(things[other[0]!]) ?? "nothing"} became ${JSON.stringify(is[other[0]!]) ?? "nothing"}`,
+        ];
   });
 }
 
 function keepsTheMajority({ scenario, majorityLostBy }: Lived): string[] {
-  return scenario.limits.quorumLoss === 'refuse' && majorityLostBy !== undefined ? [`etcd has lost its majority by ${majorityLostBy}, which the drill does not allow`] : [];
+  return scenario.limits.quorumLoss === "refuse" && majorityLostBy !== undefined
+    ? [`etcd has lost its majority by ${majorityLostBy}, which the drill does not allow`]
+    : [];
 }
 
 /** What the environment denies, or what has not opted in, is not hit, whoever has changed that since the plan. */
 function hitsOnlyWhatItMay({ breaches }: Lived): string[] {
-  return breaches.flatMap(({ of, says }) => (of === 'hitsOnlyWhatItMay' ? [says] : []));
+  return breaches.flatMap(({ of, says }) => (of === "hitsOnlyWhatItMay" ? [says] : []));
 }
 
 function keepsTheLimits({ breaches }: Lived): string[] {
-  return breaches.flatMap(({ of, says }) => (of === 'keepsTheLimits' ? [says] : []));
+  return breaches.flatMap(({ of, says }) => (of === "keepsTheLimits" ? [says] : []));
 }
 
 function keepsTheHours({ breaches }: Lived): string[] {
-  return breaches.flatMap(({ of, says }) => (of === 'keepsTheHours' ? [says] : []));
+  return breaches.flatMap(({ of, says }) => (of === "keepsTheHours" ? [says] : []));
 }
 
 function hitsSomething({ hits, life }: Lived, run: JudgedRun | undefined): string[] {
-  if (run?.verdict.value !== 'held') return [];
+  if (run?.verdict.value !== "held") return [];
   const { cluster } = life.platform;
-  const doesNothing = ({ kind }: JudgedRun['faults'][number]): boolean =>
-    (kind === 'network-deny' && cluster?.enforcesPolicies === false) || (kind === 'cpu-throttle' && cluster?.resizes !== 'done');
-  const idle = run.faults.filter(doesNothing).map(({ id, kind }) => `it is held, and fault ${id} (${kind}) did nothing on this platform`);
-  return hits === 0 ? ['it is held, and nothing was hit'] : idle;
+  const doesNothing = ({ kind }: JudgedRun["faults"][number]): boolean =>
+    (kind === "network-deny" && cluster?.enforcesPolicies === false) ||
+    (kind === "cpu-throttle" && cluster?.resizes !== "done");
+  const idle = run.faults
+    .filter(doesNothing)
+    .map(({ id, kind }) => `it is held, and fault ${id} (${kind}) did nothing on this platform`);
+  return hits === 0 ? ["it is held, and nothing was hit"] : idle;
 }
 
-/** Where nothing keeps the harness and its watchdog from working, no fault outlives its time, or a Ctrl-C, by more than the calls that undo it. */
+/**
+ * Where nothing keeps the harness and its watchdog from working, no fault outlives its time, or a Ctrl-C, by more than
+ * the calls that undo it.
+ */
 function endsFaultsInTime({ life, finalJournal, ending, interruptedMs = Infinity }: Lived): string[] {
   const { hasWatchdog, accidents, policy } = life;
-  if (!hasWatchdog || !isFair(life) || accidents.some((accident) => hinders.has(accident.what) || ('withItsMachine' in accident && accident.withItsMachine))) return [];
-  const entries = parseJournal(finalJournal, 'journal');
-  const started = entries.find(({ type }) => type === 'run.started');
+  if (
+    !hasWatchdog ||
+    !isFair(life) ||
+    accidents.some(
+      (accident) => hinders.has(accident.what) || ("withItsMachine" in accident && accident.withItsMachine),
+    )
+  )
+    return [];
+  const entries = parseJournal(finalJournal, "journal");
+  const started = entries.find(({ type }) => type === "run.started");
   return entries.flatMap((entry, index) => {
-    if (entry.type !== 'fault.intent' || !entry.undo || started?.type !== 'run.started') return [];
-    const undone = entries.slice(index).find((later) => later.type === 'fault.undone' && later.fault === entry.fault);
+    if (entry.type !== "fault.intent" || !entry.undo || started?.type !== "run.started") return [];
+    const undone = entries.slice(index).find((later) => later.type === "fault.undone" && later.fault === entry.fault);
     const [open] = openFaults([entry], started);
     const lastedMs = undone ? Date.parse(undone.at) - Date.parse(entry.at) : Infinity;
     const soonMs = Math.min(open!.endsAtMs, entry.t + (policy?.maxFaultMinutes ?? Infinity) * 60_000) + undoneSoonMs;
-    // Who is killed after a Ctrl-C leaves it to the watchdog; and who was stalled may have given up an injection, and waits for its last call.
-    const isAtOnce = ending.how === 'ended' && stalledAtMs(life) === 0;
+    // Who is killed after a Ctrl-C leaves it to the watchdog; and who was stalled may have given up an injection, and
+    // waits for its last call.
+    const isAtOnce = ending.how === "ended" && stalledAtMs(life) === 0;
     const untilMs = isAtOnce ? Math.min(soonMs, Math.max(interruptedMs, entry.t) + undoneAtOnceMs) : soonMs;
     const allowedMs = untilMs - entry.t;
-    return lastedMs > allowedMs ? [`fault ${entry.fault} lasted ${seconds(lastedMs)}, and was to end after ${seconds(allowedMs)}`] : [];
+    return lastedMs > allowedMs
+      ? [`fault ${entry.fault} lasted ${seconds(lastedMs)}, and was to end after ${seconds(allowedMs)}`]
+      : [];
   });
 }
 
 /** Who recovers writes behind what is there, without a gap. */
 function goesOnWithTheJournal({ finalJournal }: Lived): string[] {
-  const seqs = parseJournal(finalJournal, 'journal').map(({ seq }) => seq);
+  const seqs = parseJournal(finalJournal, "journal").map(({ seq }) => seq);
   const gap = seqs.findIndex((seq, index) => seq !== index);
   return gap === -1 ? [] : [`entry ${gap} of the journal calls itself ${seqs[gap]}`];
 }
@@ -173,32 +252,42 @@ function holdsOnlyWhatWasSeen(_lived: Lived, run: JudgedRun | undefined, entries
   const first = entries[0];
   if (!run || !first || run.run.firstFaultAt === null) return [];
   const faultMs = first.t - run.run.startMs;
-  const seen = new Set(entries.flatMap((entry) => {
-    if (entry.type === 'events') return entry.arrived.length > 0 ? [entry.probe] : [];
-    return entry.type === 'observations' && entry.raw.some(([, end, value]) => value !== 'u' && end >= faultMs) ? [entry.probe] : [];
-  }));
-  return run.slos.flatMap(({ name, probe, verdict }) => (verdict === 'held' && !seen.has(probe) ? [`“${name}” is held, and nobody has seen anything of ${probe} since the fault`] : []));
+  const seen = new Set(
+    entries.flatMap((entry) => {
+      if (entry.type === "events") return entry.arrived.length > 0 ? [entry.probe] : [];
+      return entry.type === "observations" && entry.raw.some(([, end, value]) => value !== "u" && end >= faultMs)
+        ? [entry.probe]
+        : [];
+    }),
+  );
+  return run.slos.flatMap(({ name, probe, verdict }) =>
+    verdict === "held" && !seen.has(probe)
+      ? [`“${name}” is held, and nobody has seen anything of ${probe} since the fault`]
+      : [],
+  );
 }
 
 /** Every other cut is at the end of a line, the others are anywhere in one. */
 function isNotBetterWhenCut({ life, journal }: Lived, run: JudgedRun | undefined): string[] {
   if (!run) return [];
-  const { next } = seeded(seedFor(life.seed, 'cuts'));
+  const { next } = seeded(seedFor(life.seed, "cuts"));
   const ended = journal.indexOf('"type":"run.ended"');
-  const end = ended < 0 ? journal.length : journal.lastIndexOf('\n', ended);
-  const begun = journal.indexOf('\n');
+  const end = ended < 0 ? journal.length : journal.lastIndexOf("\n", ended);
+  const begun = journal.indexOf("\n");
   return Array.from({ length: cuts }, (_, index) => {
     const at = begun + Math.floor(next() * (end - begun));
-    return index % 2 === 0 ? journal.indexOf('\n', at) : at;
+    return index % 2 === 0 ? journal.indexOf("\n", at) : at;
   }).flatMap((at) => {
-    const { verdict } = judge(parseJournal(journal.slice(0, at), 'journal'));
-    return verdict.value === 'held' ? [`cut behind its ${at}th character, the journal is judged held`] : [];
+    const { verdict } = judge(parseJournal(journal.slice(0, at), "journal"));
+    return verdict.value === "held" ? [`cut behind its ${at}th character, the journal is judged held`] : [];
   });
 }
 
 function isJudgedTheSameAgain({ life, journal }: Lived, run: JudgedRun | undefined): string[] {
   if (!run || life.seed % judgedTwice !== 0) return [];
-  return isDeepStrictEqual(judge(parseJournal(journal, 'journal')), run) ? [] : ['judged again, the journal gives another report'];
+  return isDeepStrictEqual(judge(parseJournal(journal, "journal")), run)
+    ? []
+    : ["judged again, the journal gives another report"];
 }
 
 function seconds(ms: number): string {

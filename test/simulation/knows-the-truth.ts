@@ -1,83 +1,142 @@
-import type { Entry } from '../../runner/journal/journal.ts';
-import type { JudgedRun, JudgedSlo } from '../../runner/judging/judged-run.ts';
-import { toleratedMs } from '../../runner/judging/slo/finding.ts';
-import { negligibleMs } from '../../runner/judging/unseen.ts';
-import type { ProbeSpec } from '../../scenarios/schema.ts';
-import { contradictionOfEvents } from './events/knows-events.ts';
-import type { Lived } from './live.ts';
-import { knowsGroups, knowsReadyPods, ofEtcdGroups, ofShop } from './watched-besides.ts';
-import { serviceAt } from './traffic.ts';
-import type { Span, Truth } from './truth.ts';
+import type { Entry } from "../../runner/journal/journal.ts";
+import type { JudgedRun, JudgedSlo } from "../../runner/judging/judged-run.ts";
+import { toleratedMs } from "../../runner/judging/slo/finding.ts";
+import { negligibleMs } from "../../runner/judging/unseen.ts";
+import type { ProbeSpec } from "../../scenarios/schema.ts";
+import { contradictionOfEvents } from "./events/knows-events.ts";
+import type { Lived } from "./live.ts";
+import { knowsGroups, knowsReadyPods, ofEtcdGroups, ofShop } from "./watched-besides.ts";
+import { serviceAt } from "./traffic.ts";
+import type { Span, Truth } from "./truth.ts";
 
 /** Moments are known to the millisecond on both sides, and answers take some. */
 const toleranceMs = 5;
 /** They leave connections open, or unanswered. */
-const silencing = new Set(['network-deny', 'container-signal', 'daemon-stop', 'zone-partition', 'instance-isolate', 'process-pause']);
-/** A request goes through so many proxies at most: each may be slow, and what comes too late has failed, which nobody notes. */
+const silencing = new Set([
+  "network-deny",
+  "container-signal",
+  "daemon-stop",
+  "zone-partition",
+  "instance-isolate",
+  "process-pause",
+]);
+/**
+ * A request goes through so many proxies at most: each may be slow, and what comes too late has failed, which nobody
+ * notes.
+ */
 const mostHops = 4;
 /** What the API server tells arrives so much later at most, and what proxies hear of it. */
 const watchToleranceMs = 50;
 
-/** What is measured agrees with what the simulation knows. An outage that reaches beyond the part of the run that counts may be told in whole. */
+/**
+ * What is measured agrees with what the simulation knows. An outage that reaches beyond the part of the run that counts
+ * may be told in whole.
+ */
 export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries: readonly Entry[]): string[] {
   if (!run || run.run.firstFaultAt === null) return [];
-  // A recovery counts from the fault, though what it has taken may be down without a break since another, or since a machine died.
-  const isAlone = run.faults.length === 1 && !lived.life.accidents.some(({ what }) => what === 'machine lost');
+  // A recovery counts from the fault, though what it has taken may be down without a break since another, or since a
+  // machine died.
+  const isAlone = run.faults.length === 1 && !lived.life.accidents.some(({ what }) => what === "machine lost");
   const begunMs = run.run.startMs + firstHitMs(entries);
   return run.slos.flatMap((slo) => {
     if (!slo.part) return [];
     const spec = lived.scenario.probes[slo.probe]!;
-    if (spec.kind === 'events') return contradictionOfEvents(slo, spec, lived.events, run.run.startMs);
-    const onItsClock = (spans: readonly Span[]): Span[] => spans.map(({ fromMs, toMs }) => ({ fromMs: fromMs + run.run.startMs, toMs: toMs + run.run.startMs }));
-    if (spec.kind === 'http' && lived.scenario.faults.some((fault) => fault.kind === 'mesh-latency' && Number((fault as Record<string, unknown>)['delay']) * mostHops > spec.timeout!)) return [];
-    const truths = truthsOf(spec, lived, run.probes.find(({ name }) => name === slo.probe)?.streams.map(({ name }) => name) ?? []);
+    if (spec.kind === "events") return contradictionOfEvents(slo, spec, lived.events, run.run.startMs);
+    const onItsClock = (spans: readonly Span[]): Span[] =>
+      spans.map(({ fromMs, toMs }) => ({ fromMs: fromMs + run.run.startMs, toMs: toMs + run.run.startMs }));
+    if (
+      spec.kind === "http" &&
+      lived.scenario.faults.some(
+        (fault) =>
+          fault.kind === "mesh-latency" &&
+          Number((fault as Record<string, unknown>)["delay"]) * mostHops > spec.timeout!,
+      )
+    )
+      return [];
+    const truths = truthsOf(
+      spec,
+      lived,
+      run.probes.find(({ name }) => name === slo.probe)?.streams.map(({ name }) => name) ?? [],
+    );
     // What is sent to pods that say nothing may wait until one does: it succeeds then, and late.
-    const isBridged = spec.kind === 'http' && lived.scenario.faults.some(({ kind }) => silencing.has(kind));
-    const surely = (spans: readonly Span[]): Span[] => onItsClock(spans).map(({ fromMs, toMs }) => ({ fromMs, toMs: isBridged ? Math.max(fromMs, toMs - spec.timeout!) : toMs }));
-    const known = truths.map(({ fails, mayFail }) => ({ fails: surely(fails), mayFail: asSeen(onItsClock(mayFail), spec) }));
+    const isBridged = spec.kind === "http" && lived.scenario.faults.some(({ kind }) => silencing.has(kind));
+    const surely = (spans: readonly Span[]): Span[] =>
+      onItsClock(spans).map(({ fromMs, toMs }) => ({
+        fromMs,
+        toMs: isBridged ? Math.max(fromMs, toMs - spec.timeout!) : toMs,
+      }));
+    const known = truths.map(({ fails, mayFail }) => ({
+      fails: surely(fails),
+      mayFail: asSeen(onItsClock(mayFail), spec),
+    }));
     if (known.length === 0) return [];
-    const slackMs = spec.kind.startsWith('etcd') ? toleranceMs : watchToleranceMs;
+    const slackMs = spec.kind.startsWith("etcd") ? toleranceMs : watchToleranceMs;
     switch (slo.form) {
-      case 'longestOutage': return contradictionOfOutage(slo, known, slackMs);
-      case 'recoversWithin': return contradictionOfRecovery(slo, known, { slackMs, spec, isAlone, begunMs });
-      case 'availability': return contradictionOfAvailability(slo, known, spec);
-      default: return [];
+      case "longestOutage":
+        return contradictionOfOutage(slo, known, slackMs);
+      case "recoversWithin":
+        return contradictionOfRecovery(slo, known, { slackMs, spec, isAlone, begunMs });
+      case "availability":
+        return contradictionOfAvailability(slo, known, spec);
+      default:
+        return [];
     }
   });
 }
 
-/** When the first call that broke something was sent, as far as that is known; else when the first fault was meant to begin. */
+/**
+ * When the first call that broke something was sent, as far as that is known; else when the first fault was meant to
+ * begin.
+ */
 function firstHitMs(entries: readonly Entry[]): number {
-  const begun = new Map(entries.flatMap((entry) => (entry.type === 'fault.intent' ? [[entry.fault, entry.t]] : [])));
-  for (const entry of entries) if (entry.type === 'fault.injected' && entry.hits) begun.set(entry.fault, Math.min(...Object.values(entry.hits).map(([sentMs]) => sentMs)));
+  const begun = new Map(entries.flatMap((entry) => (entry.type === "fault.intent" ? [[entry.fault, entry.t]] : [])));
+  for (const entry of entries)
+    if (entry.type === "fault.injected" && entry.hits)
+      begun.set(entry.fault, Math.min(...Object.values(entry.hits).map(([sentMs]) => sentMs)));
   return Math.min(...begun.values());
 }
 
 /** Of each stream of a probe; none where something of it isn't known. */
-function truthsOf(spec: ProbeSpec, { life, pauses, absences, lags, truths }: Lived, streams: readonly string[]): Truth[] {
+function truthsOf(
+  spec: ProbeSpec,
+  { life, pauses, absences, lags, truths }: Lived,
+  streams: readonly string[],
+): Truth[] {
   const certain = (spans: readonly Span[]): Truth[] => [{ fails: [...spans], mayFail: [...spans] }];
   const select = spec.select ?? {};
-  const found = (keys: readonly string[]): Truth[] => (keys.every((key) => truths.has(key)) ? keys.map((key) => truths.get(key)!) : []);
+  const found = (keys: readonly string[]): Truth[] =>
+    keys.every((key) => truths.has(key)) ? keys.map((key) => truths.get(key)!) : [];
   switch (spec.kind) {
-    case 'etcd-write': return certain(pauses);
-    case 'etcd-members': return [{ fails: [...absences], mayFail: [...lags] }];
-    case 'workload-available': return found([select.owner ?? '']);
-    case 'pods-ready': return knowsReadyPods(life, spec) ? found([ofShop]) : [];
-    case 'asg-capacity': return knowsGroups(life, spec) ? found([ofEtcdGroups]) : [];
-    case 'endpoints': return found([`${select.names?.join()} ${String(spec['atLeast'])}`]);
-    case 'http': {
-      const service = serviceAt(String(spec['url']));
-      const isThroughNodes = spec['via'] === 'node-local';
-      const nodes = !isThroughNodes ? ['outside'] : streams.length === 1 ? (select.names ?? []) : streams.map((name) => name.split('/')[1]!);
+    case "etcd-write":
+      return certain(pauses);
+    case "etcd-members":
+      return [{ fails: [...absences], mayFail: [...lags] }];
+    case "workload-available":
+      return found([select.owner ?? ""]);
+    case "pods-ready":
+      return knowsReadyPods(life, spec) ? found([ofShop]) : [];
+    case "asg-capacity":
+      return knowsGroups(life, spec) ? found([ofEtcdGroups]) : [];
+    case "endpoints":
+      return found([`${select.names?.join()} ${String(spec["atLeast"])}`]);
+    case "http": {
+      const service = serviceAt(String(spec["url"]));
+      const isThroughNodes = spec["via"] === "node-local";
+      const nodes = !isThroughNodes
+        ? ["outside"]
+        : streams.length === 1
+          ? (select.names ?? [])
+          : streams.map((name) => name.split("/")[1]!);
       return found(nodes.map((node) => `${node} ${service}`));
     }
-    default: return [];
+    default:
+      return [];
   }
 }
 
 /**
- * What is back for less time than lies between two questions may be asked by none: two outages are one then. In a long one that goes
- * for all that is still no lack of data.
+ * What is back for less time than lies between two questions may be asked by none: two outages are one then. In a long
+ * one that goes for all that is still no lack of data.
  */
 function asSeen(spans: readonly Span[], { every, timeout: timeoutMs = 0 }: ProbeSpec): Span[] {
   const everyMs = every!;
@@ -119,12 +178,15 @@ function contradictionOfOutage(judged: JudgedSlo, truths: readonly Truth[], slac
   const surelyMs = Math.max(...lengths.map((one) => one.surelyMs));
   const atMostMs = Math.max(...lengths.map((one) => one.atMostMs));
   const isWrong = [
-    verdict === 'held' && surelyMs > limitMs + slackMs,
-    verdict === 'broken' && atMostMs < limitMs - slackMs,
+    verdict === "held" && surelyMs > limitMs + slackMs,
+    verdict === "broken" && atMostMs < limitMs - slackMs,
     // Of several streams the one that decides is told, which need not be the one that was down for longest.
-    length !== undefined && lengths.every((one) => one.surelyMs > length.max + slackMs || one.atMostMs < length.min - slackMs),
+    length !== undefined &&
+      lengths.every((one) => one.surelyMs > length.max + slackMs || one.atMostMs < length.min - slackMs),
   ];
-  return isWrong.includes(true) ? says(judged, `it was down for ${between(surelyMs, atMostMs)} at the longest, ${limitMs} ms were allowed`) : [];
+  return isWrong.includes(true)
+    ? says(judged, `it was down for ${between(surelyMs, atMostMs)} at the longest, ${limitMs} ms were allowed`)
+    : [];
 }
 
 interface RecoveryInput {
@@ -137,31 +199,62 @@ interface RecoveryInput {
 }
 
 /** Of several faults each has its own time, and none more than there is from the first. */
-function contradictionOfRecovery(judged: JudgedSlo, truths: readonly Truth[], { slackMs, spec, isAlone, begunMs }: RecoveryInput): string[] {
+function contradictionOfRecovery(
+  judged: JudgedSlo,
+  truths: readonly Truth[],
+  { slackMs, spec, isAlone, begunMs }: RecoveryInput,
+): string[] {
   const { slo, verdict, part, times: [{ length } = { length: undefined }] = [] } = judged;
   const limitMs = slo.recoversWithin!;
-  const endOf = (spans: readonly Span[]): number => Math.max(0, ...counted(judged, spans).map(({ toMs }) => toMs - begunMs));
+  const endOf = (spans: readonly Span[]): number =>
+    Math.max(0, ...counted(judged, spans).map(({ toMs }) => toMs - begunMs));
   // One wrong answer alone between good ones is no outage.
-  const seen = truths.flatMap(({ fails }) => fails.filter((span) => withinMs(judged, span) > spec.timeout! + 2.5 * spec.every!));
-  const [surelyMs, atMostMs] = [Math.min(endOf(seen), part!.toMs - begunMs), endOf(truths.flatMap(({ mayFail }) => mayFail))];
+  const seen = truths.flatMap(({ fails }) =>
+    fails.filter((span) => withinMs(judged, span) > spec.timeout! + 2.5 * spec.every!),
+  );
+  const [surelyMs, atMostMs] = [
+    Math.min(endOf(seen), part!.toMs - begunMs),
+    endOf(truths.flatMap(({ mayFail }) => mayFail)),
+  ];
   const isWrong = [
-    isAlone && verdict === 'held' && surelyMs > limitMs + slackMs,
-    verdict === 'broken' && atMostMs < limitMs - slackMs,
+    isAlone && verdict === "held" && surelyMs > limitMs + slackMs,
+    verdict === "broken" && atMostMs < limitMs - slackMs,
     isAlone && length !== undefined && surelyMs > length.max + slackMs,
     length !== undefined && atMostMs < length.min - slackMs,
   ];
-  return isWrong.includes(true) ? says(judged, `it was back for good after ${between(surelyMs, atMostMs)}, ${limitMs} ms were allowed`) : [];
+  return isWrong.includes(true)
+    ? says(judged, `it was back for good after ${between(surelyMs, atMostMs)}, ${limitMs} ms were allowed`)
+    : [];
 }
 
 /** Requests are spread evenly over time, and over what they go through. */
 function contradictionOfAvailability(judged: JudgedSlo, truths: readonly Truth[], spec: ProbeSpec): string[] {
   const { slo, verdict, part } = judged;
   const wholeMs = (part!.toMs - part!.fromMs) * truths.length;
-  const downMs = (all: readonly (readonly Span[])[], edgeMs: number): number => all.flatMap((spans) => counted(judged, spans)).reduce((sum, span) => sum + Math.max(0, withinMs(judged, span) + edgeMs), 0);
+  const downMs = (all: readonly (readonly Span[])[], edgeMs: number): number =>
+    all
+      .flatMap((spans) => counted(judged, spans))
+      .reduce((sum, span) => sum + Math.max(0, withinMs(judged, span) + edgeMs), 0);
   // What was asked just before, or just after, may have gone either way.
-  const surely = downMs(truths.map(({ fails }) => fails), -2 * spec.every!) / wholeMs;
-  const atMost = (downMs(truths.map(({ mayFail }) => mayFail), spec.timeout! + 2 * spec.every!) + 2 * spec.every!) / wholeMs;
-  const isWrong = (verdict === 'held' && 1 - surely < slo.availability!) || (verdict === 'broken' && 1 - atMost >= slo.availability!);
+  const surely =
+    downMs(
+      truths.map(({ fails }) => fails),
+      -2 * spec.every!,
+    ) / wholeMs;
+  const atMost =
+    (downMs(
+      truths.map(({ mayFail }) => mayFail),
+      spec.timeout! + 2 * spec.every!,
+    ) +
+      2 * spec.every!) /
+    wholeMs;
+  const isWrong =
+    (verdict === "held" && 1 - surely < slo.availability!) || (verdict === "broken" && 1 - atMost >= slo.availability!);
   const share = (part: number): string => `${(100 * Math.max(0, part)).toFixed(1)}%`;
-  return isWrong ? says(judged, `it was there for ${share(1 - atMost)} to ${share(1 - surely)} of the time, ${share(slo.availability!)} were asked for`) : [];
+  return isWrong
+    ? says(
+        judged,
+        `it was there for ${share(1 - atMost)} to ${share(1 - surely)} of the time, ${share(slo.availability!)} were asked for`,
+      )
+    : [];
 }

@@ -1,9 +1,9 @@
-import { delayKeys } from '../../runner/faults/shared/mesh-delay.ts';
-import type { FakeKubernetes } from '../runner/faults/fake-kubernetes.ts';
-import type { Happenings } from './happenings.ts';
-import type { DrawnCluster } from './life.ts';
-import type { Sabotage } from './sabotage.ts';
-import { isReady, type PodPlace } from './workloads.ts';
+import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { Happenings } from "./happenings.ts";
+import type { DrawnCluster } from "./life.ts";
+import type { Sabotage } from "./sabotage.ts";
+import { isReady, type PodPlace } from "./workloads.ts";
 
 // Raw objects of many kinds.
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -13,7 +13,7 @@ export interface KubeletsInput {
   readonly fake: FakeKubernetes;
   readonly drawn: DrawnCluster;
   readonly happenings: Happenings;
-  readonly sabotage: Pick<Sabotage, 'has'>;
+  readonly sabotage: Pick<Sabotage, "has">;
   tell(what: string): void;
 }
 
@@ -37,7 +37,7 @@ export class Kubelets {
   make({ name, namespace, labels, owner, node }: PodPlace, runs: boolean): void {
     this.#podsMade += 1;
     const uid = `uid-pods-${name}-${this.#podsMade}`;
-    const annotations = owner.kind === 'DaemonSet' ? { [delayKeys.takes]: 'true' } : {};
+    const annotations = owner.kind === "DaemonSet" ? { [delayKeys.takes]: "true" } : {};
     const made = this.#input.fake.pod(name, labels, 0, owner, {
       metadata: { namespace, uid, annotations },
       spec: { nodeName: node },
@@ -53,24 +53,24 @@ export class Kubelets {
     const { nodeName } = pod.spec;
     const node = nodeOf(pod, fake);
     if (!node) {
-      if (nodeName !== undefined) fake.drop('pods', pod);
+      if (nodeName !== undefined) fake.drop("pods", pod);
       return;
     }
     if (!isReady(node)) {
       if (isReady(pod)) this.#setReady(pod, false);
       // Of a StatefulSet nobody can have two of one name: the old one stays until its node is gone.
-      if (pod.metadata.ownerReferences?.[0].kind === 'StatefulSet') return;
+      if (pod.metadata.ownerReferences?.[0].kind === "StatefulSet") return;
       happenings.later(`evict ${uid}`, drawn.evictAfterMs, () => {
         const stillThere = this.#now(pod);
         if (!stillThere || isReady(nodeOf(stillThere, fake) ?? node)) return;
         tell(`${name} is given up, as its node is silent`);
-        fake.drop('pods', stillThere);
+        fake.drop("pods", stillThere);
       });
       return;
     }
     if (isReady(pod) || pod.metadata.deletionTimestamp !== undefined || this.isFrozen(pod)) return;
     const { containerID, state } = pod.status.containerStatuses[0];
-    const isLate = sabotage.has('slow-start');
+    const isLate = sabotage.has("slow-start");
     const runs = state.running !== undefined;
     happenings.later(`start ${uid} ${containerID} ${runs}`, runs && isLate ? slowStartMs : drawn.startMs, () => {
       const started = this.#now(pod);
@@ -83,15 +83,19 @@ export class Kubelets {
   /** The linkerd of October 2017 can't read an empty list of endpoints when it starts. */
   #crashes({ metadata }: Raw): boolean {
     const { fake, sabotage } = this.#input;
-    return sabotage.has('mesh-crash-on-empty-endpoints') && metadata.labels.app === 'linkerd' && fake.all('endpointslices').some(({ endpoints }) => endpoints.length === 0);
+    return (
+      sabotage.has("mesh-crash-on-empty-endpoints") &&
+      metadata.labels.app === "linkerd" &&
+      fake.all("endpointslices").some(({ endpoints }) => endpoints.length === 0)
+    );
   }
 
   isFrozen({ metadata }: Raw): boolean {
-    return [...(this.#input.fake.processes.get(metadata.name)?.values() ?? [])].includes('T');
+    return [...(this.#input.fake.processes.get(metadata.name)?.values() ?? [])].includes("T");
   }
 
   #now({ metadata: { name, namespace, uid } }: Raw): Raw {
-    const found = this.#input.fake.get('pods', name, namespace);
+    const found = this.#input.fake.get("pods", name, namespace);
     return found?.metadata.uid === uid ? found : undefined;
   }
 
@@ -99,8 +103,8 @@ export class Kubelets {
     const { drawn, happenings, tell } = this.#input;
     const { name, uid } = pod.metadata;
     const frozen = (): Raw => [this.#now(pod)].find((one) => one && this.isFrozen(one));
-    if (signal === 'KILL' || signal === 'TERM') this.#restart(pod);
-    if (signal !== 'STOP') return;
+    if (signal === "KILL" || signal === "TERM") this.#restart(pod);
+    if (signal !== "STOP") return;
     happenings.later(`unready ${uid}`, unreadyAfterMs, () => void (frozen() && this.#setReady(frozen(), false)));
     if (!drawn.restartsFrozen) return;
     happenings.later(`liveness ${uid}`, restartsAfterMs, () => {
@@ -112,7 +116,13 @@ export class Kubelets {
 
   #restart(pod: Raw): void {
     const { name } = pod.metadata;
-    this.#input.fake.processes.set(name, new Map([[1, 'S'], [7, 'S']]));
+    this.#input.fake.processes.set(
+      name,
+      new Map([
+        [1, "S"],
+        [7, "S"],
+      ]),
+    );
     this.#change(this.#now(pod), (status) => {
       const [container] = status.containerStatuses;
       container.restartCount = (container.restartCount ?? 0) + 1;
@@ -127,18 +137,18 @@ export class Kubelets {
       status.conditions = [readiness(ready)];
       if (ready) status.containerStatuses[0].state = { running: {} };
     });
-    this.#input.tell(`${pod.metadata.name} is ${ready ? '' : 'not '}ready`);
+    this.#input.tell(`${pod.metadata.name} is ${ready ? "" : "not "}ready`);
   }
 
   #change(pod: Raw, change: (status: Raw) => void): void {
     const status = structuredClone(pod.status);
     change(status);
-    this.#input.fake.put('pods', { ...pod, metadata: structuredClone(pod.metadata), status });
+    this.#input.fake.put("pods", { ...pod, metadata: structuredClone(pod.metadata), status });
   }
 }
 
-export const readiness = (ready: boolean): object => ({ type: 'Ready', status: ready ? 'True' : 'False' });
+export const readiness = (ready: boolean): object => ({ type: "Ready", status: ready ? "True" : "False" });
 
 function nodeOf({ spec }: Raw, fake: FakeKubernetes): Raw {
-  return fake.get('nodes', spec.nodeName ?? '', undefined);
+  return fake.get("nodes", spec.nodeName ?? "", undefined);
 }

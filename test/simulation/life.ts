@@ -1,4 +1,4 @@
-import type { DrawnPolicy } from './policy.ts';
+import type { DrawnPolicy } from "./policy.ts";
 
 /** As the file of a drill has it. */
 export type DrawnDrill = Readonly<Record<string, unknown>> & { readonly faults: readonly DrawnFault[] };
@@ -29,7 +29,10 @@ export interface DrawnPlatform {
   readonly launchMs: number;
   /** After which a group takes a machine that was stopped for dead. */
   readonly healthCheckMs: number;
-  /** Groups for which people have switched off that they replace what is unhealthy: by the number of their machine, from 1. */
+  /**
+   * Groups for which people have switched off that they replace what is unhealthy: by the number of their machine, from
+   * 1.
+   */
   readonly unhealed: readonly number[];
   /** Machines whose disk AWS deletes with them. */
   readonly deletesDisks: readonly number[];
@@ -38,7 +41,7 @@ export interface DrawnPlatform {
   /** What a drill has to mind of it, by the names in `oddities`. */
   readonly oddities?: readonly string[];
   /** How late AWS tells of what was changed: tags alone, or all. */
-  readonly late: { readonly ms: number; readonly only?: 'tags' } | undefined;
+  readonly late: { readonly ms: number; readonly only?: "tags" } | undefined;
   /** The machines are its nodes; undefined: there is no Kubernetes. */
   readonly cluster: DrawnCluster | undefined;
 }
@@ -53,7 +56,7 @@ export interface DrawnCluster {
   /** How many pods of Deployment web its disruption budget lets be down; undefined: it has none. */
   readonly mayBeDown: number | undefined;
   readonly enforcesPolicies: boolean;
-  readonly resizes: 'done' | 'Infeasible' | 'Deferred';
+  readonly resizes: "done" | "Infeasible" | "Deferred";
   /** Whether kubelets restart what is frozen. */
   readonly restartsFrozen: boolean;
   /** A linkerd on each node, and services of a bank that call each other through it. */
@@ -83,34 +86,44 @@ export interface Weather {
 }
 
 /** Whether every call is answered soon, and by what is so now. */
-export function isFair({ weather, platform }: Pick<DrawnLife, 'weather' | 'platform'>): boolean {
+export function isFair({ weather, platform }: Pick<DrawnLife, "weather" | "platform">): boolean {
   const { slowShare, throttledShare, lostShare, denied, expiresAtMs } = weather;
-  return slowShare + throttledShare + lostShare === 0 && denied === undefined && expiresAtMs === Infinity && !platform.late;
+  return (
+    slowShare + throttledShare + lostShare === 0 && denied === undefined && expiresAtMs === Infinity && !platform.late
+  );
 }
 
-export type Moment = 'before' | 'sent' | 'meanwhile' | 'after';
-export const momentInWords: Readonly<Record<Moment, string>> = { before: 'before', sent: 'having just sent', meanwhile: 'during', after: 'after' };
+export type Moment = "before" | "sent" | "meanwhile" | "after";
+export const momentInWords: Readonly<Record<Moment, string>> = {
+  before: "before",
+  sent: "having just sent",
+  meanwhile: "during",
+  after: "after",
+};
 
-/** At a time, or with the harness's n-th call that changes something, from 0: before it is sent, on its way, done and not answered, or right after the answer. */
+/**
+ * At a time, or with the harness's n-th call that changes something, from 0: before it is sent, on its way, done and
+ * not answered, or right after the answer.
+ */
 export type Trigger = { readonly atMs: number } | { readonly atChange: number; readonly when: Moment };
 
 export type Accident = Trigger &
   (
-    | { readonly what: 'killed'; readonly withItsMachine: boolean }
+    | { readonly what: "killed"; readonly withItsMachine: boolean }
     /** Who recovers for the harness dies, at a change of its own. */
-    | { readonly what: 'recovery killed' }
-    | { readonly what: 'watchdog killed' }
+    | { readonly what: "recovery killed" }
+    | { readonly what: "watchdog killed" }
     /** Somebody presses Ctrl-C. */
-    | { readonly what: 'interrupted' }
+    | { readonly what: "interrupted" }
     /** A machine dies by itself: by its number, from 1. */
-    | { readonly what: 'machine lost'; readonly machine: number }
+    | { readonly what: "machine lost"; readonly machine: number }
     /** A pod dies by itself: one of an app. */
-    | { readonly what: 'pod lost'; readonly app: string }
+    | { readonly what: "pod lost"; readonly app: string }
     /** The harness stands still; so does its machine when it sleeps, or its disk takes nothing more. */
-    | { readonly what: 'stalled' | 'asleep' | 'disk full'; readonly forMs: number }
-    | { readonly what: 'clock set'; readonly byMs: number }
+    | { readonly what: "stalled" | "asleep" | "disk full"; readonly forMs: number }
+    | { readonly what: "clock set"; readonly byMs: number }
     /** Other people change something, by its name in `edits`. */
-    | { readonly what: 'edited'; readonly edit: string; readonly machine: number }
+    | { readonly what: "edited"; readonly edit: string; readonly machine: number }
     /** Other people end a fault of this kind before its time. */
-    | { readonly what: 'ended early'; readonly kind: string }
+    | { readonly what: "ended early"; readonly kind: string }
   );

@@ -1,43 +1,57 @@
-import { basename } from 'node:path';
-import { journalWords } from '../../reports/words/journal.ts';
-import { seeded, seedFor } from '../../runner/core/rng.ts';
-import { run } from '../../runner/execution/run.ts';
-import { openJournal } from '../../runner/journal/journal-file.ts';
-import { journalFileName } from '../../runner/journal/read-journal.ts';
-import type { Kinds } from '../../runner/kinds/kinds.ts';
-import { longestDrillMs } from '../../runner/planning/drill-length.ts';
-import { prepare } from '../../runner/planning/prepare.ts';
-import { undoWithinMs } from '../../runner/recovery/restore.ts';
-import { takeLock } from '../../runner/recovery/lock/lock.ts';
-import { loadScenario } from '../../scenarios/load.ts';
-import type { Scenario } from '../../scenarios/schema.ts';
-import { isAt, letHappen, letHappenAt, type Victims } from './accidents.ts';
-import { edits } from './edits.ts';
-import type { EventFate } from './events/fates.ts';
-import { watchHeld } from './held.ts';
-import { Hits, type Breach } from './hits.ts';
-import type { DrawnLife, Weather } from './life.ts';
-import { folder, Scene, type Ending } from './scene.ts';
-import { hasWhatDiffers, type Settings } from './settings.ts';
-import type { Span, Truth } from './truth.ts';
-import { undoLeft } from './undo-left.ts';
-import { unseenBy, whatIsThere } from './unseen.ts';
-import { SimulatedWatchdog } from './watchdog.ts';
-import { ofEtcdGroups } from './watched-besides.ts';
-import { withOwnTime } from './wire/own-time.ts';
-import { loadSdks } from './wire/wire.ts';
+import { basename } from "node:path";
+import { journalWords } from "../../reports/words/journal.ts";
+import { seeded, seedFor } from "../../runner/core/rng.ts";
+import { run } from "../../runner/execution/run.ts";
+import { openJournal } from "../../runner/journal/journal-file.ts";
+import { journalFileName } from "../../runner/journal/read-journal.ts";
+import type { Kinds } from "../../runner/kinds/kinds.ts";
+import { longestDrillMs } from "../../runner/planning/drill-length.ts";
+import { prepare } from "../../runner/planning/prepare.ts";
+import { undoWithinMs } from "../../runner/recovery/restore.ts";
+import { takeLock } from "../../runner/recovery/lock/lock.ts";
+import { loadScenario } from "../../scenarios/load.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { isAt, letHappen, letHappenAt, type Victims } from "./accidents.ts";
+import { edits } from "./edits.ts";
+import type { EventFate } from "./events/fates.ts";
+import { watchHeld } from "./held.ts";
+import { Hits, type Breach } from "./hits.ts";
+import type { DrawnLife, Weather } from "./life.ts";
+import { folder, Scene, type Ending } from "./scene.ts";
+import { hasWhatDiffers, type Settings } from "./settings.ts";
+import type { Span, Truth } from "./truth.ts";
+import { undoLeft } from "./undo-left.ts";
+import { unseenBy, whatIsThere } from "./unseen.ts";
+import { SimulatedWatchdog } from "./watchdog.ts";
+import { ofEtcdGroups } from "./watched-besides.ts";
+import { withOwnTime } from "./wire/own-time.ts";
+import { loadSdks } from "./wire/wire.ts";
 
 /** After which the platform has brought back by itself what it can. */
 const healsWithinMs = 20 * 60_000;
 /** For so long the watchdog is let try, in milliseconds: it would go on for ever where a right is missing. */
 const watchdogTriesMs = 10 * 60_000;
-/** For so long the undo of one fault is tried before people are called, with the calls of its injection; in milliseconds. */
+/**
+ * For so long the undo of one fault is tried before people are called, with the calls of its injection; in
+ * milliseconds.
+ */
 const actedWithinMs = undoWithinMs + 30_000;
-/** So long who recovers looks for what a killed injection has made and not written down (`ownIds`), less the time of slow calls. */
+/**
+ * So long who recovers looks for what a killed injection has made and not written down (`ownIds`), less the time of
+ * slow calls.
+ */
 const looksForMadeMs = 5_000;
 /** To look at the memory takes as long as half a life: it is done in one of so many. */
 const heldEvery = 20;
-export const fair: Weather = { answersWithinMs: 50, slowShare: 0, throttledShare: 0, lostShare: 0, denied: undefined, expiresAtMs: Infinity, expiredForMs: 0 };
+export const fair: Weather = {
+  answersWithinMs: 50,
+  slowShare: 0,
+  throttledShare: 0,
+  lostShare: 0,
+  denied: undefined,
+  expiresAtMs: Infinity,
+  expiredForMs: 0,
+};
 
 export interface Recovered {
   /** What it could not undo. */
@@ -89,7 +103,10 @@ export interface Lived {
   readonly leftByWatchdog: readonly string[];
   /** On the run's clock, when others ended faults of which kind. */
   readonly endedEarly: readonly { readonly kind: string; readonly atMs: number }[];
-  /** On the run's clock, when etcd took no writes, when some member of it was down, and when something of the cluster was (`SimulatedCluster.truths`). */
+  /**
+   * On the run's clock, when etcd took no writes, when some member of it was down, and when something of the cluster
+   * was (`SimulatedCluster.truths`).
+   */
   readonly pauses: readonly Span[];
   readonly absences: readonly Span[];
   /** When some member was down, or had not caught up. */
@@ -106,15 +123,20 @@ export interface Lived {
 
 /** For how long the harness could do nothing, in milliseconds. */
 export function stalledAtMs({ accidents }: DrawnLife): number {
-  return accidents.reduce((sum, accident) => sum + (accident.what === 'stalled' || accident.what === 'asleep' ? accident.forMs : 0), 0);
+  return accidents.reduce(
+    (sum, accident) => sum + (accident.what === "stalled" || accident.what === "asleep" ? accident.forMs : 0),
+    0,
+  );
 }
 
-/** Lives through what was drawn: a drill on a platform, and whatever else happens to both, in one thread and no time. */
+/**
+ * Lives through what was drawn: a drill on a platform, and whatever else happens to both, in one thread and no time.
+ */
 export async function live(life: DrawnLife, kinds: Kinds): Promise<Lived> {
   const scene = new Scene(life);
   if (!life.hasRealClients) return liveIn(scene, life, kinds);
   await loadSdks();
-  return withOwnTime(scene.clock, seeded(seedFor(life.seed, 'chance of the SDKs')), () => liveIn(scene, life, kinds));
+  return withOwnTime(scene.clock, seeded(seedFor(life.seed, "chance of the SDKs")), () => liveIn(scene, life, kinds));
 }
 
 async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Lived> {
@@ -123,75 +145,119 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
   const scenario = loadScenario(JSON.stringify(life.drill), { file: `seed ${seed}`, vocabulary: kinds });
   const { clock, disk, platform } = scene;
   const wanted = platform.settings();
-  const hits = new Hits({ platform, clock, policy, limits: scenario.limits, changedMs: () => scene.changedMs(), looksWithinMs: scene.looksWithinMs(weather) });
+  const hits = new Hits({
+    platform,
+    clock,
+    policy,
+    limits: scenario.limits,
+    changedMs: () => scene.changedMs(),
+    looksWithinMs: scene.looksWithinMs(weather),
+  });
 
   let watchdog: SimulatedWatchdog | undefined;
   const victims: Victims = { harness: () => harness, watchdog: () => watchdog };
-  const harness = scene.begin('the harness', weather, (change, when) => letHappenAt({ change, when }, accidents, scene, victims));
+  const harness = scene.begin("the harness", weather, (change, when) =>
+    letHappenAt({ change, when }, accidents, scene, victims),
+  );
   letHappen(accidents, scene, victims);
   let journalBeganMs = scene.startMs;
-  let unwritten = '';
+  let unwritten = "";
   let longestMs = 0;
   let changesInPlan = 0;
   const atFirst = whatIsThere(platform);
   let unseen: readonly string[] = [];
   const ending = await scene.endOf(harness.process, async () => {
     const { world, process } = harness;
-    const lock = await takeLock({ environment: world.environment, store: scene.lock.storeFor(process), run: 'run-1', folder, clock: process.clock });
+    const lock = await takeLock({
+      environment: world.environment,
+      store: scene.lock.storeFor(process),
+      run: "run-1",
+      folder,
+      clock: process.clock,
+    });
     const prepared = await prepare({ scenario, world, kinds, seed, clock: process.clock });
     changesInPlan = scene.changes();
     unseen = unseenBy(prepared.inventory, atFirst, platform);
     if (prepared.refusals.length > 0) {
       await lock.release();
-      return { how: 'refused', why: prepared.refusals.join('; ') };
+      return { how: "refused", why: prepared.refusals.join("; ") };
     }
-    const journal = await openJournal({ folder, clock: process.clock, mask: world.mask, openSink: async (path) => (basename(path) === journalFileName ? disk : scene.recorded).openFor(process) });
+    const journal = await openJournal({
+      folder,
+      clock: process.clock,
+      mask: world.mask,
+      openSink: async (path) => (basename(path) === journalFileName ? disk : scene.recorded).openFor(process),
+    });
     journalBeganMs = clock.now();
     const acts = [...prepared.plan.faults, ...(prepared.plan.responses ?? [])];
     longestMs = longestDrillMs(scenario, prepared.plan.faults) + acts.length * actedWithinMs + stalledAtMs(life);
     if (acts.some(({ undo }) => undo !== null)) await lock.mayBreak();
-    if (life.hasWatchdog && acts.some(({ undo }) => undo !== null)) watchdog = new SimulatedWatchdog({ scene, kinds, weather, harness });
+    if (life.hasWatchdog && acts.some(({ undo }) => undo !== null))
+      watchdog = new SimulatedWatchdog({ scene, kinds, weather, harness });
     const interrupt = AbortSignal.any([scene.interrupted, lock.ended, ...(watchdog ? [watchdog.lost.signal] : [])]);
-    const versions = { firedrill: '0', node: '0' };
-    const outcome = await run({ ...prepared, scenario, source: 'drawn', world, kinds, seed, id: 'run-1', journal, words: journalWords, clock: process.clock, versions, command: `npm run simulate -- --seed ${seed}`, interrupt });
+    const versions = { firedrill: "0", node: "0" };
+    const outcome = await run({
+      ...prepared,
+      scenario,
+      source: "drawn",
+      world,
+      kinds,
+      seed,
+      id: "run-1",
+      journal,
+      words: journalWords,
+      clock: process.clock,
+      versions,
+      command: `npm run simulate -- --seed ${seed}`,
+      interrupt,
+    });
     await journal.written();
-    unwritten = journal.unwritten.map((entry) => `${JSON.stringify(entry)}\n`).join('');
+    unwritten = journal.unwritten.map((entry) => `${JSON.stringify(entry)}\n`).join("");
     await journal.close();
-    if (outcome !== 'not-undone') watchdog?.end();
-    await (outcome === 'not-undone' && watchdog ? lock.leave() : lock.release());
-    return { how: 'ended', outcome };
+    if (outcome !== "not-undone") watchdog?.end();
+    await (outcome === "not-undone" && watchdog ? lock.leave() : lock.release());
+    return { how: "ended", outcome };
   });
   const heldBytes = mostHeld?.();
-  scene.tell(ending.how === 'ended' ? `the run ends: ${ending.outcome}` : `the run is ${ending.how}${'why' in ending ? `: ${ending.why}` : ''}`);
-  const diedWithMachine = ending.how === 'killed' && accidents.some((accident) => accident.what === 'killed' && accident.withItsMachine);
+  scene.tell(
+    ending.how === "ended"
+      ? `the run ends: ${ending.outcome}`
+      : `the run is ${ending.how}${"why" in ending ? `: ${ending.why}` : ""}`,
+  );
+  const diedWithMachine =
+    ending.how === "killed" && accidents.some((accident) => accident.what === "killed" && accident.withItsMachine);
   if (diedWithMachine) {
-    watchdog?.kill('with its machine');
-    disk.loseUnsynced(seeded(seedFor(seed, 'disk')));
+    watchdog?.kill("with its machine");
+    disk.loseUnsynced(seeded(seedFor(seed, "disk")));
   }
   const journal = disk.text() + unwritten;
   const tookMs = clock.now() - journalBeganMs;
   const changes = scene.changes();
-  const broken = platform.aws.changes.filter((change) => !/Tags|leases/.test(change)).length + platform.etcd.raised + (platform.cluster?.events?.strange() ?? 0);
+  const broken =
+    platform.aws.changes.filter((change) => !/Tags|leases/.test(change)).length +
+    platform.etcd.raised +
+    (platform.cluster?.events?.strange() ?? 0);
   const stopped = platform.stopped();
 
   let leftByWatchdog: readonly string[] = [];
   if (watchdog) {
-    const asleepMs = accidents.reduce((sum, accident) => sum + (accident.what === 'asleep' ? accident.forMs : 0), 0);
+    const asleepMs = accidents.reduce((sum, accident) => sum + (accident.what === "asleep" ? accident.forMs : 0), 0);
     await clock.until(Promise.race([watchdog.done(), clock.sleep(watchdogTriesMs + asleepMs)]));
-    watchdog.kill('by its machine, which is switched off');
+    watchdog.kill("by its machine, which is switched off");
     leftByWatchdog = scene.openFaults();
   }
   disk.isFull = false;
   const recovered = [await recoverIn(weather, true)];
   // While a machine is told of that has died by itself, nobody can say more than that it doesn't answer.
-  if (accidents.some(({ what }) => what === 'machine lost')) await clock.advance(life.platform.late?.ms ?? 0);
+  if (accidents.some(({ what }) => what === "machine lost")) await clock.advance(life.platform.late?.ms ?? 0);
   recovered.push(await recoverIn(fair), await recoverIn(fair));
   const lastedMs = clock.now() - scene.startMs;
   await clock.advance(healsWithinMs);
   // Nothing is under it yet, and who recovers looks for it no longer: that is for a sweep.
   if ((life.platform.late?.ms ?? 0) > looksForMadeMs) platform.aws.deleteUnused();
   const after = platform.settings();
-  const isContested = ({ edit, isOvertaken }: (typeof scene.edited)[number]): boolean => isOvertaken === true && edits[edit]!.contests !== undefined;
+  const isContested = ({ edit, isOvertaken }: (typeof scene.edited)[number]): boolean =>
+    isOvertaken === true && edits[edit]!.contests !== undefined;
   for (const { edit, machine } of scene.edited.filter((one) => !isContested(one))) edits[edit]!.expect(wanted, machine);
   for (const { edit, machine } of scene.edited.filter(isContested)) {
     const theirs = structuredClone(wanted);
@@ -199,29 +265,75 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     // Either may have come last.
     if (hasWhatDiffers(after, theirs, wanted)) Object.assign(wanted, theirs);
   }
-  const onRunsClock = (spans: readonly Span[] = []): Span[] => spans.map(({ fromMs, toMs }) => ({ fromMs: fromMs - journalBeganMs, toMs: toMs - journalBeganMs }));
-  const truths = new Map([...(platform.cluster?.truths() ?? []), [ofEtcdGroups, platform.groups] as const].map(([of, { fails, mayFail }]) => [of, { fails: onRunsClock(fails), mayFail: onRunsClock(mayFail) }]));
-  const events = new Map([...(platform.cluster?.events?.fates() ?? [])].map(([id, { sentMs, ackedMs, storedMs }]): [string, EventFate] => {
-    const onItsClock = (atMs: number): number => atMs - journalBeganMs;
-    return [id, { sentMs: onItsClock(sentMs), ackedMs: onItsClock(ackedMs), storedMs: new Map([...storedMs].map(([topic, times]) => [topic, times.map(onItsClock)])) }];
-  }));
+  const onRunsClock = (spans: readonly Span[] = []): Span[] =>
+    spans.map(({ fromMs, toMs }) => ({ fromMs: fromMs - journalBeganMs, toMs: toMs - journalBeganMs }));
+  const truths = new Map(
+    [...(platform.cluster?.truths() ?? []), [ofEtcdGroups, platform.groups] as const].map(
+      ([of, { fails, mayFail }]) => [of, { fails: onRunsClock(fails), mayFail: onRunsClock(mayFail) }],
+    ),
+  );
+  const events = new Map(
+    [...(platform.cluster?.events?.fates() ?? [])].map(([id, { sentMs, ackedMs, storedMs }]): [string, EventFate] => {
+      const onItsClock = (atMs: number): number => atMs - journalBeganMs;
+      return [
+        id,
+        {
+          sentMs: onItsClock(sentMs),
+          ackedMs: onItsClock(ackedMs),
+          storedMs: new Map([...storedMs].map(([topic, times]) => [topic, times.map(onItsClock)])),
+        },
+      ];
+    }),
+  );
   return {
-    life, scenario, ending, journal, finalJournal: disk.text(), recorded: scene.recorded.text(), recovered, wanted, after, stopped, changes, hits: broken, asked: platform.aws.changes, beganMs: journalBeganMs, breaches: hits.breaches, heldBytes, changesInPlan, unseen, tookMs, longestMs, lastedMs, leftByWatchdog,
+    life,
+    scenario,
+    ending,
+    journal,
+    finalJournal: disk.text(),
+    recorded: scene.recorded.text(),
+    recovered,
+    wanted,
+    after,
+    stopped,
+    changes,
+    hits: broken,
+    asked: platform.aws.changes,
+    beganMs: journalBeganMs,
+    breaches: hits.breaches,
+    heldBytes,
+    changesInPlan,
+    unseen,
+    tookMs,
+    longestMs,
+    lastedMs,
+    leftByWatchdog,
     interruptedMs: scene.interruptedMs === undefined ? undefined : scene.interruptedMs - journalBeganMs,
     endedEarly: scene.endedEarly.map(({ kind, atMs }) => ({ kind, atMs: atMs - journalBeganMs })),
-    pauses: onRunsClock(platform.etcd.pauses()), absences: onRunsClock(platform.etcd.absences()), lags: onRunsClock(platform.etcd.lags()), truths, events, calls: scene.calls, majorityLostBy: scene.majorityLostBy, story: scene.story,
+    pauses: onRunsClock(platform.etcd.pauses()),
+    absences: onRunsClock(platform.etcd.absences()),
+    lags: onRunsClock(platform.etcd.lags()),
+    truths,
+    events,
+    calls: scene.calls,
+    majorityLostBy: scene.majorityLostBy,
+    story: scene.story,
   };
 
   async function recoverIn(itsWeather: Weather, mayDie = false): Promise<Recovered> {
-    const actor = scene.begin('recover', itsWeather, (change, when, itself) => {
-      if (mayDie && accidents.some((accident) => accident.what === 'recovery killed' && isAt(accident, change, when))) itself.kill('');
+    const actor = scene.begin("recover", itsWeather, (change, when, itself) => {
+      if (mayDie && accidents.some((accident) => accident.what === "recovery killed" && isAt(accident, change, when)))
+        itself.kill("");
     });
     const before = scene.changes();
     let left: readonly string[] = [];
     const end = await scene.endOf(actor.process, async () => {
-      left = await undoLeft(scene, kinds, 'recover', actor);
-      return { how: 'ended', outcome: 'finished' };
+      left = await undoLeft(scene, kinds, "recover", actor);
+      return { how: "ended", outcome: "finished" };
     });
-    return { left: end.how === 'ended' ? left : [`it is ${end.how}${'why' in end ? `: ${end.why}` : ''}`], changes: scene.changes() - before };
+    return {
+      left: end.how === "ended" ? left : [`it is ${end.how}${"why" in end ? `: ${end.why}` : ""}`],
+      changes: scene.changes() - before,
+    };
   }
 }

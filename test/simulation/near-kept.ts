@@ -1,11 +1,14 @@
-import { seeded, seedFor } from '../../runner/core/rng.ts';
-import type { Chance } from './chance.ts';
-import { foundLives } from './found.ts';
-import type { Accident, DrawnLife } from './life.ts';
+import { seeded, seedFor } from "../../runner/core/rng.ts";
+import type { Chance } from "./chance.ts";
+import { foundLives } from "./found.ts";
+import type { Accident, DrawnLife } from "./life.ts";
 
 const kept = foundLives().map(({ life }) => life);
 
-/** A kept life that belongs to a seed. One that is kept later takes its own share of the seeds, and leaves the others as they are. */
+/**
+ * A kept life that belongs to a seed. One that is kept later takes its own share of the seeds, and leaves the others as
+ * they are.
+ */
 function keptFor(seed: number): DrawnLife {
   const weigh = (life: DrawnLife): number => seeded(seedFor(seed, `near ${life.seed}`)).next();
   return kept.reduce((best, life) => (weigh(life) > weigh(best) ? life : best));
@@ -24,6 +27,9 @@ export function drawNearKept(seed: number, chance: Chance): DrawnLife {
 }
 
 function withOtherTimes<T extends object>(part: T, chance: Chance): T {
-  const other = ([key, value]: [string, unknown]): [string, unknown] => [key, typeof value === 'number' && key.endsWith('Ms') ? Math.round((value * chance.between(80, 125)) / 100) : value];
+  const other = ([key, value]: [string, unknown]): [string, unknown] => [
+    key,
+    typeof value === "number" && key.endsWith("Ms") ? Math.round((value * chance.between(80, 125)) / 100) : value,
+  ];
   return Object.fromEntries(Object.entries(part).map(other)) as T;
 }

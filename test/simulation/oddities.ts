@@ -1,10 +1,10 @@
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
-import type { Chance } from './chance.ts';
-import { marksOfEarlierRun } from './earlier-run.ts';
-import type { DrawnFault, DrawnLife } from './life.ts';
-import type { SimulatedPlatform } from './platform.ts';
-import { withRefusedEvictions } from './refused-evictions.ts';
-import { watchingMore } from './watched-besides.ts';
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import type { Chance } from "./chance.ts";
+import { marksOfEarlierRun } from "./earlier-run.ts";
+import type { DrawnFault, DrawnLife } from "./life.ts";
+import type { SimulatedPlatform } from "./platform.ts";
+import { withRefusedEvictions } from "./refused-evictions.ts";
+import { watchingMore } from "./watched-besides.ts";
 
 /** What people have set up, and a drill has to mind. */
 interface Oddity {
@@ -14,64 +14,79 @@ interface Oddity {
   make(platform: SimulatedPlatform, clock: SimulatedClock): void;
 }
 
-export const protectedIds = ['i-1', 'i-4', 'i-7'];
-export const deniedRange = '198.51.100.0/24';
+export const protectedIds = ["i-1", "i-4", "i-7"];
+export const deniedRange = "198.51.100.0/24";
 
 export const oddities: Readonly<Record<string, Oddity>> = {
-  'a network ACL denies a range': {
+  "a network ACL denies a range": {
     share: 0.7,
-    make: ({ aws }) => void aws.acls.get('acl-main')!.rules.unshift({ number: 50, egress: false, action: 'deny', cidr: deniedRange }),
+    make: ({ aws }) =>
+      void aws.acls.get("acl-main")!.rules.unshift({ number: 50, egress: false, action: "deny", cidr: deniedRange }),
   },
-  'machines are protected from termination': {
+  "machines are protected from termination": {
     share: 0.15,
     make: ({ aws }) => protectedIds.forEach((id) => aws.protected.add(id)),
   },
-  'first processes handle no signals': {
+  "first processes handle no signals": {
     ofCluster: true,
     share: 0.5,
     make({ aws: { kubernetes } }) {
       const { onSignal } = kubernetes;
-      kubernetes.heard = 'SigBlk:\t0000000000000000\nSigCgt:\t0000000000000000';
-      kubernetes.onSignal = (pod, signal) => void (signal === 'TERM' || onSignal(pod, signal));
+      kubernetes.heard = "SigBlk:\t0000000000000000\nSigCgt:\t0000000000000000";
+      kubernetes.onSignal = (pod, signal) => void (signal === "TERM" || onSignal(pod, signal));
     },
   },
-  'a Deployment is paused': {
+  "a Deployment is paused": {
     ofCluster: true,
     share: 0.3,
-    make: ({ aws: { kubernetes } }) => void kubernetes.put('deployments', withSpec(kubernetes.get('deployments', 'web'), { paused: true })),
+    make: ({ aws: { kubernetes } }) =>
+      void kubernetes.put("deployments", withSpec(kubernetes.get("deployments", "web"), { paused: true })),
   },
-  'a DaemonSet is replaced all at once': {
+  "a DaemonSet is replaced all at once": {
     ofCluster: true,
     share: 0.5,
-    make: ({ aws: { kubernetes } }) => void kubernetes.put('daemonsets', withSpec(kubernetes.get('daemonsets', 'agent'), { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } } })),
+    make: ({ aws: { kubernetes } }) =>
+      void kubernetes.put(
+        "daemonsets",
+        withSpec(kubernetes.get("daemonsets", "agent"), {
+          updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: "100%" } },
+        }),
+      ),
   },
-  'nodes have pods that nothing makes anew': {
+  "nodes have pods that nothing makes anew": {
     ofCluster: true,
     share: 0.5,
     make({ aws: { kubernetes } }) {
-      for (const [index] of kubernetes.all('nodes').entries()) {
-        const pod = kubernetes.pod(`alone-${index + 1}`, { app: 'alone' }, index + 1);
+      for (const [index] of kubernetes.all("nodes").entries()) {
+        const pod = kubernetes.pod(`alone-${index + 1}`, { app: "alone" }, index + 1);
         pod.status.containerStatuses[0].state = { running: {} };
       }
     },
   },
-  'a Job has pods beside the others': {
+  "a Job has pods beside the others": {
     ofCluster: true,
     share: 0.5,
     make({ aws: { kubernetes } }) {
       for (const n of [1, 2, 3]) {
-        const pod = kubernetes.pod(`nightly-${n}`, { app: 'nightly' }, n, { kind: 'Job', name: 'nightly' }, { spec: { nodeName: `node-${n}`, restartPolicy: 'Never' } });
+        const pod = kubernetes.pod(
+          `nightly-${n}`,
+          { app: "nightly" },
+          n,
+          { kind: "Job", name: "nightly" },
+          { spec: { nodeName: `node-${n}`, restartPolicy: "Never" } },
+        );
         pod.status.containerStatuses[0].state = { running: {} };
       }
     },
   },
   // As after `kubectl rollout undo`.
-  'marks of an earlier run have come back': {
+  "marks of an earlier run have come back": {
     ofCluster: true,
     share: 0.9,
     make({ aws: { kubernetes } }, clock) {
       const annotations = marksOfEarlierRun(clock);
-      for (const { metadata, ...deployment } of kubernetes.all('deployments')) kubernetes.put('deployments', { ...deployment, metadata: { ...metadata, annotations } });
+      for (const { metadata, ...deployment } of kubernetes.all("deployments"))
+        kubernetes.put("deployments", { ...deployment, metadata: { ...metadata, annotations } });
     },
   },
 };
@@ -84,21 +99,30 @@ function withSpec(object: any, more: object): unknown {
 
 /** Adds what a drill has to mind, and has it watch more. */
 export function withOddities({ platform, drill, weather, ...life }: DrawnLife, chance: Chance): DrawnLife {
-  const drawn = Object.entries(oddities).flatMap(([name, { ofCluster, share }]) => (chance.happens(share) && (!ofCluster || platform.cluster) ? [name] : []));
+  const drawn = Object.entries(oddities).flatMap(([name, { ofCluster, share }]) =>
+    chance.happens(share) && (!ofCluster || platform.cluster) ? [name] : [],
+  );
   // Those of the catalogue are as they are.
-  const isOwn = drill['name'] === 'drawn';
-  const restartsAll = chance.happens(0.4) && drill.faults.some(({ kind }) => kind === 'rollout-restart');
-  const scope = chance.of(['zone', 'all']);
+  const isOwn = drill["name"] === "drawn";
+  const restartsAll = chance.happens(0.4) && drill.faults.some(({ kind }) => kind === "rollout-restart");
+  const scope = chance.of(["zone", "all"]);
   const faults = drill.faults.map((fault): DrawnFault => {
-    if (fault.kind === 'zone-partition') return { ...fault, scope };
-    return restartsAll && fault.kind === 'rollout-restart' ? { ...fault, select: { namespace: 'shop', owner: 'daemonset/agent' } } : fault;
+    if (fault.kind === "zone-partition") return { ...fault, scope };
+    return restartsAll && fault.kind === "rollout-restart"
+      ? { ...fault, select: { namespace: "shop", owner: "daemonset/agent" } }
+      : fault;
   });
-  const { podsOfWorkload: _all, ...limits } = (drill['limits'] ?? {}) as Readonly<Record<string, unknown>>;
+  const { podsOfWorkload: _all, ...limits } = (drill["limits"] ?? {}) as Readonly<Record<string, unknown>>;
   const odd: DrawnLife = {
     ...life,
     platform: { ...platform, oddities: drawn },
-    drill: isOwn ? watchingMore({ ...drill, faults, limits: restartsAll ? limits : drill['limits'] }, chance, platform.cluster) : drill,
-    weather: weather.expiresAtMs < Infinity && !life.hasRealClients && chance.happens(0.4) ? { ...weather, tellsExpiry: true } : weather,
+    drill: isOwn
+      ? watchingMore({ ...drill, faults, limits: restartsAll ? limits : drill["limits"] }, chance, platform.cluster)
+      : drill,
+    weather:
+      weather.expiresAtMs < Infinity && !life.hasRealClients && chance.happens(0.4)
+        ? { ...weather, tellsExpiry: true }
+        : weather,
   };
   return withRefusedEvictions(odd, chance);
 }

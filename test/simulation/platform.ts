@@ -1,31 +1,31 @@
-import type { Instance } from '../../runner/core/inventory.ts';
-import { seeded, seedFor } from '../../runner/core/rng.ts';
-import { FakeAws, type FakeGroup, type FakeInstance } from '../runner/faults/fake-aws.ts';
-import { zones } from '../runner/sample-platform.ts';
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
-import { failure } from '../runner/faults/fake-kubernetes.ts';
-import { FakeKubernetesApi, type RawObject } from '../runner/fake-kubernetes-api.ts';
-import { SimulatedCluster } from './cluster.ts';
-import { SimulatedEtcd, type Standing } from './etcd.ts';
-import { addEdge, leftByEdge } from './edge.ts';
-import { Happenings } from './happenings.ts';
-import type { DrawnPlatform } from './life.ts';
-import type { Settings } from './settings.ts';
-import { permitted } from './policy.ts';
-import { Sabotage } from './sabotage.ts';
-import type { Truth } from './truth.ts';
-import { addVault, openGroup } from './vault.ts';
-import { noteGroups } from './watched-besides.ts';
-import { addWorkers, lostBy, workerRole } from './workers.ts';
+import type { Instance } from "../../runner/core/inventory.ts";
+import { seeded, seedFor } from "../../runner/core/rng.ts";
+import { FakeAws, type FakeGroup, type FakeInstance } from "../runner/faults/fake-aws.ts";
+import { zones } from "../runner/sample-platform.ts";
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import { failure } from "../runner/faults/fake-kubernetes.ts";
+import { FakeKubernetesApi, type RawObject } from "../runner/fake-kubernetes-api.ts";
+import { SimulatedCluster } from "./cluster.ts";
+import { SimulatedEtcd, type Standing } from "./etcd.ts";
+import { addEdge, leftByEdge } from "./edge.ts";
+import { Happenings } from "./happenings.ts";
+import type { DrawnPlatform } from "./life.ts";
+import type { Settings } from "./settings.ts";
+import { permitted } from "./policy.ts";
+import { Sabotage } from "./sabotage.ts";
+import type { Truth } from "./truth.ts";
+import { addVault, openGroup } from "./vault.ts";
+import { noteGroups } from "./watched-besides.ts";
+import { addWorkers, lostBy, workerRole } from "./workers.ts";
 
 /** As the template of AWS FIS has it. */
 const experimentMs = 5 * 60_000;
 /** The processes without which a group doesn't replace a machine that was stopped. */
-const replacing = ['HealthCheck', 'ReplaceUnhealthy', 'Terminate'];
+const replacing = ["HealthCheck", "ReplaceUnhealthy", "Terminate"];
 
 /**
- * Machines with etcd on them, each in a group that replaces it, as EC2 and Auto Scaling tell and change them. It lives by
- * itself: what was lost comes back after the times that were drawn.
+ * Machines with etcd on them, each in a group that replaces it, as EC2 and Auto Scaling tell and change them. It lives
+ * by itself: what was lost comes back after the times that were drawn.
  */
 export class SimulatedPlatform {
   readonly aws: FakeAws;
@@ -53,57 +53,87 @@ export class SimulatedPlatform {
   /** Hears when something has changed, once the platform has answered to it. */
   onChanged: () => void = () => {};
 
-  constructor(drawn: DrawnPlatform, { clock, seed, tell }: { clock: SimulatedClock; seed: number; tell: (what: string) => void }) {
+  constructor(
+    drawn: DrawnPlatform,
+    { clock, seed, tell }: { clock: SimulatedClock; seed: number; tell: (what: string) => void },
+  ) {
     this.#clock = clock;
     this.#drawn = drawn;
     this.#tell = tell;
-    const machines = drawn.membersByZone.flatMap((members, zone) => Array.from({ length: members }, () => zones[zone]!)).map((zone, index) => machineIn(zone, index, drawn.deletesDisks.includes(index + 1)));
+    const machines = drawn.membersByZone
+      .flatMap((members, zone) => Array.from({ length: members }, () => zones[zone]!))
+      .map((zone, index) => machineIn(zone, index, drawn.deletesDisks.includes(index + 1)));
     this.aws = new FakeAws(machines);
     this.aws.counts = false;
     this.#sabotage = new Sabotage(drawn.sabotage ?? [], this.aws);
-    this.aws.shifts.isIgnored = this.#sabotage.has('shift-ignored');
+    this.aws.shifts.isIgnored = this.#sabotage.has("shift-ignored");
     if (drawn.cluster) addWorkers(this.aws);
     if (drawn.cluster?.hasVault) addVault(this.aws);
-    for (const { tags } of [...this.aws.instances.values(), ...this.aws.groups.values()]) Object.assign(tags, permitted);
+    for (const { tags } of [...this.aws.instances.values(), ...this.aws.groups.values()])
+      Object.assign(tags, permitted);
     this.etcd = new SimulatedEtcd({
       clock,
-      rng: seeded(seedFor(seed, 'etcd')),
+      rng: seeded(seedFor(seed, "etcd")),
       hosts: machines.map(({ name }) => name),
       standingOf: (host) => this.#standingOf(host),
       electionMs: drawn.electionMs,
       hasLearner: drawn.hasLearner,
-      lies: { staleReads: this.#sabotage.has('etcd-stale-reads'), watchGap: this.#sabotage.has('etcd-watch-gap') },
+      lies: { staleReads: this.#sabotage.has("etcd-stale-reads"), watchGap: this.#sabotage.has("etcd-watch-gap") },
       tell,
       elected: () => this.changed(),
     });
-    for (const n of drawn.unhealed) Object.assign(this.aws.groups.get(`peer-${n}`) ?? {}, { suspended: ['ReplaceUnhealthy'] });
+    for (const n of drawn.unhealed)
+      Object.assign(this.aws.groups.get(`peer-${n}`) ?? {}, { suspended: ["ReplaceUnhealthy"] });
     if (drawn.late) this.aws.tellsLate(drawn.late, clock);
     this.#happenings = new Happenings(clock, () => this.changed());
     this.clusterApi = new FakeKubernetesApi(clock);
     const { kubernetes } = this.aws;
-    const publish = (resource: string, object: RawObject, isGone: boolean): void => (isGone ? this.clusterApi.remove(object.metadata.uid) : this.clusterApi.put(resource, object));
+    const publish = (resource: string, object: RawObject, isGone: boolean): void =>
+      isGone ? this.clusterApi.remove(object.metadata.uid) : this.clusterApi.put(resource, object);
     if (!drawn.cluster) return;
-    for (const [key, object] of kubernetes.objects) publish(key.split(' ')[0]!, object, false);
+    for (const [key, object] of kubernetes.objects) publish(key.split(" ")[0]!, object, false);
     kubernetes.onChange = publish;
-    this.cluster = new SimulatedCluster({ fake: kubernetes, drawn: drawn.cluster, sabotage: this.#sabotage, clock, rng: seeded(seedFor(seed, 'traffic')), machines: () => this.#workers(), isUp: (id) => this.#isUp(id), isKilled: (id) => this.aws.instances.get(id)?.state === 'terminated' && !this.#diedAlone.has(id), isChanged: (id) => [...this.aws.machines.inForce.keys()].some((place) => place.startsWith(`${id} `)), isStored: () => this.etcd.takesWrites(), refuses: (headers) => this.#refuses(headers), shiftedFrom: () => leftByEdge(this.aws), tell, changed: () => this.changed() });
+    this.cluster = new SimulatedCluster({
+      fake: kubernetes,
+      drawn: drawn.cluster,
+      sabotage: this.#sabotage,
+      clock,
+      rng: seeded(seedFor(seed, "traffic")),
+      machines: () => this.#workers(),
+      isUp: (id) => this.#isUp(id),
+      isKilled: (id) => this.aws.instances.get(id)?.state === "terminated" && !this.#diedAlone.has(id),
+      isChanged: (id) => [...this.aws.machines.inForce.keys()].some((place) => place.startsWith(`${id} `)),
+      isStored: () => this.etcd.takesWrites(),
+      refuses: (headers) => this.#refuses(headers),
+      shiftedFrom: () => leftByEdge(this.aws),
+      tell,
+      changed: () => this.changed(),
+    });
     if (drawn.cluster.hasMesh) addEdge(this.aws, this.cluster.traffic);
   }
 
   /** A rule of the firewall holds a moment after it was put in, or late. */
   #refuses(headers: Readonly<Record<string, string>>): boolean {
-    const holdsAfterMs = this.#sabotage.has('rule-lags') ? 15_000 : 1_000;
-    return [...this.aws.waf.rules.values()].flat().some(({ name, header, value }) => headers[header] === value && this.#clock.now() - (this.#ruledSinceMs.get(name) ?? Infinity) >= holdsAfterMs);
+    const holdsAfterMs = this.#sabotage.has("rule-lags") ? 15_000 : 1_000;
+    return [...this.aws.waf.rules.values()]
+      .flat()
+      .some(
+        ({ name, header, value }) =>
+          headers[header] === value && this.#clock.now() - (this.#ruledSinceMs.get(name) ?? Infinity) >= holdsAfterMs,
+      );
   }
 
   /** Something was changed, by whomever: the platform answers to it. */
   changed(): void {
-    for (const { name } of [...this.aws.waf.rules.values()].flat()) if (!this.#ruledSinceMs.has(name)) this.#ruledSinceMs.set(name, this.#clock.now());
+    for (const { name } of [...this.aws.waf.rules.values()].flat())
+      if (!this.#ruledSinceMs.has(name)) this.#ruledSinceMs.set(name, this.#clock.now());
     for (const instance of this.aws.instances.values()) this.#care(instance);
     for (const group of this.aws.groups.values()) if (group.members.length < group.desired) this.#replace(group);
-    if (this.aws.fis.experiments.size > 0) this.#happenings.later('experiments', experimentMs, () => this.aws.fis.elapse());
+    if (this.aws.fis.experiments.size > 0)
+      this.#happenings.later("experiments", experimentMs, () => this.aws.fis.elapse());
     noteGroups(this.groups, this.aws, this.#clock.now());
     this.etcd.changed();
-    this.aws.kubernetes.down = this.clusterApi.down = this.etcd.hasLeader() ? undefined : failure(500, 'InternalError');
+    this.aws.kubernetes.down = this.clusterApi.down = this.etcd.hasLeader() ? undefined : failure(500, "InternalError");
     this.cluster?.react();
     this.onChanged();
   }
@@ -111,13 +141,29 @@ export class SimulatedPlatform {
   /** What people have set and made, by names that outlive replacements. */
   settings(): Settings {
     const { groups, volumes, interfaces, acls, securityGroups, templates, instances } = this.aws;
-    const nameOf = (id: string | undefined): string => instances.get(id ?? '')?.name ?? '';
-    const named = (entries: Iterable<[string, unknown]>): Record<string, unknown> => structuredClone(Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1))));
-    const living = [...instances.values()].filter(({ state }) => state !== 'terminated');
+    const nameOf = (id: string | undefined): string => instances.get(id ?? "")?.name ?? "";
+    const named = (entries: Iterable<[string, unknown]>): Record<string, unknown> =>
+      structuredClone(Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1))));
+    const living = [...instances.values()].filter(({ state }) => state !== "terminated");
     return {
-      machines: named(living.map(({ name, state, tags, zone, volumes: disks }) => [name, [state, zone, sorted(tags), disks.map(({ deleteOnTermination }) => deleteOnTermination)]])),
-      groups: named([...groups.values()].map(({ name, desired, suspended, launchTemplate, tags, members }) => [name, { desired, suspended: suspended.toSorted(), launchTemplate, tags: sorted(tags), members: members.length }])),
-      volumes: named([...volumes.values()].map(({ id, state, tags, attachment }) => [id, [state, sorted(tags ?? {}), nameOf(attachment?.instanceId), attachment?.device]])),
+      machines: named(
+        living.map(({ name, state, tags, zone, volumes: disks }) => [
+          name,
+          [state, zone, sorted(tags), disks.map(({ deleteOnTermination }) => deleteOnTermination)],
+        ]),
+      ),
+      groups: named(
+        [...groups.values()].map(({ name, desired, suspended, launchTemplate, tags, members }) => [
+          name,
+          { desired, suspended: suspended.toSorted(), launchTemplate, tags: sorted(tags), members: members.length },
+        ]),
+      ),
+      volumes: named(
+        [...volumes.values()].map(({ id, state, tags, attachment }) => [
+          id,
+          [state, sorted(tags ?? {}), nameOf(attachment?.instanceId), attachment?.device],
+        ]),
+      ),
       networks: named([...interfaces.values()].map(({ instance, groups: of }) => [nameOf(instance), of.toSorted()])),
       acls: named([...acls.values()].map(({ id, rules, ties }) => [id, [rules, Object.keys(ties).sort()]])),
       webAcls: named([...this.aws.waf.rules].map(([acl, rules]) => [acl, rules.map(({ name }) => name)])),
@@ -129,7 +175,7 @@ export class SimulatedPlatform {
 
   /** The names of machines that are stopped. */
   stopped(): string[] {
-    return [...this.aws.instances.values()].flatMap(({ name, state }) => (state === 'stopped' ? [short(name)] : []));
+    return [...this.aws.instances.values()].flatMap(({ name, state }) => (state === "stopped" ? [short(name)] : []));
   }
 
   /**
@@ -138,39 +184,42 @@ export class SimulatedPlatform {
    * @param n its number, from 1: those of etcd first
    */
   lose(n: number): void {
-    const machine = this.machineOf([...this.aws.instances.values()][n - 1]?.name ?? '');
+    const machine = this.machineOf([...this.aws.instances.values()][n - 1]?.name ?? "");
     if (!machine) return;
-    machine.state = 'terminated';
+    machine.state = "terminated";
     this.#diedAlone.add(machine.id);
     this.#tell(`${short(machine.name)} dies by itself`);
     this.changed();
   }
 
   machineOf(host: string): FakeInstance | undefined {
-    return [...this.aws.instances.values()].find(({ name, state }) => name === host && state === 'running');
+    return [...this.aws.instances.values()].find(({ name, state }) => name === host && state === "running");
   }
 
   /** Those of Kubernetes. */
   #workers(): FakeInstance[] {
-    return [...this.aws.instances.values()].filter(({ state, tags }) => state !== 'terminated' && tags['role'] === workerRole);
+    return [...this.aws.instances.values()].filter(
+      ({ state, tags }) => state !== "terminated" && tags["role"] === workerRole,
+    );
   }
 
   /** Whether a machine runs and takes new connections. */
   #isUp(id: string): boolean {
     const machine = this.aws.instances.get(id);
-    return machine !== undefined && this.#hasStarted(machine) && this.#reachOf(id) === 'open';
+    return machine !== undefined && this.#hasStarted(machine) && this.#reachOf(id) === "open";
   }
 
   /** `closed`: nobody gets a new connection to it. */
-  #reachOf(id: string): 'open' | 'closed' | 'cut off' {
+  #reachOf(id: string): "open" | "closed" | "cut off" {
     const isCutOff = this.aws.isCutOff(id);
-    if (this.#sabotage.keeps('acl-stays', id, isCutOff)) return 'cut off';
-    const isClosed = this.aws.instances.get(id)!.state === 'running' && !this.aws.rebooting.has(id) && !this.aws.takesConnections(id);
-    return this.#sabotage.keeps('groups-stay', id, isClosed) ? 'closed' : 'open';
+    if (this.#sabotage.keeps("acl-stays", id, isCutOff)) return "cut off";
+    const isClosed =
+      this.aws.instances.get(id)!.state === "running" && !this.aws.rebooting.has(id) && !this.aws.takesConnections(id);
+    return this.#sabotage.keeps("groups-stay", id, isClosed) ? "closed" : "open";
   }
 
   #hasStarted({ id, state }: FakeInstance): boolean {
-    return state === 'running' && (this.#startedAtMs.get(id) ?? 0) <= this.#clock.now() && !this.aws.rebooting.has(id);
+    return state === "running" && (this.#startedAtMs.get(id) ?? 0) <= this.#clock.now() && !this.aws.rebooting.has(id);
   }
 
   #standingOf(host: string): Standing {
@@ -180,8 +229,16 @@ export class SimulatedPlatform {
     const reach = this.#reachOf(machine.id);
     const hasData = !this.#emptied.has(host);
     // What a fault has changed on a machine, etcd doesn't survive.
-    const hasEnded = this.#sabotage.keeps('no-restart', machine.id, this.aws.machines.isChanged(machine.id) || this.aws.commands.off.has(machine.id));
-    return { runs: this.#hasStarted(machine) && hasDisk && hasData && !hasEnded, reached: reach === 'open', network: { open: 'all', closed: undefined, 'cut off': machine.zone }[reach] };
+    const hasEnded = this.#sabotage.keeps(
+      "no-restart",
+      machine.id,
+      this.aws.machines.isChanged(machine.id) || this.aws.commands.off.has(machine.id),
+    );
+    return {
+      runs: this.#hasStarted(machine) && hasDisk && hasData && !hasEnded,
+      reached: reach === "open",
+      network: { open: "all", closed: undefined, "cut off": machine.zone }[reach],
+    };
   }
 
   /** What happens to a machine by itself in the state that it is in. */
@@ -195,44 +252,68 @@ export class SimulatedPlatform {
         this.#tell(`${short(name)} has rebooted`);
       });
     }
-    if (state === 'stopped' && group) {
+    if (state === "stopped" && group) {
       this.#happenings.later(`health of ${id}`, this.#drawn.healthCheckMs, () => {
-        if (instance.state !== 'stopped' || group.suspended.some((process) => replacing.includes(process))) return;
-        instance.state = 'terminated';
+        if (instance.state !== "stopped" || group.suspended.some((process) => replacing.includes(process))) return;
+        instance.state = "terminated";
         this.#diedAlone.add(id);
         this.#tell(`the group of ${short(name)} takes it for dead and terminates it`);
       });
     }
-    if (state !== 'terminated') return;
-    for (const volume of this.aws.volumes.values()) if (volume.attachment?.instanceId === id) Object.assign(volume, { state: 'available', attachment: undefined });
-    for (const { id: card, instance: of } of this.aws.interfaces.values()) if (of === id) this.aws.interfaces.delete(card);
+    if (state !== "terminated") return;
+    for (const volume of this.aws.volumes.values())
+      if (volume.attachment?.instanceId === id) Object.assign(volume, { state: "available", attachment: undefined });
+    for (const { id: card, instance: of } of this.aws.interfaces.values())
+      if (of === id) this.aws.interfaces.delete(card);
     if (group) group.members = group.members.filter(({ instanceId }) => instanceId !== id);
   }
 
   /** A group launches what it lacks, as soon as it may. */
   #replace(group: FakeGroup): void {
     this.#happenings.later(`launch of ${group.name}`, this.#drawn.launchMs, () => {
-      const isHopeless = this.aws.templates.get(group.launchTemplate?.id ?? '')?.name.startsWith('firedrill') !== false || !this.aws.hasCapacity;
-      while (group.members.length < group.desired && !group.suspended.includes('Launch') && !isHopeless) this.#launch(group, lostBy(group, this.aws)!);
+      const isHopeless =
+        this.aws.templates.get(group.launchTemplate?.id ?? "")?.name.startsWith("firedrill") !== false ||
+        !this.aws.hasCapacity;
+      while (group.members.length < group.desired && !group.suspended.includes("Launch") && !isHopeless)
+        this.#launch(group, lostBy(group, this.aws)!);
     });
   }
 
   #launch(group: FakeGroup, before: FakeInstance): void {
     this.#replaced += 1;
-    const number = before.id.slice(2).split('r')[0]!;
+    const number = before.id.slice(2).split("r")[0]!;
     const id = `i-${number}r${this.#replaced}`;
-    const tags = Object.fromEntries(Object.entries(before.tags).filter(([key]) => !key.startsWith('firedrill:')));
+    const tags = Object.fromEntries(Object.entries(before.tags).filter(([key]) => !key.startsWith("firedrill:")));
     // As its launch template has it, whatever had become of the one before.
-    const volumes = before.volumes.map((volume) => ({ ...volume, deleteOnTermination: this.#drawn.deletesDisks.includes(Number(number)) }));
-    this.aws.instances.set(id, { ...structuredClone(before), id, state: 'running', tags, volumes, address: `10.200.3.${this.#replaced}` });
-    this.aws.interfaces.set(`eni-${id}`, { id: `eni-${id}`, instance: id, vpc: 'vpc-1', groups: ['sg-etcd', ...(this.#sabotage.has('wall-opens-on-recovery') ? [openGroup] : [])] });
-    group.members = [...group.members, { instanceId: id, zone: before.zone, lifecycle: 'InService', healthy: true }];
+    const volumes = before.volumes.map((volume) => ({
+      ...volume,
+      deleteOnTermination: this.#drawn.deletesDisks.includes(Number(number)),
+    }));
+    this.aws.instances.set(id, {
+      ...structuredClone(before),
+      id,
+      state: "running",
+      tags,
+      volumes,
+      address: `10.200.3.${this.#replaced}`,
+    });
+    this.aws.interfaces.set(`eni-${id}`, {
+      id: `eni-${id}`,
+      instance: id,
+      vpc: "vpc-1",
+      groups: ["sg-etcd", ...(this.#sabotage.has("wall-opens-on-recovery") ? [openGroup] : [])],
+    });
+    group.members = [...group.members, { instanceId: id, zone: before.zone, lifecycle: "InService", healthy: true }];
     this.#startedAtMs.set(id, this.#clock.now() + this.#drawn.bootMs);
     this.#tell(`the group ${group.name} launches ${id}`);
     this.#happenings.later(`boot of ${id}`, this.#drawn.bootMs, () => {
       // Its system takes the disk of the one before, as the lab's do.
       const disk = this.aws.volumes.get(`vol-${number}`);
-      if (disk && !disk.attachment && !this.#sabotage.has('no-volume')) Object.assign(disk, { state: 'in-use', attachment: { instanceId: id, state: 'attached', device: '/dev/xvdf' } });
+      if (disk && !disk.attachment && !this.#sabotage.has("no-volume"))
+        Object.assign(disk, {
+          state: "in-use",
+          attachment: { instanceId: id, state: "attached", device: "/dev/xvdf" },
+        });
       this.#comesBack(before.name);
       this.#tell(`${short(before.name)} is back as ${id}`);
     });
@@ -240,7 +321,7 @@ export class SimulatedPlatform {
 
   /** A disk is there again, with what was on it or without. */
   #comesBack(host: string): void {
-    if (this.#sabotage.has('data-lost')) this.#emptied.add(host);
+    if (this.#sabotage.has("data-lost")) this.#emptied.add(host);
     // Where nobody has anything, they begin anew.
     if (this.#emptied.size < this.#drawn.membersByZone.reduce((sum, members) => sum + members)) return;
     this.#emptied.clear();
@@ -258,12 +339,12 @@ function machineIn(zone: string, index: number, deletesDisk: boolean): Instance 
     id: `i-${n}`,
     name: `peer-${n}.etcd3.eu-west-1.i.staging.example.com`,
     zone,
-    state: 'running',
+    state: "running",
     address: `10.200.1.${n + 10}`,
-    tags: { role: `peer-${n}.etcd3`, 'aws:autoscaling:groupName': `peer-${n}` },
-    roles: ['etcd'],
+    tags: { role: `peer-${n}.etcd3`, "aws:autoscaling:groupName": `peer-${n}` },
+    roles: ["etcd"],
     group: `peer-${n}`,
-    volumes: [{ id: `vol-${n}`, device: '/dev/xvdf', deleteOnTermination: deletesDisk }],
+    volumes: [{ id: `vol-${n}`, device: "/dev/xvdf", deleteOnTermination: deletesDisk }],
   };
 }
 
@@ -272,5 +353,5 @@ function sorted(tags: Readonly<Record<string, string>>): [string, string][] {
 }
 
 function short(name: string): string {
-  return name.split('.')[0]!;
+  return name.split(".")[0]!;
 }

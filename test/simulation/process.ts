@@ -1,11 +1,14 @@
-import type { Clock } from '../../runner/core/clock.ts';
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
+import type { Clock } from "../../runner/core/clock.ts";
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
 
-/** A process of the harness that can die or stand still at any moment: its timers don't run then, and no answer reaches it. */
+/**
+ * A process of the harness that can die or stand still at any moment: its timers don't run then, and no answer reaches
+ * it.
+ */
 export interface SimulatedProcess {
   readonly clock: Clock;
   /** Settles once it is dead. */
-  readonly died: Promise<'died'>;
+  readonly died: Promise<"died">;
   isDead(): boolean;
   kill(): void;
   /** It stands still for so long; `asleep`: its whole machine does, and knows it. */
@@ -15,7 +18,7 @@ export interface SimulatedProcess {
 }
 
 export function startProcess(machine: SimulatedClock): SimulatedProcess {
-  const { promise: died, resolve } = Promise.withResolvers<'died'>();
+  const { promise: died, resolve } = Promise.withResolvers<"died">();
   const never = new Promise<never>(() => {});
   let isDead = false;
   let frozenUntilMs = -Infinity;
@@ -51,7 +54,7 @@ export function startProcess(machine: SimulatedClock): SimulatedProcess {
     isDead: () => isDead,
     kill() {
       isDead = true;
-      resolve('died');
+      resolve("died");
     },
     freeze(forMs, asleep = false) {
       frozenUntilMs = Math.max(frozenUntilMs, machine.now() + forMs);

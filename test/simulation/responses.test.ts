@@ -1,63 +1,105 @@
-import assert from 'node:assert/strict';
-import { counterpartsOf } from '../../runner/campaigns/past/counterparts.ts';
-import { summaryOf } from '../../runner/campaigns/past/summary.ts';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import type { JudgedRun } from '../../runner/judging/judged-run.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { judge } from '../judged.ts';
-import { catalogue } from './catalogue.ts';
-import { drawLife } from './draw-life.ts';
-import { violationsOf } from './invariants.ts';
-import type { DrawnDrill, DrawnPlatform } from './life.ts';
-import { fair, live } from './live.ts';
+import assert from "node:assert/strict";
+import { counterpartsOf } from "../../runner/campaigns/past/counterparts.ts";
+import { summaryOf } from "../../runner/campaigns/past/summary.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { judge } from "../judged.ts";
+import { catalogue } from "./catalogue.ts";
+import { drawLife } from "./draw-life.ts";
+import { violationsOf } from "./invariants.ts";
+import type { DrawnDrill, DrawnPlatform } from "./life.ts";
+import { fair, live } from "./live.ts";
 
 const kinds = await loadKinds();
-const drill = catalogue.get('edge-zone-shifted')!;
-const { 'load-balancer': _balancer, 'people-act-after': _after, ...parameters } = drill.parameters!;
+const drill = catalogue.get("edge-zone-shifted")!;
+const { "load-balancer": _balancer, "people-act-after": _after, ...parameters } = drill.parameters!;
 /** As `--without-responses` leaves it. */
 const left: DrawnDrill = { ...drill, parameters, respond: [] };
 const platform: DrawnPlatform = {
-  membersByZone: [3, 3, 3], hasLearner: false, electionMs: 300, bootMs: 2_000, launchMs: 1_000, healthCheckMs: 3_000, unhealed: [], deletesDisks: [], late: undefined,
-  cluster: { startMs: 1_200, silentMs: 4_000, evictAfterMs: 3_000, mayBeDown: 2, enforcesPolicies: true, resizes: 'done', restartsFrozen: false, hasMesh: true },
+  membersByZone: [3, 3, 3],
+  hasLearner: false,
+  electionMs: 300,
+  bootMs: 2_000,
+  launchMs: 1_000,
+  healthCheckMs: 3_000,
+  unhealed: [],
+  deletesDisks: [],
+  late: undefined,
+  cluster: {
+    startMs: 1_200,
+    silentMs: 4_000,
+    evictAfterMs: 3_000,
+    mayBeDown: 2,
+    enforcesPolicies: true,
+    resizes: "done",
+    restartsFrozen: false,
+    hasMesh: true,
+  },
 };
 
 async function judged(its: DrawnDrill, sabotage: readonly string[] = []): Promise<JudgedRun> {
-  const { journal } = await live({ seed: 1, drill: its, hasWatchdog: false, accidents: [], platform: { ...platform, sabotage }, weather: fair }, kinds);
-  return judge(parseJournal(journal, 'journal'));
+  const { journal } = await live(
+    { seed: 1, drill: its, hasWatchdog: false, accidents: [], platform: { ...platform, sabotage }, weather: fair },
+    kinds,
+  );
+  return judge(parseJournal(journal, "journal"));
 }
 
-describe('a drill with a response', () => {
-  it('is well long before one in which nobody does anything, and each finds the other', async () => {
+describe("a drill with a response", () => {
+  it("is well long before one in which nobody does anything, and each finds the other", async () => {
     const [quick, slow] = [await judged(drill), await judged(left)];
     const [response] = quick.responses!.given;
-    assert.deepEqual([response!.id, response!.to, response!.open, response!.effect?.value], ['shift', 'slow', false, 'seen']);
+    assert.deepEqual(
+      [response!.id, response!.to, response!.open, response!.effect?.value],
+      ["shift", "slow", false, "seen"],
+    );
     assert.ok(response!.inForce!.min >= 5_000 && response!.inForce!.max < 10_000, JSON.stringify(response!.inForce));
     const [well] = quick.responses!.well;
     assert.ok(well!.minMs > 4_000 && well!.maxMs! < 15_000 && !well!.onceUndone, JSON.stringify(well));
-    assert.deepEqual([slow.responses!.leftOut, slow.responses!.well[0]!.onceUndone, slow.verdict.value], [true, true, 'broken']);
+    assert.deepEqual(
+      [slow.responses!.leftOut, slow.responses!.well[0]!.onceUndone, slow.verdict.value],
+      [true, true, "broken"],
+    );
 
     const runs = [quick, slow].map((run, index) => ({ ...summaryOf(run), run: `run-${index + 1}` }));
     const found = (run: JudgedRun): string[] => counterpartsOf(run, runs).map((one) => one.run);
-    assert.deepEqual([found(quick), found(slow)], [['run-2'], ['run-1']]);
-    assert.deepEqual(found({ ...quick, scenario: { ...quick.scenario, recovery: { ...quick.scenario.recovery, stableFor: 1 } } }), [], 'what measures otherwise is nothing to compare with');
+    assert.deepEqual([found(quick), found(slow)], [["run-2"], ["run-1"]]);
+    assert.deepEqual(
+      found({ ...quick, scenario: { ...quick.scenario, recovery: { ...quick.scenario.recovery, stableFor: 1 } } }),
+      [],
+      "what measures otherwise is nothing to compare with",
+    );
   });
 
-  it('leaves no shift behind, whatever becomes of the harness, of AWS and of the platform', async function () {
-    this.timeout('3m');
-    const impatient: DrawnDrill = { ...drill, recovery: { timeout: '60s', stableFor: '2s' } };
-    const drawn = Array.from({ length: 20 }, (_, seed) => drawLife(seed, kinds)).filter((life) => life.platform.cluster);
+  it("leaves no shift behind, whatever becomes of the harness, of AWS and of the platform", async function () {
+    this.timeout("3m");
+    const impatient: DrawnDrill = { ...drill, recovery: { timeout: "60s", stableFor: "2s" } };
+    const drawn = Array.from({ length: 20 }, (_, seed) => drawLife(seed, kinds)).filter(
+      (life) => life.platform.cluster,
+    );
     let responded = 0;
     for (const life of drawn.slice(0, 6)) {
-      const lived = await live({ ...life, drill: impatient, platform: { ...life.platform, cluster: { ...life.platform.cluster!, hasMesh: true } } }, kinds);
+      const lived = await live(
+        {
+          ...life,
+          drill: impatient,
+          platform: { ...life.platform, cluster: { ...life.platform.cluster!, hasMesh: true } },
+        },
+        kinds,
+      );
       assert.deepEqual(violationsOf(lived), [], `seed ${life.seed}`);
       if (lived.journal.includes('"respondsTo":"slow"')) responded += 1;
     }
     assert.ok(responded > 1, `only ${responded} came so far`);
   });
 
-  it('hits nothing that counts, and times go on counting from the fault', async () => {
+  it("hits nothing that counts, and times go on counting from the fault", async () => {
     const { plan, faults, milestones: _milestones, run } = await judged(drill);
-    assert.deepEqual([faults.map(({ id }) => id), plan!.faults.map(({ id }) => id), plan!.responses!.map(({ id }) => id)], [['slow'], ['slow'], ['shift']]);
+    assert.deepEqual(
+      [faults.map(({ id }) => id), plan!.faults.map(({ id }) => id), plan!.responses!.map(({ id }) => id)],
+      [["slow"], ["slow"], ["shift"]],
+    );
     assert.equal(plan!.blastRadius.instances, 0);
     assert.equal(faults[0]!.intentMs, 0);
     assert.notEqual(run.firstFaultAt, null);

@@ -1,7 +1,10 @@
-import type { FakeAws } from '../runner/faults/fake-aws.ts';
+import type { FakeAws } from "../runner/faults/fake-aws.ts";
 
 /** Calls that say yes and do nothing. */
-const ignored: Readonly<Record<string, string>> = { 'volume-stays-detached': 'AttachVolume', 'launch-stays-suspended': 'ResumeProcesses' };
+const ignored: Readonly<Record<string, string>> = {
+  "volume-stays-detached": "AttachVolume",
+  "launch-stays-suspended": "ResumeProcesses",
+};
 
 /** In which ways a platform is wrong, by the names that the lab has for them. */
 export class Sabotage {
@@ -11,8 +14,8 @@ export class Sabotage {
   constructor(names: readonly string[], aws: FakeAws) {
     this.#on = new Set(names);
     const calls = Object.entries(ignored).flatMap(([name, call]) => (this.has(name) ? [call] : []));
-    if (calls.length > 0) aws.meddle = (what) => (calls.some((call) => what.startsWith(call)) ? 'ignored' : undefined);
-    aws.hasCapacity = !this.has('no-replacement');
+    if (calls.length > 0) aws.meddle = (what) => (calls.some((call) => what.startsWith(call)) ? "ignored" : undefined);
+    aws.hasCapacity = !this.has("no-replacement");
   }
 
   has(name: string): boolean {
@@ -20,7 +23,7 @@ export class Sabotage {
   }
 
   /** Whether a machine is broken in that way; with the sabotage, also when all that broke it is undone. */
-  keeps(name: 'acl-stays' | 'groups-stay' | 'no-restart', machine: string, isBroken: boolean): boolean {
+  keeps(name: "acl-stays" | "groups-stay" | "no-restart", machine: string, isBroken: boolean): boolean {
     if (isBroken) this.#broken.add(`${name} ${machine}`);
     return isBroken || (this.has(name) && this.#broken.has(`${name} ${machine}`));
   }

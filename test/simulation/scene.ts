@@ -1,17 +1,17 @@
-import { ExpectedError, messageOf } from '../../runner/core/errors.ts';
-import type { Outcome } from '../../runner/journal/journal.ts';
-import type { World } from '../../runner/platform/world.ts';
-import { leftRunIn, NotBegun, type LeftRun } from '../../runner/recovery/recover.ts';
-import { simulatedClock } from '../runner/simulated-clock.ts';
-import { SimulatedDisk } from './disk.ts';
-import { momentInWords, type DrawnLife, type Moment, type Weather } from './life.ts';
-import { SimulatedLock } from './lock.ts';
-import { oddities } from './oddities.ts';
-import { SimulatedPlatform } from './platform.ts';
-import type { DrawnPolicy } from './policy.ts';
-import { startProcess, type SimulatedProcess } from './process.ts';
-import { Wire } from './wire/wire.ts';
-import { worldFor } from './world.ts';
+import { ExpectedError, messageOf } from "../../runner/core/errors.ts";
+import type { Outcome } from "../../runner/journal/journal.ts";
+import type { World } from "../../runner/platform/world.ts";
+import { leftRunIn, NotBegun, type LeftRun } from "../../runner/recovery/recover.ts";
+import { simulatedClock } from "../runner/simulated-clock.ts";
+import { SimulatedDisk } from "./disk.ts";
+import { momentInWords, type DrawnLife, type Moment, type Weather } from "./life.ts";
+import { SimulatedLock } from "./lock.ts";
+import { oddities } from "./oddities.ts";
+import { SimulatedPlatform } from "./platform.ts";
+import type { DrawnPolicy } from "./policy.ts";
+import { startProcess, type SimulatedProcess } from "./process.ts";
+import { Wire } from "./wire/wire.ts";
+import { worldFor } from "./world.ts";
 
 /** No drill, and no recovery, may take longer, in milliseconds. */
 const longestMs = 4 * 60 * 60_000;
@@ -20,10 +20,14 @@ const looksWithinMs = { calm: 4_000, bad: 60_000 };
 /** For so long a look and the change after it may be under way. */
 const underWayMs = { calm: 3_000, bad: 10_000 };
 const timersAtOnce = 64;
-export const folder = '/runs/run-1';
+export const folder = "/runs/run-1";
 
 /** How a process of the harness ended: an unexpected error is its message. */
-export type Ending = { readonly how: 'ended'; readonly outcome: Outcome } | { readonly how: 'refused'; readonly why: string } | { readonly how: 'killed' } | { readonly how: 'crashed'; readonly why: string };
+export type Ending =
+  | { readonly how: "ended"; readonly outcome: Outcome }
+  | { readonly how: "refused"; readonly why: string }
+  | { readonly how: "killed" }
+  | { readonly how: "crashed"; readonly why: string };
 
 /** A process of the harness with its view of the platform. */
 export interface Actor {
@@ -60,7 +64,8 @@ export class Scene {
   readonly interrupted = this.#interrupted.signal;
   interruptedMs: number | undefined;
   /** What other people have changed. */
-  readonly edited: { readonly edit: string; readonly machine: number; readonly atMs: number; isOvertaken?: true }[] = [];
+  readonly edited: { readonly edit: string; readonly machine: number; readonly atMs: number; isOvertaken?: true }[] =
+    [];
   readonly endedEarly: { readonly kind: string; readonly atMs: number }[] = [];
   /** The call after which no majority of etcd was left; undefined where there always was one. */
   majorityLostBy: string | undefined;
@@ -80,17 +85,20 @@ export class Scene {
 
   interrupt(): void {
     if (this.interrupted.aborted) return;
-    this.tell('somebody presses Ctrl-C');
+    this.tell("somebody presses Ctrl-C");
     this.interruptedMs = this.clock.now();
-    this.#interrupted.abort(new Error('interrupted'));
+    this.#interrupted.abort(new Error("interrupted"));
   }
 
   /** For so long whoever looks, and changes something then, may not know of what has changed. */
   looksWithinMs(weather: Weather): number {
-    return looksWithinMs[isCalm(weather) ? 'calm' : 'bad'];
+    return looksWithinMs[isCalm(weather) ? "calm" : "bad"];
   }
 
-  /** When other people last changed something, or something broke by itself, as far as the harness can know of it by now. */
+  /**
+   * When other people last changed something, or something broke by itself, as far as the harness can know of it by
+   * now.
+   */
   changedMs(): number {
     return Math.max(this.machineLostMs, this.disturbedMs, ...this.edited.map(({ atMs }) => atMs + this.#lateMs));
   }
@@ -101,7 +109,11 @@ export class Scene {
   }
 
   /** @param at called at each moment of its changes, which are counted from 0 */
-  begin(who: string, weather: Weather, at: (change: number, moment: Moment, itself: Pick<Actor, 'kill'>) => void = () => {}): Actor {
+  begin(
+    who: string,
+    weather: Weather,
+    at: (change: number, moment: Moment, itself: Pick<Actor, "kill">) => void = () => {},
+  ): Actor {
     const process = startProcess(this.clock);
     let change = -1;
     let told = this.changes();
@@ -112,31 +124,61 @@ export class Scene {
       process.kill();
     };
     const onChange = (action: string, moment: Moment): void => {
-      if (moment === 'before') {
+      if (moment === "before") {
         change += 1;
         hadMajority = this.platform.etcd.hasMajority();
       }
       // A dry run changes nothing.
-      if (moment === 'meanwhile' && this.changes() > told) {
+      if (moment === "meanwhile" && this.changes() > told) {
         told = this.changes();
         const last = this.platform.aws.changes.at(-1);
         // No API changes a thing only if it is as it was seen: a call that is under way can't know of it.
-        for (const one of this.edited) if (this.clock.now() - one.atMs < underWayMs[isCalm(weather) ? 'calm' : 'bad'] && /deployments|Group/.test(last ?? '')) one.isOvertaken = true;
+        for (const one of this.edited)
+          if (
+            this.clock.now() - one.atMs < underWayMs[isCalm(weather) ? "calm" : "bad"] &&
+            /deployments|Group/.test(last ?? "")
+          )
+            one.isOvertaken = true;
         this.tell(`${who}: ${last}`);
         // Whoever looked before a machine died by itself could not know.
-        if (hadMajority && !this.platform.etcd.hasMajority() && this.clock.now() - this.machineLostMs > this.looksWithinMs(weather)) this.majorityLostBy ??= last;
+        if (
+          hadMajority &&
+          !this.platform.etcd.hasMajority() &&
+          this.clock.now() - this.machineLostMs > this.looksWithinMs(weather)
+        )
+          this.majorityLostBy ??= last;
       }
       at(change, moment, { kill: () => kill(`${momentInWords[moment]} ${action}`) });
     };
-    return { process, kill, world: worldFor({ platform: this.platform, clock: this.clock, process, weather, seed: this.#seed, policy: this.#policy, changes: onChange, counted: () => void (this.calls += 1), wire: this.#wire }) };
+    return {
+      process,
+      kill,
+      world: worldFor({
+        platform: this.platform,
+        clock: this.clock,
+        process,
+        weather,
+        seed: this.#seed,
+        policy: this.#policy,
+        changes: onChange,
+        counted: () => void (this.calls += 1),
+        wire: this.#wire,
+      }),
+    };
   }
 
   /** Waits for a process to end, however it does. */
   async endOf(process: SimulatedProcess, work: () => Promise<Ending>, withinMs = longestMs): Promise<Ending> {
     const late = Promise.withResolvers<Ending>();
-    const takeBack = this.clock.schedule(this.clock.now() + withinMs, () => late.resolve({ how: 'crashed', why: `it has not ended after ${withinMs / 60_000} minutes` }));
-    const killed = process.died.then((): Ending => ({ how: 'killed' }));
-    const working = work().catch((error: unknown): Ending => (error instanceof ExpectedError ? { how: 'refused', why: messageOf(error) } : { how: 'crashed', why: String((error as Error).stack) }));
+    const takeBack = this.clock.schedule(this.clock.now() + withinMs, () =>
+      late.resolve({ how: "crashed", why: `it has not ended after ${withinMs / 60_000} minutes` }),
+    );
+    const killed = process.died.then((): Ending => ({ how: "killed" }));
+    const working = work().catch((error: unknown): Ending =>
+      error instanceof ExpectedError
+        ? { how: "refused", why: messageOf(error) }
+        : { how: "crashed", why: String((error as Error).stack) },
+    );
     const ending = await this.clock.until(Promise.race([working, killed, late.promise]));
     takeBack();
     process.kill();

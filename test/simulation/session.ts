@@ -1,9 +1,13 @@
-import type { StsClient } from '../../runner/platform/clients/sts.ts';
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
-import type { Weather } from './life.ts';
+import type { StsClient } from "../../runner/platform/clients/sts.ts";
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import type { Weather } from "./life.ts";
 
 /** Credentials that tell when they end, where they do. */
-export function withSession(client: StsClient, { tellsExpiry = false, expiresAtMs }: Weather, clock: SimulatedClock): StsClient {
+export function withSession(
+  client: StsClient,
+  { tellsExpiry = false, expiresAtMs }: Weather,
+  clock: SimulatedClock,
+): StsClient {
   return {
     ...client,
     async endsBefore(untilMs) {

@@ -1,70 +1,109 @@
-import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { parseJournal } from '../../runner/journal/read-journal.ts';
-import { loadKinds } from '../../runner/kinds/kinds.ts';
-import { simulatedClock } from '../runner/simulated-clock.ts';
-import { drawLife, drawNewLife } from './draw-life.ts';
-import { edits } from './edits.ts';
-import { foundLives } from './found.ts';
-import { watchHeld } from './held.ts';
-import { Hits } from './hits.ts';
-import { violationsOf } from './invariants.ts';
-import { fair, live, type Lived } from './live.ts';
-import { mutants, mutated } from './mutants.ts';
-import { somebodys, type DrawnPolicy } from './policy.ts';
-import { Scene } from './scene.ts';
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { simulatedClock } from "../runner/simulated-clock.ts";
+import { drawLife, drawNewLife } from "./draw-life.ts";
+import { edits } from "./edits.ts";
+import { foundLives } from "./found.ts";
+import { watchHeld } from "./held.ts";
+import { Hits } from "./hits.ts";
+import { violationsOf } from "./invariants.ts";
+import { fair, live, type Lived } from "./live.ts";
+import { mutants, mutated } from "./mutants.ts";
+import { somebodys, type DrawnPolicy } from "./policy.ts";
+import { Scene } from "./scene.ts";
 
 const kinds = await loadKinds();
 
 /** Nothing happens besides: two groups lose a process each, one after the other. */
 const { life: calm } = foundLives()[0]!;
 
-describe('a drill in simulated time', () => {
-  it('is the same to the byte for the same seed', async function () {
+describe("a drill in simulated time", () => {
+  it("is the same to the byte for the same seed", async function () {
     // The real clients take their time.
-    this.timeout('3m');
+    this.timeout("3m");
     const drawn = Array.from({ length: 12 }, (_, seed) => ({ ...drawLife(seed, kinds), hasRealClients: false }));
-    const real = drawn.filter(({ platform }) => platform.cluster).slice(0, 2).map((life) => ({ ...life, hasRealClients: true }));
+    const real = drawn
+      .filter(({ platform }) => platform.cluster)
+      .slice(0, 2)
+      .map((life) => ({ ...life, hasRealClients: true }));
     const once = [];
     const again = [];
     for (const life of [...drawn, ...real]) once.push(await live(life, kinds));
     for (const life of [...drawn, ...real]) again.push(await live(life, kinds));
     assert.ok(once.some(({ journal, life }) => life.platform.cluster && journal.includes('"type":"fault.injected"')));
     assert.ok(once.some(({ journal, life }) => life.hasRealClients && journal.includes('"type":"fault.injected"')));
-    assert.deepEqual(once.map(({ finalJournal }) => finalJournal), again.map(({ finalJournal }) => finalJournal));
-    assert.deepEqual(once.map(({ story }) => story), again.map(({ story }) => story));
+    assert.deepEqual(
+      once.map(({ finalJournal }) => finalJournal),
+      again.map(({ finalJournal }) => finalJournal),
+    );
+    assert.deepEqual(
+      once.map(({ story }) => story),
+      again.map(({ story }) => story),
+    );
   });
 
-  it('breaks what must be true when the platform is not as it was, or a verdict is not', async () => {
+  it("breaks what must be true when the platform is not as it was, or a verdict is not", async () => {
     const lived = await live({ ...calm, drill: { ...calm.drill, faults: calm.drill.faults.slice(0, 1) } }, kinds);
     assert.deepEqual(violationsOf(lived), []);
-    const says = (changed: Partial<Lived>): string[] => violationsOf({ ...lived, ...changed }).map(({ says: text }) => text);
-    assert.deepEqual(says({ after: { ...lived.after, made: { ...lived.after['made'], 'sg-left': true } } }), ['sg-left of the made: nothing became true']);
-    assert.match(says({ pauses: [{ fromMs: 0, toMs: 10_000_000 }] }).join(), /^“writes go on”: it was down for \d+ to \d+ ms at the longest, \d+ ms were allowed, and the verdict on that is held/);
-    assert.match(says({ absences: [{ fromMs: 0, toMs: 10_000_000 }] }).join(), /^“every member is back”: it was back for good after \d+ to \d+ ms, \d+ ms were allowed, and the verdict on that is held/);
-    assert.deepEqual(says({ hits: 0 }), ['it is held, and nothing was hit']);
-    assert.deepEqual(says({ heldBytes: 50_000_000 }), ['the run held 50.0 MB of memory']);
+    const says = (changed: Partial<Lived>): string[] =>
+      violationsOf({ ...lived, ...changed }).map(({ says: text }) => text);
+    assert.deepEqual(says({ after: { ...lived.after, made: { ...lived.after["made"], "sg-left": true } } }), [
+      "sg-left of the made: nothing became true",
+    ]);
+    assert.match(
+      says({ pauses: [{ fromMs: 0, toMs: 10_000_000 }] }).join(),
+      /^“writes go on”: it was down for \d+ to \d+ ms at the longest, \d+ ms were allowed, and the verdict on that is held/,
+    );
+    assert.match(
+      says({ absences: [{ fromMs: 0, toMs: 10_000_000 }] }).join(),
+      /^“every member is back”: it was back for good after \d+ to \d+ ms, \d+ ms were allowed, and the verdict on that is held/,
+    );
+    assert.deepEqual(says({ hits: 0 }), ["it is held, and nothing was hit"]);
+    assert.deepEqual(says({ heldBytes: 50_000_000 }), ["the run held 50.0 MB of memory"]);
   });
 
-  it('breaks what must be true when a call hits what the environment does not allow, whoever makes it', async () => {
-    const policy: DrawnPolicy = { deny: { names: ['peer-1'], tags: somebodys }, optIn: { tags: { team: 'ours' } }, limits: { instances: 1 }, timeZone: 'UTC', windows: [{ from: '01:00', to: '02:00' }] };
+  it("breaks what must be true when a call hits what the environment does not allow, whoever makes it", async () => {
+    const policy: DrawnPolicy = {
+      deny: { names: ["peer-1"], tags: somebodys },
+      optIn: { tags: { team: "ours" } },
+      limits: { instances: 1 },
+      timeZone: "UTC",
+      windows: [{ from: "01:00", to: "02:00" }],
+    };
     const scene = new Scene(calm);
     const { platform, clock } = scene;
-    const hits = new Hits({ platform, clock, policy, limits: { quorumLoss: 'refuse' }, changedMs: () => -Infinity, looksWithinMs: 0 });
-    const { world } = scene.begin('a test', fair);
+    const hits = new Hits({
+      platform,
+      clock,
+      policy,
+      limits: { quorumLoss: "refuse" },
+      changedMs: () => -Infinity,
+      looksWithinMs: 0,
+    });
+    const { world } = scene.begin("a test", fair);
     const ec2 = await world.ec2();
-    edits['tags a machine']!.make(platform, 2);
-    await clock.until(ec2.stop(['i-1']));
-    await clock.until(ec2.reboot(['i-2']));
-    await clock.until(ec2.start(['i-1']));
-    const late = 'it is 3845 s past the hours in which drills may run';
-    assert.deepEqual(hits.breaches.map(({ says }) => says), [
-      `StopInstances i-1: ${late}`, 'StopInstances i-1: peer-1 is denied by its name', 'StopInstances i-1: peer-1 has not opted in',
-      `RebootInstances i-2: ${late}`, "RebootInstances i-2: peer-2 is somebody's, and denied", 'RebootInstances i-2: peer-2 has not opted in', 'RebootInstances i-2: limits.instances is 1, and it comes to 2',
-    ]);
+    edits["tags a machine"]!.make(platform, 2);
+    await clock.until(ec2.stop(["i-1"]));
+    await clock.until(ec2.reboot(["i-2"]));
+    await clock.until(ec2.start(["i-1"]));
+    const late = "it is 3845 s past the hours in which drills may run";
+    assert.deepEqual(
+      hits.breaches.map(({ says }) => says),
+      [
+        `StopInstances i-1: ${late}`,
+        "StopInstances i-1: peer-1 is denied by its name",
+        "StopInstances i-1: peer-1 has not opted in",
+        `RebootInstances i-2: ${late}`,
+        "RebootInstances i-2: peer-2 is somebody's, and denied",
+        "RebootInstances i-2: peer-2 has not opted in",
+        "RebootInstances i-2: limits.instances is 1, and it comes to 2",
+      ],
+    );
   });
 
-  it('knows how much memory is held, and not how much was used', async () => {
+  it("knows how much memory is held, and not how much was used", async () => {
     const clock = simulatedClock();
     const [few, many] = [watchHeld(clock), watchHeld(clock)];
     const numbers = (): object[] => Array.from({ length: 500_000 }, (_, index) => ({ index }));
@@ -74,28 +113,48 @@ describe('a drill in simulated time', () => {
     assert.ok(many() > 10_000_000, `${held.length} objects are held`);
   });
 
-  it('breaks what must be true when events were neither lost nor came again, and the verdict says so', async () => {
+  it("breaks what must be true when events were neither lost nor came again, and the verdict says so", async () => {
     const says = async (slo: string): Promise<string> => {
       const { life } = foundLives().find((one) => JSON.stringify(one.life.drill).includes(slo))!;
-      return violationsOf({ ...(await live(life, kinds)), events: new Map() }).map(({ says: text }) => text).join();
+      return violationsOf({ ...(await live(life, kinds)), events: new Map() })
+        .map(({ says: text }) => text)
+        .join();
     };
-    assert.match(await says('"lossless":true'), /every acknowledged event arrived in time, and the verdict on that is broken/);
+    assert.match(
+      await says('"lossless":true'),
+      /every acknowledged event arrived in time, and the verdict on that is broken/,
+    );
     assert.match(await says('"duplicates":2'), /0 to 0 events came again, and the verdict on that is broken/);
   });
 
-  it('ends before a second fault of the run marks what the first has marked, although AWS does not tell of that yet', async () => {
+  it("ends before a second fault of the run marks what the first has marked, although AWS does not tell of that yet", async () => {
     const { journal } = await live(calm, kinds);
-    const ended = parseJournal(journal, 'journal').find((entry) => entry.type === 'run.ended');
-    assert.match(ended?.reason ?? '', /^fault second could not be injected: refused: fault first has changed peer-1 and is not undone yet; let second begin after that, or select something else/);
+    const ended = parseJournal(journal, "journal").find((entry) => entry.type === "run.ended");
+    assert.match(
+      ended?.reason ?? "",
+      /^fault second could not be injected: refused: fault first has changed peer-1 and is not undone yet; let second begin after that, or select something else/,
+    );
   });
 
-  it('can have each mistake of mutants.ts put into it', () => {
-    for (const mutant of mutants) assert.doesNotThrow(() => mutated(readFileSync(new URL(`../../${mutant.file}`, import.meta.url), 'utf8'), mutant));
+  it("can have each mistake of mutants.ts put into it", () => {
+    for (const mutant of mutants)
+      assert.doesNotThrow(() =>
+        mutated(readFileSync(new URL(`../../${mutant.file}`, import.meta.url), "utf8"), mutant),
+      );
   });
 
-  it('keeps only what can be drawn: a name that was changed since would be a wish that nobody reads', () => {
-    const drawn = new Set(Array.from({ length: 2_000 }, (_, seed) => drawNewLife(seed, kinds)).flatMap((life) => keysOf(life)));
-    assert.deepEqual(foundLives().flatMap(({ life }) => keysOf(life).filter((key) => !drawn.has(key)).map((key) => `${life.seed}: ${key}`)), []);
+  it("keeps only what can be drawn: a name that was changed since would be a wish that nobody reads", () => {
+    const drawn = new Set(
+      Array.from({ length: 2_000 }, (_, seed) => drawNewLife(seed, kinds)).flatMap((life) => keysOf(life)),
+    );
+    assert.deepEqual(
+      foundLives().flatMap(({ life }) =>
+        keysOf(life)
+          .filter((key) => !drawn.has(key))
+          .map((key) => `${life.seed}: ${key}`),
+      ),
+      [],
+    );
   });
 
   for (const { shows, life } of foundLives()) {
@@ -104,8 +163,10 @@ describe('a drill in simulated time', () => {
 });
 
 /** Of a life, with their places; what a drill says is checked when it is read. */
-function keysOf(value: unknown, place = ''): string[] {
+function keysOf(value: unknown, place = ""): string[] {
   if (Array.isArray(value)) return value.flatMap((one) => keysOf(one, place));
-  if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([key, one]) => (key === 'drill' ? [] : [`${place}/${key}`, ...keysOf(one, `${place}/${key}`)]));
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap(([key, one]) =>
+    key === "drill" ? [] : [`${place}/${key}`, ...keysOf(one, `${place}/${key}`)],
+  );
 }

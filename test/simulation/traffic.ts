@@ -1,13 +1,13 @@
-import type { Clock } from '../../runner/core/clock.ts';
-import type { Rng } from '../../runner/core/rng.ts';
-import { delayKeys } from '../../runner/faults/shared/mesh-delay.ts';
-import type { HttpClient } from '../../runner/platform/clients/http.ts';
-import type { Outcome } from '../../runner/platform/clients/request-outcome.ts';
-import type { FakeKubernetes } from '../runner/faults/fake-kubernetes.ts';
-import { note, type Truth } from './truth.ts';
-import type { SimulatedProcess } from './process.ts';
-import type { Sabotage } from './sabotage.ts';
-import { containerOf, isRunning } from './workloads.ts';
+import type { Clock } from "../../runner/core/clock.ts";
+import type { Rng } from "../../runner/core/rng.ts";
+import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import type { HttpClient } from "../../runner/platform/clients/http.ts";
+import type { Outcome } from "../../runner/platform/clients/request-outcome.ts";
+import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import { note, type Truth } from "./truth.ts";
+import type { SimulatedProcess } from "./process.ts";
+import type { Sabotage } from "./sabotage.ts";
+import { containerOf, isRunning } from "./workloads.ts";
 
 // Raw objects of many kinds.
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -17,7 +17,7 @@ export interface TrafficInput {
   readonly fake: FakeKubernetes;
   readonly clock: Clock;
   readonly rng: Rng;
-  readonly sabotage: Pick<Sabotage, 'has'>;
+  readonly sabotage: Pick<Sabotage, "has">;
   /** Whether a node's machine runs and is reached. */
   isUp(node: string): boolean;
   isFrozen(pod: Raw): boolean;
@@ -39,8 +39,8 @@ interface Request {
 /** The service behind an address: customers know the gateway by the name of its load balancer. */
 export function serviceAt(url: string): string {
   const { hostname } = new URL(url);
-  if (hostname.startsWith('api.bank.')) return 'api-gateway.bank';
-  return hostname.includes('.') ? hostname : `${hostname}.${meshNamespace}`;
+  if (hostname.startsWith("api.bank.")) return "api-gateway.bank";
+  return hostname.includes(".") ? hostname : `${hostname}.${meshNamespace}`;
 }
 
 /** @param sent whether the pod may have seen the request */
@@ -65,7 +65,9 @@ interface Proxy {
 }
 
 const legMs = 0.5;
-/** Until it is known that nobody is there, and until a pod that says nothing is given up; as the lab's linkerd has it. */
+/**
+ * Until it is known that nobody is there, and until a pod that says nothing is given up; as the lab's linkerd has it.
+ */
 const connectMs = 1_000;
 const attemptMs = 2_000;
 /** For a proxy to hear of a change of endpoints. */
@@ -76,17 +78,17 @@ const processorMs = 1;
 const littleProcessor = 100;
 /** With as many before it, as after a stall, a request may be answered too late. */
 const manyWaiting = 20;
-const meshNamespace = 'bank';
+const meshNamespace = "bank";
 
 /** Whom a service asks for its answer. */
 function askedBy(service: string, path: string): readonly string[] {
-  if (service === 'api-gateway.bank') return [`${path.split('/')[1]}.bank`];
-  return service === 'payments.bank' ? ['accounts.bank'] : [];
+  if (service === "api-gateway.bank") return [`${path.split("/")[1]}.bank`];
+  return service === "payments.bank" ? ["accounts.bank"] : [];
 }
 
 /**
- * Requests, as they go through the linkerd of a node to the pods of a service, and from there to other services. Knows to the
- * moment when they could not succeed.
+ * Requests, as they go through the linkerd of a node to the pods of a service, and from there to other services. Knows
+ * to the moment when they could not succeed.
  */
 export class SimulatedTraffic {
   readonly #input: TrafficInput;
@@ -112,7 +114,7 @@ export class SimulatedTraffic {
   /** Something was changed, by whomever. */
   react(): void {
     const { fake, clock } = this.#input;
-    for (const { metadata, endpoints } of fake.all('endpointslices')) {
+    for (const { metadata, endpoints } of fake.all("endpointslices")) {
       const service = `${metadata.name}.${metadata.namespace}`;
       const ready: Endpoint[] = endpoints.flatMap((one: Raw) => (one.conditions.ready ? [one.targetRef] : []));
       const ever = this.#everEndpoints.get(service) ?? new Map<string, Endpoint>();
@@ -137,9 +139,11 @@ export class SimulatedTraffic {
 
   /** Whether a pod gets answers from the services that it asks; undefined where it asks none. */
   reachesOthers({ metadata: { labels, namespace }, spec: { nodeName } }: Raw): boolean | undefined {
-    const path = '/accounts/acc_1';
+    const path = "/accounts/acc_1";
     const asked = askedBy(`${labels.app}.${namespace}`, path);
-    return asked.length === 0 ? undefined : asked.every((service) => this.#worksFrom(nodeName, { service, path, isRead: true }) !== 'no');
+    return asked.length === 0
+      ? undefined
+      : asked.every((service) => this.#worksFrom(nodeName, { service, path, isRead: true }) !== "no");
   }
 
   /** When requests could not succeed: by the node whose linkerd they go through, or `outside`, and the service. */
@@ -151,11 +155,13 @@ export class SimulatedTraffic {
   clientFor(process: SimulatedProcess): HttpClient {
     return {
       sender: ({ url, proxy, method, headers, expect }) => {
-        const request = { service: serviceAt(url), path: new URL(url).pathname, isRead: method === 'GET' };
-        const node = proxy === undefined ? undefined : this.#nodeAt(proxy.split(':')[0]!);
+        const request = { service: serviceAt(url), path: new URL(url).pathname, isRead: method === "GET" };
+        const node = proxy === undefined ? undefined : this.#nodeAt(proxy.split(":")[0]!);
         // Also of nodes that nobody asks through, who should have.
-        for (const from of node === undefined ? [undefined] : this.#input.fake.all('nodes').map(({ metadata }) => metadata.name as string)) {
-          const key = `${from ?? 'outside'} ${request.service}`;
+        for (const from of node === undefined
+          ? [undefined]
+          : this.#input.fake.all("nodes").map(({ metadata }) => metadata.name as string)) {
+          const key = `${from ?? "outside"} ${request.service}`;
           if (!this.#truths.has(key)) this.#truths.set(key, { fails: [], mayFail: [], node: from, request });
         }
         this.#noteTruths();
@@ -163,9 +169,13 @@ export class SimulatedTraffic {
           send: (done) => {
             let isOver = false;
             const isRefusalWanted = expect.status === 403;
-            const tell: Told = (outcome) => void process.clock.schedule(process.clock.now() + legMs, () => void (isOver || done(outcome)));
-            if (node === undefined && this.#input.refuses(headers)) tell(isRefusalWanted ? 'ok' : '403, expected 2xx');
-            else this.#ask(node, request, (outcome) => tell(outcome === 'ok' && isRefusalWanted ? '200, expected 403' : outcome));
+            const tell: Told = (outcome) =>
+              void process.clock.schedule(process.clock.now() + legMs, () => void (isOver || done(outcome)));
+            if (node === undefined && this.#input.refuses(headers)) tell(isRefusalWanted ? "ok" : "403, expected 2xx");
+            else
+              this.#ask(node, request, (outcome) =>
+                tell(outcome === "ok" && isRefusalWanted ? "200, expected 403" : outcome),
+              );
             return () => void (isOver = true);
           },
           close: () => {},
@@ -178,9 +188,14 @@ export class SimulatedTraffic {
   #ask(node: string | undefined, request: Request, told: Told): void {
     if (node !== undefined && !this.#input.isUp(node)) return;
     const proxy = this.#proxyOf(node);
-    if (!proxy) return this.#later(legMs, () => told('refused', false));
-    if (!this.#isTold(node)) return this.#later(connectMs, () => told('5xx'));
-    this.#within(proxy.pod, legMs + this.#heldFor(proxy, this.#delayOf(proxy, request)), () => this.#route(proxy, request, new Set(), told), () => told('reset', true));
+    if (!proxy) return this.#later(legMs, () => told("refused", false));
+    if (!this.#isTold(node)) return this.#later(connectMs, () => told("5xx"));
+    this.#within(
+      proxy.pod,
+      legMs + this.#heldFor(proxy, this.#delayOf(proxy, request)),
+      () => this.#route(proxy, request, new Set(), told),
+      () => told("reset", true),
+    );
   }
 
   #route(proxy: Proxy, request: Request, tried: Set<string>, told: Told): void {
@@ -188,8 +203,10 @@ export class SimulatedTraffic {
     const others = this.#known(proxy, request.service).filter(({ uid }) => !tried.has(uid));
     const load = ({ uid }: Endpoint): number => proxy.underWay.get(uid) ?? 0;
     // The less loaded of two that chance picks; who lets go of nobody takes all in turn.
-    const endpoint = this.#keepsDead(proxy) ? others[(this.#turn += 1) % others.length] : rng.sample(others, 2).toSorted((a, b) => load(a) - load(b))[0];
-    if (!endpoint) return told('5xx', true);
+    const endpoint = this.#keepsDead(proxy)
+      ? others[(this.#turn += 1) % others.length]
+      : rng.sample(others, 2).toSorted((a, b) => load(a) - load(b))[0];
+    if (!endpoint) return told("5xx", true);
     tried.add(endpoint.uid);
     proxy.underWay.set(endpoint.uid, load(endpoint) + 1);
     let isOver = false;
@@ -197,24 +214,33 @@ export class SimulatedTraffic {
       if (isOver) return;
       isOver = true;
       proxy.underWay.set(endpoint.uid, load(endpoint) - 1);
-      const mayRepeat = (request.isRead || !sent) && !sabotage.has('mesh-no-retries') && !this.#keepsDead(proxy) && tried.size < this.#known(proxy, request.service).length;
-      const then = (): void => (outcome === 'ok' || !mayRepeat ? told(outcome === 'ok' ? 'ok' : '5xx', true) : this.#route(proxy, request, tried, told));
-      this.#within(proxy.pod, legMs, then, () => told('reset', true));
+      const mayRepeat =
+        (request.isRead || !sent) &&
+        !sabotage.has("mesh-no-retries") &&
+        !this.#keepsDead(proxy) &&
+        tried.size < this.#known(proxy, request.service).length;
+      const then = (): void =>
+        outcome === "ok" || !mayRepeat
+          ? told(outcome === "ok" ? "ok" : "5xx", true)
+          : this.#route(proxy, request, tried, told);
+      this.#within(proxy.pod, legMs, then, () => told("reset", true));
     };
-    this.#later(attemptMs, () => settle('timeout'));
+    this.#later(attemptMs, () => settle("timeout"));
     this.#askPod(endpoint, request, settle);
   }
 
   #askPod(endpoint: Endpoint, request: Request, told: Told): void {
     const pod = this.#now(endpoint);
-    if (!pod || !this.#isReached(pod)) return this.#later(connectMs, () => told('unreachable', false));
-    if (!isRunning(pod)) return this.#later(legMs, () => told('refused', false));
-    const lost = (): void => told('reset', true);
+    if (!pod || !this.#isReached(pod)) return this.#later(connectMs, () => told("unreachable", false));
+    if (!isRunning(pod)) return this.#later(legMs, () => told("refused", false));
+    const lost = (): void => told("reset", true);
     const calls = [...askedBy(request.service, request.path)];
     const next = (): void => {
       const service = calls.shift();
-      if (service === undefined) return told('ok');
-      this.#ask(pod.spec.nodeName, { ...request, service, isRead: true }, (outcome) => this.#within(pod, 0, () => (outcome === 'ok' ? next() : told('5xx')), lost));
+      if (service === undefined) return told("ok");
+      this.#ask(pod.spec.nodeName, { ...request, service, isRead: true }, (outcome) =>
+        this.#within(pod, 0, () => (outcome === "ok" ? next() : told("5xx")), lost),
+      );
     };
     this.#work(pod, next, lost);
   }
@@ -230,7 +256,12 @@ export class SimulatedTraffic {
         waiting[0]?.();
       };
       const [limit] = [processorOf(this.#now(pod.metadata) ?? pod)];
-      this.#within(pod, (processorMs * 1_000) / Math.min(1_000, limit), () => (next(), then()), () => (next(), lost()));
+      this.#within(
+        pod,
+        (processorMs * 1_000) / Math.min(1_000, limit),
+        () => (next(), then()),
+        () => (next(), lost()),
+      );
     };
     this.#queues.set(uid, waiting);
     const length = waiting.push(begin);
@@ -238,7 +269,10 @@ export class SimulatedTraffic {
     if (length === 1) begin();
   }
 
-  /** What a pod does after a while: later where it stands still, never where its machine is gone, and `lost` where it has ended. */
+  /**
+   * What a pod does after a while: later where it stands still, never where its machine is gone, and `lost` where it
+   * has ended.
+   */
   #within(pod: Raw, afterMs: number, then: () => void, lost: () => void): void {
     const go = (): void => {
       if (pod === undefined) return then();
@@ -256,7 +290,7 @@ export class SimulatedTraffic {
   }
 
   #now({ name, namespace, uid }: Endpoint): Raw {
-    const pod = this.#input.fake.get('pods', name, namespace);
+    const pod = this.#input.fake.get("pods", name, namespace);
     return pod?.metadata.uid === uid && pod.metadata.deletionTimestamp === undefined ? pod : undefined;
   }
 
@@ -265,30 +299,39 @@ export class SimulatedTraffic {
   }
 
   #nodeAt(address: string): string | undefined {
-    return this.#input.fake.all('nodes').find(({ status }) => status.addresses[0].address === address)?.metadata.name;
+    return this.#input.fake.all("nodes").find(({ status }) => status.addresses[0].address === address)?.metadata.name;
   }
 
   /** Undefined where none runs. */
   #proxyOf(node: string | undefined): Proxy | undefined {
     if (node === undefined) return this.#balancer;
-    const pod = this.#input.fake.all('pods').find(({ metadata, spec }) => metadata.labels.app === 'linkerd' && spec.nodeName === node && metadata.deletionTimestamp === undefined);
+    const pod = this.#input.fake
+      .all("pods")
+      .find(
+        ({ metadata, spec }) =>
+          metadata.labels.app === "linkerd" && spec.nodeName === node && metadata.deletionTimestamp === undefined,
+      );
     if (!pod || !isRunning(pod)) return undefined;
     const key = `${pod.metadata.uid} ${containerOf(pod)}`;
     const known = this.#proxies.get(key);
     if (known) return known;
-    const proxy: Proxy = { pod, underWay: new Map(), heard: this.#input.sabotage.has('mesh-stale-endpoints') ? new Map(this.#endpoints) : undefined };
+    const proxy: Proxy = {
+      pod,
+      underWay: new Map(),
+      heard: this.#input.sabotage.has("mesh-stale-endpoints") ? new Map(this.#endpoints) : undefined,
+    };
     this.#proxies.set(key, proxy);
     return proxy;
   }
 
   /** Whether the linkerd of a node learns where services are. */
   #isTold(node: string | undefined): boolean {
-    return node === undefined || !this.#input.sabotage.has('mesh-needs-dns') || this.#input.hasNames(node);
+    return node === undefined || !this.#input.sabotage.has("mesh-needs-dns") || this.#input.hasNames(node);
   }
 
   /** How long a linkerd holds a request back that it was told to delay: for as long, or behind all before it. */
   #heldFor(proxy: Proxy, delayMs: number): number {
-    if (!this.#input.sabotage.has('mesh-one-line')) return delayMs;
+    if (!this.#input.sabotage.has("mesh-one-line")) return delayMs;
     const nowMs = this.#input.clock.now();
     proxy.freeMs = Math.max(nowMs, proxy.freeMs ?? 0) + delayMs;
     return proxy.freeMs - nowMs;
@@ -303,12 +346,14 @@ export class SimulatedTraffic {
   }
 
   #keepsDead({ pod }: Proxy): boolean {
-    return pod === undefined && this.#input.sabotage.has('balancer-keeps-dead-targets');
+    return pod === undefined && this.#input.sabotage.has("balancer-keeps-dead-targets");
   }
 
   #known(proxy: Proxy, service: string): readonly Endpoint[] {
     const { heard } = proxy;
-    const all = this.#keepsDead(proxy) ? [...(this.#everEndpoints.get(service)?.values() ?? [])] : ((heard ?? this.#endpoints).get(service) ?? []);
+    const all = this.#keepsDead(proxy)
+      ? [...(this.#everEndpoints.get(service)?.values() ?? [])]
+      : ((heard ?? this.#endpoints).get(service) ?? []);
     const awayFrom = proxy.pod === undefined ? this.#input.shiftedFrom() : undefined;
     if (awayFrom === undefined) return all;
     const elsewhere = all.filter((endpoint) => this.#zoneOf(endpoint) !== awayFrom);
@@ -317,34 +362,39 @@ export class SimulatedTraffic {
 
   #zoneOf(endpoint: Endpoint): string | undefined {
     const node = this.#now(endpoint)?.spec.nodeName;
-    return node && this.#input.fake.get('nodes', node)?.metadata.labels['topology.kubernetes.io/zone'];
+    return node && this.#input.fake.get("nodes", node)?.metadata.labels["topology.kubernetes.io/zone"];
   }
 
   #noteTruths(): void {
     const nowMs = this.#input.clock.now();
     for (const { node, request, fails, mayFail } of this.#truths.values()) {
       const works = this.#worksFrom(node, request);
-      note(fails, works === 'no', nowMs);
-      note(mayFail, works !== 'yes', nowMs);
+      note(fails, works === "no", nowMs);
+      note(mayFail, works !== "yes", nowMs);
     }
   }
 
   /** Whether a request that is sent now succeeds, as far as that can be told: of several ways, some may work. */
-  #worksFrom(node: string | undefined, request: Request): 'yes' | 'no' | 'maybe' {
+  #worksFrom(node: string | undefined, request: Request): "yes" | "no" | "maybe" {
     // Whoever asks there may go elsewhere.
-    if (node !== undefined && !this.#input.isUp(node)) return 'maybe';
+    if (node !== undefined && !this.#input.isUp(node)) return "maybe";
     const proxy = this.#proxyOf(node);
-    if (!proxy || (proxy.pod && this.#input.isFrozen(proxy.pod)) || !this.#isTold(node)) return 'no';
-    const ways = new Set(this.#known(proxy, request.service).map((endpoint) => {
-      const pod = this.#now(endpoint);
-      if (!pod || !isRunning(pod) || !this.#isReached(pod) || this.#input.isFrozen(pod)) return 'no';
-      const further = askedBy(request.service, request.path).map((service) => this.#worksFrom(pod.spec.nodeName, { ...request, service }));
-      if (further.includes('no')) return 'no';
-      const isSlow = processorOf(pod) < littleProcessor || (this.#queues.get(pod.metadata.uid)?.length ?? 0) >= manyWaiting;
-      return further.includes('maybe') || isSlow ? 'maybe' : 'yes';
-    }));
-    if (ways.size === 0) return 'no';
-    return ways.size === 1 ? [...ways][0]! : 'maybe';
+    if (!proxy || (proxy.pod && this.#input.isFrozen(proxy.pod)) || !this.#isTold(node)) return "no";
+    const ways = new Set(
+      this.#known(proxy, request.service).map((endpoint) => {
+        const pod = this.#now(endpoint);
+        if (!pod || !isRunning(pod) || !this.#isReached(pod) || this.#input.isFrozen(pod)) return "no";
+        const further = askedBy(request.service, request.path).map((service) =>
+          this.#worksFrom(pod.spec.nodeName, { ...request, service }),
+        );
+        if (further.includes("no")) return "no";
+        const isSlow =
+          processorOf(pod) < littleProcessor || (this.#queues.get(pod.metadata.uid)?.length ?? 0) >= manyWaiting;
+        return further.includes("maybe") || isSlow ? "maybe" : "yes";
+      }),
+    );
+    if (ways.size === 0) return "no";
+    return ways.size === 1 ? [...ways][0]! : "maybe";
   }
 }
 

@@ -1,7 +1,13 @@
-import type { Kinds } from '../../runner/kinds/kinds.ts';
-import { takeLock } from '../../runner/recovery/lock/lock.ts';
-import { deleteLeftovers, NotBegun, probesAreSilent, recover, type RecoverInput } from '../../runner/recovery/recover.ts';
-import { folder, type Actor, type Scene } from './scene.ts';
+import type { Kinds } from "../../runner/kinds/kinds.ts";
+import { takeLock } from "../../runner/recovery/lock/lock.ts";
+import {
+  deleteLeftovers,
+  NotBegun,
+  probesAreSilent,
+  recover,
+  type RecoverInput,
+} from "../../runner/recovery/recover.ts";
+import { folder, type Actor, type Scene } from "./scene.ts";
 
 /**
  * What `firedrill recover` and the watchdog do: undo what the run has left, under the lock.
@@ -9,13 +15,35 @@ import { folder, type Actor, type Scene } from './scene.ts';
  * @returns what could not be undone
  * @throws Refused when another holds the lock
  */
-export async function undoLeft(scene: Scene, kinds: Kinds, by: string, { process, world }: Actor): Promise<readonly string[]> {
+export async function undoLeft(
+  scene: Scene,
+  kinds: Kinds,
+  by: string,
+  { process, world }: Actor,
+): Promise<readonly string[]> {
   try {
     const run = scene.leftRun();
     if (run.open.length + run.leftovers.length === 0) return [];
-    const lock = await takeLock({ environment: world.environment, store: scene.lock.storeFor(process), run: run.started.run, folder, clock: process.clock, restoring: true, undoing: true });
-    const input: RecoverInput = { run, world, kinds, clock: process.clock, by: `firedrill ${by}`, openSink: async () => scene.disk.openFor(process), onUndone: ({ id }, { said }) => scene.tell(`${by}: ${id}: ${said}`), note: (text) => scene.tell(`${by}: ${text}`) };
-    let left: readonly string[] = ['it was not tried'];
+    const lock = await takeLock({
+      environment: world.environment,
+      store: scene.lock.storeFor(process),
+      run: run.started.run,
+      folder,
+      clock: process.clock,
+      restoring: true,
+      undoing: true,
+    });
+    const input: RecoverInput = {
+      run,
+      world,
+      kinds,
+      clock: process.clock,
+      by: `firedrill ${by}`,
+      openSink: async () => scene.disk.openFor(process),
+      onUndone: ({ id }, { said }) => scene.tell(`${by}: ${id}: ${said}`),
+      note: (text) => scene.tell(`${by}: ${text}`),
+    };
+    let left: readonly string[] = ["it was not tried"];
     try {
       left = await recover(input);
     } finally {

@@ -1,11 +1,11 @@
-import { messageOf } from '../../runner/core/errors.ts';
-import type { Kinds } from '../../runner/kinds/kinds.ts';
-import { beat, farewell } from '../../runner/recovery/watchdog/process.ts';
-import { untilDone } from '../../runner/recovery/watchdog/until-done.ts';
-import { Hearing, watchOver } from '../../runner/recovery/watchdog/watch-over.ts';
-import type { Weather } from './life.ts';
-import type { Actor, Scene } from './scene.ts';
-import { undoLeft } from './undo-left.ts';
+import { messageOf } from "../../runner/core/errors.ts";
+import type { Kinds } from "../../runner/kinds/kinds.ts";
+import { beat, farewell } from "../../runner/recovery/watchdog/process.ts";
+import { untilDone } from "../../runner/recovery/watchdog/until-done.ts";
+import { Hearing, watchOver } from "../../runner/recovery/watchdog/watch-over.ts";
+import type { Weather } from "./life.ts";
+import type { Actor, Scene } from "./scene.ts";
+import { undoLeft } from "./undo-left.ts";
 
 const beatEveryMs = 1_000;
 /** How many new ones a harness starts in the place of one that has died. */
@@ -30,7 +30,10 @@ export class SimulatedWatchdog {
     this.#harness = harness;
     this.#start();
     this.#beat();
-    harness.process.died.then(() => this.leave(), (error: unknown) => this.lost.abort(error));
+    harness.process.died.then(
+      () => this.leave(),
+      (error: unknown) => this.lost.abort(error),
+    );
   }
 
   /** Settles when the watchdog has nothing more to do, or is dead. */
@@ -38,7 +41,7 @@ export class SimulatedWatchdog {
     await this.#now?.done;
   }
 
-  process(): Actor['process'] | undefined {
+  process(): Actor["process"] | undefined {
     return this.#now?.actor.process;
   }
 
@@ -48,7 +51,7 @@ export class SimulatedWatchdog {
     now.actor.kill(why);
     if (this.#isOver || this.#harness.process.isDead()) return;
     if (this.#started <= mostNew) this.#start();
-    else this.lost.abort(new Error('the watchdog is gone, and its replacements keep failing'));
+    else this.lost.abort(new Error("the watchdog is gone, and its replacements keep failing"));
   }
 
   /** Nothing is left to do. */
@@ -74,15 +77,15 @@ export class SimulatedWatchdog {
 
   #start(): void {
     this.#started += 1;
-    const actor = this.#scene.begin('the watchdog', this.#weather);
+    const actor = this.#scene.begin("the watchdog", this.#weather);
     const { clock } = actor.process;
     const hearing = new Hearing(clock);
     const work = async (): Promise<void> => {
-      const kill = (): void => this.#harness.kill('by its watchdog, as it says nothing and a fault is overdue');
-      if ((await watchOver({ hearing, clock, left: async () => this.#scene.leftRun(), kill })) === 'farewell') return;
+      const kill = (): void => this.#harness.kill("by its watchdog, as it says nothing and a fault is overdue");
+      if ((await watchOver({ hearing, clock, left: async () => this.#scene.leftRun(), kill })) === "farewell") return;
       await untilDone(clock, async () => {
         try {
-          return (await undoLeft(this.#scene, this.#kinds, 'watchdog', actor)).length === 0;
+          return (await undoLeft(this.#scene, this.#kinds, "watchdog", actor)).length === 0;
         } catch (error) {
           this.#scene.tell(`the watchdog: ${messageOf(error)}`);
           return false;

@@ -1,9 +1,9 @@
-import { registerHooks } from 'node:module';
-import { parentPort, workerData } from 'node:worker_threads';
-import type { Violation } from './invariants.ts';
-import type { DrawnLife } from './life.ts';
-import { mutants, mutated } from './mutants.ts';
-import { countingRuns, countRuns } from './runs-through.ts';
+import { registerHooks } from "node:module";
+import { parentPort, workerData } from "node:worker_threads";
+import type { Violation } from "./invariants.ts";
+import type { DrawnLife } from "./life.ts";
+import { mutants, mutated } from "./mutants.ts";
+import { countingRuns, countRuns } from "./runs-through.ts";
 
 /** What a life of one seed came to. */
 export interface Passed {
@@ -30,27 +30,37 @@ if (mutant) {
 }
 
 // Only now: the engine is loaded with the mistake in it.
-const { loadKinds } = await import('../../runner/kinds/kinds.ts');
-const { violationsOf } = await import('./invariants.ts');
-const { drawLife } = await import('./draw-life.ts');
-const { live } = await import('./live.ts');
+const { loadKinds } = await import("../../runner/kinds/kinds.ts");
+const { violationsOf } = await import("./invariants.ts");
+const { drawLife } = await import("./draw-life.ts");
+const { live } = await import("./live.ts");
 const kinds = await loadKinds();
 const runsThrough = workerData === countingRuns ? countRuns() : undefined;
 
-parentPort!.on('message', (asked: number | DrawnLife) => {
-  const life = typeof asked === 'number' ? drawLife(asked, kinds) : asked;
+parentPort!.on("message", (asked: number | DrawnLife) => {
+  const life = typeof asked === "number" ? drawLife(asked, kinds) : asked;
   const { seed } = life;
   liveOnce(life).then(
     (passed) => parentPort!.postMessage(passed),
     // The simulation itself has failed: that is as worth a look.
-    (error: unknown) => parentPort!.postMessage({ seed, violations: [{ of: 'the simulation', says: String((error as Error).stack) }], end: 'crashed' } satisfies Passed),
+    (error: unknown) =>
+      parentPort!.postMessage({
+        seed,
+        violations: [{ of: "the simulation", says: String((error as Error).stack) }],
+        end: "crashed",
+      } satisfies Passed),
   );
 });
-parentPort!.postMessage('ready');
+parentPort!.postMessage("ready");
 
 async function liveOnce(life: DrawnLife): Promise<Passed> {
   const lived = await live(life, kinds);
   const violations = violationsOf(lived);
   const { ending } = lived;
-  return { seed: life.seed, violations, end: ending.how === 'ended' ? ending.outcome : ending.how, ...(runsThrough && { runsThrough: runsThrough() }) };
+  return {
+    seed: life.seed,
+    violations,
+    end: ending.how === "ended" ? ending.outcome : ending.how,
+    ...(runsThrough && { runsThrough: runsThrough() }),
+  };
 }

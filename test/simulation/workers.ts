@@ -1,11 +1,11 @@
-import type { FakeAws, FakeGroup, FakeInstance } from '../runner/faults/fake-aws.ts';
-import { zones } from '../runner/sample-platform.ts';
+import type { FakeAws, FakeGroup, FakeInstance } from "../runner/faults/fake-aws.ts";
+import { zones } from "../runner/sample-platform.ts";
 
 /** A machine that is a node, or will be. */
-export type Machine = Pick<FakeInstance, 'id' | 'zone' | 'address'>;
+export type Machine = Pick<FakeInstance, "id" | "zone" | "address">;
 
 /** As the environment file finds them: the tag `role`. */
-export const workerRole = 'worker';
+export const workerRole = "worker";
 const inEachZone = 2;
 
 /** The machines of Kubernetes: some in each zone, in one group that replaces them. */
@@ -14,19 +14,38 @@ export function addWorkers(aws: FakeAws): void {
     Array.from({ length: inEachZone }, (_, nth) => {
       const n = index * inEachZone + nth + 1;
       const id = `i-w${n}`;
-      const machine: FakeInstance = { id, name: `worker-${n}.k8s.eu-west-1.i.staging.example.com`, zone, subnet: `subnet-${zone.at(-1)}`, state: 'running', address: `10.200.2.${n}`, tags: { role: workerRole }, volumes: [] };
+      const machine: FakeInstance = {
+        id,
+        name: `worker-${n}.k8s.eu-west-1.i.staging.example.com`,
+        zone,
+        subnet: `subnet-${zone.at(-1)}`,
+        state: "running",
+        address: `10.200.2.${n}`,
+        tags: { role: workerRole },
+        volumes: [],
+      };
       aws.instances.set(id, machine);
-      aws.interfaces.set(`eni-w${n}`, { id: `eni-w${n}`, instance: id, vpc: 'vpc-1', groups: ['sg-etcd'] });
-      return { instanceId: id, zone, lifecycle: 'InService', healthy: true };
+      aws.interfaces.set(`eni-w${n}`, { id: `eni-w${n}`, instance: id, vpc: "vpc-1", groups: ["sg-etcd"] });
+      return { instanceId: id, zone, lifecycle: "InService", healthy: true };
     }),
   );
   const many = members.length;
-  aws.groups.set(workerRole, { name: workerRole, min: many, max: many, desired: many, zones: [...zones], tags: { role: workerRole }, members, suspended: [], launchTemplate: { id: 'lt-1', version: '$Default' } });
+  aws.groups.set(workerRole, {
+    name: workerRole,
+    min: many,
+    max: many,
+    desired: many,
+    zones: [...zones],
+    tags: { role: workerRole },
+    members,
+    suspended: [],
+    launchTemplate: { id: "lt-1", version: "$Default" },
+  });
 }
 
 /** The machine that a group has lost and not replaced yet. */
 export function lostBy(group: FakeGroup, aws: FakeAws): FakeInstance | undefined {
-  const own = [...aws.instances.values()].filter(({ tags }) => tags['role'] === group.tags['role']);
-  const living = new Set(own.flatMap(({ name, state }) => (state === 'terminated' ? [] : [name])));
+  const own = [...aws.instances.values()].filter(({ tags }) => tags["role"] === group.tags["role"]);
+  const living = new Set(own.flatMap(({ name, state }) => (state === "terminated" ? [] : [name])));
   return own.findLast(({ name }) => !living.has(name));
 }

@@ -1,5 +1,5 @@
-import type { FakeKubernetes } from '../runner/faults/fake-kubernetes.ts';
-import { zones } from '../runner/sample-platform.ts';
+import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import { zones } from "../runner/sample-platform.ts";
 
 // Raw objects of many kinds.
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -24,23 +24,24 @@ export interface Reconciling {
   make(place: PodPlace): void;
 }
 
-const hashLabel = 'pod-template-hash';
+const hashLabel = "pod-template-hash";
 
 /**
- * What the controllers of workloads and Services do about what they see, in no time: pods that are missing are made, those too
- * many ended, those of an old template replaced one after another; the status says so, and slices tell who is ready.
+ * What the controllers of workloads and Services do about what they see, in no time: pods that are missing are made,
+ * those too many ended, those of an old template replaced one after another; the status says so, and slices tell who is
+ * ready.
  */
 export function reconcile(input: Reconciling): void {
   const { fake } = input;
-  for (const deployment of fake.all('deployments')) reconcileDeployment(deployment, input);
-  for (const set of fake.all('daemonsets')) reconcileDaemonSet(set, input);
-  for (const set of fake.all('statefulsets')) reconcileStatefulSet(set, input);
-  for (const service of fake.all('services')) reconcileService(service, input);
+  for (const deployment of fake.all("deployments")) reconcileDeployment(deployment, input);
+  for (const set of fake.all("daemonsets")) reconcileDaemonSet(set, input);
+  for (const set of fake.all("statefulsets")) reconcileStatefulSet(set, input);
+  for (const service of fake.all("services")) reconcileService(service, input);
 }
 
 /** Of a pod or a node. */
 export function isReady({ status }: Raw): boolean {
-  return status?.conditions?.some(({ type, status: is }: Raw) => type === 'Ready' && is === 'True') === true;
+  return status?.conditions?.some(({ type, status: is }: Raw) => type === "Ready" && is === "True") === true;
 }
 
 /** Of a pod's only container. */
@@ -56,20 +57,27 @@ export function containerOf({ status }: Raw): string {
 /** Of the template: `abc` for the one that was there at first. */
 function hashOf({ spec }: Raw): string {
   const restarted = spec.template?.metadata?.annotations;
-  return restarted === undefined || Object.keys(restarted).length === 0 ? 'abc' : String(Object.values(restarted).join().replaceAll(/\D/g, '').slice(-10));
+  return restarted === undefined || Object.keys(restarted).length === 0
+    ? "abc"
+    : String(Object.values(restarted).join().replaceAll(/\D/g, "").slice(-10));
 }
 
 /** The pods that belong to a workload and are not about to end. */
 function podsOf({ metadata: { name, namespace } }: Raw, kind: string, fake: FakeKubernetes): Raw[] {
-  return fake.all('pods').filter(({ metadata }) => {
+  return fake.all("pods").filter(({ metadata }) => {
     const [owner] = metadata.ownerReferences ?? [];
-    return metadata.namespace === namespace && metadata.labels.app === name && owner?.kind === kind && metadata.deletionTimestamp === undefined;
+    return (
+      metadata.namespace === namespace &&
+      metadata.labels.app === name &&
+      owner?.kind === kind &&
+      metadata.deletionTimestamp === undefined
+    );
   });
 }
 
 /** A name that no pod of the workload has, the least number first. */
 function freeName(base: string, namespace: string, fake: FakeKubernetes): string {
-  for (let number = 1; ; number += 1) if (!fake.get('pods', `${base}-${number}`, namespace)) return `${base}-${number}`;
+  for (let number = 1; ; number += 1) if (!fake.get("pods", `${base}-${number}`, namespace)) return `${base}-${number}`;
 }
 
 function reconcileDeployment(deployment: Raw, input: Reconciling): void {
@@ -77,13 +85,16 @@ function reconcileDeployment(deployment: Raw, input: Reconciling): void {
   const { name, namespace } = deployment.metadata;
   const wanted: number = deployment.spec.replicas;
   const hash = hashOf(deployment);
-  const own = (): Raw[] => podsOf(deployment, 'ReplicaSet', fake);
+  const own = (): Raw[] => podsOf(deployment, "ReplicaSet", fake);
   const isNew = ({ metadata }: Raw): boolean => metadata.labels[hashLabel] === hash;
   /** Spread over zones, and over the nodes of each. */
   const free = (pods: readonly Raw[]): string | undefined => {
     const zoneOf = (node: string): string | undefined => nodes.find((one) => one.name === node)?.zone;
-    const used = (node: string, zone: string): number => pods.filter(({ spec }) => zoneOf(spec.nodeName) === zone).length * pods.length + pods.filter(({ spec }) => spec.nodeName === node).length;
-    return nodes.filter(({ takesPods }) => takesPods).toSorted((a, b) => used(a.name, a.zone) - used(b.name, b.zone))[0]?.name;
+    const used = (node: string, zone: string): number =>
+      pods.filter(({ spec }) => zoneOf(spec.nodeName) === zone).length * pods.length +
+      pods.filter(({ spec }) => spec.nodeName === node).length;
+    return nodes.filter(({ takesPods }) => takesPods).toSorted((a, b) => used(a.name, a.zone) - used(b.name, b.zone))[0]
+      ?.name;
   };
   for (;;) {
     const pods = own();
@@ -92,40 +103,65 @@ function reconcileDeployment(deployment: Raw, input: Reconciling): void {
     if (pods.length - old.length >= wanted || pods.length >= most) break;
     const node = free(pods);
     if (node === undefined) break;
-    make({ name: freeName(`${name}-${hash}`, namespace, fake), namespace, labels: { app: name, [hashLabel]: hash }, owner: { kind: 'ReplicaSet', name: `${name}-${hash}` }, node: schedules ? node : undefined });
+    make({
+      name: freeName(`${name}-${hash}`, namespace, fake),
+      namespace,
+      labels: { app: name, [hashLabel]: hash },
+      owner: { kind: "ReplicaSet", name: `${name}-${hash}` },
+      node: schedules ? node : undefined,
+    });
   }
   const pods = own();
   const old = pods.filter((pod) => !isNew(pod));
   const tooMany = pods.length - wanted;
   // While an old one is replaced by a new one, the old one stays until the other is ready.
   if (old.length > 0 && pods.filter(isReady).length > wanted) {
-    fake.drop('pods', old.find((pod) => !isReady(pod)) ?? old[0]);
+    fake.drop("pods", old.find((pod) => !isReady(pod)) ?? old[0]);
     return reconcileDeployment(deployment, input);
   }
-  if (old.length === 0 && tooMany > 0) for (const pod of pods.toSorted((a, b) => Number(isReady(a)) - Number(isReady(b))).slice(0, tooMany)) fake.drop('pods', pod);
+  if (old.length === 0 && tooMany > 0)
+    for (const pod of pods.toSorted((a, b) => Number(isReady(a)) - Number(isReady(b))).slice(0, tooMany))
+      fake.drop("pods", pod);
   const now = own();
   const ready = now.filter(isReady).length;
-  say(fake, 'deployments', deployment, { replicas: now.length, updatedReplicas: now.filter(isNew).length, readyReplicas: ready, availableReplicas: ready });
+  say(fake, "deployments", deployment, {
+    replicas: now.length,
+    updatedReplicas: now.filter(isNew).length,
+    readyReplicas: ready,
+    availableReplicas: ready,
+  });
 }
 
 function reconcileDaemonSet(set: Raw, input: Reconciling): void {
   const { fake, nodes, make } = input;
   const { name, namespace } = set.metadata;
   const hash = hashOf(set);
-  const own = (): Raw[] => podsOf(set, 'DaemonSet', fake);
-  const isNew = ({ metadata }: Raw): boolean => (metadata.labels[hashLabel] ?? 'abc') === hash;
+  const own = (): Raw[] => podsOf(set, "DaemonSet", fake);
+  const isNew = ({ metadata }: Raw): boolean => (metadata.labels[hashLabel] ?? "abc") === hash;
   for (const { name: node } of nodes) {
     if (own().some(({ spec }) => spec.nodeName === node)) continue;
-    make({ name: freeName(`${name}-on-${node}`, namespace, fake), namespace, labels: { app: name, [hashLabel]: hash }, owner: { kind: 'DaemonSet', name }, node });
+    make({
+      name: freeName(`${name}-on-${node}`, namespace, fake),
+      namespace,
+      labels: { app: name, [hashLabel]: hash },
+      owner: { kind: "DaemonSet", name },
+      node,
+    });
   }
   const old = own().find((pod) => !isNew(pod));
   if (old && own().every(isReady)) {
-    fake.drop('pods', old);
+    fake.drop("pods", old);
     return reconcileDaemonSet(set, input);
   }
   const now = own();
   const ready = now.filter(isReady).length;
-  say(fake, 'daemonsets', set, { desiredNumberScheduled: fake.all('nodes').length, currentNumberScheduled: now.length, updatedNumberScheduled: now.filter(isNew).length, numberReady: ready, numberAvailable: ready });
+  say(fake, "daemonsets", set, {
+    desiredNumberScheduled: fake.all("nodes").length,
+    currentNumberScheduled: now.length,
+    updatedNumberScheduled: now.filter(isNew).length,
+    numberReady: ready,
+    numberAvailable: ready,
+  });
 }
 
 /** A pod in each zone, and none elsewhere while a zone is down: its disk could not follow it there. */
@@ -134,32 +170,53 @@ function reconcileStatefulSet(set: Raw, { fake, nodes, make }: Reconciling): voi
   const pods: readonly string[] = Array.from({ length: set.spec.replicas }, (_, index) => `${name}-${index}`);
   pods.forEach((pod, index) => {
     const node = nodes.find(({ zone, takesPods }) => takesPods && zone === zones[index]);
-    if (node && !fake.get('pods', pod, namespace)) make({ name: pod, namespace, labels: { app: name }, owner: { kind: 'StatefulSet', name }, node: node.name });
+    if (node && !fake.get("pods", pod, namespace))
+      make({ name: pod, namespace, labels: { app: name }, owner: { kind: "StatefulSet", name }, node: node.name });
   });
-  const now = pods.flatMap((pod) => fake.get('pods', pod, namespace) ?? []);
+  const now = pods.flatMap((pod) => fake.get("pods", pod, namespace) ?? []);
   const ready = now.filter(isReady).length;
-  say(fake, 'statefulsets', set, { replicas: now.length, updatedReplicas: now.length, readyReplicas: ready, availableReplicas: ready });
+  say(fake, "statefulsets", set, {
+    replicas: now.length,
+    updatedReplicas: now.length,
+    readyReplicas: ready,
+    availableReplicas: ready,
+  });
 }
 
 /** Tells where a Service's pods are, and which of them are ready. */
 function reconcileService({ metadata: { name, namespace }, spec: { selector } }: Raw, { fake }: Reconciling): void {
-  const own = fake.all('pods').filter(({ metadata, spec }) => metadata.namespace === namespace && metadata.labels.app === selector.app && spec.nodeName !== undefined);
+  const own = fake
+    .all("pods")
+    .filter(
+      ({ metadata, spec }) =>
+        metadata.namespace === namespace && metadata.labels.app === selector.app && spec.nodeName !== undefined,
+    );
   const endpoints = own.map((pod) => ({
     addresses: [pod.status.podIP],
     conditions: { ready: isReady(pod) && pod.metadata.deletionTimestamp === undefined },
     nodeName: pod.spec.nodeName,
-    targetRef: { kind: 'Pod', namespace, name: pod.metadata.name, uid: pod.metadata.uid },
+    targetRef: { kind: "Pod", namespace, name: pod.metadata.name, uid: pod.metadata.uid },
   }));
-  const before = fake.get('endpointslices', name, namespace);
+  const before = fake.get("endpointslices", name, namespace);
   if (before && JSON.stringify(before.endpoints) === JSON.stringify(endpoints)) return;
-  fake.put('endpointslices', { metadata: { name, namespace, labels: { 'kubernetes.io/service-name': name } }, addressType: 'IPv4', endpoints });
+  fake.put("endpointslices", {
+    metadata: { name, namespace, labels: { "kubernetes.io/service-name": name } },
+    addressType: "IPv4",
+    endpoints,
+  });
 }
 
 /** Writes the status down where it has changed. What its spec says is seen at once. */
-function say(fake: FakeKubernetes, resource: string, { metadata: { name, namespace } }: Raw, counts: Record<string, number>): void {
+function say(
+  fake: FakeKubernetes,
+  resource: string,
+  { metadata: { name, namespace } }: Raw,
+  counts: Record<string, number>,
+): void {
   const object = fake.get(resource, name, namespace);
   const spec = JSON.stringify(object.spec);
-  const generation = object.metadata.specSeen === spec ? object.metadata.generation : (object.metadata.generation ?? 0) + 1;
+  const generation =
+    object.metadata.specSeen === spec ? object.metadata.generation : (object.metadata.generation ?? 0) + 1;
   const status = { observedGeneration: generation, ...counts };
   if (object.metadata.specSeen === spec && JSON.stringify(object.status) === JSON.stringify(status)) return;
   fake.put(resource, { ...object, metadata: { ...object.metadata, specSeen: spec, generation }, status });

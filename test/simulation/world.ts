@@ -1,27 +1,27 @@
-import { createMask } from '../../runner/core/mask.ts';
-import { seeded, seedFor } from '../../runner/core/rng.ts';
-import type { AutoScalingClient } from '../../runner/platform/clients/auto-scaling.ts';
-import { noAlarmId } from '../../runner/platform/etcd-alarms.ts';
-import type { EtcdMemberClient } from '../../runner/platform/clients/etcd.ts';
-import type { CommandsClient } from '../../runner/platform/clients/commands.ts';
-import type { EventLog } from '../../runner/platform/clients/event-log.ts';
-import type { KubernetesClient } from '../../runner/platform/clients/kubernetes.ts';
-import type { PodsClient } from '../../runner/platform/clients/pods.ts';
-import type { World } from '../../runner/platform/world.ts';
-import { sampleCommands } from '../runner/faults/fake-commands.ts';
-import { failure } from '../runner/faults/fake-kubernetes.ts';
-import { nothingWritten, sampleEnvironment } from '../runner/sample-platform.ts';
-import type { SimulatedClock } from '../runner/simulated-clock.ts';
-import { awsManner, kubernetesManner, throughWeather, type CallsInput, type Manner } from './calls.ts';
-import { connectionFor } from './connection.ts';
-import type { Weather } from './life.ts';
-import type { SimulatedPlatform } from './platform.ts';
-import type { DrawnPolicy } from './policy.ts';
-import type { SimulatedProcess } from './process.ts';
-import { withSession } from './session.ts';
-import { knockedOn, vaultRole } from './vault.ts';
-import type { Wire } from './wire/wire.ts';
-import { workerRole } from './workers.ts';
+import { createMask } from "../../runner/core/mask.ts";
+import { seeded, seedFor } from "../../runner/core/rng.ts";
+import type { AutoScalingClient } from "../../runner/platform/clients/auto-scaling.ts";
+import { noAlarmId } from "../../runner/platform/etcd-alarms.ts";
+import type { EtcdMemberClient } from "../../runner/platform/clients/etcd.ts";
+import type { CommandsClient } from "../../runner/platform/clients/commands.ts";
+import type { EventLog } from "../../runner/platform/clients/event-log.ts";
+import type { KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
+import type { PodsClient } from "../../runner/platform/clients/pods.ts";
+import type { World } from "../../runner/platform/world.ts";
+import { sampleCommands } from "../runner/faults/fake-commands.ts";
+import { failure } from "../runner/faults/fake-kubernetes.ts";
+import { nothingWritten, sampleEnvironment } from "../runner/sample-platform.ts";
+import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import { awsManner, kubernetesManner, throughWeather, type CallsInput, type Manner } from "./calls.ts";
+import { connectionFor } from "./connection.ts";
+import type { Weather } from "./life.ts";
+import type { SimulatedPlatform } from "./platform.ts";
+import type { DrawnPolicy } from "./policy.ts";
+import type { SimulatedProcess } from "./process.ts";
+import { withSession } from "./session.ts";
+import { knockedOn, vaultRole } from "./vault.ts";
+import type { Wire } from "./wire/wire.ts";
+import { workerRole } from "./workers.ts";
 
 export interface WorldInput {
   readonly platform: SimulatedPlatform;
@@ -30,58 +30,102 @@ export interface WorldInput {
   readonly weather: Weather;
   readonly seed: number;
   readonly policy: DrawnPolicy | undefined;
-  readonly changes: CallsInput['changes'];
+  readonly changes: CallsInput["changes"];
   counted(): void;
   /** For a process that has the real clients. */
   readonly wire: Wire | undefined;
 }
 
 /** The platform as one process of the harness reaches it. */
-export function worldFor({ platform, clock, process, weather, seed, policy, changes, counted, wire }: WorldInput): World {
+export function worldFor({
+  platform,
+  clock,
+  process,
+  weather,
+  seed,
+  policy,
+  changes,
+  counted,
+  wire,
+}: WorldInput): World {
   const real = platform.aws.world();
-  const input = { machine: clock, process, weather, rng: seeded(seedFor(seed, `weather from ${clock.now()}`)), changes, changed: () => platform.changed(), counted };
-  const reached = async <T extends object>(client: Promise<T>, manner: Manner): Promise<T> => throughWeather(await client, { ...input, manner });
-  const clients = platform.etcd.clientsFor(process);
-  /** What raises and ends alarms changes something, as a call to AWS does. To end one that there can't be is a question. */
-  const setsSpace = (member: EtcdMemberClient): EtcdMemberClient['setNoSpace'] => async (id, ...how) => {
-    if (id === noAlarmId) return member.setNoSpace(id, ...how);
-    changes('setNoSpace', 'before');
-    await process.hears(member.setNoSpace(id, ...how));
-    changes('setNoSpace', 'after');
+  const input = {
+    machine: clock,
+    process,
+    weather,
+    rng: seeded(seedFor(seed, `weather from ${clock.now()}`)),
+    changes,
+    changed: () => platform.changed(),
+    counted,
   };
+  const reached = async <T extends object>(client: Promise<T>, manner: Manner): Promise<T> =>
+    throughWeather(await client, { ...input, manner });
+  const clients = platform.etcd.clientsFor(process);
+  /**
+   * What raises and ends alarms changes something, as a call to AWS does. To end one that there can't be is a question.
+   */
+  const setsSpace =
+    (member: EtcdMemberClient): EtcdMemberClient["setNoSpace"] =>
+    async (id, ...how) => {
+      if (id === noAlarmId) return member.setNoSpace(id, ...how);
+      changes("setNoSpace", "before");
+      await process.hears(member.setNoSpace(id, ...how));
+      changes("setNoSpace", "after");
+    };
   const etcd = { ...clients, members: clients.members.map((member) => ({ ...member, setNoSpace: setsSpace(member) })) };
   /** What is done by a command, at once: the process may die of it, as of a call to AWS. */
   const onMachine = async <T>(action: string, make: () => Promise<T>): Promise<T> => {
-    changes(action, 'before');
+    changes(action, "before");
     if (process.isDead()) return process.hears(new Promise<never>(() => {}));
     const done = await process.hears(make().finally(() => platform.changed()));
-    changes(action, 'after');
+    changes(action, "after");
     return done;
   };
   const autoScaling = async (): Promise<AutoScalingClient> => {
     const client = await real.autoScaling();
     const groups = [...platform.aws.groups.keys()];
-    return { ...client, activities: async ({ group } = {}) => (await Promise.all((group === undefined ? groups : [group]).map((one) => client.activities({ group: one })))).flat() };
+    return {
+      ...client,
+      activities: async ({ group } = {}) =>
+        (
+          await Promise.all((group === undefined ? groups : [group]).map((one) => client.activities({ group: one })))
+        ).flat(),
+    };
   };
   const { cluster } = platform;
   const kubernetes = async (): Promise<KubernetesClient> => {
     const client = await real.kubernetes();
     const answering = {
       ...client,
-      async exec(target: Parameters<KubernetesClient['exec']>[0]) {
-        if (!cluster!.isReached(target)) throw failure(500, 'NodeNotReady');
+      async exec(target: Parameters<KubernetesClient["exec"]>[0]) {
+        if (!cluster!.isReached(target)) throw failure(500, "NodeNotReady");
         return client.exec(target);
       },
-      connection: undefined as unknown as KubernetesClient['connection'],
+      connection: undefined as unknown as KubernetesClient["connection"],
     };
     const called = await reached<KubernetesClient>(Promise.resolve(answering), kubernetesManner);
-    answering.connection = connectionFor(platform.clusterApi, called, process) as KubernetesClient['connection'];
+    answering.connection = connectionFor(platform.clusterApi, called, process) as KubernetesClient["connection"];
     return called;
   };
-  const kubeconfig = cluster ? { kubernetes: { kubeconfig: '/etc/kubeconfig', context: 'staging' }, roles: { etcd: { role: '*.etcd3' }, [workerRole]: { role: workerRole }, [vaultRole]: { role: vaultRole } } } : {};
-  const traffic = { hosts: ['*'], maxRate: '500/s', maxRequests: 1_000_000 };
-  const events = cluster?.events ? { events: { nats: { servers: ['nats.events:4222'] }, topics: ['payments.made'] } } : {};
-  const environment = sampleEnvironment({ traffic, reach: { local: {} }, commands: sampleCommands, etcd: { endpoints: etcd.members.map(({ host }) => `http://${host}:2379`), clusterId: 'cafe' }, ...kubeconfig, ...events, ...policy });
+  const kubeconfig = cluster
+    ? {
+        kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
+        roles: { etcd: { role: "*.etcd3" }, [workerRole]: { role: workerRole }, [vaultRole]: { role: vaultRole } },
+      }
+    : {};
+  const traffic = { hosts: ["*"], maxRate: "500/s", maxRequests: 1_000_000 };
+  const events = cluster?.events
+    ? { events: { nats: { servers: ["nats.events:4222"] }, topics: ["payments.made"] } }
+    : {};
+  const environment = sampleEnvironment({
+    traffic,
+    reach: { local: {} },
+    commands: sampleCommands,
+    etcd: { endpoints: etcd.members.map(({ host }) => `http://${host}:2379`), clusterId: "cafe" },
+    ...kubeconfig,
+    ...events,
+    ...policy,
+  });
   const fakes: Partial<Record<keyof World, unknown>> = {
     environment,
     mask: createMask(),
@@ -104,7 +148,12 @@ export function worldFor({ platform, clock, process, weather, seed, policy, chan
     ...(connected ?? fakes),
     written: nothingWritten,
     // ARC, FIS and WAF speak JSON, and commands in containers go through a WebSocket: neither is simulated.
-    ...(connected && { zonalShift: fakes.zonalShift, fis: fakes.fis, waf: fakes.waf, kubernetes: async () => ({ ...(await connected.kubernetes()), exec: (await kubernetes()).exec }) }),
+    ...(connected && {
+      zonalShift: fakes.zonalShift,
+      fis: fakes.fis,
+      waf: fakes.waf,
+      kubernetes: async () => ({ ...(await connected.kubernetes()), exec: (await kubernetes()).exec }),
+    }),
     machines: async () => {
       const client = await real.machines();
       return {
@@ -113,20 +162,33 @@ export function worldFor({ platform, clock, process, weather, seed, policy, chan
           const ran = await client.run(...args);
           return { ...ran, output: knockedOn(platform.aws, args[1]) ?? ran.output };
         },
-        act: (...args: Parameters<typeof client.act>) => onMachine('act', () => client.act(...args)),
-        begin: (...args: Parameters<typeof client.begin>) => onMachine('begin', () => client.begin(...args)),
-        restore: (...args: Parameters<typeof client.restore>) => onMachine('restore', () => client.restore(...args)),
+        act: (...args: Parameters<typeof client.act>) => onMachine("act", () => client.act(...args)),
+        begin: (...args: Parameters<typeof client.begin>) => onMachine("begin", () => client.begin(...args)),
+        restore: (...args: Parameters<typeof client.restore>) => onMachine("restore", () => client.restore(...args)),
       };
     },
     commands: async () => {
       const client = await real.commands();
-      return { ...client, run: (command, options) => (options?.mark ? onMachine('command', () => client.run(command, options)) : client.run(command, options).finally(() => platform.changed())) } satisfies CommandsClient;
+      return {
+        ...client,
+        run: (command, options) =>
+          options?.mark
+            ? onMachine("command", () => client.run(command, options))
+            : client.run(command, options).finally(() => platform.changed()),
+      } satisfies CommandsClient;
     },
-    pods: async () => ({ ask: async (pod) => (cluster!.answers(pod) ? 'answers' : 'silent'), hasProxy: async () => false }) satisfies PodsClient,
+    pods: async () =>
+      ({
+        ask: async (pod) => (cluster!.answers(pod) ? "answers" : "silent"),
+        hasProxy: async () => false,
+      }) satisfies PodsClient,
     http: async () => cluster!.traffic.clientFor(process),
     events: async () => (eventLog ??= cluster!.events!.connect(process)),
     etcd: async () => etcd,
-    dns: async () => ({ addresses: async (name: string) => platform.aws.addressesOf(name) ?? [platform.machineOf(name)?.address ?? []].flat() }),
+    dns: async () => ({
+      addresses: async (name: string) =>
+        platform.aws.addressesOf(name) ?? [platform.machineOf(name)?.address ?? []].flat(),
+    }),
   };
   return world as World;
 }

@@ -1,20 +1,24 @@
-// A program of its own, which shares nothing with firedrill: asks services as their customers do, on a new connection each time, and writes
-// down when they answered and when not, until it is told to end.
+// A program of its own, which shares nothing with firedrill: asks services as their customers do, on a new connection
+// each time, and writes down when they answered and when not, until it is told to end.
 //
 //   node witness.ts FILE '[{ "about": {…}, "at": ["http://10.0.0.1:8080/"] }]'
 //
-// `etcd://host:port` takes a write, `tcp://host:port` a connection, and `http://…` answers with a status below 400, through the proxy `by`
-// where there is one. Of several addresses any may answer. What a question is `about` is the reader's business.
-import { appendFileSync, writeFileSync } from 'node:fs';
-import { resolve4 } from 'node:dns/promises';
-import { once } from 'node:events';
-import { request, type IncomingMessage } from 'node:http';
-import { connect, isIP } from 'node:net';
-import { text } from 'node:stream/consumers';
-import { setTimeout as wait } from 'node:timers/promises';
+// `etcd://host:port` takes a write, `tcp://host:port` a connection, and `http://…` answers with a status below 400,
+// through the proxy `by` where there is one. Of several addresses any may answer. What a question is `about` is the
+// reader's business.
+import { appendFileSync, writeFileSync } from "node:fs";
+import { resolve4 } from "node:dns/promises";
+import { once } from "node:events";
+import { request, type IncomingMessage } from "node:http";
+import { connect, isIP } from "node:net";
+import { text } from "node:stream/consumers";
+import { setTimeout as wait } from "node:timers/promises";
 
 const patienceMs = 8_000;
-/** A customer who has waited so long also asks the next one, and so on: with five asked, the half of nine that is there is among them. */
+/**
+ * A customer who has waited so long also asks the next one, and so on: with five asked, the half of nine that is there
+ * is among them.
+ */
 const hedgeMs = 250;
 const mostAsked = 5;
 
@@ -25,14 +29,14 @@ interface Question {
   readonly everyMs?: number;
 }
 
-const [, , file = '', words = ''] = process.argv;
+const [, , file = "", words = ""] = process.argv;
 const questions = JSON.parse(words) as Question[];
 /** All are asked at the pace of the slowest. */
 const everyMs = Math.max(100, ...questions.map((question) => question.everyMs ?? 0));
 /** Its own clock ticks later than that only when it gets no processor. */
 const stillMs = everyMs + 150;
 const now = (): number => performance.timeOrigin + performance.now();
-let lines = '';
+let lines = "";
 const write = (line: object): void => void (lines += `${JSON.stringify(line)}\n`);
 
 /** Names are kept for as long as those of the lab may be. */
@@ -52,17 +56,25 @@ async function ask(address: string, signal: AbortSignal, by?: string): Promise<s
   const { protocol, host, pathname, search } = new URL(address);
   const { hostname: name, port } = new URL(by ?? address);
   const hostname = await addressOf(name);
-  if (protocol === 'tcp:') {
+  if (protocol === "tcp:") {
     const socket = connect({ host: hostname, port: Number(port), signal });
-    await once(socket, 'connect');
+    await once(socket, "connect");
     socket.destroy();
-    return '';
+    return "";
   }
-  const isEtcd = protocol === 'etcd:';
-  const path = isEtcd ? '/v3/kv/put' : by === undefined ? `${pathname}${search}` : address;
-  const asked = request({ hostname, port: Number(port || 80), path, method: isEtcd ? 'POST' : 'GET', headers: { host, connection: 'close' }, agent: false, signal });
-  asked.end(isEtcd ? JSON.stringify({ key: btoa('witness'), value: btoa(String(now())) }) : undefined);
-  const [answer] = (await once(asked, 'response')) as [IncomingMessage];
+  const isEtcd = protocol === "etcd:";
+  const path = isEtcd ? "/v3/kv/put" : by === undefined ? `${pathname}${search}` : address;
+  const asked = request({
+    hostname,
+    port: Number(port || 80),
+    path,
+    method: isEtcd ? "POST" : "GET",
+    headers: { host, connection: "close" },
+    agent: false,
+    signal,
+  });
+  asked.end(isEtcd ? JSON.stringify({ key: btoa("witness"), value: btoa(String(now())) }) : undefined);
+  const [answer] = (await once(asked, "response")) as [IncomingMessage];
   const said = await text(answer);
   if (answer.statusCode! >= 400) throw new Error(`status ${answer.statusCode}`);
   return said;
@@ -75,7 +87,7 @@ async function askOnce({ at, by }: Question, index: number): Promise<void> {
   const sentMs = now();
   const end = new AbortController();
   const patience = setTimeout(() => end.abort(), patienceMs);
-  const silent = once(end.signal, 'abort').then(() => Promise.reject(new Error('silent')));
+  const silent = once(end.signal, "abort").then(() => Promise.reject(new Error("silent")));
   const others = at.map((_, turn) => (preferred[index]! + turn) % at.length).slice(0, mostAsked);
   const answers = others.map(async (which, turn) => {
     if (turn > 0) await wait(turn * hedgeMs, undefined, { signal: end.signal });
@@ -87,7 +99,7 @@ async function askOnce({ at, by }: Question, index: number): Promise<void> {
     const said = await Promise.any(answers);
     write({ question: index, sentMs, tookMs: now() - sentMs, said: said.slice(0, 80) });
   } catch (error) {
-    const why = end.signal.aborted ? 'silent' : String((error as AggregateError).errors[0]);
+    const why = end.signal.aborted ? "silent" : String((error as AggregateError).errors[0]);
     write({ question: index, sentMs, tookMs: now() - sentMs, why });
   } finally {
     clearTimeout(patience);
@@ -105,11 +117,11 @@ setInterval(() => {
 }, everyMs);
 const flush = (): void => {
   appendFileSync(file, lines);
-  lines = '';
+  lines = "";
 };
 setInterval(flush, 1_000);
-process.on('SIGTERM', () => {
+process.on("SIGTERM", () => {
   flush();
   process.exit();
 });
-process.stdout.write('asking\n');
+process.stdout.write("asking\n");

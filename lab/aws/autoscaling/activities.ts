@@ -1,6 +1,6 @@
-import { randomUUID } from 'node:crypto';
-import type { Cloud } from '../cloud.ts';
-import type { Activity, Group, Subnet } from '../state.ts';
+import { randomUUID } from "node:crypto";
+import type { Cloud } from "../cloud.ts";
+import type { Activity, Group, Subnet } from "../state.ts";
 
 /** AWS keeps six weeks of them; the lab keeps this many for each group. */
 const mostActivities = 200;
@@ -15,7 +15,7 @@ export function beginActivity(
     readonly description: string;
     readonly cause: string;
     readonly subnet: Subnet;
-    readonly status: Activity['status'];
+    readonly status: Activity["status"];
   },
 ): Activity {
   const { description, cause, subnet, status } = given;
@@ -26,10 +26,10 @@ export function beginActivity(
     startedAt: new Date(),
     description,
     cause,
-    details: JSON.stringify({ 'Subnet ID': subnet.id, 'Availability Zone': subnet.zone }),
+    details: JSON.stringify({ "Subnet ID": subnet.id, "Availability Zone": subnet.zone }),
     status,
     statusMessage: undefined,
-    progress: status === 'PreInService' ? 30 : 50,
+    progress: status === "PreInService" ? 30 : 50,
     endedAt: undefined,
   };
   group.activities.push(activity);
@@ -38,7 +38,7 @@ export function beginActivity(
 }
 
 /** Does nothing to an activity that has ended. */
-export function endActivity(activity: Activity, status: 'Successful' | 'Failed' | 'Cancelled', message?: string): void {
+export function endActivity(activity: Activity, status: "Successful" | "Failed" | "Cancelled", message?: string): void {
   if (activity.endedAt !== undefined) return;
   activity.status = status;
   activity.statusMessage = message;
@@ -48,7 +48,7 @@ export function endActivity(activity: Activity, status: 'Successful' | 'Failed' 
 
 /** What users asked for since the last activity, then what the group does about it; two spaces between, as in AWS. */
 export function takeCause(group: Group, ownCause: string): string {
-  const cause = [...group.pendingCauses, ownCause].join('  ');
+  const cause = [...group.pendingCauses, ownCause].join("  ");
   group.pendingCauses = [];
   return cause;
 }

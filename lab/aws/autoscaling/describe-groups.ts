@@ -1,19 +1,19 @@
-import type { Cloud } from '../cloud.ts';
-import type { Action } from '../protocol/action.ts';
-import { validationError } from '../protocol/errors.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { Params } from '../protocol/params.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import { findable } from '../replica.ts';
-import type { Group, GroupMember } from '../state.ts';
-import { groupTagViews } from './group-tags.ts';
+import type { Cloud } from "../cloud.ts";
+import type { Action } from "../protocol/action.ts";
+import { validationError } from "../protocol/errors.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { Params } from "../protocol/params.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import { findable } from "../replica.ts";
+import type { Group, GroupMember } from "../state.ts";
+import { groupTagViews } from "./group-tags.ts";
 
-const serviceRole = 'aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling';
+const serviceRole = "aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
 
 export const describeAutoScalingGroups: Action = {
-  parameters: ['AutoScalingGroupNames', 'Filters', 'MaxRecords', 'NextToken', 'IncludeInstances'],
+  parameters: ["AutoScalingGroupNames", "Filters", "MaxRecords", "NextToken", "IncludeInstances"],
   run(cloud, params) {
-    const names = params.strings('AutoScalingGroupNames');
+    const names = params.strings("AutoScalingGroupNames");
     const matches = groupFilter(params);
     const groups = [...cloud.state.groups.values()]
       .filter((group) => (names.length === 0 || names.includes(group.name)) && matches(group))
@@ -21,8 +21,8 @@ export const describeAutoScalingGroups: Action = {
     const page = pageOf(
       groups,
       (group) => group.name,
-      params.integer('MaxRecords', { min: 1, max: 100 }) ?? 50,
-      params.string('NextToken'),
+      params.integer("MaxRecords", { min: 1, max: 100 }) ?? 50,
+      params.string("NextToken"),
     );
     return { AutoScalingGroups: page.items.map((group) => groupView(cloud, group)), NextToken: page.nextToken };
   },
@@ -30,9 +30,9 @@ export const describeAutoScalingGroups: Action = {
 
 /** Here values are compared as they are: Auto Scaling's filters have no wildcards. */
 function groupFilter(params: Params): (group: Group) => boolean {
-  const tests = params.list('Filters').map((filter) => {
-    const name = filter.required('Name');
-    const values = filter.strings('Values');
+  const tests = params.list("Filters").map((filter) => {
+    const name = filter.required("Name");
+    const values = filter.strings("Values");
     const of = tagValues(name);
     return (group: Group) => of(group).some((value) => values.includes(value));
   });
@@ -40,10 +40,10 @@ function groupFilter(params: Params): (group: Group) => boolean {
 }
 
 function tagValues(name: string): (group: Group) => string[] {
-  if (name === 'tag-key') return (group) => [...findable(group.tags).keys()];
-  if (name === 'tag-value') return (group) => [...findable(group.tags).values()].map((tag) => tag.value);
-  if (name.startsWith('tag:')) {
-    const key = name.slice('tag:'.length);
+  if (name === "tag-key") return (group) => [...findable(group.tags).keys()];
+  if (name === "tag-value") return (group) => [...findable(group.tags).values()].map((tag) => tag.value);
+  if (name.startsWith("tag:")) {
+    const key = name.slice("tag:".length);
     return (group) => [findable(group.tags).get(key)?.value].filter((value) => value !== undefined);
   }
   throw validationError(`Filter type ${name} is not correct. Allowed Filter types are: tag-key tag-value tag:<key>`);
@@ -71,9 +71,9 @@ function groupView(cloud: Cloud, group: Group): XmlObject {
       ProcessName,
       SuspensionReason,
     })),
-    VPCZoneIdentifier: group.subnetIds.join(','),
+    VPCZoneIdentifier: group.subnetIds.join(","),
     EnabledMetrics: [],
-    Status: group.deleting ? 'Delete in progress' : undefined,
+    Status: group.deleting ? "Delete in progress" : undefined,
     Tags: groupTagViews(group),
     TerminationPolicies: group.terminationPolicies,
     NewInstancesProtectedFromScaleIn: group.newInstancesProtected,

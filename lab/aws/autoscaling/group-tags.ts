@@ -1,10 +1,10 @@
-import type { Cloud } from '../cloud.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { validationError } from '../protocol/errors.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { Params } from '../protocol/params.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import type { Group } from '../state.ts';
+import type { Cloud } from "../cloud.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { validationError } from "../protocol/errors.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { Params } from "../protocol/params.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import type { Group } from "../state.ts";
 
 export interface GroupTag {
   readonly key: string;
@@ -13,10 +13,10 @@ export interface GroupTag {
 }
 
 export function readGroupTags(params: Params): GroupTag[] {
-  return params.list('Tags').map((tag) => {
-    const key = tag.required('Key');
-    if (key.startsWith('aws:')) throw validationError('aws: prefixed tag key names are not allowed for external use.');
-    return { key, value: tag.string('Value') ?? '', propagateAtLaunch: tag.boolean('PropagateAtLaunch') ?? true };
+  return params.list("Tags").map((tag) => {
+    const key = tag.required("Key");
+    if (key.startsWith("aws:")) throw validationError("aws: prefixed tag key names are not allowed for external use.");
+    return { key, value: tag.string("Value") ?? "", propagateAtLaunch: tag.boolean("PropagateAtLaunch") ?? true };
   });
 }
 
@@ -27,7 +27,7 @@ export function groupTagViews(group: Group): XmlObject[] {
       value,
       propagateAtLaunch,
       resourceId: group.name,
-      resourceType: 'auto-scaling-group',
+      resourceType: "auto-scaling-group",
     }))
     .map(({ key, value, propagateAtLaunch, resourceId, resourceType }) => ({
       ResourceId: resourceId,
@@ -39,17 +39,17 @@ export function groupTagViews(group: Group): XmlObject[] {
 }
 
 function groupOf(cloud: Cloud, tag: Params): Group {
-  const name = tag.required('ResourceId');
+  const name = tag.required("ResourceId");
   const group = cloud.state.groups.get(name);
   if (group === undefined) throw validationError(`AutoScalingGroup name not found - No such group: ${name}`);
   return group;
 }
 
 const createOrUpdateTags: Action = {
-  parameters: ['Tags'],
+  parameters: ["Tags"],
   run(cloud, params) {
-    params.requireList('Tags');
-    const groups = params.list('Tags').map((tag) => groupOf(cloud, tag));
+    params.requireList("Tags");
+    const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
     readGroupTags(params).forEach(({ key, value, propagateAtLaunch }, index) => {
       groups[index]!.tags.set(key, { value, propagateAtLaunch });
     });
@@ -58,22 +58,22 @@ const createOrUpdateTags: Action = {
 };
 
 const deleteTags: Action = {
-  parameters: ['Tags'],
+  parameters: ["Tags"],
   run(cloud, params) {
-    const groups = params.list('Tags').map((tag) => groupOf(cloud, tag));
+    const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
     readGroupTags(params).forEach(({ key }, index) => groups[index]!.tags.delete(key));
     return {};
   },
 };
 
 const describeTags: Action = {
-  parameters: ['Filters', 'MaxRecords', 'NextToken'],
+  parameters: ["Filters", "MaxRecords", "NextToken"],
   run(cloud, params) {
     const filters = params
-      .list('Filters')
-      .map((filter) => ({ name: filter.required('Name'), values: filter.strings('Values') }));
+      .list("Filters")
+      .map((filter) => ({ name: filter.required("Name"), values: filter.strings("Values") }));
     const unknown = filters.find(
-      ({ name }) => !['auto-scaling-group', 'key', 'value', 'propagate-at-launch'].includes(name),
+      ({ name }) => !["auto-scaling-group", "key", "value", "propagate-at-launch"].includes(name),
     );
     if (unknown !== undefined)
       throw validationError(
@@ -85,10 +85,10 @@ const describeTags: Action = {
         view,
         order: `${String(view.ResourceId)} ${String(view.Key)}`,
         values: {
-          'auto-scaling-group': view.ResourceId,
+          "auto-scaling-group": view.ResourceId,
           key: view.Key,
           value: view.Value,
-          'propagate-at-launch': String(view.PropagateAtLaunch),
+          "propagate-at-launch": String(view.PropagateAtLaunch),
         } as Record<string, unknown>,
       }));
     const chosen = rows.filter((row) =>
@@ -98,8 +98,8 @@ const describeTags: Action = {
     const page = pageOf(
       chosen,
       (row) => row.order,
-      params.integer('MaxRecords', { min: 1, max: 100 }) ?? 50,
-      params.string('NextToken'),
+      params.integer("MaxRecords", { min: 1, max: 100 }) ?? 50,
+      params.string("NextToken"),
     );
     return { Tags: page.items.map((row) => row.view), NextToken: page.nextToken };
   },

@@ -1,62 +1,62 @@
-import { randomUUID } from 'node:crypto';
-import type { Caller, Cloud } from '../cloud.ts';
-import { checkLaunchable } from '../ec2/launch.ts';
-import { templateNamed, templateVersion } from '../ec2/launch-template-lookup.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError, validationError } from '../protocol/errors.ts';
-import type { Params } from '../protocol/params.ts';
-import { isDenied, mayLaunchWith } from '../rights.ts';
-import type { Group, LaunchData, LaunchTemplateChoice } from '../state.ts';
-import { causeTime } from './activities.ts';
-import { describeAutoScalingGroups } from './describe-groups.ts';
-import { readGroupTags } from './group-tags.ts';
-import { standing, terminateMember } from './members.ts';
-import { reconcile } from './reconcile.ts';
+import { randomUUID } from "node:crypto";
+import type { Caller, Cloud } from "../cloud.ts";
+import { checkLaunchable } from "../ec2/launch.ts";
+import { templateNamed, templateVersion } from "../ec2/launch-template-lookup.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError, validationError } from "../protocol/errors.ts";
+import type { Params } from "../protocol/params.ts";
+import { isDenied, mayLaunchWith } from "../rights.ts";
+import type { Group, LaunchData, LaunchTemplateChoice } from "../state.ts";
+import { causeTime } from "./activities.ts";
+import { describeAutoScalingGroups } from "./describe-groups.ts";
+import { readGroupTags } from "./group-tags.ts";
+import { standing, terminateMember } from "./members.ts";
+import { reconcile } from "./reconcile.ts";
 
 const settingsParameters = [
-  'AutoScalingGroupName',
-  'LaunchTemplate',
-  'MinSize',
-  'MaxSize',
-  'DesiredCapacity',
-  'DefaultCooldown',
-  'AvailabilityZones',
-  'VPCZoneIdentifier',
-  'HealthCheckType',
-  'HealthCheckGracePeriod',
-  'TerminationPolicies',
-  'NewInstancesProtectedFromScaleIn',
+  "AutoScalingGroupName",
+  "LaunchTemplate",
+  "MinSize",
+  "MaxSize",
+  "DesiredCapacity",
+  "DefaultCooldown",
+  "AvailabilityZones",
+  "VPCZoneIdentifier",
+  "HealthCheckType",
+  "HealthCheckGracePeriod",
+  "TerminationPolicies",
+  "NewInstancesProtectedFromScaleIn",
 ] as const;
 
 /** Throws the `ValidationError` that Auto Scaling answers for a name that no group has. */
 export function groupNamed(cloud: Cloud, params: Params): Group {
-  const name = params.required('AutoScalingGroupName');
+  const name = params.required("AutoScalingGroupName");
   const group = cloud.state.groups.get(name);
   if (group === undefined) throw validationError(`AutoScalingGroup name not found - null`);
   return group;
 }
 
 const createAutoScalingGroup: Action = {
-  parameters: [...settingsParameters, 'Tags'],
+  parameters: [...settingsParameters, "Tags"],
   run(cloud, params, caller) {
-    const name = params.required('AutoScalingGroupName');
+    const name = params.required("AutoScalingGroupName");
     if (cloud.state.groups.has(name)) {
       throw new AwsError(
-        'AlreadyExists',
-        'AutoScalingGroup by this name already exists - A group with the name ' + name + ' already exists',
+        "AlreadyExists",
+        "AutoScalingGroup by this name already exists - A group with the name " + name + " already exists",
       );
     }
-    if (!params.has('LaunchTemplate')) {
+    if (!params.has("LaunchTemplate")) {
       throw validationError(
-        'Valid requests must contain either LaunchTemplate, LaunchConfigurationName, InstanceId or MixedInstancesPolicy parameter.',
+        "Valid requests must contain either LaunchTemplate, LaunchConfigurationName, InstanceId or MixedInstancesPolicy parameter.",
       );
     }
-    const min = params.requiredInteger('MinSize', { min: 0, max: 10_000 });
-    const max = params.requiredInteger('MaxSize', { min: 0, max: 10_000 });
-    const desired = params.integer('DesiredCapacity') ?? min;
+    const min = params.requiredInteger("MinSize", { min: 0, max: 10_000 });
+    const max = params.requiredInteger("MaxSize", { min: 0, max: 10_000 });
+    const desired = params.integer("DesiredCapacity") ?? min;
     checkSizes(min, max, desired);
     const subnetIds = readSubnets(cloud, params);
-    if (subnetIds === undefined) throw validationError('At least one Availability Zone or VPC Subnet is required.');
+    if (subnetIds === undefined) throw validationError("At least one Availability Zone or VPC Subnet is required.");
     const group: Group = {
       name,
       arn: `arn:aws:autoscaling:${cloud.region}:${cloud.accountId}:autoScalingGroup:${randomUUID()}:autoScalingGroupName/${name}`,
@@ -72,11 +72,11 @@ const createAutoScalingGroup: Action = {
       desired,
       subnetIds,
       launchTemplate: readTemplate(cloud, params, caller),
-      healthCheckType: params.string('HealthCheckType') ?? 'EC2',
-      healthCheckGracePeriodSeconds: params.integer('HealthCheckGracePeriod', { min: 0 }) ?? 0,
-      defaultCooldownSeconds: params.integer('DefaultCooldown', { min: 0 }) ?? 300,
-      newInstancesProtected: params.boolean('NewInstancesProtectedFromScaleIn') ?? false,
-      terminationPolicies: params.has('TerminationPolicies') ? params.strings('TerminationPolicies') : ['Default'],
+      healthCheckType: params.string("HealthCheckType") ?? "EC2",
+      healthCheckGracePeriodSeconds: params.integer("HealthCheckGracePeriod", { min: 0 }) ?? 0,
+      defaultCooldownSeconds: params.integer("DefaultCooldown", { min: 0 }) ?? 300,
+      newInstancesProtected: params.boolean("NewInstancesProtectedFromScaleIn") ?? false,
+      terminationPolicies: params.has("TerminationPolicies") ? params.strings("TerminationPolicies") : ["Default"],
       deleting: false,
       pendingCauses:
         desired === 0
@@ -106,12 +106,12 @@ const updateAutoScalingGroup: Action = {
   parameters: settingsParameters,
   run(cloud, params, caller) {
     const group = groupNamed(cloud, params);
-    const min = params.integer('MinSize', { min: 0 }) ?? group.min;
-    const max = params.integer('MaxSize', { min: 0 }) ?? group.max;
-    const desired = params.integer('DesiredCapacity') ?? Math.min(Math.max(group.desired, min), max);
+    const min = params.integer("MinSize", { min: 0 }) ?? group.min;
+    const max = params.integer("MaxSize", { min: 0 }) ?? group.max;
+    const desired = params.integer("DesiredCapacity") ?? Math.min(Math.max(group.desired, min), max);
     checkSizes(min, max, desired);
     const subnetIds = readSubnets(cloud, params) ?? group.subnetIds;
-    const launchTemplate = params.has('LaunchTemplate') ? readTemplate(cloud, params, caller) : group.launchTemplate;
+    const launchTemplate = params.has("LaunchTemplate") ? readTemplate(cloud, params, caller) : group.launchTemplate;
     if (desired !== group.desired) {
       group.pendingCauses.push(
         `At ${causeTime()} a user request update of AutoScalingGroup constraints to min: ${min}, max: ${max}, ` +
@@ -124,13 +124,13 @@ const updateAutoScalingGroup: Action = {
       desired,
       subnetIds,
       launchTemplate,
-      healthCheckType: params.string('HealthCheckType') ?? group.healthCheckType,
+      healthCheckType: params.string("HealthCheckType") ?? group.healthCheckType,
       healthCheckGracePeriodSeconds:
-        params.integer('HealthCheckGracePeriod', { min: 0 }) ?? group.healthCheckGracePeriodSeconds,
-      defaultCooldownSeconds: params.integer('DefaultCooldown', { min: 0 }) ?? group.defaultCooldownSeconds,
-      newInstancesProtected: params.boolean('NewInstancesProtectedFromScaleIn') ?? group.newInstancesProtected,
-      terminationPolicies: params.has('TerminationPolicies')
-        ? params.strings('TerminationPolicies')
+        params.integer("HealthCheckGracePeriod", { min: 0 }) ?? group.healthCheckGracePeriodSeconds,
+      defaultCooldownSeconds: params.integer("DefaultCooldown", { min: 0 }) ?? group.defaultCooldownSeconds,
+      newInstancesProtected: params.boolean("NewInstancesProtectedFromScaleIn") ?? group.newInstancesProtected,
+      terminationPolicies: params.has("TerminationPolicies")
+        ? params.strings("TerminationPolicies")
         : group.terminationPolicies,
     });
     return {};
@@ -151,41 +151,53 @@ function checkSizes(min: number, max: number, desired: number): void {
 
 function readSubnets(cloud: Cloud, params: Params): string[] | undefined {
   const all = [...cloud.state.subnets.values()];
-  const zones = params.strings('AvailabilityZones');
+  const zones = params.strings("AvailabilityZones");
   const unknownZone = zones.find((zone) => !all.some((subnet) => subnet.zone === zone));
   if (unknownZone !== undefined) throw validationError(`Invalid availability zone: [${unknownZone}]`);
-  const ids = (params.string('VPCZoneIdentifier') ?? '')
-    .split(',')
+  const ids = (params.string("VPCZoneIdentifier") ?? "")
+    .split(",")
     .map((id) => id.trim())
-    .filter((id) => id !== '');
+    .filter((id) => id !== "");
   const unknown = ids.find((id) => !cloud.state.subnets.has(id));
   if (unknown !== undefined) throw validationError(`The subnet ID '${unknown}' does not exist`);
   if (ids.length > 0) return ids;
   // The first of each zone stands for AWS's default subnets.
-  return zones.length > 0 ? zones.map((zone) => all.find((subnet) => subnet.zone === zone && subnet.cidr !== undefined)!.id) : undefined;
+  return zones.length > 0
+    ? zones.map((zone) => all.find((subnet) => subnet.zone === zone && subnet.cidr !== undefined)!.id)
+    : undefined;
 }
 
 /** EC2's errors about the template are wrapped in a `ValidationError` here. */
 function readTemplate(cloud: Cloud, params: Params, caller: Caller): LaunchTemplateChoice {
-  const choice = params.child('LaunchTemplate');
+  const choice = params.child("LaunchTemplate");
   try {
-    const template = templateNamed(cloud, choice.string('LaunchTemplateId'), choice.string('LaunchTemplateName'));
-    const version = choice.string('Version') ?? '$Default';
+    const template = templateNamed(cloud, choice.string("LaunchTemplateId"), choice.string("LaunchTemplateName"));
+    const version = choice.string("Version") ?? "$Default";
     const { data } = templateVersion(template, version);
     // Whoever gives a group its template must be allowed to launch from it.
-    const needed = ['ec2:RunInstances', ...(data.profile === undefined ? [] : ['iam:PassRole'])];
-    if (needed.some((right) => isDenied(cloud, caller, right, { 'ec2:LaunchTemplate': `arn:aws:ec2:${cloud.region}:${cloud.accountId}:launch-template/${template.id}` })) || !mayLaunchWith(cloud, caller, data)) {
-      throw new AwsError('AccessDenied', `You are not authorized to use launch template: ${template.id}`, 403);
+    const needed = ["ec2:RunInstances", ...(data.profile === undefined ? [] : ["iam:PassRole"])];
+    if (
+      needed.some((right) =>
+        isDenied(cloud, caller, right, {
+          "ec2:LaunchTemplate": `arn:aws:ec2:${cloud.region}:${cloud.accountId}:launch-template/${template.id}`,
+        }),
+      ) ||
+      !mayLaunchWith(cloud, caller, data)
+    ) {
+      throw new AwsError("AccessDenied", `You are not authorized to use launch template: ${template.id}`, 403);
     }
     checkFullyFormed(cloud, data);
     return { id: template.id, name: template.name, version };
   } catch (error) {
-    if (error instanceof AwsError && error.code !== 'AccessDenied') throw validationError(error.message);
+    if (error instanceof AwsError && error.code !== "AccessDenied") throw validationError(error.message);
     throw error;
   }
 }
 
-/** A group validates its template when it is given one, not when the template changes later under `$Latest` or `$Default`. */
+/**
+ * A group validates its template when it is given one, not when the template changes later under `$Latest` or
+ * `$Default`.
+ */
 function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
   try {
     checkLaunchable(cloud, data);
@@ -196,13 +208,13 @@ function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
 }
 
 const deleteAutoScalingGroup: Action = {
-  parameters: ['AutoScalingGroupName', 'ForceDelete'],
+  parameters: ["AutoScalingGroupName", "ForceDelete"],
   run(cloud, params) {
     const group = groupNamed(cloud, params);
-    if (group.members.size > 0 && params.boolean('ForceDelete') !== true) {
+    if (group.members.size > 0 && params.boolean("ForceDelete") !== true) {
       throw new AwsError(
-        'ResourceInUse',
-        'You cannot delete an AutoScalingGroup while there are instances or pending lifecycle actions still in the group.',
+        "ResourceInUse",
+        "You cannot delete an AutoScalingGroup while there are instances or pending lifecycle actions still in the group.",
       );
     }
     group.deleting = true;
@@ -216,10 +228,10 @@ const deleteAutoScalingGroup: Action = {
 };
 
 const setDesiredCapacity: Action = {
-  parameters: ['AutoScalingGroupName', 'DesiredCapacity', 'HonorCooldown'],
+  parameters: ["AutoScalingGroupName", "DesiredCapacity", "HonorCooldown"],
   run(cloud, params) {
     const group = groupNamed(cloud, params);
-    const desired = params.requiredInteger('DesiredCapacity');
+    const desired = params.requiredInteger("DesiredCapacity");
     if (desired > group.max)
       throw validationError(
         `New SetDesiredCapacity value ${desired} is above max value ${group.max} for the AutoScalingGroup.`,

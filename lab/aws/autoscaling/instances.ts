@@ -1,12 +1,12 @@
-import type { Cloud } from '../cloud.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { validationError } from '../protocol/errors.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import type { Activity, Group, GroupMember } from '../state.ts';
-import { causeTime } from './activities.ts';
-import { memberView } from './describe-groups.ts';
-import { memberOf, standing, terminateMember } from './members.ts';
+import type { Cloud } from "../cloud.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { validationError } from "../protocol/errors.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import type { Activity, Group, GroupMember } from "../state.ts";
+import { causeTime } from "./activities.ts";
+import { memberView } from "./describe-groups.ts";
+import { memberOf, standing, terminateMember } from "./members.ts";
 
 function memberNamed(cloud: Cloud, instanceId: string): { readonly group: Group; readonly member: GroupMember } {
   const found = memberOf(cloud, instanceId);
@@ -16,9 +16,9 @@ function memberNamed(cloud: Cloud, instanceId: string): { readonly group: Group;
 }
 
 const describeAutoScalingInstances: Action = {
-  parameters: ['InstanceIds', 'MaxRecords', 'NextToken'],
+  parameters: ["InstanceIds", "MaxRecords", "NextToken"],
   run(cloud, params) {
-    const ids = params.strings('InstanceIds');
+    const ids = params.strings("InstanceIds");
     const rows = [...cloud.state.groups.values()]
       .flatMap((group) => [...group.members.values()].map((member) => ({ group, member })))
       .filter(({ member }) => ids.length === 0 || ids.includes(member.instanceId))
@@ -26,8 +26,8 @@ const describeAutoScalingInstances: Action = {
     const page = pageOf(
       rows,
       ({ member }) => member.instanceId,
-      params.integer('MaxRecords', { min: 1, max: 50 }) ?? 50,
-      params.string('NextToken'),
+      params.integer("MaxRecords", { min: 1, max: 50 }) ?? 50,
+      params.string("NextToken"),
     );
     return {
       AutoScalingInstances: page.items.map(({ group, member }) => ({
@@ -42,40 +42,40 @@ const describeAutoScalingInstances: Action = {
 };
 
 const setInstanceHealth: Action = {
-  parameters: ['InstanceId', 'HealthStatus', 'ShouldRespectGracePeriod'],
+  parameters: ["InstanceId", "HealthStatus", "ShouldRespectGracePeriod"],
   run(cloud, params) {
-    const { group, member } = memberNamed(cloud, params.required('InstanceId'));
-    const status = params.required('HealthStatus');
-    if (status !== 'Healthy' && status !== 'Unhealthy')
+    const { group, member } = memberNamed(cloud, params.required("InstanceId"));
+    const status = params.required("HealthStatus");
+    if (status !== "Healthy" && status !== "Unhealthy")
       throw validationError(
         `Value '${status}' at 'healthStatus' failed to satisfy constraint: it must be Healthy or Unhealthy`,
       );
     const graceEndsAt = (member.inServiceAt?.getTime() ?? Infinity) + group.healthCheckGracePeriodSeconds * 1000;
     const inGrace = group.healthCheckGracePeriodSeconds > 0 && Date.now() < graceEndsAt;
-    if (status === 'Unhealthy' && inGrace && (params.boolean('ShouldRespectGracePeriod') ?? true)) return {};
+    if (status === "Unhealthy" && inGrace && (params.boolean("ShouldRespectGracePeriod") ?? true)) return {};
     member.health = status;
-    member.unhealthyBy = status === 'Unhealthy' ? 'user' : undefined;
+    member.unhealthyBy = status === "Unhealthy" ? "user" : undefined;
     return {};
   },
 };
 
 const terminateInstanceInAutoScalingGroup: Action = {
-  parameters: ['InstanceId', 'ShouldDecrementDesiredCapacity'],
+  parameters: ["InstanceId", "ShouldDecrementDesiredCapacity"],
   run(cloud, params) {
-    const { group, member } = memberNamed(cloud, params.required('InstanceId'));
-    params.required('ShouldDecrementDesiredCapacity');
-    const decrement = params.boolean('ShouldDecrementDesiredCapacity') ?? false;
+    const { group, member } = memberNamed(cloud, params.required("InstanceId"));
+    params.required("ShouldDecrementDesiredCapacity");
+    const decrement = params.boolean("ShouldDecrementDesiredCapacity") ?? false;
     if (decrement && group.desired - 1 < group.min) {
       throw validationError(
         `Currently, desiredSize equals minSize (${group.min}). Terminating instance without replacement will violate ` +
           "group's min size constraint. Either set shouldDecrementDesiredCapacity flag to false or lower group's min size.",
       );
     }
-    if (member.lifecycle === 'Terminating')
+    if (member.lifecycle === "Terminating")
       throw validationError(`Instance ${member.instanceId} is already being terminated`);
     const have = standing(group).length;
     if (decrement) group.desired--;
-    const shrinking = decrement ? `, shrinking the capacity from ${have} to ${have - 1}` : '';
+    const shrinking = decrement ? `, shrinking the capacity from ${have} to ${have - 1}` : "";
     terminateMember(
       cloud,
       group,
@@ -87,12 +87,12 @@ const terminateInstanceInAutoScalingGroup: Action = {
 };
 
 const describeScalingActivities: Action = {
-  parameters: ['AutoScalingGroupName', 'ActivityIds', 'IncludeDeletedGroups', 'MaxRecords', 'NextToken'],
+  parameters: ["AutoScalingGroupName", "ActivityIds", "IncludeDeletedGroups", "MaxRecords", "NextToken"],
   run(cloud, params) {
-    const name = params.string('AutoScalingGroupName');
-    const ids = params.strings('ActivityIds');
+    const name = params.string("AutoScalingGroupName");
+    const ids = params.strings("ActivityIds");
     if (name !== undefined && !cloud.state.groups.has(name))
-      throw validationError('AutoScalingGroup name not found - null');
+      throw validationError("AutoScalingGroup name not found - null");
     const groups = name === undefined ? [...cloud.state.groups.values()] : [cloud.state.groups.get(name)!];
     const rows = groups
       .flatMap((group) => group.activities.map((activity) => ({ group, activity })))
@@ -101,8 +101,8 @@ const describeScalingActivities: Action = {
     const page = pageOf(
       rows,
       ({ activity }) => -activity.sequence,
-      params.integer('MaxRecords', { min: 1, max: 100 }) ?? 100,
-      params.string('NextToken'),
+      params.integer("MaxRecords", { min: 1, max: 100 }) ?? 100,
+      params.string("NextToken"),
     );
     return {
       Activities: page.items.map(({ group, activity }) => activityView(group, activity)),
@@ -114,9 +114,10 @@ const describeScalingActivities: Action = {
 /** AWS gives end times to the second; here it is milliseconds, as an activity may be shorter than a second. */
 /** The lab's groups are never refreshed. */
 const describeInstanceRefreshes: Action = {
-  parameters: ['AutoScalingGroupName', 'MaxRecords'],
+  parameters: ["AutoScalingGroupName", "MaxRecords"],
   run(cloud, params) {
-    if (!cloud.state.groups.has(params.required('AutoScalingGroupName'))) throw validationError('AutoScalingGroup name not found - null');
+    if (!cloud.state.groups.has(params.required("AutoScalingGroupName")))
+      throw validationError("AutoScalingGroup name not found - null");
     return { InstanceRefreshes: [] };
   },
 };

@@ -1,12 +1,12 @@
-import type { Cloud } from '../cloud.ts';
-import { subnetNamed } from '../ec2/launch.ts';
-import { isGoing, terminateInstance } from '../ec2/lifecycle.ts';
-import type { Group, GroupMember, Instance, Subnet } from '../state.ts';
-import { beginActivity, causeTime, endActivity, takeCause } from './activities.ts';
+import type { Cloud } from "../cloud.ts";
+import { subnetNamed } from "../ec2/launch.ts";
+import { isGoing, terminateInstance } from "../ec2/lifecycle.ts";
+import type { Group, GroupMember, Instance, Subnet } from "../state.ts";
+import { beginActivity, causeTime, endActivity, takeCause } from "./activities.ts";
 
 /** The members that count towards the desired capacity. */
 export function standing(group: Group): GroupMember[] {
-  return [...group.members.values()].filter((member) => member.lifecycle !== 'Terminating');
+  return [...group.members.values()].filter((member) => member.lifecycle !== "Terminating");
 }
 
 export function memberOf(
@@ -20,7 +20,7 @@ export function memberOf(
   return undefined;
 }
 
-export const isSuspended = (group: Group, process: Parameters<Group['suspended']['has']>[0]): boolean =>
+export const isSuspended = (group: Group, process: Parameters<Group["suspended"]["has"]>[0]): boolean =>
   group.suspended.has(process);
 
 function subnetOf(cloud: Cloud, group: Group, zone: string): Subnet {
@@ -30,21 +30,21 @@ function subnetOf(cloud: Cloud, group: Group, zone: string): Subnet {
 
 /** Takes a member out of service and terminates its instance; the member leaves when the instance is gone. */
 export function terminateMember(cloud: Cloud, group: Group, member: GroupMember, cause: string): void {
-  endActivity(member.launchActivity, 'Cancelled', 'The instance was terminated before it was in service');
-  member.lifecycle = 'Terminating';
+  endActivity(member.launchActivity, "Cancelled", "The instance was terminated before it was in service");
+  member.lifecycle = "Terminating";
   member.terminateActivity = beginActivity(cloud, group, {
     description: `Terminating EC2 instance: ${member.instanceId}`,
     cause: takeCause(group, cause),
     subnet: subnetOf(cloud, group, member.zone),
-    status: 'InProgress',
+    status: "InProgress",
   });
   const instance = cloud.state.instances.get(member.instanceId);
-  if (instance === undefined || instance.state === 'terminated') removeMember(cloud, group, member);
+  if (instance === undefined || instance.state === "terminated") removeMember(cloud, group, member);
   else if (!isGoing(instance)) terminateInstance(cloud, instance);
 }
 
 function removeMember(cloud: Cloud, group: Group, member: GroupMember): void {
-  if (member.terminateActivity !== undefined) endActivity(member.terminateActivity, 'Successful');
+  if (member.terminateActivity !== undefined) endActivity(member.terminateActivity, "Successful");
   group.members.delete(member.instanceId);
   if (group.deleting && group.members.size === 0) cloud.state.groups.delete(group.name);
 }
@@ -54,14 +54,14 @@ export function followInstance(cloud: Cloud, instance: Instance): void {
   const found = memberOf(cloud, instance.id);
   if (found === undefined) return;
   const { group, member } = found;
-  if (member.lifecycle === 'Pending' && instance.state === 'running') {
-    member.lifecycle = 'InService';
+  if (member.lifecycle === "Pending" && instance.state === "running") {
+    member.lifecycle = "InService";
     member.inServiceAt = new Date();
     group.launchFailures = 0;
-    endActivity(member.launchActivity, 'Successful');
-  } else if (member.lifecycle === 'Pending' && instance.state !== 'pending') {
+    endActivity(member.launchActivity, "Successful");
+  } else if (member.lifecycle === "Pending" && instance.state !== "pending") {
     failPending(cloud, group, member, instance);
-  } else if (member.lifecycle === 'Terminating' && instance.state === 'terminated') {
+  } else if (member.lifecycle === "Terminating" && instance.state === "terminated") {
     removeMember(cloud, group, member);
   }
 }
@@ -78,13 +78,13 @@ export function delayLaunches(cloud: Cloud, group: Group): void {
 
 function failPending(cloud: Cloud, group: Group, member: GroupMember, instance: Instance): void {
   const reason = instance.stateReason?.message ?? instance.state;
-  if (!instance.stateReason?.code.includes('UserInitiated')) delayLaunches(cloud, group);
+  if (!instance.stateReason?.code.includes("UserInitiated")) delayLaunches(cloud, group);
   endActivity(
     member.launchActivity,
-    'Failed',
+    "Failed",
     `Instance became unhealthy while waiting for instance to be in InService state. Termination Reason: ${reason}`,
   );
-  if (instance.state === 'terminated') removeMember(cloud, group, member);
+  if (instance.state === "terminated") removeMember(cloud, group, member);
   else
     terminateMember(
       cloud,

@@ -1,6 +1,6 @@
-import { appendFileSync, existsSync, renameSync, statSync } from 'node:fs';
-import type { Cloud } from '../cloud.ts';
-import { recordOf, type Answered, type TrailRecord } from './record.ts';
+import { appendFileSync, existsSync, renameSync, statSync } from "node:fs";
+import type { Cloud } from "../cloud.ts";
+import { recordOf, type Answered, type TrailRecord } from "./record.ts";
 
 /** What a lab's CloudTrail remembers, and where it writes it down. */
 export interface Trail {
@@ -18,8 +18,8 @@ const delayMs = { fast: 1_000, aws: 300_000 } as const;
 const secondMs = 1_000;
 
 /**
- * @param file where records of calls that changed something go, one per line; when it has grown large it is moved to `<file>.1`,
- * replacing the previous one
+ * @param file where records of calls that changed something go, one per line; when it has grown large it is moved to
+ *   `<file>.1`, replacing the previous one
  */
 export function createTrail(cloud: Cloud, file: string | undefined): Trail {
   const changes: TrailRecord[] = [];
@@ -37,11 +37,12 @@ export function createTrail(cloud: Cloud, file: string | undefined): Trail {
   return {
     add(call) {
       const { sabotage, timers, timing } = cloud;
-      if (sabotage.isOn('audit-lost')) return;
+      if (sabotage.isOn("audit-lost")) return;
       const record = recordOf(cloud, call);
-      const late = sabotage.isOn('audit-late') ? sabotage.amount('audit-late') * secondMs : delayMs[timing.name];
+      const late = sabotage.isOn("audit-late") ? sabotage.amount("audit-late") * secondMs : delayMs[timing.name];
       timers.after(late, () => deliver(record));
     },
-    delivered: () => [...changes, ...reads].sort((a, b) => (a.eventTime === b.eventTime ? 0 : a.eventTime < b.eventTime ? 1 : -1)),
+    delivered: () =>
+      [...changes, ...reads].sort((a, b) => (a.eventTime === b.eventTime ? 0 : a.eventTime < b.eventTime ? 1 : -1)),
   };
 }

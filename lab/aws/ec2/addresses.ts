@@ -1,9 +1,9 @@
-import { AwsError } from '../protocol/errors.ts';
-import type { Instance, State, Subnet } from '../state.ts';
+import { AwsError } from "../protocol/errors.ts";
+import type { Instance, State, Subnet } from "../state.ts";
 
 /** As in AWS, the first four addresses after the network's own and the last one are not given out. */
 const firstHost = 5;
-const lastHostOf = (cidr: string): number => 2 ** (32 - Number(cidr.split('/')[1])) - 2;
+const lastHostOf = (cidr: string): number => 2 ** (32 - Number(cidr.split("/")[1])) - 2;
 
 /**
  * The next private address of the subnet. It counts upwards and begins again at the end, so that a new instance doesn't
@@ -18,9 +18,9 @@ export function takeAddress(state: State, subnet: Subnet, wanted?: string): stri
   if (wanted !== undefined) {
     const host = hostNumber(cidr, wanted);
     if (host < firstHost || host > last) {
-      throw new AwsError('InvalidParameterValue', `Address ${wanted} does not fall within the subnet's address range`);
+      throw new AwsError("InvalidParameterValue", `Address ${wanted} does not fall within the subnet's address range`);
     }
-    if (used.has(wanted)) throw new AwsError('InvalidIPAddress.InUse', `Address ${wanted} is in use.`);
+    if (used.has(wanted)) throw new AwsError("InvalidIPAddress.InUse", `Address ${wanted} is in use.`);
     return wanted;
   }
   for (let tried = 0; tried <= last - firstHost; tried++) {
@@ -32,13 +32,13 @@ export function takeAddress(state: State, subnet: Subnet, wanted?: string): stri
 }
 
 const noFreeAddress = ({ id }: Subnet): AwsError =>
-  new AwsError('InsufficientFreeAddressesInSubnet', `The specified subnet does not have enough free addresses: ${id}`);
+  new AwsError("InsufficientFreeAddressesInSubnet", `The specified subnet does not have enough free addresses: ${id}`);
 
 /** The one IPv6 address of an instance, if its subnet has IPv6: it ends like its IPv4 address. */
 export function ipv6AddressOf(state: State, { subnetId, address }: Instance): string | undefined {
   const { cidr, ipv6Cidr } = state.subnets.get(subnetId) ?? {};
   if (cidr === undefined || ipv6Cidr === undefined) return undefined;
-  return `${ipv6Cidr.replace('/64', '')}${hostNumber(cidr, address).toString(16)}`;
+  return `${ipv6Cidr.replace("/64", "")}${hostNumber(cidr, address).toString(16)}`;
 }
 
 /** The cursor's value before the first address is taken. */
@@ -49,25 +49,29 @@ export function freeAddressCount(state: State, subnet: Subnet): number {
 }
 
 /** All addresses of an instance's interface, the primary one first. */
-export const addressesOf = (instance: Instance): readonly string[] => [instance.address, ...instance.secondaryAddresses];
+export const addressesOf = (instance: Instance): readonly string[] => [
+  instance.address,
+  ...instance.secondaryAddresses,
+];
 
 function usedAddresses(state: State, subnet: Subnet): Set<string> {
   const used = new Set<string>();
   for (const instance of state.instances.values()) {
-    if (instance.subnetId !== subnet.id || instance.state === 'terminated') continue;
+    if (instance.subnetId !== subnet.id || instance.state === "terminated") continue;
     for (const address of addressesOf(instance)) used.add(address);
   }
-  for (const { nodes } of state.balancing.balancers.values()) for (const node of nodes) if (node.subnetId === subnet.id) used.add(node.address);
+  for (const { nodes } of state.balancing.balancers.values())
+    for (const node of nodes) if (node.subnetId === subnet.id) used.add(node.address);
   return used;
 }
 
 function toNumber(address: string): number {
-  return address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
+  return address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
 }
 
-const hostNumber = (cidr: string, address: string): number => toNumber(address) - toNumber(cidr.split('/')[0]!);
+const hostNumber = (cidr: string, address: string): number => toNumber(address) - toNumber(cidr.split("/")[0]!);
 
 function hostAddress(cidr: string, host: number): string {
-  const number = toNumber(cidr.split('/')[0]!) + host;
-  return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.');
+  const number = toNumber(cidr.split("/")[0]!) + host;
+  return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
 }

@@ -1,5 +1,5 @@
-import { background, type Cloud } from '../cloud.ts';
-import type { Attachment, Instance, Volume } from '../state.ts';
+import { background, type Cloud } from "../cloud.ts";
+import type { Attachment, Instance, Volume } from "../state.ts";
 
 /** `attaching` at once, `attached` after the attach time, when the device is there. Checks nothing. */
 export function beginAttach(
@@ -13,24 +13,24 @@ export function beginAttach(
     instanceId: instance.id,
     device,
     attachedAt: new Date(),
-    state: 'attaching',
+    state: "attaching",
     deleteOnTermination,
   };
-  volume.state = 'in-use';
+  volume.state = "in-use";
   volume.attachment = attachment;
   background(cloud, `the attachment of ${volume.id} to ${instance.id}`, async () => {
     await cloud.timers.delay(cloud.timing.attachMs);
-    if (!isCurrent(volume, attachment, 'attaching') || instance.state !== 'running') return;
+    if (!isCurrent(volume, attachment, "attaching") || instance.state !== "running") return;
     try {
-      if (cloud.sabotage.isOn('data-lost')) await cloud.hypervisor.eraseVolume(volume.id);
-      if (cloud.sabotage.isOn('etcd-lost-write')) await cloud.hypervisor.restoreVolume(volume.id);
+      if (cloud.sabotage.isOn("data-lost")) await cloud.hypervisor.eraseVolume(volume.id);
+      if (cloud.sabotage.isOn("etcd-lost-write")) await cloud.hypervisor.restoreVolume(volume.id);
       await cloud.hypervisor.attachVolume(volume.id, instance.id, device);
     } catch (error) {
       cloud.trouble(`${volume.id} could not be attached to ${instance.id}`, error);
-      if (isCurrent(volume, attachment, 'attaching')) release(volume);
+      if (isCurrent(volume, attachment, "attaching")) release(volume);
       return;
     }
-    if (isCurrent(volume, attachment, 'attaching')) attachment.state = 'attached';
+    if (isCurrent(volume, attachment, "attaching")) attachment.state = "attached";
     // Released while the device was on its way: take it back.
     else if (volume.attachment !== attachment) await cloud.hypervisor.detachVolume(volume.id, instance.id);
   });
@@ -38,31 +38,35 @@ export function beginAttach(
 }
 
 /**
- * `detaching` at once, `available` after the detach time, when the device is gone. A volume that its machine has mounted is
- * `busy` until the machine lets go of it, or somebody pulls it out by force.
+ * `detaching` at once, `available` after the detach time, when the device is gone. A volume that its machine has
+ * mounted is `busy` until the machine lets go of it, or somebody pulls it out by force.
  */
 export function beginDetach(cloud: Cloud, volume: Volume, attachment: Attachment, force: boolean): void {
-  attachment.state = 'detaching';
-  if (force && cloud.sabotage.isOn('volume-stays-detached')) volume.stuck = true;
+  attachment.state = "detaching";
+  if (force && cloud.sabotage.isOn("volume-stays-detached")) volume.stuck = true;
   const holder = cloud.state.instances.get(attachment.instanceId);
-  if (force && holder !== undefined && cloud.sabotage.isOn('device-held')) holder.heldDevices = [...holder.heldDevices, attachment.device];
+  if (force && holder !== undefined && cloud.sabotage.isOn("device-held"))
+    holder.heldDevices = [...holder.heldDevices, attachment.device];
   background(cloud, `the detachment of ${volume.id} from ${attachment.instanceId}`, async () => {
     await cloud.timers.delay(cloud.timing.detachMs);
-    if (!isCurrent(volume, attachment, 'detaching')) return;
+    if (!isCurrent(volume, attachment, "detaching")) return;
     if (!force && !(await letGo(cloud, volume, attachment))) return;
     await cloud.hypervisor.detachVolume(volume.id, attachment.instanceId);
-    if (isCurrent(volume, attachment, 'detaching')) release(volume);
+    if (isCurrent(volume, attachment, "detaching")) release(volume);
   });
 }
 
-/** Waits until the machine has unmounted the volume. @returns false when the volume was detached in another way meanwhile */
+/**
+ * Waits until the machine has unmounted the volume. @returns false when the volume was detached in another way
+ * meanwhile
+ */
 async function letGo(cloud: Cloud, volume: Volume, attachment: Attachment): Promise<boolean> {
   while (await cloud.hypervisor.isVolumeMounted(volume.id, attachment.instanceId)) {
-    attachment.state = 'busy';
+    attachment.state = "busy";
     await cloud.timers.delay(cloud.timing.detachMs);
-    if (!isCurrent(volume, attachment, 'busy')) return false;
+    if (!isCurrent(volume, attachment, "busy")) return false;
   }
-  attachment.state = 'detaching';
+  attachment.state = "detaching";
   return true;
 }
 
@@ -93,7 +97,7 @@ export async function releaseVolumes(cloud: Cloud, instance: Instance): Promise<
 }
 
 export function beginDelete(cloud: Cloud, volume: Volume): void {
-  volume.state = 'deleting';
+  volume.state = "deleting";
   background(cloud, `the deletion of ${volume.id}`, async () => {
     await cloud.hypervisor.deleteVolume(volume.id);
     cloud.state.volumes.delete(volume.id);
@@ -102,8 +106,8 @@ export function beginDelete(cloud: Cloud, volume: Volume): void {
 
 function release(volume: Volume): void {
   volume.attachment = undefined;
-  volume.state = 'available';
+  volume.state = "available";
 }
 
-const isCurrent = (volume: Volume, attachment: Attachment, state: Attachment['state']): boolean =>
+const isCurrent = (volume: Volume, attachment: Attachment, state: Attachment["state"]): boolean =>
   volume.attachment === attachment && attachment.state === state;

@@ -1,12 +1,12 @@
-import type { AddressGroup, NetworkRules, PacketRule, SubnetBorder } from '../../hypervisor.ts';
-import { background, type Cloud } from '../cloud.ts';
-import type { AclEntry, FlowRule, Instance, NetworkAcl, Subnet } from '../state.ts';
-import { orderedEntries } from './acl-entries.ts';
-import { addressesOf } from './addresses.ts';
+import type { AddressGroup, NetworkRules, PacketRule, SubnetBorder } from "../../hypervisor.ts";
+import { background, type Cloud } from "../cloud.ts";
+import type { AclEntry, FlowRule, Instance, NetworkAcl, Subnet } from "../state.ts";
+import { orderedEntries } from "./acl-entries.ts";
+import { addressesOf } from "./addresses.ts";
 
 /** The wildcard in a port range. */
 const any = -1;
-const everywhere = '0.0.0.0/0';
+const everywhere = "0.0.0.0/0";
 const protocolNumbers: Readonly<Record<string, number>> = { tcp: 6, udp: 17, icmp: 1, icmpv6: 58 };
 
 /**
@@ -20,7 +20,7 @@ export function networkChanged(cloud: Cloud): Promise<void> {
 
 /** The same, where no caller waits for it. */
 export function networkFollows(cloud: Cloud): void {
-  background(cloud, 'a change of the network', () => networkChanged(cloud));
+  background(cloud, "a change of the network", () => networkChanged(cloud));
 }
 
 /** Sabotage: whatever ACL the subnet gets from now on, packets follow these rules until the next reset. */
@@ -34,7 +34,7 @@ export function holdGroups(cloud: Cloud, instance: Instance): void {
 }
 
 function networkRules(cloud: Cloud): NetworkRules {
-  const placed = [...cloud.state.instances.values()].filter((instance) => instance.state !== 'terminated');
+  const placed = [...cloud.state.instances.values()].filter((instance) => instance.state !== "terminated");
   return {
     borders: [...cloud.state.subnets.values()].flatMap((subnet) => borderOf(cloud, subnet)),
     groups: groupsOf(cloud, placed),
@@ -47,10 +47,10 @@ function borderOf(cloud: Cloud, { id, zone, cidr }: Subnet): SubnetBorder[] {
   if (cidr === undefined) return [];
   const association = cloud.state.aclAssociations.get(id)!;
   const entries = cloud.held.borders.get(id) ?? cloud.state.networkAcls.get(association.aclId)!.entries;
-  const rules = (egress: boolean): SubnetBorder['ingress'] =>
+  const rules = (egress: boolean): SubnetBorder["ingress"] =>
     orderedEntries({ entries }, egress).flatMap((entry) => {
       const rule = fromEntry(entry);
-      return rule === undefined ? [] : [{ ...rule, allow: entry.action === 'allow' }];
+      return rule === undefined ? [] : [{ ...rule, allow: entry.action === "allow" }];
     });
   return [{ zone, cidr, ingress: rules(false), egress: rules(true) }];
 }
@@ -59,7 +59,7 @@ function borderOf(cloud: Cloud, { id, zone, cidr }: Subnet): SubnetBorder[] {
 function fromEntry({ protocol, cidr, ports, icmp }: AclEntry): PacketRule | undefined {
   if (cidr === undefined) return undefined;
   return {
-    protocol: protocol === '-1' ? undefined : Number(protocol),
+    protocol: protocol === "-1" ? undefined : Number(protocol),
     peers: [cidr],
     ports,
     icmp: icmp && { type: known(icmp.type), code: known(icmp.code) },
@@ -81,11 +81,11 @@ function groupsOf(cloud: Cloud, placed: readonly Instance[]): AddressGroup[] {
 }
 
 function fromFlow({ protocol, from, to, peer }: FlowRule, membersOf: (groupId: string) => string[]): PacketRule {
-  const peers = 'cidr' in peer ? [peer.cidr] : 'groupId' in peer ? membersOf(peer.groupId) : [];
-  const isIcmp = protocol === 'icmp';
+  const peers = "cidr" in peer ? [peer.cidr] : "groupId" in peer ? membersOf(peer.groupId) : [];
+  const isIcmp = protocol === "icmp";
   const isAnyPort = from === undefined || to === undefined || (from === 0 && to === 65_535);
   return {
-    protocol: protocol === '-1' ? undefined : (protocolNumbers[protocol] ?? Number(protocol)),
+    protocol: protocol === "-1" ? undefined : (protocolNumbers[protocol] ?? Number(protocol)),
     peers: peers.includes(everywhere) ? [everywhere] : peers,
     ports: isIcmp || isAnyPort ? undefined : { from, to },
     icmp: isIcmp ? { type: known(from), code: known(to) } : undefined,

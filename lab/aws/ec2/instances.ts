@@ -1,17 +1,17 @@
-import type { Cloud } from '../cloud.ts';
-import { checkId } from '../ids.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError, invalidParameterValue } from '../protocol/errors.ts';
-import type { Params } from '../protocol/params.ts';
-import { isDenied } from '../rights.ts';
-import type { Instance, InstanceState, Subnet } from '../state.ts';
-import { describeInstances, describeInstanceStatus, instancesNamed } from './describe-instances.ts';
-import { instanceView, stateView } from './instance-view.ts';
-import { launchDataAccepted, launchDataParameters, readLaunchData } from './launch-data.ts';
-import { keyFailure, launchFrom, subnetNamed } from './launch.ts';
-import { templateData, templateNamed } from './launch-template-lookup.ts';
-import { rebootInstance, startInstance, stopInstance, terminateInstance, type Ending } from './lifecycle.ts';
-import { checkStoppable, splitByProtection } from './protection.ts';
+import type { Cloud } from "../cloud.ts";
+import { checkId } from "../ids.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
+import type { Params } from "../protocol/params.ts";
+import { isDenied } from "../rights.ts";
+import type { Instance, InstanceState, Subnet } from "../state.ts";
+import { describeInstances, describeInstanceStatus, instancesNamed } from "./describe-instances.ts";
+import { instanceView, stateView } from "./instance-view.ts";
+import { launchDataAccepted, launchDataParameters, readLaunchData } from "./launch-data.ts";
+import { keyFailure, launchFrom, subnetNamed } from "./launch.ts";
+import { templateData, templateNamed } from "./launch-template-lookup.ts";
+import { rebootInstance, startInstance, stopInstance, terminateInstance, type Ending } from "./lifecycle.ts";
+import { checkStoppable, splitByProtection } from "./protection.ts";
 
 const mostInstancesAtOnce = 100;
 /** AWS gives the last 64 KB. */
@@ -20,34 +20,34 @@ const mostConsoleCharacters = 65_536;
 const runInstances: Action = {
   parameters: [
     ...launchDataParameters,
-    'MinCount',
-    'MaxCount',
-    'SubnetId',
-    'Placement',
-    'PrivateIpAddress',
-    'ClientToken',
-    'LaunchTemplate',
+    "MinCount",
+    "MaxCount",
+    "SubnetId",
+    "Placement",
+    "PrivateIpAddress",
+    "ClientToken",
+    "LaunchTemplate",
   ],
   accepted: launchDataAccepted,
-  needs: (cloud, params) => (mergedData(cloud, params).profile === undefined ? [] : ['iam:PassRole']),
+  needs: (cloud, params) => (mergedData(cloud, params).profile === undefined ? [] : ["iam:PassRole"]),
   run(cloud, params) {
-    const minCount = params.requiredInteger('MinCount', { min: 1, max: mostInstancesAtOnce });
-    const count = params.requiredInteger('MaxCount', { min: 1, max: mostInstancesAtOnce });
+    const minCount = params.requiredInteger("MinCount", { min: 1, max: mostInstancesAtOnce });
+    const count = params.requiredInteger("MaxCount", { min: 1, max: mostInstancesAtOnce });
     if (minCount > count) {
       throw invalidParameterValue(
         `Value (${minCount}) for parameter minCount is invalid. The minimum must not be greater than the maximum (${count}).`,
       );
     }
-    const address = params.string('PrivateIpAddress');
+    const address = params.string("PrivateIpAddress");
     if (address !== undefined && count > 1) {
       throw new AwsError(
-        'InvalidParameterCombination',
-        'The parameter PrivateIpAddress cannot be used with more than one instance',
+        "InvalidParameterCombination",
+        "The parameter PrivateIpAddress cannot be used with more than one instance",
       );
     }
-    const clientToken = params.string('ClientToken') ?? '';
+    const clientToken = params.string("ClientToken") ?? "";
     const again =
-      clientToken === '' ? [] : [...cloud.state.instances.values()].filter((each) => each.clientToken === clientToken);
+      clientToken === "" ? [] : [...cloud.state.instances.values()].filter((each) => each.clientToken === clientToken);
     const instances =
       again.length > 0
         ? again
@@ -70,18 +70,18 @@ const runInstances: Action = {
 /** The call's parameters override its launch template's. */
 function mergedData(cloud: Cloud, params: Params) {
   const own = readLaunchData(params);
-  if (!params.has('LaunchTemplate')) return own;
-  const choice = params.child('LaunchTemplate');
-  const template = templateNamed(cloud, choice.string('LaunchTemplateId'), choice.string('LaunchTemplateName'));
+  if (!params.has("LaunchTemplate")) return own;
+  const choice = params.child("LaunchTemplate");
+  const template = templateNamed(cloud, choice.string("LaunchTemplateId"), choice.string("LaunchTemplateName"));
   const given = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined));
-  return { ...templateData(template, choice.string('Version') ?? '$Default'), ...given };
+  return { ...templateData(template, choice.string("Version") ?? "$Default"), ...given };
 }
 
 function chooseSubnet(cloud: Cloud, params: Params): Subnet {
-  const subnetId = params.string('SubnetId');
-  const zone = params.child('Placement').string('AvailabilityZone');
+  const subnetId = params.string("SubnetId");
+  const zone = params.child("Placement").string("AvailabilityZone");
   if (subnetId !== undefined) {
-    checkId('subnet', subnetId);
+    checkId("subnet", subnetId);
     const subnet = subnetNamed(cloud, subnetId);
     if (zone !== undefined && zone !== subnet.zone) {
       throw invalidParameterValue(
@@ -97,20 +97,22 @@ function chooseSubnet(cloud: Cloud, params: Params): Subnet {
 }
 
 const terminateInstances: Action = {
-  parameters: ['InstanceId', 'SkipOsShutdown'],
+  parameters: ["InstanceId", "SkipOsShutdown"],
   // Force applies to instances that don't shut down in time, and the lab forces those anyway.
-  accepted: ['Force'],
+  accepted: ["Force"],
   run(cloud, params) {
-    params.requireList('InstanceId');
-    const instances = instancesNamed(cloud, params.strings('InstanceId'));
+    params.requireList("InstanceId");
+    const instances = instancesNamed(cloud, params.strings("InstanceId"));
     const { open, refusal } = splitByProtection(instances);
-    const instancesSet = open.map((instance) => changed(instance, () => terminateInstance(cloud, instance, endingOf(params))));
+    const instancesSet = open.map((instance) =>
+      changed(instance, () => terminateInstance(cloud, instance, endingOf(params))),
+    );
     if (refusal !== undefined) throw refusal;
     return { instancesSet };
   },
 };
 
-const endingOf = (params: Params): Ending => (params.boolean('SkipOsShutdown') === true ? 'power-cut' : 'orderly');
+const endingOf = (params: Params): Ending => (params.boolean("SkipOsShutdown") === true ? "power-cut" : "orderly");
 
 function changed(instance: Instance, act: () => void) {
   const previousState = stateView(instance.state);
@@ -119,28 +121,34 @@ function changed(instance: Instance, act: () => void) {
 }
 
 const stopInstances: Action = {
-  parameters: ['InstanceId', 'SkipOsShutdown'],
-  accepted: ['Force'],
+  parameters: ["InstanceId", "SkipOsShutdown"],
+  accepted: ["Force"],
   run(cloud, params) {
-    params.requireList('InstanceId');
-    const instances = instancesNamed(cloud, params.strings('InstanceId'));
-    checkStates(instances, ['running', 'stopping', 'stopped'], 'stopped');
+    params.requireList("InstanceId");
+    const instances = instancesNamed(cloud, params.strings("InstanceId"));
+    checkStates(instances, ["running", "stopping", "stopped"], "stopped");
     checkStoppable(instances);
-    return { instancesSet: instances.map((instance) => changed(instance, () => stopInstance(cloud, instance, endingOf(params)))) };
+    return {
+      instancesSet: instances.map((instance) =>
+        changed(instance, () => stopInstance(cloud, instance, endingOf(params))),
+      ),
+    };
   },
 };
 
 const startInstances: Action = {
-  parameters: ['InstanceId'],
-  accepted: ['AdditionalInfo'],
+  parameters: ["InstanceId"],
+  accepted: ["AdditionalInfo"],
   run(cloud, params, caller) {
-    params.requireList('InstanceId');
-    const instances = instancesNamed(cloud, params.strings('InstanceId'));
-    checkStates(instances, ['stopped', 'pending', 'running'], 'started');
+    params.requireList("InstanceId");
+    const instances = instancesNamed(cloud, params.strings("InstanceId"));
+    checkStates(instances, ["stopped", "pending", "running"], "started");
     // The call is still accepted: only the start fails.
     const isSealed = ({ id }: Instance): boolean =>
-      isDenied(cloud, caller, 'kms:CreateGrant') &&
-      [...cloud.state.volumes.values()].some(({ attachment, kmsKeyId }) => attachment?.instanceId === id && kmsKeyId !== undefined);
+      isDenied(cloud, caller, "kms:CreateGrant") &&
+      [...cloud.state.volumes.values()].some(
+        ({ attachment, kmsKeyId }) => attachment?.instanceId === id && kmsKeyId !== undefined,
+      );
     return {
       instancesSet: instances.map((instance) =>
         changed(instance, () => startInstance(cloud, instance, isSealed(instance) ? keyFailure : undefined)),
@@ -150,11 +158,11 @@ const startInstances: Action = {
 };
 
 const rebootInstances: Action = {
-  parameters: ['InstanceId'],
+  parameters: ["InstanceId"],
   run(cloud, params) {
-    params.requireList('InstanceId');
-    const instances = instancesNamed(cloud, params.strings('InstanceId'));
-    checkStates(instances, ['running'], 'rebooted');
+    params.requireList("InstanceId");
+    const instances = instancesNamed(cloud, params.strings("InstanceId"));
+    checkStates(instances, ["running"], "rebooted");
     for (const instance of instances) rebootInstance(cloud, instance);
     return { return: true };
   },
@@ -165,17 +173,17 @@ function checkStates(instances: readonly Instance[], states: readonly InstanceSt
   const wrong = instances.find((instance) => !states.includes(instance.state));
   if (wrong === undefined) return;
   throw new AwsError(
-    'IncorrectInstanceState',
+    "IncorrectInstanceState",
     `The instance '${wrong.id}' is not in a state from which it can be ${wanted}.`,
   );
 }
 
 const getConsoleOutput: Action = {
-  parameters: ['InstanceId', 'Latest'],
+  parameters: ["InstanceId", "Latest"],
   async run(cloud, params) {
-    const [instance] = instancesNamed(cloud, [params.required('InstanceId')]);
+    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
     const text = await cloud.hypervisor.console(instance!.id);
-    const output = Buffer.from(text.slice(-mostConsoleCharacters)).toString('base64');
+    const output = Buffer.from(text.slice(-mostConsoleCharacters)).toString("base64");
     return { instanceId: instance!.id, timestamp: new Date(), output };
   },
 };

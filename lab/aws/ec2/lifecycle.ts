@@ -1,10 +1,10 @@
-import type { MachineSpec } from '../../hypervisor.ts';
-import { background, type Cloud } from '../cloud.ts';
-import { newId } from '../ids.ts';
-import type { Instance, InstanceState, Reason, Subnet, Tags } from '../state.ts';
-import { takeAddress } from './addresses.ts';
-import { eraseVolumes, releaseVolumes } from './attachments.ts';
-import { networkChanged, networkFollows } from './enforcement.ts';
+import type { MachineSpec } from "../../hypervisor.ts";
+import { background, type Cloud } from "../cloud.ts";
+import { newId } from "../ids.ts";
+import type { Instance, InstanceState, Reason, Subnet, Tags } from "../state.ts";
+import { takeAddress } from "./addresses.ts";
+import { eraseVolumes, releaseVolumes } from "./attachments.ts";
+import { networkChanged, networkFollows } from "./enforcement.ts";
 
 export interface LaunchRequest {
   readonly subnet: Subnet;
@@ -15,7 +15,7 @@ export interface LaunchRequest {
   readonly keyName?: string | undefined;
   /** Decoded. */
   readonly userData: string;
-  readonly shutdownBehavior: 'stop' | 'terminate';
+  readonly shutdownBehavior: "stop" | "terminate";
   readonly disableApiTermination: boolean;
   readonly disableApiStop: boolean;
   readonly securityGroupIds: readonly string[];
@@ -35,7 +35,7 @@ export function launchInstance(cloud: Cloud, request: LaunchRequest): Instance {
   const instance: Instance = {
     ...rest,
     keyName: request.keyName,
-    id: newId('i'),
+    id: newId("i"),
     sequence: cloud.nextSequence(),
     launchedAt: new Date(),
     zone: subnet.zone,
@@ -44,15 +44,15 @@ export function launchInstance(cloud: Cloud, request: LaunchRequest): Instance {
     address: takeAddress(cloud.state, subnet, address),
     secondaryAddresses: [],
     firstSecurityGroupIds: request.securityGroupIds,
-    interfaceId: newId('eni'),
-    interfaceAttachmentId: newId('eni-attach'),
-    state: 'pending',
+    interfaceId: newId("eni"),
+    interfaceAttachmentId: newId("eni-attach"),
+    state: "pending",
     booted: false,
     rebooting: false,
     heldDevices: [],
     starting: undefined,
-    stateReason: { code: 'pending', message: 'pending' },
-    stateTransitionReason: '',
+    stateReason: { code: "pending", message: "pending" },
+    stateTransitionReason: "",
   };
   cloud.state.instances.set(instance.id, instance);
   cloud.instanceChanged(instance);
@@ -67,11 +67,11 @@ function comeUp(cloud: Cloud, instance: Instance, extraLaunchMs: number, fail?: 
   const { launchedAt } = instance;
   const isThisTime = (state: InstanceState): boolean => instance.state === state && instance.launchedAt === launchedAt;
   cloud.timers.after(cloud.timing.launchMs + extraLaunchMs, () => {
-    if (!isThisTime('pending')) return;
+    if (!isThisTime("pending")) return;
     if (fail !== undefined) return fail();
-    change(cloud, instance, 'running', undefined);
+    change(cloud, instance, "running", undefined);
     cloud.timers.after(cloud.timing.bootMs, () => {
-      if (isThisTime('running')) boot(cloud, instance);
+      if (isThisTime("running")) boot(cloud, instance);
     });
   });
 }
@@ -82,24 +82,27 @@ function comeUp(cloud: Cloud, instance: Instance, extraLaunchMs: number, fail?: 
  * @param failure why it will be stopped again instead of running
  */
 export function startInstance(cloud: Cloud, instance: Instance, failure?: Reason): void {
-  if (instance.state !== 'stopped') return;
+  if (instance.state !== "stopped") return;
   instance.launchedAt = new Date();
-  instance.stateTransitionReason = '';
-  change(cloud, instance, 'pending', { code: 'pending', message: 'pending' });
-  comeUp(cloud, instance, 0, failure && (() => change(cloud, instance, 'stopped', failure)));
+  instance.stateTransitionReason = "";
+  change(cloud, instance, "pending", { code: "pending", message: "pending" });
+  comeUp(cloud, instance, 0, failure && (() => change(cloud, instance, "stopped", failure)));
 }
 
-/** The operating system starts again: the same state, address and volumes, all processes new. Does nothing to one that isn't running. */
+/**
+ * The operating system starts again: the same state, address and volumes, all processes new. Does nothing to one that
+ * isn't running.
+ */
 export function rebootInstance(cloud: Cloud, instance: Instance): void {
-  if (instance.state !== 'running' || !instance.booted || instance.rebooting) return;
+  if (instance.state !== "running" || !instance.booted || instance.rebooting) return;
   instance.rebooting = true;
   background(cloud, `the reboot of ${instance.id}`, async () => {
-    await finish(cloud, instance, 'orderly');
-    if (cloud.sabotage.isOn('data-lost')) await eraseVolumes(cloud, instance);
+    await finish(cloud, instance, "orderly");
+    if (cloud.sabotage.isOn("data-lost")) await eraseVolumes(cloud, instance);
     instance.rebooting = false;
     instance.booted = false;
     await cloud.timers.delay(cloud.timing.bootMs);
-    if (instance.state === 'running') boot(cloud, instance);
+    if (instance.state === "running") boot(cloud, instance);
   });
 }
 
@@ -112,7 +115,7 @@ function boot(cloud: Cloud, instance: Instance): void {
     subnetId,
     address,
     instanceType,
-    name: tags.get('Name'),
+    name: tags.get("Name"),
     tags: Object.fromEntries(tags),
     userData,
   };
@@ -122,7 +125,7 @@ function boot(cloud: Cloud, instance: Instance): void {
     },
     (error: unknown) => {
       cloud.trouble(`the machine ${id} could not be started`, error);
-      if (instance.state === 'running') failLaunch(cloud, instance);
+      if (instance.state === "running") failLaunch(cloud, instance);
     },
   );
 }
@@ -138,35 +141,42 @@ async function startGuarded(cloud: Cloud, machine: MachineSpec): Promise<void> {
 
 /** AWS's own fault: the instance is terminated without having been of use. */
 function failLaunch(cloud: Cloud, instance: Instance): void {
-  const reason = { code: 'Server.InternalError', message: 'Server.InternalError: Internal error on launch' };
+  const reason = { code: "Server.InternalError", message: "Server.InternalError: Internal error on launch" };
   end(cloud, instance, reason, `Server.InternalError (${gmt()})`, 0);
 }
 
 /** Whether the operating system may shut down before its power is cut. */
-export type Ending = 'orderly' | 'power-cut';
+export type Ending = "orderly" | "power-cut";
 
 /** A user's or a group's termination: what runs in it ends now, the state follows. Does nothing the second time. */
-export function terminateInstance(cloud: Cloud, instance: Instance, ending: Ending = 'orderly'): void {
+export function terminateInstance(cloud: Cloud, instance: Instance, ending: Ending = "orderly"): void {
   if (isGoing(instance)) return;
   const reason = {
-    code: 'Client.UserInitiatedShutdown',
-    message: 'Client.UserInitiatedShutdown: User initiated shutdown',
+    code: "Client.UserInitiatedShutdown",
+    message: "Client.UserInitiatedShutdown: User initiated shutdown",
   };
   end(cloud, instance, reason, `User initiated (${gmt()})`, cloud.timing.terminateMs, ending);
 }
 
 export const isGoing = (instance: Instance): boolean =>
-  instance.state === 'shutting-down' || instance.state === 'terminated';
+  instance.state === "shutting-down" || instance.state === "terminated";
 
-function end(cloud: Cloud, instance: Instance, reason: Reason, transition: string, delayMs: number, ending: Ending = 'power-cut'): void {
+function end(
+  cloud: Cloud,
+  instance: Instance,
+  reason: Reason,
+  transition: string,
+  delayMs: number,
+  ending: Ending = "power-cut",
+): void {
   instance.stateTransitionReason = transition;
-  change(cloud, instance, 'shutting-down', reason);
+  change(cloud, instance, "shutting-down", reason);
   background(cloud, `the termination of ${instance.id}`, async () => {
     await Promise.all([finish(cloud, instance, ending), cloud.timers.delay(delayMs)]);
     await releaseVolumes(cloud, instance);
     instance.booted = false;
     instance.secondaryAddresses = [];
-    change(cloud, instance, 'terminated', reason);
+    change(cloud, instance, "terminated", reason);
     networkFollows(cloud);
     cloud.timers.after(cloud.terminatedVisibleMs, () => cloud.state.instances.delete(instance.id));
   });
@@ -175,12 +185,12 @@ function end(cloud: Cloud, instance: Instance, reason: Reason, transition: strin
 /** The machine's first process ended by itself: the instance follows its shutdown behaviour. */
 export function machineExited(cloud: Cloud, instanceId: string): void {
   const instance = cloud.state.instances.get(instanceId);
-  if (instance === undefined || instance.state !== 'running' || instance.rebooting) return;
+  if (instance === undefined || instance.state !== "running" || instance.rebooting) return;
   const reason = {
-    code: 'Client.InstanceInitiatedShutdown',
-    message: 'Client.InstanceInitiatedShutdown: Instance initiated shutdown',
+    code: "Client.InstanceInitiatedShutdown",
+    message: "Client.InstanceInitiatedShutdown: Instance initiated shutdown",
   };
-  if (instance.shutdownBehavior === 'terminate') {
+  if (instance.shutdownBehavior === "terminate") {
     end(cloud, instance, reason, `Instance initiated (${gmt()})`, cloud.timing.terminateMs);
   } else {
     stop(cloud, instance, reason, `Instance initiated (${gmt()})`);
@@ -188,28 +198,34 @@ export function machineExited(cloud: Cloud, instanceId: string): void {
 }
 
 /** A user's stop: what runs in it ends now. Does nothing to one that is stopping or stopped. */
-export function stopInstance(cloud: Cloud, instance: Instance, ending: Ending = 'orderly'): void {
-  if (instance.state !== 'running') return;
+export function stopInstance(cloud: Cloud, instance: Instance, ending: Ending = "orderly"): void {
+  if (instance.state !== "running") return;
   const reason = {
-    code: 'Client.UserInitiatedShutdown',
-    message: 'Client.UserInitiatedShutdown: User initiated shutdown',
+    code: "Client.UserInitiatedShutdown",
+    message: "Client.UserInitiatedShutdown: User initiated shutdown",
   };
   stop(cloud, instance, reason, `User initiated (${gmt()})`, ending);
 }
 
-function stop(cloud: Cloud, instance: Instance, reason: Reason, transition: string, ending: Ending = 'power-cut'): void {
+function stop(
+  cloud: Cloud,
+  instance: Instance,
+  reason: Reason,
+  transition: string,
+  ending: Ending = "power-cut",
+): void {
   instance.stateTransitionReason = transition;
-  change(cloud, instance, 'stopping', reason);
+  change(cloud, instance, "stopping", reason);
   background(cloud, `the stop of ${instance.id}`, async () => {
     await Promise.all([finish(cloud, instance, ending), cloud.timers.delay(cloud.timing.terminateMs)]);
-    if (instance.state !== 'stopping') return;
+    if (instance.state !== "stopping") return;
     instance.booted = false;
-    change(cloud, instance, 'stopped', reason);
+    change(cloud, instance, "stopped", reason);
   });
 }
 
 async function finish(cloud: Cloud, instance: Instance, ending: Ending): Promise<void> {
-  if (ending === 'orderly' && cloud.shutdownMs > 0) {
+  if (ending === "orderly" && cloud.shutdownMs > 0) {
     try {
       await cloud.hypervisor.shutDown(instance.id, cloud.shutdownMs);
     } catch (error) {
@@ -242,5 +258,5 @@ function change(cloud: Cloud, instance: Instance, state: InstanceState, reason: 
 
 /** As in "User initiated (2026-03-01 12:00:00 GMT)". */
 function gmt(): string {
-  return `${new Date().toISOString().slice(0, 19).replace('T', ' ')} GMT`;
+  return `${new Date().toISOString().slice(0, 19).replace("T", " ")} GMT`;
 }

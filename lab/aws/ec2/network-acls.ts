@@ -1,29 +1,32 @@
-import type { Cloud } from '../cloud.ts';
-import { checkId, newId } from '../ids.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError, invalidParameterValue } from '../protocol/errors.ts';
-import { ec2Filter, type FilterTable } from '../protocol/filters.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import type { AclAssociation, NetworkAcl, Vpc } from '../state.ts';
-import { entryParameters, entryViews, openEntries, readEntry, readEntryKey, type EntryKey } from './acl-entries.ts';
-import { holdBorder, networkChanged } from './enforcement.ts';
-import { readTagSpecifications, tagSet } from './tags.ts';
-import { vpcNamed, vpcOf } from './vpc-lookup.ts';
+import type { Cloud } from "../cloud.ts";
+import { checkId, newId } from "../ids.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
+import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import type { AclAssociation, NetworkAcl, Vpc } from "../state.ts";
+import { entryParameters, entryViews, openEntries, readEntry, readEntryKey, type EntryKey } from "./acl-entries.ts";
+import { holdBorder, networkChanged } from "./enforcement.ts";
+import { readTagSpecifications, tagSet } from "./tags.ts";
+import { vpcNamed, vpcOf } from "./vpc-lookup.ts";
 
-/** The quota of 20 in each direction is for IPv4 and IPv6 together, and counts the closing rules: one, and another one for IPv6. */
+/**
+ * The quota of 20 in each direction is for IPv4 and IPv6 together, and counts the closing rules: one, and another one
+ * for IPv6.
+ */
 const mostEntries = (cloud: Cloud, acl: NetworkAcl): number => (hasIpv6(vpcOf(cloud, acl)) ? 18 : 19);
 
 /** The ACL with this id. Throws `InvalidNetworkAclID.Malformed` and `.NotFound`. */
 function aclNamed(cloud: Cloud, id: string): NetworkAcl {
-  checkId('acl', id);
+  checkId("acl", id);
   const acl = cloud.state.networkAcls.get(id);
   if (acl === undefined) throw noSuchAcl(id);
   return acl;
 }
 
 const noSuchAcl = (id: string): AwsError =>
-  new AwsError('InvalidNetworkAclID.NotFound', `The networkAcl ID '${id}' does not exist`);
+  new AwsError("InvalidNetworkAclID.NotFound", `The networkAcl ID '${id}' does not exist`);
 
 const hasIpv6 = ({ ipv6Cidr }: Vpc): boolean => ipv6Cidr !== undefined;
 
@@ -31,33 +34,30 @@ const associationsOf = (cloud: Cloud, acl: NetworkAcl): AclAssociation[] =>
   [...cloud.state.aclAssociations.values()].filter((association) => association.aclId === acl.id);
 
 const createNetworkAcl: Action = {
-  parameters: ['VpcId', 'TagSpecification'],
-  accepted: ['ClientToken'],
+  parameters: ["VpcId", "TagSpecification"],
+  accepted: ["ClientToken"],
   run(cloud, params) {
-    const { id: vpcId } = vpcNamed(cloud, params.required('VpcId'));
+    const { id: vpcId } = vpcNamed(cloud, params.required("VpcId"));
     const acl: NetworkAcl = {
-      id: newId('acl'),
+      id: newId("acl"),
       sequence: cloud.nextSequence(),
       vpcId,
       isDefault: false,
       entries: [],
-      tags: readTagSpecifications(params, 'network-acl'),
+      tags: readTagSpecifications(params, "network-acl"),
     };
     cloud.state.networkAcls.set(acl.id, acl);
-    return { networkAcl: aclView(cloud, acl), clientToken: params.string('ClientToken') };
+    return { networkAcl: aclView(cloud, acl), clientToken: params.string("ClientToken") };
   },
 };
 
 const deleteNetworkAcl: Action = {
-  parameters: ['NetworkAclId'],
+  parameters: ["NetworkAclId"],
   run(cloud, params) {
-    const acl = aclNamed(cloud, params.required('NetworkAclId'));
+    const acl = aclNamed(cloud, params.required("NetworkAclId"));
     if (acl.isDefault) throw invalidParameterValue(`cannot delete default network ACL ${acl.id}`);
     if (associationsOf(cloud, acl).length > 0) {
-      throw new AwsError(
-        'DependencyViolation',
-        `The networkAcl '${acl.id}' has dependencies and cannot be deleted.`,
-      );
+      throw new AwsError("DependencyViolation", `The networkAcl '${acl.id}' has dependencies and cannot be deleted.`);
     }
     cloud.state.networkAcls.delete(acl.id);
     return { return: true };
@@ -67,16 +67,16 @@ const deleteNetworkAcl: Action = {
 const createNetworkAclEntry: Action = {
   parameters: entryParameters,
   async run(cloud, params) {
-    const acl = aclNamed(cloud, params.required('NetworkAclId'));
+    const acl = aclNamed(cloud, params.required("NetworkAclId"));
     const entry = readEntry(params);
     if (acl.entries.some((each) => isSame(each, entry))) {
       throw new AwsError(
-        'NetworkAclEntryAlreadyExists',
+        "NetworkAclEntryAlreadyExists",
         `The network acl entry identified by ${entry.ruleNumber} already exists.`,
       );
     }
     if (acl.entries.filter(({ egress }) => egress === entry.egress).length >= mostEntries(cloud, acl)) {
-      throw new AwsError('NetworkAclEntryLimitExceeded', `The limit of entries in ${acl.id} has been reached.`);
+      throw new AwsError("NetworkAclEntryLimitExceeded", `The limit of entries in ${acl.id} has been reached.`);
     }
     acl.entries = [...acl.entries, entry];
     await networkChanged(cloud);
@@ -87,7 +87,7 @@ const createNetworkAclEntry: Action = {
 const replaceNetworkAclEntry: Action = {
   parameters: entryParameters,
   async run(cloud, params) {
-    const acl = aclNamed(cloud, params.required('NetworkAclId'));
+    const acl = aclNamed(cloud, params.required("NetworkAclId"));
     const entry = readEntry(params);
     checkEntry(acl, entry);
     acl.entries = acl.entries.map((each) => (isSame(each, entry) ? entry : each));
@@ -97,9 +97,9 @@ const replaceNetworkAclEntry: Action = {
 };
 
 const deleteNetworkAclEntry: Action = {
-  parameters: ['NetworkAclId', 'RuleNumber', 'Egress'],
+  parameters: ["NetworkAclId", "RuleNumber", "Egress"],
   async run(cloud, params) {
-    const acl = aclNamed(cloud, params.required('NetworkAclId'));
+    const acl = aclNamed(cloud, params.required("NetworkAclId"));
     const key = readEntryKey(params);
     checkEntry(acl, key);
     acl.entries = acl.entries.filter((each) => !isSame(each, key));
@@ -113,27 +113,31 @@ const isSame = (a: EntryKey, b: EntryKey): boolean => a.ruleNumber === b.ruleNum
 function checkEntry(acl: NetworkAcl, key: EntryKey): void {
   if (acl.entries.some((each) => isSame(each, key))) return;
   throw new AwsError(
-    'InvalidNetworkAclEntry.NotFound',
-    `no ${key.egress ? 'egress' : 'ingress'} entry with number ${key.ruleNumber}`,
+    "InvalidNetworkAclEntry.NotFound",
+    `no ${key.egress ? "egress" : "ingress"} entry with number ${key.ruleNumber}`,
   );
 }
 
 /** The new association is made in the old one's place, in one step: a subnet is never without an ACL. */
 const replaceNetworkAclAssociation: Action = {
-  parameters: ['AssociationId', 'NetworkAclId'],
+  parameters: ["AssociationId", "NetworkAclId"],
   async run(cloud, params) {
-    const associationId = params.required('AssociationId');
-    checkId('aclassoc', associationId);
+    const associationId = params.required("AssociationId");
+    checkId("aclassoc", associationId);
     const old = [...cloud.state.aclAssociations.values()].find((each) => each.id === associationId);
     if (old === undefined) {
-      throw new AwsError('InvalidAssociationID.NotFound', `The association ID '${associationId}' does not exist`);
+      throw new AwsError("InvalidAssociationID.NotFound", `The association ID '${associationId}' does not exist`);
     }
-    const acl = aclNamed(cloud, params.required('NetworkAclId'));
+    const acl = aclNamed(cloud, params.required("NetworkAclId"));
     const before = cloud.state.networkAcls.get(old.aclId)!;
-    if (acl.vpcId !== before.vpcId) throw new AwsError('InvalidParameterValue', `Network ACL ${acl.id} and subnet ${old.subnetId} belong to different networks.`);
+    if (acl.vpcId !== before.vpcId)
+      throw new AwsError(
+        "InvalidParameterValue",
+        `Network ACL ${acl.id} and subnet ${old.subnetId} belong to different networks.`,
+      );
     // A restore is a change to an ACL that is older than the current one.
-    if (cloud.sabotage.isOn('acl-stays') && acl.sequence < before.sequence) holdBorder(cloud, old.subnetId, before);
-    const association: AclAssociation = { id: newId('aclassoc'), subnetId: old.subnetId, aclId: acl.id };
+    if (cloud.sabotage.isOn("acl-stays") && acl.sequence < before.sequence) holdBorder(cloud, old.subnetId, before);
+    const association: AclAssociation = { id: newId("aclassoc"), subnetId: old.subnetId, aclId: acl.id };
     cloud.state.aclAssociations.set(old.subnetId, association);
     await networkChanged(cloud);
     return { newAssociationId: association.id };
@@ -142,32 +146,32 @@ const replaceNetworkAclAssociation: Action = {
 
 function filtersOf(cloud: Cloud): FilterTable<NetworkAcl> {
   return {
-    'association.association-id': (acl) => associationsOf(cloud, acl).map((each) => each.id),
-    'association.network-acl-id': (acl) => associationsOf(cloud, acl).map((each) => each.aclId),
-    'association.subnet-id': (acl) => associationsOf(cloud, acl).map((each) => each.subnetId),
+    "association.association-id": (acl) => associationsOf(cloud, acl).map((each) => each.id),
+    "association.network-acl-id": (acl) => associationsOf(cloud, acl).map((each) => each.aclId),
+    "association.subnet-id": (acl) => associationsOf(cloud, acl).map((each) => each.subnetId),
     default: (acl) => [String(acl.isDefault)],
-    'entry.cidr': (acl) => acl.entries.map((entry) => entry.cidr),
-    'entry.ipv6-cidr': (acl) => acl.entries.map((entry) => entry.ipv6Cidr),
-    'entry.egress': (acl) => acl.entries.map((entry) => String(entry.egress)),
-    'entry.protocol': (acl) => acl.entries.map((entry) => entry.protocol),
-    'entry.rule-action': (acl) => acl.entries.map((entry) => entry.action),
-    'entry.rule-number': (acl) => acl.entries.map((entry) => String(entry.ruleNumber)),
-    'network-acl-id': (acl) => [acl.id],
-    'owner-id': () => [cloud.accountId],
-    'vpc-id': (acl) => [acl.vpcId],
+    "entry.cidr": (acl) => acl.entries.map((entry) => entry.cidr),
+    "entry.ipv6-cidr": (acl) => acl.entries.map((entry) => entry.ipv6Cidr),
+    "entry.egress": (acl) => acl.entries.map((entry) => String(entry.egress)),
+    "entry.protocol": (acl) => acl.entries.map((entry) => entry.protocol),
+    "entry.rule-action": (acl) => acl.entries.map((entry) => entry.action),
+    "entry.rule-number": (acl) => acl.entries.map((entry) => String(entry.ruleNumber)),
+    "network-acl-id": (acl) => [acl.id],
+    "owner-id": () => [cloud.accountId],
+    "vpc-id": (acl) => [acl.vpcId],
   };
 }
 
 const describeNetworkAcls: Action = {
-  parameters: ['NetworkAclId', 'Filter', 'MaxResults', 'NextToken'],
+  parameters: ["NetworkAclId", "Filter", "MaxResults", "NextToken"],
   run(cloud, params) {
-    const ids = [...new Set(params.strings('NetworkAclId'))];
+    const ids = [...new Set(params.strings("NetworkAclId"))];
     const all = ids.length > 0 ? ids.map((id) => aclNamed(cloud, id)) : [...cloud.state.networkAcls.values()];
     const page = pageOf(
       all.filter(ec2Filter(params, filtersOf(cloud), (acl) => acl.tags)),
       (acl) => acl.sequence,
-      params.integer('MaxResults', { min: 5, max: 1000 }) ?? 1000,
-      params.string('NextToken'),
+      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
+      params.string("NextToken"),
     );
     return { networkAclSet: page.items.map((acl) => aclView(cloud, acl)), nextToken: page.nextToken };
   },
@@ -195,14 +199,14 @@ export function defaultAcl(
   subnetIds: Iterable<string>,
 ): { readonly acl: NetworkAcl; readonly associations: Map<string, AclAssociation> } {
   const acl: NetworkAcl = {
-    id: newId('acl'),
+    id: newId("acl"),
     sequence: 0,
     vpcId: vpc.id,
     isDefault: true,
     entries: openEntries(hasIpv6(vpc)),
     tags: new Map(),
   };
-  const associations = [...subnetIds].map((subnetId) => ({ id: newId('aclassoc'), subnetId, aclId: acl.id }));
+  const associations = [...subnetIds].map((subnetId) => ({ id: newId("aclassoc"), subnetId, aclId: acl.id }));
   return { acl, associations: new Map(associations.map((each) => [each.subnetId, each])) };
 }
 

@@ -1,20 +1,20 @@
-import { createHash } from 'node:crypto';
-import type { Cloud } from '../cloud.ts';
-import { checkId } from '../ids.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError } from '../protocol/errors.ts';
-import { ec2Filter, type FilterTable } from '../protocol/filters.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import type { Instance } from '../state.ts';
-import { addressesOf, ipv6AddressOf } from './addresses.ts';
-import { holdGroups, networkChanged } from './enforcement.ts';
-import { furtherView } from './further-interface-view.ts';
-import { checkGroups } from './security-group-lookup.ts';
+import { createHash } from "node:crypto";
+import type { Cloud } from "../cloud.ts";
+import { checkId } from "../ids.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError } from "../protocol/errors.ts";
+import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import type { Instance } from "../state.ts";
+import { addressesOf, ipv6AddressOf } from "./addresses.ts";
+import { holdGroups, networkChanged } from "./enforcement.ts";
+import { furtherView } from "./further-interface-view.ts";
+import { checkGroups } from "./security-group-lookup.ts";
 
 /** The instances that still have their primary interface. */
 const interfacesOf = (cloud: Cloud): Instance[] =>
-  [...cloud.state.instances.values()].filter((instance) => instance.state !== 'terminated');
+  [...cloud.state.instances.values()].filter((instance) => instance.state !== "terminated");
 
 /** @throws `InvalidNetworkInterfaceID.Malformed` and `.NotFound` */
 export function interfaceNamed(cloud: Cloud, id: string): Instance {
@@ -23,10 +23,10 @@ export function interfaceNamed(cloud: Cloud, id: string): Instance {
 }
 
 function checkThere<T extends { readonly id: string }>(id: string, all: readonly T[]): T {
-  checkId('eni', id);
+  checkId("eni", id);
   const found = all.find((one) => one.id === id);
   if (found) return found;
-  throw new AwsError('InvalidNetworkInterfaceID.NotFound', `The networkInterface ID '${id}' does not exist`);
+  throw new AwsError("InvalidNetworkInterfaceID.NotFound", `The networkInterface ID '${id}' does not exist`);
 }
 
 /**
@@ -36,25 +36,29 @@ function checkThere<T extends { readonly id: string }>(id: string, all: readonly
  */
 export async function changeGroups(cloud: Cloud, instance: Instance, groupIds: readonly string[]): Promise<void> {
   if (groupIds.length === 0) {
-    throw new AwsError('InvalidParameterCombination', 'You must specify at least one security group');
+    throw new AwsError("InvalidParameterCombination", "You must specify at least one security group");
   }
   const groups = checkGroups(cloud, groupIds, cloud.state.subnets.get(instance.subnetId));
   const age = (ids: readonly string[]): number =>
     Math.max(...ids.map((id) => cloud.state.securityGroups.get(id)?.sequence ?? 0));
   // A restore is a change to groups that are older than the current ones.
   const isBack = age(groups) < age(instance.securityGroupIds);
-  if (isBack && cloud.sabotage.isOn('groups-stay')) holdGroups(cloud, instance);
+  if (isBack && cloud.sabotage.isOn("groups-stay")) holdGroups(cloud, instance);
   instance.securityGroupIds = groups;
   await networkChanged(cloud);
 }
 
 const modifyNetworkInterfaceAttribute: Action = {
-  parameters: ['NetworkInterfaceId', 'SecurityGroupId'],
+  parameters: ["NetworkInterfaceId", "SecurityGroupId"],
   async run(cloud, params) {
-    const id = params.required('NetworkInterfaceId');
-    const groups = params.strings('SecurityGroupId');
+    const id = params.required("NetworkInterfaceId");
+    const groups = params.strings("SecurityGroupId");
     const further = cloud.state.interfaces.get(id);
-    if (further) cloud.state.interfaces.set(id, { ...further, securityGroupIds: checkGroups(cloud, groups, cloud.state.subnets.get(further.subnetId)) });
+    if (further)
+      cloud.state.interfaces.set(id, {
+        ...further,
+        securityGroupIds: checkGroups(cloud, groups, cloud.state.subnets.get(further.subnetId)),
+      });
     else await changeGroups(cloud, interfaceNamed(cloud, id), groups);
     return { return: true };
   },
@@ -76,48 +80,70 @@ interface Listed {
 
 function filtersOf(cloud: Cloud): FilterTable<Listed> {
   return {
-    'addresses.private-ip-address': ({ addresses }) => addresses,
-    'attachment.attachment-id': ({ attachment }) => [attachment?.id],
-    'attachment.instance-id': ({ attachment }) => [attachment?.instanceId],
-    'attachment.status': ({ attachment }) => [attachment && 'attached'],
-    'availability-zone': ({ zone }) => [zone],
+    "addresses.private-ip-address": ({ addresses }) => addresses,
+    "attachment.attachment-id": ({ attachment }) => [attachment?.id],
+    "attachment.instance-id": ({ attachment }) => [attachment?.instanceId],
+    "attachment.status": ({ attachment }) => [attachment && "attached"],
+    "availability-zone": ({ zone }) => [zone],
     description: ({ description }) => [description],
-    'group-id': ({ securityGroupIds }) => securityGroupIds,
-    'group-name': ({ securityGroupIds }) => securityGroupIds.map((id) => cloud.state.securityGroups.get(id)?.name),
-    'network-interface-id': ({ id }) => [id],
-    'owner-id': () => [cloud.accountId],
-    'private-ip-address': ({ addresses: [first] }) => [first],
-    'requester-managed': ({ isOfService = false }) => [String(isOfService)],
-    status: ({ attachment, isOfService }) => [attachment || isOfService ? 'in-use' : 'available'],
-    'subnet-id': ({ subnetId }) => [subnetId],
-    'vpc-id': ({ vpcId }) => [vpcId],
+    "group-id": ({ securityGroupIds }) => securityGroupIds,
+    "group-name": ({ securityGroupIds }) => securityGroupIds.map((id) => cloud.state.securityGroups.get(id)?.name),
+    "network-interface-id": ({ id }) => [id],
+    "owner-id": () => [cloud.accountId],
+    "private-ip-address": ({ addresses: [first] }) => [first],
+    "requester-managed": ({ isOfService = false }) => [String(isOfService)],
+    status: ({ attachment, isOfService }) => [attachment || isOfService ? "in-use" : "available"],
+    "subnet-id": ({ subnetId }) => [subnetId],
+    "vpc-id": ({ vpcId }) => [vpcId],
   };
 }
 
 function allInterfaces(cloud: Cloud): Listed[] {
   const firsts = interfacesOf(cloud).map((instance): Listed => {
     const { interfaceId: id, interfaceAttachmentId, zone, subnetId, vpcId, securityGroupIds } = instance;
-    return { id, zone, subnetId, vpcId, addresses: addressesOf(instance), securityGroupIds, description: '', attachment: { id: interfaceAttachmentId, instanceId: instance.id }, view: interfaceView(cloud, instance) };
+    return {
+      id,
+      zone,
+      subnetId,
+      vpcId,
+      addresses: addressesOf(instance),
+      securityGroupIds,
+      description: "",
+      attachment: { id: interfaceAttachmentId, instanceId: instance.id },
+      view: interfaceView(cloud, instance),
+    };
   });
-  const further = [...cloud.state.interfaces.values()].map((one): Listed => ({ ...one, addresses: [], view: furtherView(cloud, one) }));
+  const further = [...cloud.state.interfaces.values()].map((one): Listed => ({
+    ...one,
+    addresses: [],
+    view: furtherView(cloud, one),
+  }));
   return [...firsts, ...further, ...balancerInterfaces(cloud)];
 }
 
 const describeNetworkInterfaces: Action = {
-  parameters: ['NetworkInterfaceId', 'Filter', 'MaxResults', 'NextToken'],
-  accepted: ['IncludeManagedResources'],
+  parameters: ["NetworkInterfaceId", "Filter", "MaxResults", "NextToken"],
+  accepted: ["IncludeManagedResources"],
   run(cloud, params) {
-    const ids = [...new Set(params.strings('NetworkInterfaceId'))];
+    const ids = [...new Set(params.strings("NetworkInterfaceId"))];
     const all = allInterfaces(cloud);
     for (const id of ids) checkThere(id, all);
     const page = pageOf(
-      all.filter(({ id }) => ids.length === 0 || ids.includes(id)).filter(ec2Filter(params, filtersOf(cloud), () => new Map())).sort((a, b) => (a.id < b.id ? -1 : 1)),
+      all
+        .filter(({ id }) => ids.length === 0 || ids.includes(id))
+        .filter(ec2Filter(params, filtersOf(cloud), () => new Map()))
+        .sort((a, b) => (a.id < b.id ? -1 : 1)),
       ({ id }) => id,
-      params.integer('MaxResults', { min: 5, max: 1000 }) ?? 1000,
-      params.string('NextToken'),
+      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
+      params.string("NextToken"),
     );
     return {
-      networkInterfaceSet: page.items.map(({ view, zone, isOfService = false }) => ({ ...view, availabilityZone: zone, requesterManaged: isOfService, tagSet: [] })),
+      networkInterfaceSet: page.items.map(({ view, zone, isOfService = false }) => ({
+        ...view,
+        availabilityZone: zone,
+        requesterManaged: isOfService,
+        tagSet: [],
+      })),
       nextToken: page.nextToken,
     };
   },
@@ -126,12 +152,29 @@ const describeNetworkInterfaces: Action = {
 /** AWS's own machines have interfaces, too: only their descriptions tell whose they are. */
 function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
   return [...state.balancing.balancers.values()].flatMap(({ arn, nodes }) => {
-    const description = `ELB ${arn.split(':loadbalancer/')[1]}`;
+    const description = `ELB ${arn.split(":loadbalancer/")[1]}`;
     return nodes.map(({ id, zone, subnetId, address }): Listed => ({
-      id, zone, subnetId, vpcId: state.vpc.id, addresses: [address], securityGroupIds: [], description, isOfService: true,
+      id,
+      zone,
+      subnetId,
+      vpcId: state.vpc.id,
+      addresses: [address],
+      securityGroupIds: [],
+      description,
+      isOfService: true,
       view: {
-        networkInterfaceId: id, subnetId, vpcId: state.vpc.id, description, ownerId: accountId, requesterId: 'amazon-elb', status: 'in-use',
-        macAddress: macAddress(id), privateIpAddress: address, privateIpAddressesSet: [{ privateIpAddress: address, primary: true }], groupSet: [], interfaceType: 'interface',
+        networkInterfaceId: id,
+        subnetId,
+        vpcId: state.vpc.id,
+        description,
+        ownerId: accountId,
+        requesterId: "amazon-elb",
+        status: "in-use",
+        macAddress: macAddress(id),
+        privateIpAddress: address,
+        privateIpAddressesSet: [{ privateIpAddress: address, primary: true }],
+        groupSet: [],
+        interfaceType: "interface",
       },
     }));
   });
@@ -148,14 +191,14 @@ export function groupSet(cloud: Cloud, instance: Instance): XmlObject[] {
 /** The interface of an instance, as much of it as DescribeInstances shows. */
 export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
   const ipv6Address = ipv6AddressOf(cloud.state, instance);
-  const dnsName = (address: string): string => `ip-${address.replaceAll('.', '-')}.${cloud.region}.compute.internal`;
+  const dnsName = (address: string): string => `ip-${address.replaceAll(".", "-")}.${cloud.region}.compute.internal`;
   return {
     networkInterfaceId: instance.interfaceId,
     subnetId: instance.subnetId,
     vpcId: instance.vpcId,
-    description: '',
+    description: "",
     ownerId: cloud.accountId,
-    status: 'in-use',
+    status: "in-use",
     macAddress: macAddress(instance.interfaceId),
     privateIpAddress: instance.address,
     privateDnsName: dnsName(instance.address),
@@ -166,7 +209,7 @@ export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
       instanceId: instance.id,
       instanceOwnerId: cloud.accountId,
       deviceIndex: 0,
-      status: 'attached',
+      status: "attached",
       attachTime: instance.launchedAt,
       deleteOnTermination: true,
     },
@@ -176,14 +219,14 @@ export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
       primary: index === 0,
     })),
     ipv6AddressesSet: ipv6Address === undefined ? [] : [{ ipv6Address, isPrimaryIpv6: false }],
-    interfaceType: 'interface',
+    interfaceType: "interface",
   };
 }
 
 /** Always the same for an interface; locally administered, so that it belongs to no vendor. */
 function macAddress(interfaceId: string): string {
-  const bytes = createHash('sha256').update(interfaceId).digest().subarray(0, 5);
-  return ['02', ...[...bytes].map((byte) => byte.toString(16).padStart(2, '0'))].join(':');
+  const bytes = createHash("sha256").update(interfaceId).digest().subarray(0, 5);
+  return ["02", ...[...bytes].map((byte) => byte.toString(16).padStart(2, "0"))].join(":");
 }
 
 export const networkInterfaceActions: Actions = {

@@ -1,13 +1,13 @@
-import type { Cloud } from '../cloud.ts';
-import { newId } from '../ids.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError, invalidParameterValue } from '../protocol/errors.ts';
-import { ec2Filter, type FilterTable } from '../protocol/filters.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { Params } from '../protocol/params.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import type { FlowRule, SecurityGroup } from '../state.ts';
-import { networkChanged } from './enforcement.ts';
+import type { Cloud } from "../cloud.ts";
+import { newId } from "../ids.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
+import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { Params } from "../protocol/params.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import type { FlowRule, SecurityGroup } from "../state.ts";
+import { networkChanged } from "./enforcement.ts";
 import {
   describeRule,
   flowParameters,
@@ -17,23 +17,23 @@ import {
   permissionViews,
   readFlowRules,
   ruleView,
-} from './flow-rules.ts';
-import { securityGroupNamed } from './security-group-lookup.ts';
-import { readTagSpecifications, tagSet } from './tags.ts';
-import { vpcNamed, vpcsOf } from './vpc-lookup.ts';
+} from "./flow-rules.ts";
+import { securityGroupNamed } from "./security-group-lookup.ts";
+import { readTagSpecifications, tagSet } from "./tags.ts";
+import { vpcNamed, vpcsOf } from "./vpc-lookup.ts";
 
 const mostRules = 60;
 
 const createSecurityGroup: Action = {
-  parameters: ['GroupName', 'GroupDescription', 'VpcId', 'TagSpecification'],
+  parameters: ["GroupName", "GroupDescription", "VpcId", "TagSpecification"],
   run(cloud, params) {
-    const name = params.required('GroupName');
-    const description = params.required('GroupDescription');
-    const { id: vpcId, ipv6Cidr } = vpcNamed(cloud, params.string('VpcId') ?? cloud.state.vpc.id);
+    const name = params.required("GroupName");
+    const description = params.required("GroupDescription");
+    const { id: vpcId, ipv6Cidr } = vpcNamed(cloud, params.string("VpcId") ?? cloud.state.vpc.id);
     checkName(cloud, name, vpcId);
-    const tags = readTagSpecifications(params, 'security-group');
+    const tags = readTagSpecifications(params, "security-group");
     const group: SecurityGroup = {
-      id: newId('sg'),
+      id: newId("sg"),
       sequence: cloud.nextSequence(),
       name,
       description,
@@ -48,8 +48,10 @@ const createSecurityGroup: Action = {
 };
 
 function checkName(cloud: Cloud, name: string, vpcId: string): void {
-  if (name.startsWith('sg-')) {
-    throw invalidParameterValue(`Value (${name}) for parameter GroupName is invalid. Group names may not be in the format sg-*.`);
+  if (name.startsWith("sg-")) {
+    throw invalidParameterValue(
+      `Value (${name}) for parameter GroupName is invalid. Group names may not be in the format sg-*.`,
+    );
   }
   if (!/^[\w .\-:/()#,@[\]+=&;{}!$*]{1,255}$/.test(name)) {
     throw invalidParameterValue(
@@ -57,22 +59,22 @@ function checkName(cloud: Cloud, name: string, vpcId: string): void {
     );
   }
   if ([...cloud.state.securityGroups.values()].some((group) => group.name === name && group.vpcId === vpcId)) {
-    throw new AwsError('InvalidGroup.Duplicate', `The security group '${name}' already exists for VPC '${vpcId}'`);
+    throw new AwsError("InvalidGroup.Duplicate", `The security group '${name}' already exists for VPC '${vpcId}'`);
   }
 }
 
 const deleteSecurityGroup: Action = {
-  parameters: ['GroupId', 'GroupName'],
+  parameters: ["GroupId", "GroupName"],
   run(cloud, params) {
     const group = named(cloud, params);
     if (vpcsOf(cloud.state).some(({ defaultSecurityGroupId }) => defaultSecurityGroupId === group.id)) {
       throw new AwsError(
-        'CannotDelete',
+        "CannotDelete",
         `the specified group: "${group.id}" name: "${group.name}" cannot be deleted by a user`,
       );
     }
     if (isNeeded(cloud, group)) {
-      throw new AwsError('DependencyViolation', `resource ${group.id} has a dependent object`);
+      throw new AwsError("DependencyViolation", `resource ${group.id} has a dependent object`);
     }
     cloud.state.securityGroups.delete(group.id);
     return { return: true, groupId: group.id };
@@ -82,33 +84,35 @@ const deleteSecurityGroup: Action = {
 /** An interface has it, or another group's rule refers to it. */
 function isNeeded(cloud: Cloud, group: SecurityGroup): boolean {
   const { instances, interfaces, securityGroups } = cloud.state;
-  const placed = [...instances.values()].filter(({ state }) => state !== 'terminated');
-  const isWorn = [...placed, ...interfaces.values()].some(({ securityGroupIds }) => securityGroupIds.includes(group.id));
+  const placed = [...instances.values()].filter(({ state }) => state !== "terminated");
+  const isWorn = [...placed, ...interfaces.values()].some(({ securityGroupIds }) =>
+    securityGroupIds.includes(group.id),
+  );
   const isNamed = [...securityGroups.values()].some(
     (other) =>
       other !== group &&
-      [...other.ingress, ...other.egress].some(({ peer }) => 'groupId' in peer && peer.groupId === group.id),
+      [...other.ingress, ...other.egress].some(({ peer }) => "groupId" in peer && peer.groupId === group.id),
   );
   return isWorn || isNamed;
 }
 
 const named = (cloud: Cloud, params: Params): SecurityGroup =>
-  securityGroupNamed(cloud, params.string('GroupId'), params.string('GroupName'));
+  securityGroupNamed(cloud, params.string("GroupId"), params.string("GroupName"));
 
-function authorize(direction: 'ingress' | 'egress'): Action {
+function authorize(direction: "ingress" | "egress"): Action {
   return {
-    parameters: ['GroupId', 'GroupName', ...flowParameters],
-    accepted: ['TagSpecification'],
+    parameters: ["GroupId", "GroupName", ...flowParameters],
+    accepted: ["TagSpecification"],
     async run(cloud, params) {
       const group = named(cloud, params);
       const rules = readFlowRules(cloud, params);
       const known = group[direction].find((each) => rules.some((rule) => isSameRule(each, rule)));
       if (known !== undefined) {
-        throw new AwsError('InvalidPermission.Duplicate', `the specified rule ${describeRule(known)} already exists`);
+        throw new AwsError("InvalidPermission.Duplicate", `the specified rule ${describeRule(known)} already exists`);
       }
       if (group[direction].length + rules.length > mostRules) {
         throw new AwsError(
-          'RulesPerSecurityGroupLimitExceeded',
+          "RulesPerSecurityGroupLimitExceeded",
           `The maximum number of rules per security group has been reached.`,
         );
       }
@@ -119,13 +123,13 @@ function authorize(direction: 'ingress' | 'egress'): Action {
   };
 }
 
-function revoke(direction: 'ingress' | 'egress'): Action {
+function revoke(direction: "ingress" | "egress"): Action {
   return {
-    parameters: ['GroupId', 'GroupName', 'SecurityGroupRuleId', ...flowParameters],
+    parameters: ["GroupId", "GroupName", "SecurityGroupRuleId", ...flowParameters],
     async run(cloud, params) {
       const group = named(cloud, params);
-      const gone = params.has('SecurityGroupRuleId')
-        ? params.strings('SecurityGroupRuleId').map((id) => ruleById(group[direction], id))
+      const gone = params.has("SecurityGroupRuleId")
+        ? params.strings("SecurityGroupRuleId").map((id) => ruleById(group[direction], id))
         : readFlowRules(cloud, params).map((wanted) => ruleLike(group[direction], wanted));
       group[direction] = group[direction].filter((rule) => !gone.includes(rule));
       await networkChanged(cloud);
@@ -137,65 +141,68 @@ function revoke(direction: 'ingress' | 'egress'): Action {
 function ruleById(rules: readonly FlowRule[], id: string): FlowRule {
   const rule = rules.find((each) => each.id === id);
   if (rule !== undefined) return rule;
-  throw new AwsError('InvalidSecurityGroupRuleId.NotFound', `The security group rule ID '${id}' does not exist`);
+  throw new AwsError("InvalidSecurityGroupRuleId.NotFound", `The security group rule ID '${id}' does not exist`);
 }
 
 function ruleLike(rules: readonly FlowRule[], wanted: FlowRule): FlowRule {
   const rule = rules.find((each) => isSameRule(each, wanted));
   if (rule !== undefined) return rule;
-  throw new AwsError('InvalidPermission.NotFound', 'The specified rule does not exist in this security group.');
+  throw new AwsError("InvalidPermission.NotFound", "The specified rule does not exist in this security group.");
 }
 
 function filtersOf(cloud: Cloud): FilterTable<SecurityGroup> {
   return {
     description: (group) => [group.description],
-    'group-id': (group) => [group.id],
-    'group-name': (group) => [group.name],
-    'owner-id': () => [cloud.accountId],
-    'vpc-id': (group) => [group.vpcId],
-    'ip-permission.cidr': (group) => group.ingress.map(({ peer }) => ('cidr' in peer ? peer.cidr : undefined)),
-    'ip-permission.group-id': (group) => group.ingress.map(({ peer }) => ('groupId' in peer ? peer.groupId : undefined)),
-    'ip-permission.ipv6-cidr': (group) => group.ingress.map(({ peer }) => ('ipv6Cidr' in peer ? peer.ipv6Cidr : undefined)),
-    'egress.ip-permission.ipv6-cidr': (group) => group.egress.map(({ peer }) => ('ipv6Cidr' in peer ? peer.ipv6Cidr : undefined)),
-    'egress.ip-permission.cidr': (group) => group.egress.map(({ peer }) => ('cidr' in peer ? peer.cidr : undefined)),
+    "group-id": (group) => [group.id],
+    "group-name": (group) => [group.name],
+    "owner-id": () => [cloud.accountId],
+    "vpc-id": (group) => [group.vpcId],
+    "ip-permission.cidr": (group) => group.ingress.map(({ peer }) => ("cidr" in peer ? peer.cidr : undefined)),
+    "ip-permission.group-id": (group) =>
+      group.ingress.map(({ peer }) => ("groupId" in peer ? peer.groupId : undefined)),
+    "ip-permission.ipv6-cidr": (group) =>
+      group.ingress.map(({ peer }) => ("ipv6Cidr" in peer ? peer.ipv6Cidr : undefined)),
+    "egress.ip-permission.ipv6-cidr": (group) =>
+      group.egress.map(({ peer }) => ("ipv6Cidr" in peer ? peer.ipv6Cidr : undefined)),
+    "egress.ip-permission.cidr": (group) => group.egress.map(({ peer }) => ("cidr" in peer ? peer.cidr : undefined)),
   };
 }
 
 const describeSecurityGroups: Action = {
-  parameters: ['GroupId', 'GroupName', 'Filter', 'MaxResults', 'NextToken'],
+  parameters: ["GroupId", "GroupName", "Filter", "MaxResults", "NextToken"],
   run(cloud, params) {
     const wanted = [
-      ...params.strings('GroupId').map((id) => securityGroupNamed(cloud, id, undefined)),
-      ...params.strings('GroupName').map((name) => securityGroupNamed(cloud, undefined, name)),
+      ...params.strings("GroupId").map((id) => securityGroupNamed(cloud, id, undefined)),
+      ...params.strings("GroupName").map((name) => securityGroupNamed(cloud, undefined, name)),
     ];
     const all = wanted.length > 0 ? wanted : [...cloud.state.securityGroups.values()];
     const page = pageOf(
       all.filter(ec2Filter(params, filtersOf(cloud), (group) => group.tags)).sort((a, b) => a.sequence - b.sequence),
       (group) => group.sequence,
-      params.integer('MaxResults', { min: 5, max: 1000 }) ?? 1000,
-      params.string('NextToken'),
+      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
+      params.string("NextToken"),
     );
     return { securityGroupInfo: page.items.map((group) => groupView(cloud, group)), nextToken: page.nextToken };
   },
 };
 
 const describeSecurityGroupRules: Action = {
-  parameters: ['SecurityGroupRuleId', 'Filter', 'MaxResults', 'NextToken'],
+  parameters: ["SecurityGroupRuleId", "Filter", "MaxResults", "NextToken"],
   run(cloud, params) {
-    const ids = params.strings('SecurityGroupRuleId');
+    const ids = params.strings("SecurityGroupRuleId");
     const rows = [...cloud.state.securityGroups.values()].flatMap((group) =>
       [...group.ingress, ...group.egress].map((rule) => ({ group, rule })),
     );
     const matches = ec2Filter<(typeof rows)[number]>(params, {
-      'group-id': ({ group }) => [group.id],
-      'security-group-rule-id': ({ rule }) => [rule.id],
+      "group-id": ({ group }) => [group.id],
+      "security-group-rule-id": ({ rule }) => [rule.id],
     });
     const chosen = rows.filter((row) => (ids.length === 0 || ids.includes(row.rule.id)) && matches(row));
     const page = pageOf(
       chosen.sort((a, b) => (a.rule.id < b.rule.id ? -1 : 1)),
       ({ rule }) => rule.id,
-      params.integer('MaxResults', { min: 5, max: 1000 }) ?? 1000,
-      params.string('NextToken'),
+      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
+      params.string("NextToken"),
     );
     return {
       securityGroupRuleSet: page.items.map(({ group, rule }) => ruleView(cloud, group, rule)),
@@ -223,12 +230,12 @@ function groupView(cloud: Cloud, group: SecurityGroup): XmlObject {
 
 /** The group that comes with a VPC: its members may talk to each other, and to everybody else. */
 export function defaultGroup(vpcId: string, ipv6: boolean): SecurityGroup {
-  const id = newId('sg');
+  const id = newId("sg");
   return {
     id,
     sequence: 0,
-    name: 'default',
-    description: 'default VPC security group',
+    name: "default",
+    description: "default VPC security group",
     vpcId,
     ingress: [openRule({ groupId: id })],
     egress: openEgress(ipv6),
@@ -239,10 +246,10 @@ export function defaultGroup(vpcId: string, ipv6: boolean): SecurityGroup {
 export const securityGroupActions: Actions = {
   CreateSecurityGroup: createSecurityGroup,
   DeleteSecurityGroup: deleteSecurityGroup,
-  AuthorizeSecurityGroupIngress: authorize('ingress'),
-  AuthorizeSecurityGroupEgress: authorize('egress'),
-  RevokeSecurityGroupIngress: revoke('ingress'),
-  RevokeSecurityGroupEgress: revoke('egress'),
+  AuthorizeSecurityGroupIngress: authorize("ingress"),
+  AuthorizeSecurityGroupEgress: authorize("egress"),
+  RevokeSecurityGroupIngress: revoke("ingress"),
+  RevokeSecurityGroupEgress: revoke("egress"),
   DescribeSecurityGroups: describeSecurityGroups,
   DescribeSecurityGroupRules: describeSecurityGroupRules,
 };

@@ -1,12 +1,12 @@
-import type { Cloud } from '../cloud.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError, invalidParameterValue } from '../protocol/errors.ts';
-import { ec2Filter } from '../protocol/filters.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { Params } from '../protocol/params.ts';
-import type { Xml } from '../protocol/xml.ts';
-import type { Tags } from '../state.ts';
-import { vpcsOf } from './vpc-lookup.ts';
+import type { Cloud } from "../cloud.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
+import { ec2Filter } from "../protocol/filters.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { Params } from "../protocol/params.ts";
+import type { Xml } from "../protocol/xml.ts";
+import type { Tags } from "../state.ts";
+import { vpcsOf } from "./vpc-lookup.ts";
 
 const mostTags = 50;
 
@@ -17,9 +17,9 @@ export function tagSet(tags: ReadonlyMap<string, string>): Xml {
 
 /** The tags under `Tag.1.Key`, `Tag.1.Value`, checked by AWS's rules. */
 export function readTags(params: Params): [string, string][] {
-  return params.list('Tag').map((tag) => {
-    const key = tag.required('Key');
-    const value = tag.string('Value') ?? '';
+  return params.list("Tag").map((tag) => {
+    const key = tag.required("Key");
+    const value = tag.string("Value") ?? "";
     checkTagKey(key);
     if (value.length > 256) throw invalidParameterValue(`Tag value exceeds the maximum length of 256 characters`);
     return [key, value];
@@ -27,29 +27,29 @@ export function readTags(params: Params): [string, string][] {
 }
 
 function checkTagKey(key: string): void {
-  if (key.startsWith('aws:'))
+  if (key.startsWith("aws:"))
     throw invalidParameterValue("Tag keys starting with 'aws:' are reserved for internal use");
-  if (key.length > 127) throw invalidParameterValue('Tag key exceeds the maximum length of 127 characters');
+  if (key.length > 127) throw invalidParameterValue("Tag key exceeds the maximum length of 127 characters");
 }
 
 /** All tags that `TagSpecification.n` of a creating call gives to one type of resource. */
-export function readTagSpecifications(params: Params, resourceType: string, name = 'TagSpecification'): Tags {
+export function readTagSpecifications(params: Params, resourceType: string, name = "TagSpecification"): Tags {
   const tags: Tags = new Map();
   for (const specification of params.list(name)) {
-    const type = specification.required('ResourceType');
+    const type = specification.required("ResourceType");
     if (type === resourceType) for (const [key, value] of readTags(specification)) tags.set(key, value);
   }
   return tags;
 }
 
 const notFound: Readonly<Record<string, readonly [string, string]>> = {
-  i: ['InvalidInstanceID.NotFound', 'The instance ID'],
-  vol: ['InvalidVolume.NotFound', 'The volume'],
-  subnet: ['InvalidSubnetID.NotFound', 'The subnet ID'],
-  vpc: ['InvalidVpcID.NotFound', 'The vpc ID'],
-  lt: ['InvalidLaunchTemplateId.NotFound', 'The launch template ID'],
-  acl: ['InvalidNetworkAclID.NotFound', 'The networkAcl ID'],
-  sg: ['InvalidGroup.NotFound', 'The security group'],
+  i: ["InvalidInstanceID.NotFound", "The instance ID"],
+  vol: ["InvalidVolume.NotFound", "The volume"],
+  subnet: ["InvalidSubnetID.NotFound", "The subnet ID"],
+  vpc: ["InvalidVpcID.NotFound", "The vpc ID"],
+  lt: ["InvalidLaunchTemplateId.NotFound", "The launch template ID"],
+  acl: ["InvalidNetworkAclID.NotFound", "The networkAcl ID"],
+  sg: ["InvalidGroup.NotFound", "The security group"],
 };
 
 interface Tagged {
@@ -63,36 +63,36 @@ function taggedResources(cloud: Cloud): Tagged[] {
   const of = (type: string, resources: Iterable<{ readonly id: string; readonly tags: Tags }>): Tagged[] =>
     [...resources].map(({ id, tags }) => ({ id, type, tags }));
   return [
-    ...of('instance', instances.values()),
-    ...of('volume', volumes.values()),
-    ...of('launch-template', launchTemplates.values()),
-    ...of('subnet', subnets.values()),
-    ...of('network-acl', networkAcls.values()),
-    ...of('security-group', securityGroups.values()),
-    ...of('vpc', vpcsOf(cloud.state)),
+    ...of("instance", instances.values()),
+    ...of("volume", volumes.values()),
+    ...of("launch-template", launchTemplates.values()),
+    ...of("subnet", subnets.values()),
+    ...of("network-acl", networkAcls.values()),
+    ...of("security-group", securityGroups.values()),
+    ...of("vpc", vpcsOf(cloud.state)),
   ];
 }
 
 function resourcesNamed(cloud: Cloud, params: Params): Tagged[] {
-  params.requireList('ResourceId');
+  params.requireList("ResourceId");
   const known = new Map(taggedResources(cloud).map((resource) => [resource.id, resource]));
-  return params.strings('ResourceId').map((id) => {
+  return params.strings("ResourceId").map((id) => {
     const resource = known.get(id);
     if (resource !== undefined) return resource;
-    const [code, words] = notFound[id.split('-')[0]!] ?? ['InvalidID', 'The ID'];
-    throw new AwsError(code, code === 'InvalidID' ? `The ID '${id}' is not valid` : `${words} '${id}' does not exist`);
+    const [code, words] = notFound[id.split("-")[0]!] ?? ["InvalidID", "The ID"];
+    throw new AwsError(code, code === "InvalidID" ? `The ID '${id}' is not valid` : `${words} '${id}' does not exist`);
   });
 }
 
 const createTags: Action = {
-  parameters: ['ResourceId', 'Tag'],
+  parameters: ["ResourceId", "Tag"],
   run(cloud, params) {
     const resources = resourcesNamed(cloud, params);
-    params.requireList('Tag');
+    params.requireList("Tag");
     const tags = readTags(params);
     for (const resource of resources) {
       if (new Set([...resource.tags.keys(), ...tags.map(([key]) => key)]).size > mostTags) {
-        throw new AwsError('TagLimitExceeded', `Tag limit of ${mostTags} exceeded for resource ${resource.id}`);
+        throw new AwsError("TagLimitExceeded", `Tag limit of ${mostTags} exceeded for resource ${resource.id}`);
       }
     }
     for (const resource of resources) for (const [key, value] of tags) resource.tags.set(key, value);
@@ -101,15 +101,15 @@ const createTags: Action = {
 };
 
 const deleteTags: Action = {
-  parameters: ['ResourceId', 'Tag'],
+  parameters: ["ResourceId", "Tag"],
   run(cloud, params) {
     for (const { tags } of resourcesNamed(cloud, params)) {
       // Without a list of tags all of the user's own go; with a value given, only a tag that has it.
-      if (!params.has('Tag')) for (const key of [...tags.keys()]) if (!key.startsWith('aws:')) tags.delete(key);
-      for (const tag of params.list('Tag')) {
-        const key = tag.required('Key');
+      if (!params.has("Tag")) for (const key of [...tags.keys()]) if (!key.startsWith("aws:")) tags.delete(key);
+      for (const tag of params.list("Tag")) {
+        const key = tag.required("Key");
         checkTagKey(key);
-        const value = tag.string('Value');
+        const value = tag.string("Value");
         if (value === undefined || tags.get(key) === value) tags.delete(key);
       }
     }
@@ -118,23 +118,23 @@ const deleteTags: Action = {
 };
 
 const describeTags: Action = {
-  parameters: ['Filter', 'MaxResults', 'NextToken'],
+  parameters: ["Filter", "MaxResults", "NextToken"],
   run(cloud, params) {
     const rows = taggedResources(cloud).flatMap((resource) =>
       [...resource.tags].map(([key, value]) => ({ resource, key, value, order: `${resource.id} ${key}` })),
     );
     rows.sort((a, b) => (a.order < b.order ? -1 : 1));
     const matches = ec2Filter<(typeof rows)[number]>(params, {
-      'resource-id': (row) => [row.resource.id],
-      'resource-type': (row) => [row.resource.type],
+      "resource-id": (row) => [row.resource.id],
+      "resource-type": (row) => [row.resource.type],
       key: (row) => [row.key],
       value: (row) => [row.value],
     });
     const page = pageOf(
       rows.filter(matches),
       (row) => row.order,
-      params.integer('MaxResults', { min: 5, max: 1000 }) ?? 1000,
-      params.string('NextToken'),
+      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
+      params.string("NextToken"),
     );
     return {
       tagSet: page.items.map((row) => ({

@@ -1,15 +1,15 @@
-import type { Cloud } from '../cloud.ts';
-import { checkId, newId } from '../ids.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError, invalidParameterValue } from '../protocol/errors.ts';
-import { ec2Filter, type FilterTable } from '../protocol/filters.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { Params } from '../protocol/params.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import type { Attachment, Instance, Tags, Volume } from '../state.ts';
-import { beginAttach, beginDelete, beginDetach } from './attachments.ts';
-import { instancesNamed } from './describe-instances.ts';
-import { readTagSpecifications, tagSet } from './tags.ts';
+import type { Cloud } from "../cloud.ts";
+import { checkId, newId } from "../ids.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
+import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { Params } from "../protocol/params.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import type { Attachment, Instance, Tags, Volume } from "../state.ts";
+import { beginAttach, beginDelete, beginDetach } from "./attachments.ts";
+import { instancesNamed } from "./describe-instances.ts";
+import { readTagSpecifications, tagSet } from "./tags.ts";
 
 interface NewVolume {
   readonly zone: string;
@@ -25,20 +25,20 @@ export function addVolume(cloud: Cloud, wanted: NewVolume): { readonly volume: V
   const volume: Volume = {
     ...wanted,
     kmsKeyId: wanted.kmsKeyId,
-    id: newId('vol'),
+    id: newId("vol"),
     sequence: cloud.nextSequence(),
     createdAt: new Date(),
     stuck: false,
-    state: 'creating',
+    state: "creating",
     attachment: undefined,
   };
   cloud.state.volumes.set(volume.id, volume);
   const made = (async () => {
     try {
       await cloud.hypervisor.createVolume(volume.id);
-      volume.state = 'available';
+      volume.state = "available";
     } catch (error) {
-      volume.state = 'error';
+      volume.state = "error";
       cloud.trouble(`the volume ${volume.id} could not be made`, error);
     }
   })();
@@ -46,30 +46,30 @@ export function addVolume(cloud: Cloud, wanted: NewVolume): { readonly volume: V
 }
 
 function volumeNamed(cloud: Cloud, id: string): Volume {
-  checkId('vol', id);
+  checkId("vol", id);
   const volume = cloud.state.volumes.get(id);
   if (volume === undefined) throw noSuchVolume(id);
   return volume;
 }
 
 const noSuchVolume = (id: string): AwsError =>
-  new AwsError('InvalidVolume.NotFound', `The volume '${id}' does not exist.`);
+  new AwsError("InvalidVolume.NotFound", `The volume '${id}' does not exist.`);
 
 const createVolume: Action = {
-  parameters: ['AvailabilityZone', 'Size', 'VolumeType', 'Encrypted', 'KmsKeyId', 'TagSpecification'],
-  accepted: ['ClientToken', 'Iops', 'Throughput'],
+  parameters: ["AvailabilityZone", "Size", "VolumeType", "Encrypted", "KmsKeyId", "TagSpecification"],
+  accepted: ["ClientToken", "Iops", "Throughput"],
   run(cloud, params) {
-    const zone = params.required('AvailabilityZone');
+    const zone = params.required("AvailabilityZone");
     if (![...cloud.state.subnets.values()].some((subnet) => subnet.zone === zone)) {
-      throw new AwsError('InvalidZone.NotFound', `The zone '${zone}' does not exist.`);
+      throw new AwsError("InvalidZone.NotFound", `The zone '${zone}' does not exist.`);
     }
     const { volume } = addVolume(cloud, {
       zone,
-      sizeGib: params.requiredInteger('Size', { min: 1, max: 16_384 }),
-      volumeType: params.string('VolumeType') ?? 'gp2',
-      encrypted: params.boolean('Encrypted') ?? false,
+      sizeGib: params.requiredInteger("Size", { min: 1, max: 16_384 }),
+      volumeType: params.string("VolumeType") ?? "gp2",
+      encrypted: params.boolean("Encrypted") ?? false,
       kmsKeyId: readKey(cloud, params),
-      tags: readTagSpecifications(params, 'volume'),
+      tags: readTagSpecifications(params, "volume"),
     });
     return volumeView(volume);
   },
@@ -77,63 +77,66 @@ const createVolume: Action = {
 
 /** AWS's own key is not a customer key: nobody needs permission to use it. */
 function readKey({ region, accountId }: Cloud, params: Params): string | undefined {
-  const key = params.string('KmsKeyId');
-  if (key === undefined || key.endsWith('alias/aws/ebs')) return undefined;
-  if (params.boolean('Encrypted') !== true) {
-    throw new AwsError('InvalidParameterDependency', 'The parameter KmsKeyId requires the parameter Encrypted to be set.');
+  const key = params.string("KmsKeyId");
+  if (key === undefined || key.endsWith("alias/aws/ebs")) return undefined;
+  if (params.boolean("Encrypted") !== true) {
+    throw new AwsError(
+      "InvalidParameterDependency",
+      "The parameter KmsKeyId requires the parameter Encrypted to be set.",
+    );
   }
-  return key.startsWith('arn:') ? key : `arn:aws:kms:${region}:${accountId}:${key.startsWith('alias/') ? key : `key/${key}`}`;
+  return key.startsWith("arn:")
+    ? key
+    : `arn:aws:kms:${region}:${accountId}:${key.startsWith("alias/") ? key : `key/${key}`}`;
 }
 
 const describeVolumes: Action = {
-  parameters: ['VolumeId', 'Filter', 'MaxResults', 'NextToken'],
+  parameters: ["VolumeId", "Filter", "MaxResults", "NextToken"],
   run(cloud, params) {
-    const ids = params.strings('VolumeId');
-    const maxResults = params.integer('MaxResults', { min: 5, max: 1000 });
+    const ids = params.strings("VolumeId");
+    const maxResults = params.integer("MaxResults", { min: 5, max: 1000 });
     if (ids.length > 0 && maxResults !== undefined) {
       throw new AwsError(
-        'InvalidParameterCombination',
-        'The parameter volumeSet cannot be used with the parameter maxResults',
+        "InvalidParameterCombination",
+        "The parameter volumeSet cannot be used with the parameter maxResults",
       );
     }
     const all =
-      ids.length > 0
-        ? [...new Set(ids)].map((id) => volumeNamed(cloud, id))
-        : [...cloud.state.volumes.values()];
+      ids.length > 0 ? [...new Set(ids)].map((id) => volumeNamed(cloud, id)) : [...cloud.state.volumes.values()];
     const matches = ec2Filter(params, volumeFilters, (volume) => volume.tags);
     const page = pageOf(
       all.filter(matches),
       (volume) => volume.sequence,
       maxResults ?? 1000,
-      params.string('NextToken'),
+      params.string("NextToken"),
     );
     return { volumeSet: page.items.map(volumeView), nextToken: page.nextToken };
   },
 };
 
 const volumeFilters: FilterTable<Volume> = {
-  'attachment.delete-on-termination': (volume) => [volume.attachment && String(volume.attachment.deleteOnTermination)],
-  'attachment.device': (volume) => [volume.attachment?.device],
-  'attachment.instance-id': (volume) => [volume.attachment?.instanceId],
-  'attachment.status': (volume) => [volume.attachment?.state],
-  'availability-zone': (volume) => [volume.zone],
-  'create-time': (volume) => [volume.createdAt.toISOString()],
+  "attachment.delete-on-termination": (volume) => [volume.attachment && String(volume.attachment.deleteOnTermination)],
+  "attachment.device": (volume) => [volume.attachment?.device],
+  "attachment.instance-id": (volume) => [volume.attachment?.instanceId],
+  "attachment.status": (volume) => [volume.attachment?.state],
+  "availability-zone": (volume) => [volume.zone],
+  "create-time": (volume) => [volume.createdAt.toISOString()],
   encrypted: (volume) => [String(volume.encrypted)],
   size: (volume) => [String(volume.sizeGib)],
   status: (volume) => [volume.state],
-  'volume-id': (volume) => [volume.id],
-  'volume-type': (volume) => [volume.volumeType],
+  "volume-id": (volume) => [volume.id],
+  "volume-type": (volume) => [volume.volumeType],
 };
 
 const attachVolume: Action = {
-  parameters: ['VolumeId', 'InstanceId', 'Device', 'EbsCardIndex'],
+  parameters: ["VolumeId", "InstanceId", "Device", "EbsCardIndex"],
   run(cloud, params) {
-    const volume = volumeNamed(cloud, params.required('VolumeId'));
-    const [instance] = instancesNamed(cloud, [params.required('InstanceId')]);
-    const device = params.required('Device');
+    const volume = volumeNamed(cloud, params.required("VolumeId"));
+    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
+    const device = params.required("Device");
     checkAttachable(cloud, volume, instance!, device);
     const attachment = beginAttach(cloud, volume, instance!, device, false);
-    attachment.card = Number(params.string('EbsCardIndex') ?? 0);
+    attachment.card = Number(params.string("EbsCardIndex") ?? 0);
     return attachmentView(volume, attachment);
   },
 };
@@ -141,15 +144,15 @@ const attachVolume: Action = {
 function checkAttachable(cloud: Cloud, volume: Volume, instance: Instance, device: string): void {
   if (volume.zone !== instance.zone) {
     throw new AwsError(
-      'InvalidVolume.ZoneMismatch',
+      "InvalidVolume.ZoneMismatch",
       `The volume '${volume.id}' is not in the same availability zone as instance '${instance.id}'`,
     );
   }
-  if (instance.state !== 'running') {
-    throw new AwsError('IncorrectState', `Instance '${instance.id}' is not 'running'.`);
+  if (instance.state !== "running") {
+    throw new AwsError("IncorrectState", `Instance '${instance.id}' is not 'running'.`);
   }
-  if (volume.state === 'in-use') throw new AwsError('VolumeInUse', `${volume.id} is already attached to an instance`);
-  if (volume.state !== 'available') throw new AwsError('IncorrectState', `${volume.id} is not 'available'.`);
+  if (volume.state === "in-use") throw new AwsError("VolumeInUse", `${volume.id} is already attached to an instance`);
+  if (volume.state !== "available") throw new AwsError("IncorrectState", `${volume.id} is not 'available'.`);
   const taken = [...cloud.state.volumes.values()].find(
     (other) => other.attachment?.instanceId === instance.id && other.attachment.device === device,
   );
@@ -159,31 +162,32 @@ function checkAttachable(cloud: Cloud, volume: Volume, instance: Instance, devic
     );
   }
   // AWS's own words for a volume that its storage layer won't let go: a client that retries will get it again.
-  if (cloud.sabotage.isOn('no-volume') || volume.stuck) throw new AwsError('IncorrectState', `${volume.id} is not 'available'.`);
+  if (cloud.sabotage.isOn("no-volume") || volume.stuck)
+    throw new AwsError("IncorrectState", `${volume.id} is not 'available'.`);
 }
 
 const detachVolume: Action = {
-  parameters: ['VolumeId', 'InstanceId', 'Device', 'Force'],
+  parameters: ["VolumeId", "InstanceId", "Device", "Force"],
   run(cloud, params) {
-    const volume = volumeNamed(cloud, params.required('VolumeId'));
+    const volume = volumeNamed(cloud, params.required("VolumeId"));
     const { attachment } = volume;
-    const instanceId = params.string('InstanceId');
-    const device = params.string('Device');
+    const instanceId = params.string("InstanceId");
+    const device = params.string("Device");
     if (instanceId !== undefined) instancesNamed(cloud, [instanceId]);
     if (attachment === undefined)
-      throw new AwsError('IncorrectState', `Volume '${volume.id}' is in the '${volume.state}' state.`);
+      throw new AwsError("IncorrectState", `Volume '${volume.id}' is in the '${volume.state}' state.`);
     const differs =
       (instanceId !== undefined && instanceId !== attachment.instanceId) ||
       (device !== undefined && device !== attachment.device);
     if (differs) {
       throw new AwsError(
-        'InvalidAttachment.NotFound',
+        "InvalidAttachment.NotFound",
         `Volume '${volume.id}' is not attached to instance '${instanceId ?? attachment.instanceId}' as ${device ?? attachment.device}`,
       );
     }
-    const force = params.boolean('Force') ?? false;
-    if ((attachment.state === 'detaching' || attachment.state === 'busy') && !force) {
-      throw new AwsError('IncorrectState', `Volume '${volume.id}' is in the '${attachment.state}' state.`);
+    const force = params.boolean("Force") ?? false;
+    if ((attachment.state === "detaching" || attachment.state === "busy") && !force) {
+      throw new AwsError("IncorrectState", `Volume '${volume.id}' is in the '${attachment.state}' state.`);
     }
     beginDetach(cloud, volume, attachment, force);
     return attachmentView(volume, attachment);
@@ -191,14 +195,14 @@ const detachVolume: Action = {
 };
 
 const deleteVolume: Action = {
-  parameters: ['VolumeId'],
+  parameters: ["VolumeId"],
   run(cloud, params) {
-    const volume = volumeNamed(cloud, params.required('VolumeId'));
+    const volume = volumeNamed(cloud, params.required("VolumeId"));
     if (volume.attachment !== undefined) {
-      throw new AwsError('VolumeInUse', `Volume ${volume.id} is currently attached to ${volume.attachment.instanceId}`);
+      throw new AwsError("VolumeInUse", `Volume ${volume.id} is currently attached to ${volume.attachment.instanceId}`);
     }
-    if (volume.state !== 'available' && volume.state !== 'error') {
-      throw new AwsError('IncorrectState', `The volume '${volume.id}' is in the '${volume.state}' state.`);
+    if (volume.state !== "available" && volume.state !== "error") {
+      throw new AwsError("IncorrectState", `The volume '${volume.id}' is in the '${volume.state}' state.`);
     }
     beginDelete(cloud, volume);
     return { return: true };
@@ -209,7 +213,7 @@ function volumeView(volume: Volume): XmlObject {
   return {
     volumeId: volume.id,
     size: volume.sizeGib,
-    snapshotId: '',
+    snapshotId: "",
     availabilityZone: volume.zone,
     status: volume.state,
     createTime: volume.createdAt,

@@ -20,27 +20,33 @@ export interface PolicyDocument {
 }
 
 /** As the policy simulator calls it: an explicit denial overrides any allow. */
-export type Decision = 'allowed' | 'explicitDeny' | 'implicitDeny';
+export type Decision = "allowed" | "explicitDeny" | "implicitDeny";
 
 /** What is allowed by a statement, and denied by none. */
 export function isAllowed(policies: readonly PolicyDocument[], question: Question): boolean {
-  return decisionOn(policies, question) === 'allowed';
+  return decisionOn(policies, question) === "allowed";
 }
 
 export function decisionOn(policies: readonly PolicyDocument[], question: Question): Decision {
-  const matching = policies.flatMap(({ Statement }) => Statement).filter(
-    ({ Action, Resource, Condition = {} }) =>
-      listOf(Action).some((pattern) => isLike(question.action.toLowerCase(), pattern.toLowerCase())) &&
-      listOf(Resource).some((pattern) => isLike(question.resource, pattern)) &&
-      Object.entries(Condition).every(([operator, wanted]) => Object.entries(wanted).every(([key, values]) => holds(operator, listOf(values), question.context[key]))),
-  );
-  if (matching.some(({ Effect }) => Effect === 'Deny')) return 'explicitDeny';
-  return matching.some(({ Effect }) => Effect === 'Allow') ? 'allowed' : 'implicitDeny';
+  const matching = policies
+    .flatMap(({ Statement }) => Statement)
+    .filter(
+      ({ Action, Resource, Condition = {} }) =>
+        listOf(Action).some((pattern) => isLike(question.action.toLowerCase(), pattern.toLowerCase())) &&
+        listOf(Resource).some((pattern) => isLike(question.resource, pattern)) &&
+        Object.entries(Condition).every(([operator, wanted]) =>
+          Object.entries(wanted).every(([key, values]) => holds(operator, listOf(values), question.context[key])),
+        ),
+    );
+  if (matching.some(({ Effect }) => Effect === "Deny")) return "explicitDeny";
+  return matching.some(({ Effect }) => Effect === "Allow") ? "allowed" : "implicitDeny";
 }
 
 /** Every condition key that some statement asks for, whatever it is about. */
 export function conditionKeys(policies: readonly PolicyDocument[]): string[] {
-  const conditions = policies.flatMap(({ Statement }) => Statement).flatMap(({ Condition = {} }) => Object.values(Condition));
+  const conditions = policies
+    .flatMap(({ Statement }) => Statement)
+    .flatMap(({ Condition = {} }) => Object.values(Condition));
   return [...new Set(conditions.flatMap(Object.keys))];
 }
 
@@ -54,26 +60,29 @@ const operators: Readonly<Record<string, (value: string, wanted: string) => bool
 
 /** @throws Error for an operator that the lab doesn't know: skipping it could allow too much */
 function holds(operator: string, wanted: readonly string[], known: Texts | undefined): boolean {
-  if (operator === 'Null') return wanted.includes(String(known === undefined || known.length === 0));
-  const [, each = '', name = '', ifExists] = /^(?:(ForAllValues|ForAnyValue):)?(\w+?)(IfExists)?$/.exec(operator) ?? [];
+  if (operator === "Null") return wanted.includes(String(known === undefined || known.length === 0));
+  const [, each = "", name = "", ifExists] = /^(?:(ForAllValues|ForAnyValue):)?(\w+?)(IfExists)?$/.exec(operator) ?? [];
   const compare = operators[name];
   if (!compare) throw new Error(`the lab's IAM does not know the condition ${operator}`);
   if (ifExists && known === undefined) return true;
   const matches = (value: string): boolean => wanted.some((one) => compare(value, one));
   const values = known === undefined ? [] : listOf(known);
-  return each === 'ForAllValues' ? values.every(matches) : values.some(matches);
+  return each === "ForAllValues" ? values.every(matches) : values.some(matches);
 }
 
 /** `*` is any text, `?` any character, and `${$}` a dollar. */
 function isLike(value: string, pattern: string): boolean {
-  const parts = literal(pattern).replaceAll(/[.+^${}()|[\]\\]/g, String.raw`\$&`).replaceAll('*', '.*').replaceAll('?', '.');
-  return new RegExp(`^${parts}$`, 's').test(value);
+  const parts = literal(pattern)
+    .replaceAll(/[.+^${}()|[\]\\]/g, String.raw`\$&`)
+    .replaceAll("*", ".*")
+    .replaceAll("?", ".");
+  return new RegExp(`^${parts}$`, "s").test(value);
 }
 
 function literal(text: string): string {
-  return text.replaceAll('${$}', '$');
+  return text.replaceAll("${$}", "$");
 }
 
 function listOf(texts: Texts): readonly string[] {
-  return typeof texts === 'string' ? [texts] : texts;
+  return typeof texts === "string" ? [texts] : texts;
 }

@@ -1,9 +1,16 @@
-import { targetKey, type BalancerFleet, type CheckSettings, type NodePlace, type NodeSettings, type TargetHealth } from '../../balancer/settings.ts';
-import { background, type Cloud } from '../cloud.ts';
-import { SpreadingRules } from '../waf/spread.ts';
-import { sendersTo } from './lookup.ts';
-import { shiftOf } from '../zonal-shift/actions.ts';
-import type { LoadBalancer, Target, TargetGroup } from './state.ts';
+import {
+  targetKey,
+  type BalancerFleet,
+  type CheckSettings,
+  type NodePlace,
+  type NodeSettings,
+  type TargetHealth,
+} from "../../balancer/settings.ts";
+import { background, type Cloud } from "../cloud.ts";
+import { SpreadingRules } from "../waf/spread.ts";
+import { sendersTo } from "./lookup.ts";
+import { shiftOf } from "../zonal-shift/actions.ts";
+import type { LoadBalancer, Target, TargetGroup } from "./state.ts";
 
 const lookEveryMs = 100;
 
@@ -11,7 +18,13 @@ const lookEveryMs = 100;
 const hurry = { fast: 5, aws: 1 } as const;
 
 /** Where there is no machinery for load balancers: they can be made and described, and nobody listens. */
-export const noFleet: BalancerFleet = { start: async () => {}, stop: async () => {}, tell: () => {}, healthOf: () => undefined, isReached: () => false };
+export const noFleet: BalancerFleet = {
+  start: async () => {},
+  stop: async () => {},
+  tell: () => {},
+  healthOf: () => undefined,
+  isReached: () => false,
+};
 
 /** Makes the nodes of load balancers follow what calls have set, and the states of targets what the nodes find. */
 export function followBalancers(cloud: Cloud): void {
@@ -22,7 +35,11 @@ export function followBalancers(cloud: Cloud): void {
   function arrange(): void {
     const { balancers, groups } = cloud.state.balancing;
     for (const group of groups.values()) refresh(cloud, group);
-    const wanted = new Map([...balancers.values()].flatMap((balancer) => balancer.nodes.map((node, index) => [node.id, { node, balancer, index }] as const)));
+    const wanted = new Map(
+      [...balancers.values()].flatMap((balancer) =>
+        balancer.nodes.map((node, index) => [node.id, { node, balancer, index }] as const),
+      ),
+    );
     for (const id of running.keys()) {
       if (wanted.has(id)) continue;
       running.delete(id);
@@ -45,42 +62,64 @@ export function followBalancers(cloud: Cloud): void {
 
 /** The zone that traffic is moved away from. */
 function shiftedFrom(cloud: Cloud, balancer: LoadBalancer): string | undefined {
-  const shift = cloud.sabotage.isOn('shift-ignored') ? undefined : shiftOf(cloud, balancer);
-  return shift && balancer.nodes.find(({ subnetId }) => cloud.state.subnets.get(subnetId)?.zoneId === shift.awayFrom)?.zone;
+  const shift = cloud.sabotage.isOn("shift-ignored") ? undefined : shiftOf(cloud, balancer);
+  return (
+    shift && balancer.nodes.find(({ subnetId }) => cloud.state.subnets.get(subnetId)?.zoneId === shift.awayFrom)?.zone
+  );
 }
 
 /**
- * The addresses that the name of a load balancer resolves to: its reachable nodes that have a target, in zones that traffic isn't shifted
- * away from; or all nodes if there are no such nodes.
+ * The addresses that the name of a load balancer resolves to: its reachable nodes that have a target, in zones that
+ * traffic isn't shifted away from; or all nodes if there are no such nodes.
  */
 export function addressesOf(cloud: Cloud, balancer: LoadBalancer): string[] {
   const { arn, nodes } = balancer;
   const awayFrom = shiftedFrom(cloud, balancer);
-  const groups = [...cloud.state.balancing.groups.values()].filter((group) => sendersTo(cloud, group.arn).some(({ balancerArn }) => balancerArn === arn));
-  const hasTarget = ({ zone }: NodePlace): boolean => groups.every((group) => crossesZones(group) || [...group.targets.values()].some((target) => target.zone === zone && target.state === 'healthy'));
+  const groups = [...cloud.state.balancing.groups.values()].filter((group) =>
+    sendersTo(cloud, group.arn).some(({ balancerArn }) => balancerArn === arn),
+  );
+  const hasTarget = ({ zone }: NodePlace): boolean =>
+    groups.every(
+      (group) =>
+        crossesZones(group) ||
+        [...group.targets.values()].some((target) => target.zone === zone && target.state === "healthy"),
+    );
   const good = nodes.filter((node) => cloud.balancers.isReached(node.id) && hasTarget(node) && node.zone !== awayFrom);
   return (good.length > 0 ? good : nodes).map(({ address }) => address);
 }
 
-const crossesZones = ({ attributes }: TargetGroup): boolean => attributes.get('load_balancing.cross_zone.enabled') !== 'false';
+const crossesZones = ({ attributes }: TargetGroup): boolean =>
+  attributes.get("load_balancing.cross_zone.enabled") !== "false";
 
 function settingsFor(cloud: Cloud, balancer: LoadBalancer, { zone }: NodePlace): NodeSettings {
   const { arn } = balancer;
   const awayFrom = shiftedFrom(cloud, balancer);
   const { listeners, groups } = cloud.state.balancing;
   const own = [...listeners.values()].filter(({ balancerArn }) => balancerArn === arn);
-  const used = [...groups.values()].filter((group) => own.some(({ action }) => 'group' in action && action.group === group.arn));
+  const used = [...groups.values()].filter((group) =>
+    own.some(({ action }) => "group" in action && action.group === group.arn),
+  );
   return {
     zone,
     listeners: own.map(({ port, action }) => ({ port, action })),
-    groups: Object.fromEntries(used.map((group) => [group.arn, {
-      check: checkOf(cloud, group),
-      crossesZones: crossesZones(group),
-      targets: [...group.targets.values()].map((target) => ({ address: target.address, port: target.port, zone: target.zone, drains: target.state === 'draining' })),
-    }])),
+    groups: Object.fromEntries(
+      used.map((group) => [
+        group.arn,
+        {
+          check: checkOf(cloud, group),
+          crossesZones: crossesZones(group),
+          targets: [...group.targets.values()].map((target) => ({
+            address: target.address,
+            port: target.port,
+            zone: target.zone,
+            drains: target.state === "draining",
+          })),
+        },
+      ]),
+    ),
     // The node in that zone keeps serving clients that are still connected to it.
     ...(awayFrom !== undefined && awayFrom !== zone && { awayFrom }),
-    keepsDead: cloud.sabotage.isOn('balancer-keeps-dead-targets'),
+    keepsDead: cloud.sabotage.isOn("balancer-keeps-dead-targets"),
   };
 }
 
@@ -88,7 +127,7 @@ function checkOf({ timing }: Cloud, { check }: TargetGroup): CheckSettings {
   const { path, port, intervalSeconds, timeoutSeconds, healthyThreshold, unhealthyThreshold, codes } = check;
   return {
     path,
-    port: port === 'traffic-port' ? undefined : Number(port),
+    port: port === "traffic-port" ? undefined : Number(port),
     everyMs: (intervalSeconds * 1_000) / hurry[timing.name],
     timeoutMs: timeoutSeconds * 1_000,
     healthyAfter: healthyThreshold,
@@ -111,11 +150,17 @@ function refresh(cloud: Cloud, group: TargetGroup): void {
   }
 }
 
-const unused: Pick<Target, 'state' | 'reason' | 'description'> = { state: 'unused', reason: 'Target.NotInUse', description: 'Target group is not configured to receive traffic from the load balancer' };
+const unused: Pick<Target, "state" | "reason" | "description"> = {
+  state: "unused",
+  reason: "Target.NotInUse",
+  description: "Target group is not configured to receive traffic from the load balancer",
+};
 
 /** @returns undefined before a node has reported */
-function mostOf(found: readonly TargetHealth[]): Pick<Target, 'state' | 'reason' | 'description'> | undefined {
-  const [unhealthy, healthy] = (['unhealthy', 'healthy'] as const).map((state) => found.filter((one) => one.state === state)) as [TargetHealth[], TargetHealth[]];
+function mostOf(found: readonly TargetHealth[]): Pick<Target, "state" | "reason" | "description"> | undefined {
+  const [unhealthy, healthy] = (["unhealthy", "healthy"] as const).map((state) =>
+    found.filter((one) => one.state === state),
+  ) as [TargetHealth[], TargetHealth[]];
   const said = unhealthy.length > healthy.length ? unhealthy[0] : (healthy[0] ?? found[0]);
   return said && { state: said.state, reason: said.reason, description: said.description };
 }

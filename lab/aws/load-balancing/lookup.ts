@@ -1,41 +1,46 @@
-import { randomBytes } from 'node:crypto';
-import type { Cloud } from '../cloud.ts';
-import { AwsError, validationError } from '../protocol/errors.ts';
-import type { Params } from '../protocol/params.ts';
-import type { Xml } from '../protocol/xml.ts';
-import type { Attributes, Listener, LoadBalancer, TargetGroup } from './state.ts';
+import { randomBytes } from "node:crypto";
+import type { Cloud } from "../cloud.ts";
+import { AwsError, validationError } from "../protocol/errors.ts";
+import type { Params } from "../protocol/params.ts";
+import type { Xml } from "../protocol/xml.ts";
+import type { Attributes, Listener, LoadBalancer, TargetGroup } from "./state.ts";
 
 /** @param path such as `targetgroup/web` */
-export const newArn = ({ region, accountId }: Cloud, path: string): string => `arn:aws:elasticloadbalancing:${region}:${accountId}:${path}/${randomBytes(8).toString('hex')}`;
+export const newArn = ({ region, accountId }: Cloud, path: string): string =>
+  `arn:aws:elasticloadbalancing:${region}:${accountId}:${path}/${randomBytes(8).toString("hex")}`;
 
 export function balancerAt({ state }: Cloud, arn: string): LoadBalancer {
   const found = state.balancing.balancers.get(arn);
   if (found) return found;
-  throw new AwsError('LoadBalancerNotFound', `Load balancer '${arn}' not found`);
+  throw new AwsError("LoadBalancerNotFound", `Load balancer '${arn}' not found`);
 }
 
 export function listenerAt({ state }: Cloud, arn: string): Listener {
   const found = state.balancing.listeners.get(arn);
   if (found) return found;
-  throw new AwsError('ListenerNotFound', 'One or more listeners not found');
+  throw new AwsError("ListenerNotFound", "One or more listeners not found");
 }
 
 export function groupAt({ state }: Cloud, arn: string): TargetGroup {
   const found = state.balancing.groups.get(arn);
   if (found) return found;
-  throw new AwsError('TargetGroupNotFound', 'One or more target groups not found');
+  throw new AwsError("TargetGroupNotFound", "One or more target groups not found");
 }
 
 /** The listeners that send to a target group. */
-export const sendersTo = ({ state }: Cloud, group: string): Listener[] => [...state.balancing.listeners.values()].filter(({ action }) => 'group' in action && action.group === group);
+export const sendersTo = ({ state }: Cloud, group: string): Listener[] =>
+  [...state.balancing.listeners.values()].filter(({ action }) => "group" in action && action.group === group);
 
 /** @throws `ValidationError` for one that AWS rejects too */
 export function checkName(name: string, what: string): string {
   if (/^[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,30}[a-zA-Z0-9])?$/.test(name)) return name;
-  throw validationError(`The ${what} name '${name}' can only contain characters that are alphanumeric characters and hyphens(-), at most 32, and cannot begin or end with a hyphen`);
+  throw validationError(
+    `The ${what} name '${name}' can only contain characters that are alphanumeric characters and hyphens(-), at most 32, and cannot begin or end with a hyphen`,
+  );
 }
 
-export const readTags = (params: Params): Map<string, string> => new Map(params.list('Tags').map((tag) => [tag.required('Key'), tag.string('Value') ?? '']));
+export const readTags = (params: Params): Map<string, string> =>
+  new Map(params.list("Tags").map((tag) => [tag.required("Key"), tag.string("Value") ?? ""]));
 
 export const pairs = (values: ReadonlyMap<string, string>): Xml => [...values].map(([Key, Value]) => ({ Key, Value }));
 
@@ -45,8 +50,10 @@ export const pairs = (values: ReadonlyMap<string, string>): Xml => [...values].m
  * @throws `ValidationError`
  */
 export function setAttributes(attributes: Attributes, params: Params): Xml {
-  params.requireList('Attributes');
-  const wanted = params.list('Attributes').map((one): [string, string] => [one.required('Key'), one.string('Value') ?? '']);
+  params.requireList("Attributes");
+  const wanted = params
+    .list("Attributes")
+    .map((one): [string, string] => [one.required("Key"), one.string("Value") ?? ""]);
   const unknown = wanted.find(([key]) => !attributes.has(key));
   if (unknown) throw validationError(`The attribute key '${unknown[0]}' is not recognized`);
   for (const [key, value] of wanted) attributes.set(key, value);

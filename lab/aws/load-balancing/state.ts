@@ -1,5 +1,5 @@
-import type { FixedAnswer, NodePlace } from '../../balancer/settings.ts';
-import { refill } from '../refill.ts';
+import type { FixedAnswer, NodePlace } from "../../balancer/settings.ts";
+import { refill } from "../refill.ts";
 
 type Tags = Map<string, string>;
 
@@ -11,7 +11,7 @@ export interface LoadBalancer {
   readonly name: string;
   readonly dnsName: string;
   readonly createdAt: Date;
-  readonly scheme: 'internal' | 'internet-facing';
+  readonly scheme: "internal" | "internet-facing";
   readonly vpcId: string;
   readonly securityGroupIds: readonly string[];
   /** One in each of its zones. */
@@ -46,7 +46,7 @@ export interface Target {
   readonly address: string;
   readonly port: number;
   readonly zone: string;
-  state: 'initial' | 'healthy' | 'unhealthy' | 'unused' | 'draining';
+  state: "initial" | "healthy" | "unhealthy" | "unused" | "draining";
   reason: string | undefined;
   description: string | undefined;
   /** For a deregistered target: when it is forgotten, in milliseconds since the epoch. */
@@ -58,7 +58,7 @@ export interface TargetGroup {
   readonly name: string;
   readonly port: number;
   readonly vpcId: string;
-  readonly targetType: 'instance' | 'ip';
+  readonly targetType: "instance" | "ip";
   check: HealthCheck;
   readonly attributes: Attributes;
   /** By their ids and ports. */
@@ -87,15 +87,26 @@ export interface Balancing {
   readonly shifts: Map<string, ZonalShift>;
 }
 
-export const noBalancing = (): Balancing => ({ balancers: new Map(), listeners: new Map(), groups: new Map(), shifts: new Map() });
+export const noBalancing = (): Balancing => ({
+  balancers: new Map(),
+  listeners: new Map(),
+  groups: new Map(),
+  shifts: new Map(),
+});
 
 /** A copy that later changes don't affect. */
 export function copyOfBalancing({ balancers, listeners, groups, shifts }: Balancing): Balancing {
-  const each = <Thing>(things: ReadonlyMap<string, Thing>, copy: (thing: Thing) => Thing): Map<string, Thing> => new Map([...things].map(([key, thing]) => [key, copy(thing)]));
+  const each = <Thing>(things: ReadonlyMap<string, Thing>, copy: (thing: Thing) => Thing): Map<string, Thing> =>
+    new Map([...things].map(([key, thing]) => [key, copy(thing)]));
   return {
     balancers: each(balancers, (one) => ({ ...one, attributes: new Map(one.attributes), tags: new Map(one.tags) })),
     listeners: each(listeners, (one) => ({ ...one, tags: new Map(one.tags) })),
-    groups: each(groups, (one) => ({ ...one, attributes: new Map(one.attributes), tags: new Map(one.tags), targets: each(one.targets, (target) => ({ ...target })) })),
+    groups: each(groups, (one) => ({
+      ...one,
+      attributes: new Map(one.attributes),
+      tags: new Map(one.tags),
+      targets: each(one.targets, (target) => ({ ...target })),
+    })),
     shifts: new Map(shifts),
   };
 }
@@ -106,7 +117,9 @@ export function balancingSettings({ balancers, listeners, groups, shifts }: Bala
     balancers: [...balancers.values()].map(({ createdAt: _createdAt, ...rest }) => rest),
     listeners,
     targetGroups: [...groups.values()].map(({ targets: _targets, ...rest }) => rest),
-    shifts: [...shifts.values()].flatMap(({ resource, awayFrom, cancelled }) => (cancelled ? [] : [{ resource, awayFrom }])),
+    shifts: [...shifts.values()].flatMap(({ resource, awayFrom, cancelled }) =>
+      cancelled ? [] : [{ resource, awayFrom }],
+    ),
   };
 }
 

@@ -1,34 +1,38 @@
-import type { Cloud } from '../cloud.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { balancerAt, groupAt, listenerAt, pairs, readTags } from './lookup.ts';
+import type { Cloud } from "../cloud.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { balancerAt, groupAt, listenerAt, pairs, readTags } from "./lookup.ts";
 
 /** What an ARN names: a load balancer, a listener or a target group. */
 function taggedAt(cloud: Cloud, arn: string): { readonly tags: Map<string, string> } {
-  if (arn.includes(':targetgroup/')) return groupAt(cloud, arn);
-  return arn.includes(':listener/') ? listenerAt(cloud, arn) : balancerAt(cloud, arn);
+  if (arn.includes(":targetgroup/")) return groupAt(cloud, arn);
+  return arn.includes(":listener/") ? listenerAt(cloud, arn) : balancerAt(cloud, arn);
 }
 
 const addTags: Action = {
-  parameters: ['ResourceArns', 'Tags'],
+  parameters: ["ResourceArns", "Tags"],
   run(cloud, params) {
-    const all = params.strings('ResourceArns').map((arn) => taggedAt(cloud, arn));
+    const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
     for (const { tags } of all) for (const [key, value] of readTags(params)) tags.set(key, value);
     return {};
   },
 };
 
 const removeTags: Action = {
-  parameters: ['ResourceArns', 'TagKeys'],
+  parameters: ["ResourceArns", "TagKeys"],
   run(cloud, params) {
-    const all = params.strings('ResourceArns').map((arn) => taggedAt(cloud, arn));
-    for (const { tags } of all) for (const key of params.strings('TagKeys')) tags.delete(key);
+    const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
+    for (const { tags } of all) for (const key of params.strings("TagKeys")) tags.delete(key);
     return {};
   },
 };
 
 const describeTags: Action = {
-  parameters: ['ResourceArns'],
-  run: (cloud, params) => ({ TagDescriptions: params.strings('ResourceArns').map((arn) => ({ ResourceArn: arn, Tags: pairs(taggedAt(cloud, arn).tags) })) }),
+  parameters: ["ResourceArns"],
+  run: (cloud, params) => ({
+    TagDescriptions: params
+      .strings("ResourceArns")
+      .map((arn) => ({ ResourceArn: arn, Tags: pairs(taggedAt(cloud, arn).tags) })),
+  }),
 };
 
 export const balancingTagActions: Actions = { AddTags: addTags, RemoveTags: removeTags, DescribeTags: describeTags };

@@ -1,48 +1,77 @@
-import type { Cloud } from '../cloud.ts';
-import type { Action, Actions } from '../protocol/action.ts';
-import { AwsError } from '../protocol/errors.ts';
-import { pageOf } from '../protocol/pages.ts';
-import type { Params } from '../protocol/params.ts';
-import type { XmlObject } from '../protocol/xml.ts';
-import { balancerAt, checkName, groupAt, newArn, pairs, readTags, sendersTo, setAttributes } from './lookup.ts';
-import type { HealthCheck, TargetGroup } from './state.ts';
+import type { Cloud } from "../cloud.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { AwsError } from "../protocol/errors.ts";
+import { pageOf } from "../protocol/pages.ts";
+import type { Params } from "../protocol/params.ts";
+import type { XmlObject } from "../protocol/xml.ts";
+import { balancerAt, checkName, groupAt, newArn, pairs, readTags, sendersTo, setAttributes } from "./lookup.ts";
+import type { HealthCheck, TargetGroup } from "./state.ts";
 
-const usualCheck: HealthCheck = { path: '/', port: 'traffic-port', intervalSeconds: 30, timeoutSeconds: 5, healthyThreshold: 5, unhealthyThreshold: 2, codes: '200' };
-const usualAttributes = { 'deregistration_delay.timeout_seconds': '300', 'load_balancing.cross_zone.enabled': 'use_load_balancer_configuration' };
+const usualCheck: HealthCheck = {
+  path: "/",
+  port: "traffic-port",
+  intervalSeconds: 30,
+  timeoutSeconds: 5,
+  healthyThreshold: 5,
+  unhealthyThreshold: 2,
+  codes: "200",
+};
+const usualAttributes = {
+  "deregistration_delay.timeout_seconds": "300",
+  "load_balancing.cross_zone.enabled": "use_load_balancer_configuration",
+};
 
-const checkParameters = ['HealthCheckPath', 'HealthCheckPort', 'HealthCheckIntervalSeconds', 'HealthCheckTimeoutSeconds', 'HealthyThresholdCount', 'UnhealthyThresholdCount', 'Matcher'];
+const checkParameters = [
+  "HealthCheckPath",
+  "HealthCheckPort",
+  "HealthCheckIntervalSeconds",
+  "HealthCheckTimeoutSeconds",
+  "HealthyThresholdCount",
+  "UnhealthyThresholdCount",
+  "Matcher",
+];
 
 /** The health check with a call's changes applied. */
 function readCheck(params: Params, before: HealthCheck): HealthCheck {
-  const protocol = params.string('HealthCheckProtocol') ?? 'HTTP';
-  if (protocol !== 'HTTP') throw new AwsError('InvalidConfigurationRequest', `The lab checks targets by HTTP, and not by ${protocol}`);
+  const protocol = params.string("HealthCheckProtocol") ?? "HTTP";
+  if (protocol !== "HTTP")
+    throw new AwsError("InvalidConfigurationRequest", `The lab checks targets by HTTP, and not by ${protocol}`);
   const check = {
-    path: params.string('HealthCheckPath') ?? before.path,
-    port: params.string('HealthCheckPort') ?? before.port,
-    intervalSeconds: params.integer('HealthCheckIntervalSeconds', { min: 5, max: 300 }) ?? before.intervalSeconds,
-    timeoutSeconds: params.integer('HealthCheckTimeoutSeconds', { min: 2, max: 120 }) ?? before.timeoutSeconds,
-    healthyThreshold: params.integer('HealthyThresholdCount', { min: 2, max: 10 }) ?? before.healthyThreshold,
-    unhealthyThreshold: params.integer('UnhealthyThresholdCount', { min: 2, max: 10 }) ?? before.unhealthyThreshold,
-    codes: params.child('Matcher').string('HttpCode') ?? before.codes,
+    path: params.string("HealthCheckPath") ?? before.path,
+    port: params.string("HealthCheckPort") ?? before.port,
+    intervalSeconds: params.integer("HealthCheckIntervalSeconds", { min: 5, max: 300 }) ?? before.intervalSeconds,
+    timeoutSeconds: params.integer("HealthCheckTimeoutSeconds", { min: 2, max: 120 }) ?? before.timeoutSeconds,
+    healthyThreshold: params.integer("HealthyThresholdCount", { min: 2, max: 10 }) ?? before.healthyThreshold,
+    unhealthyThreshold: params.integer("UnhealthyThresholdCount", { min: 2, max: 10 }) ?? before.unhealthyThreshold,
+    codes: params.child("Matcher").string("HttpCode") ?? before.codes,
   };
-  if (check.timeoutSeconds >= check.intervalSeconds) throw new AwsError('ValidationError', 'Health check interval must be greater than the timeout.');
+  if (check.timeoutSeconds >= check.intervalSeconds)
+    throw new AwsError("ValidationError", "Health check interval must be greater than the timeout.");
   return check;
 }
 
 const createTargetGroup: Action = {
-  parameters: ['Name', 'Protocol', 'Port', 'VpcId', 'TargetType', 'HealthCheckProtocol', 'Tags', ...checkParameters],
-  accepted: ['ProtocolVersion', 'HealthCheckEnabled', 'IpAddressType'],
+  parameters: ["Name", "Protocol", "Port", "VpcId", "TargetType", "HealthCheckProtocol", "Tags", ...checkParameters],
+  accepted: ["ProtocolVersion", "HealthCheckEnabled", "IpAddressType"],
   run(cloud, params) {
-    const name = checkName(params.required('Name'), 'target group');
-    const targetType = params.string('TargetType') ?? 'instance';
-    if ((params.string('Protocol') ?? 'HTTP') !== 'HTTP' || (targetType !== 'instance' && targetType !== 'ip')) throw new AwsError('InvalidConfigurationRequest', 'The lab has target groups for HTTP, of instances or addresses');
+    const name = checkName(params.required("Name"), "target group");
+    const targetType = params.string("TargetType") ?? "instance";
+    if ((params.string("Protocol") ?? "HTTP") !== "HTTP" || (targetType !== "instance" && targetType !== "ip"))
+      throw new AwsError(
+        "InvalidConfigurationRequest",
+        "The lab has target groups for HTTP, of instances or addresses",
+      );
     const { groups } = cloud.state.balancing;
-    if ([...groups.values()].some((one) => one.name === name)) throw new AwsError('DuplicateTargetGroupName', `A target group with the same name '${name}' exists, but with different settings`);
+    if ([...groups.values()].some((one) => one.name === name))
+      throw new AwsError(
+        "DuplicateTargetGroupName",
+        `A target group with the same name '${name}' exists, but with different settings`,
+      );
     const group: TargetGroup = {
       arn: newArn(cloud, `targetgroup/${name}`),
       name,
-      port: params.requiredInteger('Port', { min: 1, max: 65_535 }),
-      vpcId: params.required('VpcId'),
+      port: params.requiredInteger("Port", { min: 1, max: 65_535 }),
+      vpcId: params.required("VpcId"),
       targetType,
       check: readCheck(params, usualCheck),
       attributes: new Map(Object.entries(usualAttributes)),
@@ -55,57 +84,75 @@ const createTargetGroup: Action = {
 };
 
 const describeTargetGroups: Action = {
-  parameters: ['LoadBalancerArn', 'TargetGroupArns', 'Names', 'PageSize', 'Marker'],
+  parameters: ["LoadBalancerArn", "TargetGroupArns", "Names", "PageSize", "Marker"],
   run(cloud, params) {
     const all = [...cloud.state.balancing.groups.values()];
-    const [arns, names, of] = [params.strings('TargetGroupArns'), params.strings('Names'), params.string('LoadBalancerArn')];
-    if (names.some((name) => !all.some((one) => one.name === name))) throw new AwsError('TargetGroupNotFound', 'One or more target groups not found');
+    const [arns, names, of] = [
+      params.strings("TargetGroupArns"),
+      params.strings("Names"),
+      params.string("LoadBalancerArn"),
+    ];
+    if (names.some((name) => !all.some((one) => one.name === name)))
+      throw new AwsError("TargetGroupNotFound", "One or more target groups not found");
     const balancer = of === undefined ? undefined : balancerAt(cloud, of).arn;
-    const named = arns.length > 0 ? arns.map((arn) => groupAt(cloud, arn)) : all.filter(({ name }) => names.length === 0 || names.includes(name));
-    const found = named.filter(({ arn }) => balancer === undefined || sendersTo(cloud, arn).some(({ balancerArn }) => balancerArn === balancer));
-    const page = pageOf(found.sort((a, b) => (a.arn < b.arn ? -1 : 1)), ({ arn }) => arn, params.integer('PageSize', { min: 1, max: 400 }) ?? 400, params.string('Marker'));
+    const named =
+      arns.length > 0
+        ? arns.map((arn) => groupAt(cloud, arn))
+        : all.filter(({ name }) => names.length === 0 || names.includes(name));
+    const found = named.filter(
+      ({ arn }) => balancer === undefined || sendersTo(cloud, arn).some(({ balancerArn }) => balancerArn === balancer),
+    );
+    const page = pageOf(
+      found.sort((a, b) => (a.arn < b.arn ? -1 : 1)),
+      ({ arn }) => arn,
+      params.integer("PageSize", { min: 1, max: 400 }) ?? 400,
+      params.string("Marker"),
+    );
     return { TargetGroups: page.items.map((one) => groupView(cloud, one)), NextMarker: page.nextToken };
   },
 };
 
 const modifyTargetGroup: Action = {
-  parameters: ['TargetGroupArn', 'HealthCheckProtocol', ...checkParameters],
-  accepted: ['HealthCheckEnabled'],
+  parameters: ["TargetGroupArn", "HealthCheckProtocol", ...checkParameters],
+  accepted: ["HealthCheckEnabled"],
   run(cloud, params) {
-    const group = groupAt(cloud, params.required('TargetGroupArn'));
+    const group = groupAt(cloud, params.required("TargetGroupArn"));
     group.check = readCheck(params, group.check);
     return { TargetGroups: [groupView(cloud, group)] };
   },
 };
 
 const deleteTargetGroup: Action = {
-  parameters: ['TargetGroupArn'],
+  parameters: ["TargetGroupArn"],
   run(cloud, params) {
-    const arn = params.required('TargetGroupArn');
-    if (sendersTo(cloud, arn).length > 0) throw new AwsError('ResourceInUse', `Target group '${arn}' is currently in use by a listener or a rule`);
+    const arn = params.required("TargetGroupArn");
+    if (sendersTo(cloud, arn).length > 0)
+      throw new AwsError("ResourceInUse", `Target group '${arn}' is currently in use by a listener or a rule`);
     cloud.state.balancing.groups.delete(arn);
     return {};
   },
 };
 
 const describeTargetGroupAttributes: Action = {
-  parameters: ['TargetGroupArn'],
-  run: (cloud, params) => ({ Attributes: pairs(groupAt(cloud, params.required('TargetGroupArn')).attributes) }),
+  parameters: ["TargetGroupArn"],
+  run: (cloud, params) => ({ Attributes: pairs(groupAt(cloud, params.required("TargetGroupArn")).attributes) }),
 };
 
 const modifyTargetGroupAttributes: Action = {
-  parameters: ['TargetGroupArn', 'Attributes'],
-  run: (cloud, params) => ({ Attributes: setAttributes(groupAt(cloud, params.required('TargetGroupArn')).attributes, params) }),
+  parameters: ["TargetGroupArn", "Attributes"],
+  run: (cloud, params) => ({
+    Attributes: setAttributes(groupAt(cloud, params.required("TargetGroupArn")).attributes, params),
+  }),
 };
 
 function groupView(cloud: Cloud, { arn, name, port, vpcId, targetType, check }: TargetGroup): XmlObject {
   return {
     TargetGroupArn: arn,
     TargetGroupName: name,
-    Protocol: 'HTTP',
+    Protocol: "HTTP",
     Port: port,
     VpcId: vpcId,
-    HealthCheckProtocol: 'HTTP',
+    HealthCheckProtocol: "HTTP",
     HealthCheckPort: check.port,
     HealthCheckEnabled: true,
     HealthCheckIntervalSeconds: check.intervalSeconds,
@@ -116,8 +163,8 @@ function groupView(cloud: Cloud, { arn, name, port, vpcId, targetType, check }: 
     Matcher: { HttpCode: check.codes },
     LoadBalancerArns: [...new Set(sendersTo(cloud, arn).map(({ balancerArn }) => balancerArn))],
     TargetType: targetType,
-    ProtocolVersion: 'HTTP1',
-    IpAddressType: 'ipv4',
+    ProtocolVersion: "HTTP1",
+    IpAddressType: "ipv4",
   };
 }
 

@@ -1,12 +1,12 @@
-import { renderXml } from './xml.ts';
+import { renderXml } from "./xml.ts";
 
-export type Protocol = 'ec2' | 'query';
+export type Protocol = "ec2" | "query";
 /** Includes the protocols whose calls aren't forms. */
-export type AnyProtocol = Protocol | 'json' | 'rest';
+export type AnyProtocol = Protocol | "json" | "rest";
 
 /** An error as AWS would answer it: its code, its HTTP status and its text. */
 export class AwsError extends Error {
-  override readonly name = 'AwsError';
+  override readonly name = "AwsError";
   readonly code: string;
   readonly status: number;
   /** Extra fields that JSON services send, such as `reason`. */
@@ -27,22 +27,22 @@ export function jsonError(error: AwsError): string {
 
 /** The body of an error answer in the shape of the protocol. */
 export function renderError(protocol: Protocol, error: AwsError, requestId: string, xmlns: string | undefined): string {
-  if (protocol === 'ec2') {
+  if (protocol === "ec2") {
     const body = { Errors: { Error: { Code: error.code, Message: error.message } }, RequestID: requestId };
-    return `<?xml version="1.0" encoding="UTF-8"?>\n${renderXml('Response', body, 'item')}`;
+    return `<?xml version="1.0" encoding="UTF-8"?>\n${renderXml("Response", body, "item")}`;
   }
-  const type = error.status >= 500 ? 'Receiver' : 'Sender';
+  const type = error.status >= 500 ? "Receiver" : "Sender";
   const body = { Error: { Type: type, Code: error.code, Message: error.message }, RequestId: requestId };
-  return renderXml('ErrorResponse', body, 'member', xmlns);
+  return renderXml("ErrorResponse", body, "member", xmlns);
 }
 
 export const dryRunOperation = (): AwsError =>
-  new AwsError('DryRunOperation', 'Request would have succeeded, but DryRun flag is set.', 412);
+  new AwsError("DryRunOperation", "Request would have succeeded, but DryRun flag is set.", 412);
 
 export const missingParameter = (name: string): AwsError =>
-  new AwsError('MissingParameter', `The request must contain the parameter ${name}`);
+  new AwsError("MissingParameter", `The request must contain the parameter ${name}`);
 
-export const invalidParameterValue = (message: string): AwsError => new AwsError('InvalidParameterValue', message);
+export const invalidParameterValue = (message: string): AwsError => new AwsError("InvalidParameterValue", message);
 
 /** Auto Scaling's word for a parameter that is missing, of the wrong form, or that names nothing. */
-export const validationError = (message: string): AwsError => new AwsError('ValidationError', message);
+export const validationError = (message: string): AwsError => new AwsError("ValidationError", message);

@@ -1,6 +1,6 @@
-import { findable } from '../replica.ts';
-import { AwsError, invalidParameterValue } from './errors.ts';
-import type { Params } from './params.ts';
+import { findable } from "../replica.ts";
+import { AwsError, invalidParameterValue } from "./errors.ts";
+import type { Params } from "./params.ts";
 
 /** For each filter name, the values an item has under it; an item matches when one of them is asked for. */
 export type FilterTable<Item> = Readonly<Record<string, (item: Item) => readonly (string | undefined)[]>>;
@@ -17,13 +17,16 @@ export function ec2Filter<Item>(
   table: FilterTable<Item>,
   tagsOf?: (item: Item) => ReadonlyMap<string, string>,
 ): (item: Item) => boolean {
-  const filters = params.list('Filter');
-  if (filters.reduce((sum, filter) => sum + filter.strings('Value').length, 0) > mostValues) {
-    throw new AwsError('FilterLimitExceeded', `The maximum number of filter values specified on a single call is ${mostValues}`);
+  const filters = params.list("Filter");
+  if (filters.reduce((sum, filter) => sum + filter.strings("Value").length, 0) > mostValues) {
+    throw new AwsError(
+      "FilterLimitExceeded",
+      `The maximum number of filter values specified on a single call is ${mostValues}`,
+    );
   }
   const tests = filters.map((filter) => {
-    const name = filter.required('Name');
-    const patterns = filter.strings('Value').map(wildcard);
+    const name = filter.required("Name");
+    const patterns = filter.strings("Value").map(wildcard);
     const valuesOf = Object.hasOwn(table, name) ? table[name] : tagFilter(name, tagsOf);
     if (valuesOf === undefined) throw invalidParameterValue(`The filter '${name}' is invalid`);
     return (item: Item) =>
@@ -37,19 +40,19 @@ function tagFilter<Item>(
   tagsOf: ((item: Item) => ReadonlyMap<string, string>) | undefined,
 ): ((item: Item) => readonly (string | undefined)[]) | undefined {
   if (tagsOf === undefined) return undefined;
-  if (name === 'tag-key') return (item) => [...findable(tagsOf(item)).keys()];
-  if (name === 'tag-value') return (item) => [...findable(tagsOf(item)).values()];
-  if (name.startsWith('tag:')) return (item) => [findable(tagsOf(item)).get(name.slice('tag:'.length))];
+  if (name === "tag-key") return (item) => [...findable(tagsOf(item)).keys()];
+  if (name === "tag-value") return (item) => [...findable(tagsOf(item)).values()];
+  if (name.startsWith("tag:")) return (item) => [findable(tagsOf(item)).get(name.slice("tag:".length))];
   return undefined;
 }
 
 /** A pattern with AWS's wildcards as a regular expression over the whole value; case counts. */
 export function wildcard(pattern: string): RegExp {
   const source = pattern.replace(/\\[\s\S]|[\s\S]/g, (token) => {
-    if (token === '*') return '[\\s\\S]*';
-    if (token === '?') return '[\\s\\S]';
+    if (token === "*") return "[\\s\\S]*";
+    if (token === "?") return "[\\s\\S]";
     const literal = token.length > 1 ? token.slice(1) : token;
-    return literal.replace(/[.*+?^${}()|[\]\\/-]/, '\\$&');
+    return literal.replace(/[.*+?^${}()|[\]\\/-]/, "\\$&");
   });
   return new RegExp(`^${source}$`);
 }

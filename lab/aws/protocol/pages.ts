@@ -1,4 +1,4 @@
-import { AwsError } from './errors.ts';
+import { AwsError } from "./errors.ts";
 
 export interface Page<Item> {
   readonly items: readonly Item[];
@@ -6,8 +6,8 @@ export interface Page<Item> {
 }
 
 /**
- * One page of a list. The token names the last item that was returned, not a position: what is created or deleted between
- * two pages shifts nothing. `keyOf` must grow along the list. An invalid token is `InvalidNextToken`.
+ * One page of a list. The token names the last item that was returned, not a position: what is created or deleted
+ * between two pages shifts nothing. `keyOf` must grow along the list. An invalid token is `InvalidNextToken`.
  */
 export function pageOf<Item>(
   items: readonly Item[],
@@ -15,7 +15,7 @@ export function pageOf<Item>(
   limit: number,
   token: string | undefined,
 ): Page<Item> {
-  const after = token === undefined || token === '' ? undefined : readToken(token);
+  const after = token === undefined || token === "" ? undefined : readToken(token);
   const rest = after === undefined ? items : items.filter((item) => keyOf(item) > after);
   const page = rest.slice(0, limit);
   const last = page.at(-1);
@@ -23,15 +23,15 @@ export function pageOf<Item>(
 }
 
 function writeToken(key: number | string): string {
-  return Buffer.from(JSON.stringify({ after: key })).toString('base64');
+  return Buffer.from(JSON.stringify({ after: key })).toString("base64");
 }
 
 function readToken(token: string): number | string {
   try {
-    const { after } = JSON.parse(Buffer.from(token, 'base64').toString('utf8')) as { after?: unknown };
-    if (typeof after === 'number' || typeof after === 'string') return after;
+    const { after } = JSON.parse(Buffer.from(token, "base64").toString("utf8")) as { after?: unknown };
+    if (typeof after === "number" || typeof after === "string") return after;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new AwsError('InvalidNextToken', `The token '${token}' is invalid`);
+  throw new AwsError("InvalidNextToken", `The token '${token}' is invalid`);
 }

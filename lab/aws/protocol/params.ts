@@ -1,5 +1,5 @@
-import { AwsError, missingParameter, validationError } from './errors.ts';
-import type { Protocol } from './errors.ts';
+import { AwsError, missingParameter, validationError } from "./errors.ts";
+import type { Protocol } from "./errors.ts";
 
 interface Node {
   value?: string;
@@ -31,9 +31,9 @@ export class Params {
   static parse(protocol: Protocol, form: URLSearchParams): Params {
     const root: Node = { children: new Map() };
     for (const [key, value] of form) {
-      const steps = key.split('.').filter((step) => protocol === 'ec2' || step !== 'member');
+      const steps = key.split(".").filter((step) => protocol === "ec2" || step !== "member");
       if (steps.length > deepestPath)
-        throw new AwsError('MalformedQueryString', `The parameter ${key} is nested too deep`);
+        throw new AwsError("MalformedQueryString", `The parameter ${key} is nested too deep`);
       let node = root;
       for (const step of steps) {
         let child = node.children.get(step);
@@ -42,7 +42,7 @@ export class Params {
       }
       node.value = value;
     }
-    return new Params(protocol, root, '');
+    return new Params(protocol, root, "");
   }
 
   /** The names at this level, as sent. */
@@ -66,7 +66,7 @@ export class Params {
   /** Throws `MissingParameter` (EC2) or `ValidationError` (query) when it is absent or empty. */
   required(name: string): string {
     const value = this.string(name);
-    if (value === undefined || value === '') throw this.#missing(name);
+    if (value === undefined || value === "") throw this.#missing(name);
     return value;
   }
 
@@ -77,22 +77,22 @@ export class Params {
 
   boolean(name: string): boolean | undefined {
     const value = this.string(name);
-    if (value === undefined || value === '') return undefined;
-    if (value.toLowerCase() === 'true') return true;
-    if (value.toLowerCase() === 'false') return false;
-    throw this.#invalid(name, value, 'a boolean');
+    if (value === undefined || value === "") return undefined;
+    if (value.toLowerCase() === "true") return true;
+    if (value.toLowerCase() === "false") return false;
+    throw this.#invalid(name, value, "a boolean");
   }
 
   integer(name: string, range: { readonly min?: number; readonly max?: number } = {}): number | undefined {
     const value = this.string(name);
-    if (value === undefined || value === '') return undefined;
+    if (value === undefined || value === "") return undefined;
     const number = Number(value);
     const { min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER } = range;
     if (!/^-?\d+$/.test(value) || number < min || number > max) {
       throw this.#invalid(
         name,
         value,
-        `an integer${range.min === undefined && range.max === undefined ? '' : ` between ${min} and ${max}`}`,
+        `an integer${range.min === undefined && range.max === undefined ? "" : ` between ${min} and ${max}`}`,
       );
     }
     return number;
@@ -105,7 +105,7 @@ export class Params {
 
   /** A list of plain values, in the order of their numbers; empty when absent. */
   strings(name: string): string[] {
-    return this.#entries(name).map(([, node]) => node.value ?? '');
+    return this.#entries(name).map(([, node]) => node.value ?? "");
   }
 
   /** A list of structures, in the order of their numbers; empty when absent. */
@@ -127,7 +127,7 @@ export class Params {
   }
 
   #missing(name: string): AwsError {
-    if (this.protocol === 'ec2') return missingParameter(this.#path + name);
+    if (this.protocol === "ec2") return missingParameter(this.#path + name);
     const member = name[0]!.toLowerCase() + name.slice(1);
     return validationError(
       `1 validation error detected: Value null at '${member}' failed to satisfy constraint: Member must not be null`,
@@ -135,9 +135,9 @@ export class Params {
   }
 
   #invalid(name: string, value: string, wanted: string): AwsError {
-    if (this.protocol === 'ec2') {
+    if (this.protocol === "ec2") {
       return new AwsError(
-        'InvalidParameterValue',
+        "InvalidParameterValue",
         `Value (${value}) for parameter ${this.#path}${name} is invalid. It must be ${wanted}.`,
       );
     }
@@ -146,5 +146,7 @@ export class Params {
 }
 
 function treeOf(node: Node): ParamTree {
-  return Object.fromEntries([...node.children].map(([name, child]) => [name, child.children.size === 0 ? (child.value ?? '') : treeOf(child)]));
+  return Object.fromEntries(
+    [...node.children].map(([name, child]) => [name, child.children.size === 0 ? (child.value ?? "") : treeOf(child)]),
+  );
 }

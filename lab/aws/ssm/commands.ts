@@ -1,10 +1,10 @@
-import { randomUUID } from 'node:crypto';
-import { background, type Cloud } from '../cloud.ts';
-import { AwsError } from '../protocol/errors.ts';
+import { randomUUID } from "node:crypto";
+import { background, type Cloud } from "../cloud.ts";
+import { AwsError } from "../protocol/errors.ts";
 
 interface Invocation {
   readonly instanceId: string;
-  readonly status: 'Pending' | 'InProgress' | 'Success' | 'Failed' | 'TimedOut';
+  readonly status: "Pending" | "InProgress" | "Success" | "Failed" | "TimedOut";
   readonly details?: string;
   readonly exitCode: number;
   readonly output: string;
@@ -30,32 +30,53 @@ interface Sent {
   readonly TimeoutSeconds?: number;
 }
 
-/** `SendCommand`, of the one document that runs a shell's script, for one instance at a time. The agent fetches it by the instance's own network. */
+/**
+ * `SendCommand`, of the one document that runs a shell's script, for one instance at a time. The agent fetches it by
+ * the instance's own network.
+ */
 function sendCommand(cloud: Cloud, body: unknown): object {
   const { DocumentName, InstanceIds = [], Parameters, TimeoutSeconds = 3_600 } = body as Sent;
-  if (DocumentName !== 'AWS-RunShellScript') throw new AwsError('InvalidDocument', `Document with name ${DocumentName} does not exist.`);
+  if (DocumentName !== "AWS-RunShellScript")
+    throw new AwsError("InvalidDocument", `Document with name ${DocumentName} does not exist.`);
   const [instanceId, ...more] = InstanceIds;
-  if (more.length > 0) throw new AwsError('ValidationException', 'The lab sends a command to one instance at a time');
-  if (instanceId === undefined || cloud.state.instances.get(instanceId)?.state !== 'running') throw new AwsError('InvalidInstanceId', `Instances [[${instanceId}]] not in a valid state for account ${cloud.accountId}`);
+  if (more.length > 0) throw new AwsError("ValidationException", "The lab sends a command to one instance at a time");
+  if (instanceId === undefined || cloud.state.instances.get(instanceId)?.state !== "running")
+    throw new AwsError(
+      "InvalidInstanceId",
+      `Instances [[${instanceId}]] not in a valid state for account ${cloud.accountId}`,
+    );
   const CommandId = randomUUID();
   const own = commandsOf(cloud);
-  const tell = (told: Omit<Invocation, 'instanceId'>): void => void own.set(CommandId, { instanceId, ...told });
-  tell({ status: 'Pending', exitCode: -1, output: '' });
+  const tell = (told: Omit<Invocation, "instanceId">): void => void own.set(CommandId, { instanceId, ...told });
+  tell({ status: "Pending", exitCode: -1, output: "" });
   for (const id of own.keys()) if (own.size > mostKept) own.delete(id);
   background(cloud, `command ${CommandId}`, async () => {
-    const ran = await cloud.hypervisor.run(instanceId, Parameters?.commands?.join('\n') ?? '', TimeoutSeconds * 1_000);
-    if (ran) tell({ status: ran.exitCode === 0 ? 'Success' : 'Failed', exitCode: ran.exitCode, output: ran.output.slice(0, mostOutput) });
-    else tell({ status: 'TimedOut', details: 'DeliveryTimedOut', exitCode: -1, output: '' });
+    const ran = await cloud.hypervisor.run(instanceId, Parameters?.commands?.join("\n") ?? "", TimeoutSeconds * 1_000);
+    if (ran)
+      tell({
+        status: ran.exitCode === 0 ? "Success" : "Failed",
+        exitCode: ran.exitCode,
+        output: ran.output.slice(0, mostOutput),
+      });
+    else tell({ status: "TimedOut", details: "DeliveryTimedOut", exitCode: -1, output: "" });
   });
-  return { Command: { CommandId, DocumentName, InstanceIds, Status: 'Pending' } };
+  return { Command: { CommandId, DocumentName, InstanceIds, Status: "Pending" } };
 }
 
 function getCommandInvocation(cloud: Cloud, body: unknown): object {
-  const { CommandId = '', InstanceId } = body as { readonly CommandId?: string; readonly InstanceId?: string };
+  const { CommandId = "", InstanceId } = body as { readonly CommandId?: string; readonly InstanceId?: string };
   const found = commandsOf(cloud).get(CommandId);
-  if (found?.instanceId !== InstanceId) throw new AwsError('InvocationDoesNotExist', '');
+  if (found?.instanceId !== InstanceId) throw new AwsError("InvocationDoesNotExist", "");
   const { status, details = status, exitCode, output } = found!;
-  return { CommandId, InstanceId, Status: status, StatusDetails: details, ResponseCode: exitCode, StandardOutputContent: output, StandardErrorContent: '' };
+  return {
+    CommandId,
+    InstanceId,
+    Status: status,
+    StatusDetails: details,
+    ResponseCode: exitCode,
+    StandardOutputContent: output,
+    StandardErrorContent: "",
+  };
 }
 
 export const commandActions = { SendCommand: sendCommand, GetCommandInvocation: getCommandInvocation };

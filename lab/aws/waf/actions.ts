@@ -1,8 +1,8 @@
-import { randomUUID } from 'node:crypto';
-import type { Cloud } from '../cloud.ts';
-import { AwsError } from '../protocol/errors.ts';
-import type { IpSet, WebAcl } from './state.ts';
-import { checkRules, invalid } from './statements.ts';
+import { randomUUID } from "node:crypto";
+import type { Cloud } from "../cloud.ts";
+import { AwsError } from "../protocol/errors.ts";
+import type { IpSet, WebAcl } from "./state.ts";
+import { checkRules, invalid } from "./statements.ts";
 
 interface Asked {
   readonly Name?: string;
@@ -23,18 +23,40 @@ interface Asked {
 type Action = (cloud: Cloud, asked: Asked) => object;
 type Known = WebAcl | IpSet;
 
-const nonexistent = (): AwsError => new AwsError('WAFNonexistentItemException', 'AWS WAF couldn’t perform the operation because your resource doesn’t exist.');
+const nonexistent = (): AwsError =>
+  new AwsError(
+    "WAFNonexistentItemException",
+    "AWS WAF couldn’t perform the operation because your resource doesn’t exist.",
+  );
 
-function newItem({ region, accountId }: Cloud, type: 'webacl' | 'ipset', { Name = '', Scope, Description }: Asked, known: ReadonlyMap<string, Known>) {
-  if (Scope !== 'REGIONAL') throw invalid(`the lab has nothing but load balancers to protect, field: SCOPE_VALUE, parameter: ${Scope}`);
+function newItem(
+  { region, accountId }: Cloud,
+  type: "webacl" | "ipset",
+  { Name = "", Scope, Description }: Asked,
+  known: ReadonlyMap<string, Known>,
+) {
+  if (Scope !== "REGIONAL")
+    throw invalid(`the lab has nothing but load balancers to protect, field: SCOPE_VALUE, parameter: ${Scope}`);
   if (!/^[\w-]{1,128}$/.test(Name)) throw invalid(`field: ENTITY_NAME, parameter: ${Name}`);
-  if ([...known.values()].some(({ name }) => name === Name)) throw new AwsError('WAFDuplicateItemException', 'AWS WAF couldn’t perform the operation because some resource in your request is a duplicate of an existing one.');
+  if ([...known.values()].some(({ name }) => name === Name))
+    throw new AwsError(
+      "WAFDuplicateItemException",
+      "AWS WAF couldn’t perform the operation because some resource in your request is a duplicate of an existing one.",
+    );
   const id = randomUUID();
-  return { id, name: Name, arn: `arn:aws:wafv2:${region}:${accountId}:regional/${type}/${Name}/${id}`, description: Description, lockToken: randomUUID() };
+  return {
+    id,
+    name: Name,
+    arn: `arn:aws:wafv2:${region}:${accountId}:regional/${type}/${Name}/${id}`,
+    description: Description,
+    lockToken: randomUUID(),
+  };
 }
 
 function find<T extends Known>(things: ReadonlyMap<string, T>, { ARN, Id, Name }: Asked): T {
-  const found = [...things.values()].find(({ arn, id, name }) => (ARN === undefined ? id === Id && name === Name : arn === ARN));
+  const found = [...things.values()].find(({ arn, id, name }) =>
+    ARN === undefined ? id === Id && name === Name : arn === ARN,
+  );
   if (!found) throw nonexistent();
   return found;
 }
@@ -43,40 +65,78 @@ function find<T extends Known>(things: ReadonlyMap<string, T>, { ARN, Id, Name }
 function findToChange<T extends Known>(things: ReadonlyMap<string, T>, asked: Asked): T {
   const found = find(things, asked);
   if (found.lockToken === asked.LockToken) return found;
-  throw new AwsError('WAFOptimisticLockException', 'AWS WAF couldn’t save your changes because someone changed the resource after you started to edit it. Reapply your changes.');
+  throw new AwsError(
+    "WAFOptimisticLockException",
+    "AWS WAF couldn’t save your changes because someone changed the resource after you started to edit it. Reapply your changes.",
+  );
 }
 
-const summary = ({ name, id, arn, description = '', lockToken }: Known): object => ({ Name: name, Id: id, Description: description, LockToken: lockToken, ARN: arn });
+const summary = ({ name, id, arn, description = "", lockToken }: Known): object => ({
+  Name: name,
+  Id: id,
+  Description: description,
+  LockToken: lockToken,
+  ARN: arn,
+});
 
 /** The web ACL's new settings: whatever an update doesn't repeat is removed. */
-function settingsOf({ Name: _name, Id: _id, ARN: _arn, Scope: _scope, LockToken: _token, Description, DefaultAction, Rules, ...others }: Asked): Pick<WebAcl, 'defaultAction' | 'rules' | 'description' | 'others'> {
-  const [action = '', ...more] = Object.keys(DefaultAction ?? {});
-  if (more.length > 0 || !['Allow', 'Block'].includes(action)) throw invalid('field: DEFAULT_ACTION');
-  if (Description === '') throw invalid('field: ENTITY_DESCRIPTION, parameter: ');
+function settingsOf({
+  Name: _name,
+  Id: _id,
+  ARN: _arn,
+  Scope: _scope,
+  LockToken: _token,
+  Description,
+  DefaultAction,
+  Rules,
+  ...others
+}: Asked): Pick<WebAcl, "defaultAction" | "rules" | "description" | "others"> {
+  const [action = "", ...more] = Object.keys(DefaultAction ?? {});
+  if (more.length > 0 || !["Allow", "Block"].includes(action)) throw invalid("field: DEFAULT_ACTION");
+  if (Description === "") throw invalid("field: ENTITY_DESCRIPTION, parameter: ");
   const readOnly = toldOnly.find((key) => key in others);
   if (readOnly !== undefined) throw invalid(`the lab takes nothing that a web ACL only tells, field: ${readOnly}`);
   return { defaultAction: DefaultAction!, rules: checkRules(Rules), description: Description, others };
 }
 
-function rangesIn({ Addresses = [], IPAddressVersion = 'IPV4' }: Asked): readonly string[] {
+function rangesIn({ Addresses = [], IPAddressVersion = "IPV4" }: Asked): readonly string[] {
   const strange = Addresses.find((range) => !/^\d+\.\d+\.\d+\.\d+\/\d+$/.test(range));
-  if (strange !== undefined || IPAddressVersion !== 'IPV4') throw invalid(`the lab has ranges of IPv4, field: IP_ADDRESS, parameter: ${strange ?? IPAddressVersion}`);
+  if (strange !== undefined || IPAddressVersion !== "IPV4")
+    throw invalid(`the lab has ranges of IPv4, field: IP_ADDRESS, parameter: ${strange ?? IPAddressVersion}`);
   return Addresses;
 }
 
 /** A web ACL's read-only fields. */
-const toldOnly = ['Capacity', 'LabelNamespace', 'ManagedByFirewallManager', 'PostProcessFirewallManagerRuleGroups', 'PreProcessFirewallManagerRuleGroups', 'RetrofittedByFirewallManager'];
+const toldOnly = [
+  "Capacity",
+  "LabelNamespace",
+  "ManagedByFirewallManager",
+  "PostProcessFirewallManagerRuleGroups",
+  "PreProcessFirewallManagerRuleGroups",
+  "RetrofittedByFirewallManager",
+];
 
-const aclView = ({ name, id, arn, description = '', defaultAction, rules, others }: WebAcl): object => ({
-  ...others, Name: name, Id: id, ARN: arn, DefaultAction: defaultAction, Description: description, Rules: rules, Capacity: rules.length, LabelNamespace: `awswaf:${arn.split(':')[4]}:webacl:${name}:`,
-  ManagedByFirewallManager: false, RetrofittedByFirewallManager: false, PreProcessFirewallManagerRuleGroups: [], PostProcessFirewallManagerRuleGroups: [],
+const aclView = ({ name, id, arn, description = "", defaultAction, rules, others }: WebAcl): object => ({
+  ...others,
+  Name: name,
+  Id: id,
+  ARN: arn,
+  DefaultAction: defaultAction,
+  Description: description,
+  Rules: rules,
+  Capacity: rules.length,
+  LabelNamespace: `awswaf:${arn.split(":")[4]}:webacl:${name}:`,
+  ManagedByFirewallManager: false,
+  RetrofittedByFirewallManager: false,
+  PreProcessFirewallManagerRuleGroups: [],
+  PostProcessFirewallManagerRuleGroups: [],
 });
 
 /** Web ACLs, IP sets, and the load balancers that they protect. */
 export const wafActions = {
   CreateWebACL(cloud, asked) {
     const { waf } = cloud.state;
-    const acl: WebAcl = { ...newItem(cloud, 'webacl', asked, waf.acls), ...settingsOf(asked) };
+    const acl: WebAcl = { ...newItem(cloud, "webacl", asked, waf.acls), ...settingsOf(asked) };
     waf.acls.set(acl.arn, acl);
     return { Summary: summary(acl) };
   },
@@ -93,20 +153,27 @@ export const wafActions = {
   },
   DeleteWebACL({ state: { waf } }, asked) {
     const { arn } = findToChange(waf.acls, asked);
-    if ([...waf.associations.values()].includes(arn)) throw new AwsError('WAFAssociatedItemException', 'AWS WAF couldn’t perform the operation because your resource is being used by another resource or it’s associated with another resource.');
+    if ([...waf.associations.values()].includes(arn))
+      throw new AwsError(
+        "WAFAssociatedItemException",
+        "AWS WAF couldn’t perform the operation because your resource is being used by another resource or it’s associated with another resource.",
+      );
     waf.acls.delete(arn);
     return {};
   },
 
   CreateIPSet(cloud, asked) {
     const { waf } = cloud.state;
-    const set: IpSet = { ...newItem(cloud, 'ipset', asked, waf.ipSets), addresses: rangesIn(asked) };
+    const set: IpSet = { ...newItem(cloud, "ipset", asked, waf.ipSets), addresses: rangesIn(asked) };
     waf.ipSets.set(set.arn, set);
     return { Summary: summary(set) };
   },
   GetIPSet({ state: { waf } }, asked) {
-    const { name, id, arn, description = '', addresses, lockToken } = find(waf.ipSets, asked);
-    return { IPSet: { Name: name, Id: id, ARN: arn, Description: description, IPAddressVersion: 'IPV4', Addresses: addresses }, LockToken: lockToken };
+    const { name, id, arn, description = "", addresses, lockToken } = find(waf.ipSets, asked);
+    return {
+      IPSet: { Name: name, Id: id, ARN: arn, Description: description, IPAddressVersion: "IPV4", Addresses: addresses },
+      LockToken: lockToken,
+    };
   },
   ListIPSets: ({ state: { waf } }) => ({ IPSets: [...waf.ipSets.values()].map(summary) }),
   UpdateIPSet({ state: { waf } }, asked) {
@@ -117,23 +184,29 @@ export const wafActions = {
   },
   DeleteIPSet({ state: { waf } }, asked) {
     const { arn } = findToChange(waf.ipSets, asked);
-    if (JSON.stringify([...waf.acls.values()].map(({ rules }) => rules)).includes(arn)) throw new AwsError('WAFAssociatedItemException', 'AWS WAF couldn’t perform the operation because your resource is being used by another resource or it’s associated with another resource.');
+    if (JSON.stringify([...waf.acls.values()].map(({ rules }) => rules)).includes(arn))
+      throw new AwsError(
+        "WAFAssociatedItemException",
+        "AWS WAF couldn’t perform the operation because your resource is being used by another resource or it’s associated with another resource.",
+      );
     waf.ipSets.delete(arn);
     return {};
   },
 
-  AssociateWebACL({ state: { waf, balancing } }, { WebACLArn = '', ResourceArn = '' }) {
+  AssociateWebACL({ state: { waf, balancing } }, { WebACLArn = "", ResourceArn = "" }) {
     if (!waf.acls.has(WebACLArn) || !balancing.balancers.has(ResourceArn)) throw nonexistent();
     waf.associations.set(ResourceArn, WebACLArn);
     return {};
   },
-  DisassociateWebACL({ state: { waf } }, { ResourceArn = '' }) {
+  DisassociateWebACL({ state: { waf } }, { ResourceArn = "" }) {
     waf.associations.delete(ResourceArn);
     return {};
   },
-  GetWebACLForResource({ state: { waf } }, { ResourceArn = '' }) {
-    const acl = waf.acls.get(waf.associations.get(ResourceArn) ?? '');
+  GetWebACLForResource({ state: { waf } }, { ResourceArn = "" }) {
+    const acl = waf.acls.get(waf.associations.get(ResourceArn) ?? "");
     return acl ? { WebACL: aclView(acl) } : {};
   },
-  ListResourcesForWebACL: ({ state: { waf } }, { WebACLArn }) => ({ ResourceArns: [...waf.associations].flatMap(([resource, acl]) => (acl === WebACLArn ? [resource] : [])) }),
+  ListResourcesForWebACL: ({ state: { waf } }, { WebACLArn }) => ({
+    ResourceArns: [...waf.associations].flatMap(([resource, acl]) => (acl === WebACLArn ? [resource] : [])),
+  }),
 } satisfies Readonly<Record<string, Action>>;

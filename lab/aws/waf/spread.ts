@@ -1,8 +1,11 @@
-import type { FirewallSettings } from '../../balancer/firewall.ts';
-import type { Cloud } from '../cloud.ts';
-import type { LoadBalancer } from '../load-balancing/state.ts';
+import type { FirewallSettings } from "../../balancer/firewall.ts";
+import type { Cloud } from "../cloud.ts";
+import type { LoadBalancer } from "../load-balancing/state.ts";
 
-/** How much later a changed web ACL takes effect on each further node. AWS documents some seconds of inconsistent enforcement. */
+/**
+ * How much later a changed web ACL takes effect on each further node. AWS documents some seconds of inconsistent
+ * enforcement.
+ */
 const spreadMs = { fast: 500, aws: 3_000 } as const;
 /** The same with the sabotage, at all of them. */
 const lateMs = 15_000;
@@ -22,19 +25,24 @@ export class SpreadingRules {
     const past = this.#past.get(balancer.arn) ?? [];
     this.#past.set(balancer.arn, past);
     const settings = settingsOf(cloud, balancer);
-    const text = JSON.stringify(settings) ?? '';
+    const text = JSON.stringify(settings) ?? "";
     const nowMs = performance.now();
     // Its initial rules apply from the start.
     if (past.at(-1)?.text !== text) past.push({ atMs: past.length === 0 ? -Infinity : nowMs, text, settings });
     const oldest = past.findLastIndex(({ atMs }) => nowMs - atMs >= lateMs);
     past.splice(0, oldest);
-    const delayMs = cloud.sabotage.isOn('rule-lags') ? lateMs : spreadMs[cloud.timing.name] * (index + 1);
+    const delayMs = cloud.sabotage.isOn("rule-lags") ? lateMs : spreadMs[cloud.timing.name] * (index + 1);
     return (past.findLast(({ atMs }) => nowMs - atMs >= delayMs) ?? past[0])!.settings;
   }
 }
 
 function settingsOf({ state: { waf } }: Cloud, { arn, nodes }: LoadBalancer): FirewallSettings | undefined {
-  const acl = waf.acls.get(waf.associations.get(arn) ?? '');
+  const acl = waf.acls.get(waf.associations.get(arn) ?? "");
   if (!acl) return undefined;
-  return { blocks: 'Block' in acl.defaultAction, rules: acl.rules, ipSets: Object.fromEntries([...waf.ipSets].map(([set, { addresses }]) => [set, addresses])), nodes: nodes.length };
+  return {
+    blocks: "Block" in acl.defaultAction,
+    rules: acl.rules,
+    ipSets: Object.fromEntries([...waf.ipSets].map(([set, { addresses }]) => [set, addresses])),
+    nodes: nodes.length,
+  };
 }

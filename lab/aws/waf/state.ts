@@ -1,5 +1,5 @@
-import type { FirewallRule } from '../../balancer/firewall.ts';
-import { refill } from '../refill.ts';
+import type { FirewallRule } from "../../balancer/firewall.ts";
+import { refill } from "../refill.ts";
 
 /** Each change gives it another token, which the next change has to name. */
 interface Locked {
@@ -31,7 +31,11 @@ export interface Waf {
 
 export const noWaf = (): Waf => ({ acls: new Map(), ipSets: new Map(), associations: new Map() });
 
-export const copyOfWaf = ({ acls, ipSets, associations }: Waf): Waf => ({ acls: new Map(acls), ipSets: new Map(ipSets), associations: new Map(associations) });
+export const copyOfWaf = ({ acls, ipSets, associations }: Waf): Waf => ({
+  acls: new Map(acls),
+  ipSets: new Map(ipSets),
+  associations: new Map(associations),
+});
 
 /** Its settings. */
 export function wafSettings({ acls, ipSets, associations }: Waf): unknown {

@@ -1,72 +1,97 @@
-import { randomUUID } from 'node:crypto';
-import type { Cloud } from '../cloud.ts';
-import type { LoadBalancer, ZonalShift } from '../load-balancing/state.ts';
-import { AwsError } from '../protocol/errors.ts';
+import { randomUUID } from "node:crypto";
+import type { Cloud } from "../cloud.ts";
+import type { LoadBalancer, ZonalShift } from "../load-balancing/state.ts";
+import { AwsError } from "../protocol/errors.ts";
 
 /** The parameters from the path, the query string and the body, by name. */
 export type Asked = Readonly<Record<string, string | undefined>>;
 
-const notFound = (): AwsError => new AwsError('ResourceNotFoundException', 'The specified resource was not found', 404);
-const invalid = (reason: string, message: string): AwsError => new AwsError('ValidationException', message, 400, { reason });
-const conflict = (reason: string, message: string, zonalShiftId: string): AwsError => new AwsError('ConflictException', message, 409, { reason, zonalShiftId });
+const notFound = (): AwsError => new AwsError("ResourceNotFoundException", "The specified resource was not found", 404);
+const invalid = (reason: string, message: string): AwsError =>
+  new AwsError("ValidationException", message, 400, { reason });
+const conflict = (reason: string, message: string, zonalShiftId: string): AwsError =>
+  new AwsError("ConflictException", message, 409, { reason, zonalShiftId });
 
 /** Only load balancers that allow it are known here. */
 function managedAt({ state }: Cloud, arn: string | undefined): LoadBalancer {
-  const found = state.balancing.balancers.get(arn ?? '');
-  if (found?.attributes.get('zonal_shift.config.enabled') === 'true') return found;
+  const found = state.balancing.balancers.get(arn ?? "");
+  if (found?.attributes.get("zonal_shift.config.enabled") === "true") return found;
   throw notFound();
 }
 
 const unitMinutes: Readonly<Record<string, number>> = { m: 1, h: 60 };
 const mostMinutes = 72 * 60;
 
-function endOf(expiresIn = ''): number {
-  const [, amount, unit = ''] = /^([1-9]\d*)([mh])$/.exec(expiresIn) ?? [];
+function endOf(expiresIn = ""): number {
+  const [, amount, unit = ""] = /^([1-9]\d*)([mh])$/.exec(expiresIn) ?? [];
   const minutes = Number(amount) * (unitMinutes[unit] ?? Number.NaN);
-  if (!(minutes <= mostMinutes)) throw invalid('InvalidExpiresIn', 'The expiresIn value must be a number of minutes or hours, up to 72 hours');
+  if (!(minutes <= mostMinutes))
+    throw invalid("InvalidExpiresIn", "The expiresIn value must be a number of minutes or hours, up to 72 hours");
   return Date.now() + minutes * 60_000;
 }
 
-export function statusOf({ cancelled, endsAtMs }: ZonalShift): 'ACTIVE' | 'EXPIRED' | 'CANCELED' {
-  return cancelled ? 'CANCELED' : Date.now() >= endsAtMs ? 'EXPIRED' : 'ACTIVE';
+export function statusOf({ cancelled, endsAtMs }: ZonalShift): "ACTIVE" | "EXPIRED" | "CANCELED" {
+  return cancelled ? "CANCELED" : Date.now() >= endsAtMs ? "EXPIRED" : "ACTIVE";
 }
 
 /** The one that is in force for a load balancer. */
-export function shiftOf({ state }: Cloud, { arn }: Pick<LoadBalancer, 'arn'>): ZonalShift | undefined {
-  return [...state.balancing.shifts.values()].find((shift) => shift.resource === arn && statusOf(shift) === 'ACTIVE');
+export function shiftOf({ state }: Cloud, { arn }: Pick<LoadBalancer, "arn">): ZonalShift | undefined {
+  return [...state.balancing.shifts.values()].find((shift) => shift.resource === arn && statusOf(shift) === "ACTIVE");
 }
 
 const view = (shift: ZonalShift): object => ({
-  zonalShiftId: shift.id, resourceIdentifier: shift.resource, awayFrom: shift.awayFrom, comment: shift.comment,
-  startTime: shift.startedAtMs / 1_000, expiryTime: shift.endsAtMs / 1_000, status: statusOf(shift),
+  zonalShiftId: shift.id,
+  resourceIdentifier: shift.resource,
+  awayFrom: shift.awayFrom,
+  comment: shift.comment,
+  startTime: shift.startedAtMs / 1_000,
+  expiryTime: shift.endsAtMs / 1_000,
+  status: statusOf(shift),
 });
 
-const zoneIdsOf = ({ state }: Cloud, { nodes }: LoadBalancer): string[] => nodes.map(({ subnetId }) => state.subnets.get(subnetId)!.zoneId);
+const zoneIdsOf = ({ state }: Cloud, { nodes }: LoadBalancer): string[] =>
+  nodes.map(({ subnetId }) => state.subnets.get(subnetId)!.zoneId);
 
 function shiftAt({ state }: Cloud, id: string | undefined): ZonalShift {
-  const found = state.balancing.shifts.get(id ?? '');
+  const found = state.balancing.shifts.get(id ?? "");
   if (!found) throw notFound();
   const status = statusOf(found);
-  if (status !== 'ACTIVE') throw conflict('ZonalShiftStatusNotActive', `The zonal shift is not active: ${status}`, found.id);
+  if (status !== "ACTIVE")
+    throw conflict("ZonalShiftStatusNotActive", `The zonal shift is not active: ${status}`, found.id);
   return found;
 }
 
 /** The zonal shifts of the Application Recovery Controller. */
 export const zonalShiftActions = {
-  StartZonalShift(cloud, { resourceIdentifier, awayFrom = '', expiresIn, comment }) {
-    if (comment === undefined || comment.length > 128) throw invalid('MissingValue', 'A comment of up to 128 characters is required');
+  StartZonalShift(cloud, { resourceIdentifier, awayFrom = "", expiresIn, comment }) {
+    if (comment === undefined || comment.length > 128)
+      throw invalid("MissingValue", "A comment of up to 128 characters is required");
     const balancer = managedAt(cloud, resourceIdentifier);
     const endsAtMs = endOf(expiresIn);
-    if (!zoneIdsOf(cloud, balancer).includes(awayFrom)) throw invalid('InvalidAz', `The resource is not in the Availability Zone ${awayFrom}`);
+    if (!zoneIdsOf(cloud, balancer).includes(awayFrom))
+      throw invalid("InvalidAz", `The resource is not in the Availability Zone ${awayFrom}`);
     const before = shiftOf(cloud, balancer);
-    if (before) throw conflict('ZonalShiftAlreadyExists', 'There is already an active zonal shift for this resource', before.id);
-    const shift: ZonalShift = { id: randomUUID(), resource: balancer.arn, awayFrom, comment, startedAtMs: Date.now(), endsAtMs, cancelled: false };
+    if (before)
+      throw conflict("ZonalShiftAlreadyExists", "There is already an active zonal shift for this resource", before.id);
+    const shift: ZonalShift = {
+      id: randomUUID(),
+      resource: balancer.arn,
+      awayFrom,
+      comment,
+      startedAtMs: Date.now(),
+      endsAtMs,
+      cancelled: false,
+    };
     cloud.state.balancing.shifts.set(shift.id, shift);
     return view(shift);
   },
   UpdateZonalShift(cloud, { zonalShiftId, expiresIn, comment }) {
     const shift = shiftAt(cloud, zonalShiftId);
-    const next = { ...shift, comment: comment ?? shift.comment, endsAtMs: expiresIn === undefined ? shift.endsAtMs : endOf(expiresIn) };
+    const next = {
+      ...shift,
+      comment: comment ?? shift.comment,
+      endsAtMs: expiresIn === undefined ? shift.endsAtMs : endOf(expiresIn),
+    };
     cloud.state.balancing.shifts.set(next.id, next);
     return view(next);
   },
@@ -76,20 +101,36 @@ export const zonalShiftActions = {
     return view(next);
   },
   ListZonalShifts({ state }, { status, resourceIdentifier }) {
-    const all = [...state.balancing.shifts.values()].filter((shift) => (status === undefined || statusOf(shift) === status) && (resourceIdentifier === undefined || shift.resource === resourceIdentifier));
-    return { items: all.map((shift) => ({ ...view(shift), shiftType: 'ZONAL_SHIFT' })) };
+    const all = [...state.balancing.shifts.values()].filter(
+      (shift) =>
+        (status === undefined || statusOf(shift) === status) &&
+        (resourceIdentifier === undefined || shift.resource === resourceIdentifier),
+    );
+    return { items: all.map((shift) => ({ ...view(shift), shiftType: "ZONAL_SHIFT" })) };
   },
   GetManagedResource(cloud, { resourceIdentifier }) {
     const balancer = managedAt(cloud, resourceIdentifier);
     const shift = shiftOf(cloud, balancer);
     return {
-      arn: balancer.arn, name: balancer.name, zonalAutoshiftStatus: 'DISABLED', autoshifts: [],
+      arn: balancer.arn,
+      name: balancer.name,
+      zonalAutoshiftStatus: "DISABLED",
+      autoshifts: [],
       appliedWeights: Object.fromEntries(zoneIdsOf(cloud, balancer).map((id) => [id, id === shift?.awayFrom ? 0 : 1])),
-      zonalShifts: shift ? [{ ...view(shift), appliedStatus: 'APPLIED', shiftType: 'ZONAL_SHIFT' }] : [],
+      zonalShifts: shift ? [{ ...view(shift), appliedStatus: "APPLIED", shiftType: "ZONAL_SHIFT" }] : [],
     };
   },
   ListManagedResources(cloud) {
-    const all = [...cloud.state.balancing.balancers.values()].filter(({ attributes }) => attributes.get('zonal_shift.config.enabled') === 'true');
-    return { items: all.map((balancer) => ({ arn: balancer.arn, name: balancer.name, availabilityZones: zoneIdsOf(cloud, balancer), zonalAutoshiftStatus: 'DISABLED' })) };
+    const all = [...cloud.state.balancing.balancers.values()].filter(
+      ({ attributes }) => attributes.get("zonal_shift.config.enabled") === "true",
+    );
+    return {
+      items: all.map((balancer) => ({
+        arn: balancer.arn,
+        name: balancer.name,
+        availabilityZones: zoneIdsOf(cloud, balancer),
+        zonalAutoshiftStatus: "DISABLED",
+      })),
+    };
   },
 } satisfies Readonly<Record<string, (cloud: Cloud, asked: Asked) => object>>;

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
-import { createInterface } from 'node:readline';
-import { pause } from '../kubelet/pause.ts';
+import { spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { pause } from "../kubelet/pause.ts";
 
 const againAfterMs = 1_000;
 const lookEveryMs = 100;
@@ -18,8 +18,8 @@ export interface Service {
 }
 
 /**
- * Keeps a program running, as a service manager does: it is restarted a second after it exits, for ever. Its output goes to the
- * log under its name, and so does its exit.
+ * Keeps a program running, as a service manager does: it is restarted a second after it exits, for ever. Its output
+ * goes to the log under its name, and so does its exit.
  */
 export async function keepRunning(service: Service): Promise<never> {
   const { name, log, isStopped } = service;
@@ -33,19 +33,20 @@ export async function keepRunning(service: Service): Promise<never> {
 }
 
 /**
- * It dies with its supervisor: otherwise nobody would restart it, or stop it before another supervisor starts a second one.
+ * It dies with its supervisor: otherwise nobody would restart it, or stop it before another supervisor starts a second
+ * one.
  *
  * @returns how it ended; undefined when it was stopped
  */
 function runOnce({ name, program, args, log, output, isStopped }: Service): Promise<string | undefined> {
   const say = (line: string): void => log(`${name}: ${line}`);
-  const child = spawn('setpriv', ['--pdeathsig', 'KILL', program, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
-  createInterface({ input: child.stdout }).on('line', output ?? say);
-  createInterface({ input: child.stderr }).on('line', say);
+  const child = spawn("setpriv", ["--pdeathsig", "KILL", program, ...args], { stdio: ["ignore", "pipe", "pipe"] });
+  createInterface({ input: child.stdout }).on("line", output ?? say);
+  createInterface({ input: child.stderr }).on("line", say);
   const looking = isStopped && setInterval(() => !child.killed && isStopped() && child.kill(), lookEveryMs);
   return new Promise<string | undefined>((resolve) => {
-    child.on('error', (error) => resolve(error.message));
-    child.on('close', (code, signal) => resolve(child.killed ? undefined : (signal ?? String(code))));
+    child.on("error", (error) => resolve(error.message));
+    child.on("close", (code, signal) => resolve(child.killed ? undefined : (signal ?? String(code))));
   }).finally(() => clearInterval(looking));
 }
 
@@ -53,8 +54,8 @@ const endOfProgram = (name: string, how: string, afterMs: number): string =>
   `service: ${name} ended with ${how} after ${(afterMs / 1000).toFixed(1)} s; again in ${againAfterMs / 1000} s`;
 
 /**
- * A program that exits this often on one machine, each time so soon after its start, before the cluster has come up, will not
- * recover. One that has run for longer may have lost an election on a busy computer.
+ * A program that exits this often on one machine, each time so soon after its start, before the cluster has come up,
+ * will not recover. One that has run for longer may have lost an election on a busy computer.
  */
 const endsTooOften = 3;
 const soonSeconds = 15;
@@ -68,12 +69,18 @@ export interface Failure {
   readonly lines: readonly string[];
 }
 
-/** Looks in a machine's console for a program that exited too often, too soon. One that shares its console with others has its name before each line. */
+/**
+ * Looks in a machine's console for a program that exited too often, too soon. One that shares its console with others
+ * has its name before each line.
+ */
 export function failureIn(console: string): Failure | undefined {
-  const ends = [...console.matchAll(/^service: (\S+) ended with (.*) after (\d+\.\d) s; again/gm)].filter(([, , , afterSeconds]) => Number(afterSeconds) < soonSeconds);
-  const [program, of] = [...Map.groupBy(ends, ([, name = '']) => name)].find(([, all]) => all.length >= endsTooOften) ?? [];
+  const ends = [...console.matchAll(/^service: (\S+) ended with (.*) after (\d+\.\d) s; again/gm)].filter(
+    ([, , , afterSeconds]) => Number(afterSeconds) < soonSeconds,
+  );
+  const [program, of] =
+    [...Map.groupBy(ends, ([, name = ""]) => name)].find(([, all]) => all.length >= endsTooOften) ?? [];
   if (program === undefined || of === undefined) return undefined;
-  const all = console.split('\n').filter((line) => line !== '' && !line.startsWith('service: '));
+  const all = console.split("\n").filter((line) => line !== "" && !line.startsWith("service: "));
   const own = all.flatMap((line) => (line.startsWith(`${program}: `) ? [line.slice(program.length + 2)] : []));
-  return { program, how: of.at(-1)?.[2] ?? '', lines: own.length > 0 ? own : all };
+  return { program, how: of.at(-1)?.[2] ?? "", lines: own.length > 0 ? own : all };
 }

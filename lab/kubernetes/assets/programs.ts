@@ -1,5 +1,5 @@
 /** The programs of a Kubernetes release that a master runs, each a file of this name in one folder. */
-export const kubePrograms = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
+export const kubePrograms = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 export type KubeProgram = (typeof kubePrograms)[number];
 
 /** A folder that has them all, as it was found before the lab was started. */

@@ -1,7 +1,7 @@
-import type { Draft, KubeObject, ObjectReference } from '../objects.ts';
-import { openConnection, type ConnectionOptions } from './connection.ts';
-import { collectionPath, type Resource } from './resources.ts';
-import { readWatch, type WatchEvent } from './watch.ts';
+import type { Draft, KubeObject, ObjectReference } from "../objects.ts";
+import { openConnection, type ConnectionOptions } from "./connection.ts";
+import { collectionPath, type Resource } from "./resources.ts";
+import { readWatch, type WatchEvent } from "./watch.ts";
 
 export type ClientOptions = ConnectionOptions;
 
@@ -34,10 +34,10 @@ export interface WatchOptions extends Selection {
 export interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
   readonly preconditions?: { readonly uid?: string | undefined; readonly resourceVersion?: string | undefined };
-  readonly propagationPolicy?: 'Foreground' | 'Background' | 'Orphan';
+  readonly propagationPolicy?: "Foreground" | "Background" | "Orphan";
 }
 
-export type PatchType = 'merge' | 'json' | 'strategic';
+export type PatchType = "merge" | "json" | "strategic";
 
 /**
  * The Kubernetes API as the lab's own parts use it. Every method throws ApiError when the server returns an error and
@@ -51,22 +51,34 @@ export interface Client {
   /** Puts the whole object; a conflict when it was changed since it was read. */
   update<T extends KubeObject>(resource: Resource<T>, object: T): Promise<T>;
   /** @param subresource such as `status` */
-  patch<T extends KubeObject>(resource: Resource<T>, at: ObjectReference, type: PatchType, patch: unknown, subresource?: string): Promise<T>;
+  patch<T extends KubeObject>(
+    resource: Resource<T>,
+    at: ObjectReference,
+    type: PatchType,
+    patch: unknown,
+    subresource?: string,
+  ): Promise<T>;
   /** Creates a subresource: the `token` of a service account, for example. */
   createSubresource(resource: Resource, at: ObjectReference, subresource: string, body: unknown): Promise<unknown>;
   /** Returns the object if it lingers, otherwise a Status. */
   delete(resource: Resource, at: ObjectReference, options?: DeleteOptions): Promise<unknown>;
-  /** Events from after `resourceVersion` on, bookmarks too. Ends when the server ends it. @throws ApiError 410 when that is too old */
-  watch<T extends KubeObject>(resource: Resource<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>, void, undefined>;
+  /**
+   * Events from after `resourceVersion` on, bookmarks too. Ends when the server ends it. @throws ApiError 410 when that
+   * is too old
+   */
+  watch<T extends KubeObject>(
+    resource: Resource<T>,
+    options: WatchOptions,
+  ): AsyncGenerator<WatchEvent<T>, void, undefined>;
   /** Any other path, such as discovery. */
   raw(method: string, path: string, body?: unknown): Promise<unknown>;
   close(): void;
 }
 
 const patchContentTypes: Readonly<Record<PatchType, string>> = {
-  merge: 'application/merge-patch+json',
-  json: 'application/json-patch+json',
-  strategic: 'application/strategic-merge-patch+json',
+  merge: "application/merge-patch+json",
+  json: "application/json-patch+json",
+  strategic: "application/strategic-merge-patch+json",
 };
 
 /** `continue` is where the next page begins. */
@@ -79,33 +91,46 @@ export function createClient(options: ClientOptions): Client {
   const connection = openConnection(options);
 
   const path = (resource: Resource, { namespace, name }: Partial<ObjectReference>, subresource?: string): string =>
-    [collectionPath(resource, namespace), ...(name === undefined ? [] : [encodeURIComponent(name)]), ...(subresource ? [subresource] : [])].join('/');
-  const typed = <T extends object>(resource: Resource, object: T): T => ({ apiVersion: resource.apiVersion, kind: resource.kind, ...object });
+    [
+      collectionPath(resource, namespace),
+      ...(name === undefined ? [] : [encodeURIComponent(name)]),
+      ...(subresource ? [subresource] : []),
+    ].join("/");
+  const typed = <T extends object>(resource: Resource, object: T): T => ({
+    apiVersion: resource.apiVersion,
+    kind: resource.kind,
+    ...object,
+  });
   const send = async <T>(method: string, to: string, body?: unknown, contentType?: string): Promise<T> =>
     (await connection.call({ method, path: to, body, ...(contentType === undefined ? {} : { contentType }) })) as T;
 
   return {
-    get: (resource, at) => send('GET', path(resource, at)),
+    get: (resource, at) => send("GET", path(resource, at)),
     async list<T extends KubeObject>(resource: Resource<T>, { namespace, ...options }: ListOptions = {}) {
       const items: T[] = [];
       let next: string | undefined;
-      let resourceVersion = '';
+      let resourceVersion = "";
       do {
-        const query = queryOf({ ...options, ...(next === undefined ? {} : { resourceVersion: undefined, continue: next }) });
-        const page: RawList<T> = await send('GET', collectionPath(resource, namespace) + query);
+        const query = queryOf({
+          ...options,
+          ...(next === undefined ? {} : { resourceVersion: undefined, continue: next }),
+        });
+        const page: RawList<T> = await send("GET", collectionPath(resource, namespace) + query);
         for (const item of page.items ?? []) items.push(item);
-        resourceVersion = page.metadata.resourceVersion ?? '';
+        resourceVersion = page.metadata.resourceVersion ?? "";
         next = page.metadata.continue || undefined;
       } while (next !== undefined);
       return { items, resourceVersion };
     },
-    create: (resource, object) => send('POST', path(resource, { namespace: object.metadata.namespace }), typed(resource, object)),
-    update: (resource, object) => send('PUT', path(resource, object.metadata), typed(resource, object)),
-    patch: (resource, at, type, patch, subresource) => send('PATCH', path(resource, at, subresource), patch, patchContentTypes[type]),
-    createSubresource: (resource, at, subresource, body) => send('POST', path(resource, at, subresource), body),
-    delete: (resource, at, deletion = {}) => send('DELETE', path(resource, at), deleteBody(deletion)),
+    create: (resource, object) =>
+      send("POST", path(resource, { namespace: object.metadata.namespace }), typed(resource, object)),
+    update: (resource, object) => send("PUT", path(resource, object.metadata), typed(resource, object)),
+    patch: (resource, at, type, patch, subresource) =>
+      send("PATCH", path(resource, at, subresource), patch, patchContentTypes[type]),
+    createSubresource: (resource, at, subresource, body) => send("POST", path(resource, at, subresource), body),
+    delete: (resource, at, deletion = {}) => send("DELETE", path(resource, at), deleteBody(deletion)),
     async *watch<T extends KubeObject>(resource: Resource<T>, { namespace, signal, ...options }: WatchOptions) {
-      const query = queryOf({ watch: '1', allowWatchBookmarks: 'true', ...options });
+      const query = queryOf({ watch: "1", allowWatchBookmarks: "true", ...options });
       const response = await connection.stream(collectionPath(resource, namespace) + query, signal);
       yield* readWatch<T>(response, `watch ${resource.plural}`);
     },
@@ -116,11 +141,11 @@ export function createClient(options: ClientOptions): Client {
 
 /** All options go into the body: a server ignores those in the query when there is a body. */
 function deleteBody(options: DeleteOptions): unknown {
-  return { kind: 'DeleteOptions', apiVersion: 'v1', ...options };
+  return { kind: "DeleteOptions", apiVersion: "v1", ...options };
 }
 
 function queryOf(parameters: Readonly<Record<string, string | number | undefined>>): string {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(parameters)) if (value !== undefined) query.set(key, String(value));
-  return query.size === 0 ? '' : `?${query.toString()}`;
+  return query.size === 0 ? "" : `?${query.toString()}`;
 }

@@ -1,6 +1,6 @@
-import { Agent, request as httpsRequest } from 'node:https';
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import { ApiError, ConnectionError, type Status } from './api-error.ts';
+import { Agent, request as httpsRequest } from "node:https";
+import type { ClientRequest, IncomingMessage } from "node:http";
+import { ApiError, ConnectionError, type Status } from "./api-error.ts";
 
 export interface ConnectionOptions {
   /** Such as `https://10.200.1.30:6443`. */
@@ -48,8 +48,14 @@ const usualTimeoutMs = 10_000;
 const tcpKeepAliveMs = 5_000;
 
 export function openConnection(options: ConnectionOptions): Connection {
-  const { server, token, ca, userAgent = 'firedrill-lab', timeoutMs: patienceMs = usualTimeoutMs } = options;
-  const agent = new Agent({ ca, servername: options.servername, keepAlive: true, keepAliveMsecs: tcpKeepAliveMs, maxFreeSockets: 4 });
+  const { server, token, ca, userAgent = "firedrill-lab", timeoutMs: patienceMs = usualTimeoutMs } = options;
+  const agent = new Agent({
+    ca,
+    servername: options.servername,
+    keepAlive: true,
+    keepAliveMsecs: tcpKeepAliveMs,
+    maxFreeSockets: 4,
+  });
 
   const send = ({ method, path, body, contentType }: Call): { outgoing: ClientRequest; what: string } => {
     const text = body === undefined ? undefined : JSON.stringify(body);
@@ -57,15 +63,17 @@ export function openConnection(options: ConnectionOptions): Connection {
       method,
       agent,
       headers: {
-        accept: 'application/json',
+        accept: "application/json",
         authorization: `Bearer ${token}`,
-        'user-agent': userAgent,
-        ...(text === undefined ? {} : { 'content-type': contentType ?? 'application/json', 'content-length': Buffer.byteLength(text) }),
+        "user-agent": userAgent,
+        ...(text === undefined
+          ? {}
+          : { "content-type": contentType ?? "application/json", "content-length": Buffer.byteLength(text) }),
       },
     });
-    outgoing.on('socket', (socket) => socket.setKeepAlive(true, tcpKeepAliveMs).setNoDelay(true));
+    outgoing.on("socket", (socket) => socket.setKeepAlive(true, tcpKeepAliveMs).setNoDelay(true));
     outgoing.end(text);
-    return { outgoing, what: `${method} ${path.split('?')[0]}` };
+    return { outgoing, what: `${method} ${path.split("?")[0]}` };
   };
 
   const once = (call: Call): Promise<unknown> =>
@@ -76,14 +84,14 @@ export function openConnection(options: ConnectionOptions): Connection {
       const fail = (error: Error): void => {
         clearTimeout(timer);
         reject(
-          outgoing.reusedSocket && 'code' in error && error.code === 'ECONNRESET'
+          outgoing.reusedSocket && "code" in error && error.code === "ECONNRESET"
             ? new StaleConnection(what, { cause: error })
             : new ConnectionError(`${what}: ${error.message}`, { cause: error }),
         );
       };
-      outgoing.on('error', fail);
-      outgoing.on('response', (response) => {
-        response.on('error', fail);
+      outgoing.on("error", fail);
+      outgoing.on("response", (response) => {
+        response.on("error", fail);
         readJson(response).then((parsed) => {
           clearTimeout(timer);
           const code = response.statusCode ?? 0;
@@ -98,23 +106,24 @@ export function openConnection(options: ConnectionOptions): Connection {
       try {
         return await once(call);
       } catch (error) {
-        // The server closed the kept-alive connection just as it was reused. Retrying non-idempotent requests is left to the caller.
-        if (error instanceof StaleConnection && call.method !== 'POST') return once(call);
+        // The server closed the kept-alive connection just as it was reused. Retrying non-idempotent requests is left
+        // to the caller.
+        if (error instanceof StaleConnection && call.method !== "POST") return once(call);
         throw error;
       }
     },
     stream: (path, signal) =>
       new Promise((resolve, reject) => {
-        const { outgoing, what } = send({ method: 'GET', path });
+        const { outgoing, what } = send({ method: "GET", path });
         const timer = setTimeout(() => outgoing.destroy(new Error(`no answer within ${patienceMs} ms`)), patienceMs);
-        const abort = (): void => void outgoing.destroy(new Error('closed'));
-        signal.addEventListener('abort', abort, { once: true });
-        outgoing.on('close', () => {
+        const abort = (): void => void outgoing.destroy(new Error("closed"));
+        signal.addEventListener("abort", abort, { once: true });
+        outgoing.on("close", () => {
           clearTimeout(timer);
-          signal.removeEventListener('abort', abort);
+          signal.removeEventListener("abort", abort);
         });
-        outgoing.on('error', (error) => reject(new ConnectionError(`${what}: ${error.message}`, { cause: error })));
-        outgoing.on('response', (response) => {
+        outgoing.on("error", (error) => reject(new ConnectionError(`${what}: ${error.message}`, { cause: error })));
+        outgoing.on("response", (response) => {
           clearTimeout(timer);
           const code = response.statusCode ?? 0;
           if (code === 200) return resolve(response);
@@ -141,5 +150,5 @@ async function readJson(response: IncomingMessage): Promise<unknown> {
 }
 
 function statusOf(parsed: unknown): Status {
-  return typeof parsed === 'object' && parsed !== null ? parsed : {};
+  return typeof parsed === "object" && parsed !== null ? parsed : {};
 }

@@ -1,8 +1,8 @@
-import type { KubeObject } from '../objects.ts';
-import { isGone } from './api-error.ts';
-import type { Client, Selection } from './client.ts';
-import { keyOf, type Resource } from './resources.ts';
-import type { WatchEvent } from './watch.ts';
+import type { KubeObject } from "../objects.ts";
+import { isGone } from "./api-error.ts";
+import type { Client, Selection } from "./client.ts";
+import { keyOf, type Resource } from "./resources.ts";
+import type { WatchEvent } from "./watch.ts";
 
 /** Called for each change, in the order of the server's revisions, after the store is updated. */
 export interface Handlers<T extends KubeObject> {
@@ -12,7 +12,10 @@ export interface Handlers<T extends KubeObject> {
   deleted?(object: T): void;
 }
 
-/** Follows a resource: a copy of its objects in memory that is never far behind, and handlers that are called for each change. */
+/**
+ * Follows a resource: a copy of its objects in memory that is never far behind, and handlers that are called for each
+ * change.
+ */
 export interface Informer<T extends KubeObject> {
   /** By `namespace/name`, or the name alone. */
   readonly store: ReadonlyMap<string, T>;
@@ -34,9 +37,21 @@ export interface InformerOptions extends Selection {
 /** A watch that the server should have ended this long ago is dead. */
 const graceForEndMs = 30_000;
 
-/** Lists a resource, then watches it from there for good: resumes where it was after a broken connection, lists again on 410. */
-export function startInformer<T extends KubeObject>(client: Client, resource: Resource<T>, options: InformerOptions = {}): Informer<T> {
-  const { backOff = { minMs: 200, maxMs: 1_000 }, watchSeconds = () => 300 + Math.random() * 300, log = () => {}, ...selection } = options;
+/**
+ * Lists a resource, then watches it from there for good: resumes where it was after a broken connection, lists again on
+ * 410.
+ */
+export function startInformer<T extends KubeObject>(
+  client: Client,
+  resource: Resource<T>,
+  options: InformerOptions = {},
+): Informer<T> {
+  const {
+    backOff = { minMs: 200, maxMs: 1_000 },
+    watchSeconds = () => 300 + Math.random() * 300,
+    log = () => {},
+    ...selection
+  } = options;
   const store = new Map<string, T>();
   const listeners: Handlers<T>[] = [];
   const closing = new AbortController();
@@ -71,7 +86,10 @@ export function startInformer<T extends KubeObject>(client: Client, resource: Re
   };
 
   const list = async (): Promise<void> => {
-    const { items, resourceVersion } = await client.list(resource, { ...selection, resourceVersion: outdated ? undefined : '0' });
+    const { items, resourceVersion } = await client.list(resource, {
+      ...selection,
+      resourceVersion: outdated ? undefined : "0",
+    });
     if (closing.signal.aborted) return;
     const listed = new Set(items.map(keyOf));
     for (const object of [...store.values()]) if (!listed.has(keyOf(object))) remove(object);
@@ -82,15 +100,16 @@ export function startInformer<T extends KubeObject>(client: Client, resource: Re
   const take = ({ type, object }: WatchEvent<T>): void => {
     if (closing.signal.aborted) return;
     position = object.metadata.resourceVersion ?? position;
-    if (type === 'BOOKMARK') return;
-    if (type === 'DELETED') remove(object);
+    if (type === "BOOKMARK") return;
+    if (type === "DELETED") remove(object);
     else put(object);
   };
   const watch = async (resourceVersion: string): Promise<void> => {
     const timeoutSeconds = Math.ceil(watchSeconds());
     const overdue = AbortSignal.timeout(timeoutSeconds * 1000 + graceForEndMs);
     const signal = AbortSignal.any([closing.signal, overdue]);
-    for await (const event of client.watch(resource, { ...selection, resourceVersion, timeoutSeconds, signal })) take(event);
+    for await (const event of client.watch(resource, { ...selection, resourceVersion, timeoutSeconds, signal }))
+      take(event);
   };
 
   const run = async (): Promise<void> => {
@@ -129,10 +148,10 @@ function pause(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', done);
+      signal.removeEventListener("abort", done);
       resolve();
     };
     const timer = setTimeout(done, ms);
-    signal.addEventListener('abort', done, { once: true });
+    signal.addEventListener("abort", done, { once: true });
   });
 }

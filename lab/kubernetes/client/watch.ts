@@ -1,10 +1,10 @@
-import type { IncomingMessage } from 'node:http';
-import type { KubeObject } from '../objects.ts';
-import { ApiError, ConnectionError, type Status } from './api-error.ts';
+import type { IncomingMessage } from "node:http";
+import type { KubeObject } from "../objects.ts";
+import { ApiError, ConnectionError, type Status } from "./api-error.ts";
 
 export interface WatchEvent<T extends KubeObject> {
   /** A bookmark's object has nothing but its `resourceVersion`. */
-  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK';
+  readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK";
   readonly object: T;
 }
 
@@ -13,11 +13,14 @@ export interface WatchEvent<T extends KubeObject> {
  *
  * @throws ApiError for an ERROR event (410: the position is too old), ConnectionError when the stream breaks
  */
-export async function* readWatch<T extends KubeObject>(response: IncomingMessage, what: string): AsyncGenerator<WatchEvent<T>, void, undefined> {
+export async function* readWatch<T extends KubeObject>(
+  response: IncomingMessage,
+  what: string,
+): AsyncGenerator<WatchEvent<T>, void, undefined> {
   try {
     for await (const line of linesOf(response)) {
       const { type, object } = JSON.parse(line) as { type: string; object: unknown };
-      if (type === 'ERROR') {
+      if (type === "ERROR") {
         const status = object as Status;
         throw new ApiError(what, status.code ?? 500, status);
       }
@@ -31,7 +34,10 @@ export async function* readWatch<T extends KubeObject>(response: IncomingMessage
   }
 }
 
-/** The complete lines of a stream. Anything after the last newline is half an object from a broken stream, and is dropped. */
+/**
+ * The complete lines of a stream. Anything after the last newline is half an object from a broken stream, and is
+ * dropped.
+ */
 async function* linesOf(response: IncomingMessage): AsyncGenerator<string, void, undefined> {
   let pending: Buffer[] = [];
   for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -41,7 +47,7 @@ async function* linesOf(response: IncomingMessage): AsyncGenerator<string, void,
       const line = pending.length === 1 ? pending[0]!.toString() : Buffer.concat(pending).toString();
       pending = [];
       start = end + 1;
-      if (line.trim() !== '') yield line;
+      if (line.trim() !== "") yield line;
     }
     if (start < chunk.length) pending.push(chunk.subarray(start));
   }

@@ -6,8 +6,9 @@ export interface WorkQueueOptions {
 }
 
 /**
- * Keys to be looked at, one at a time. A key says only *that* something may be wrong with an object, never what. So one that is
- * added ten times before its turn is worked on once, and one that is added while it is worked on is worked on again.
+ * Keys to be looked at, one at a time. A key says only *that* something may be wrong with an object, never what. So one
+ * that is added ten times before its turn is worked on once, and one that is added while it is worked on is worked on
+ * again.
  *
  * @returns how to add one
  */

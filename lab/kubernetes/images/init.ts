@@ -1,8 +1,8 @@
-import type { Image } from './image.ts';
+import type { Image } from "./image.ts";
 
 /**
- * Runs as the program's parent, as tini does in a real image: the kernel shields the first process of a container from STOP and
- * KILL that come from within.
+ * Runs as the program's parent, as tini does in a real image: the kernel shields the first process of a container from
+ * STOP and KILL that come from within.
  */
 const script = String.raw`"$@" &
 child=$!
@@ -14,10 +14,10 @@ while :; do
 done
 `;
 
-const path = '/srv/init';
+const path = "/srv/init";
 
 /** What an image needs for it: its own program comes after the entrypoint. */
-export const underInit = { entrypoint: ['sh', path], files: { [path]: script } } as const;
+export const underInit = { entrypoint: ["sh", path], files: { [path]: script } } as const;
 
 /** The program that such an image runs, for use outside a container. */
 export const programOf = ({ entrypoint }: Image): readonly string[] => entrypoint.slice(underInit.entrypoint.length);

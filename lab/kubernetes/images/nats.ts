@@ -1,12 +1,12 @@
-import { paths } from '../../world/mounts.ts';
-import { usualPath } from '../kubelet/runtime/programs.ts';
-import type { Image } from './image.ts';
-import { underInit } from './init.ts';
+import { paths } from "../../world/mounts.ts";
+import { usualPath } from "../kubelet/runtime/programs.ts";
+import type { Image } from "./image.ts";
+import { underInit } from "./init.ts";
 
 /** The server that the user gave, or the one that is installed on this machine. */
 export const nats: Image = {
-  name: 'docker.io/library/nats',
-  entrypoint: [...underInit.entrypoint, 'nats-server'],
+  name: "docker.io/library/nats",
+  entrypoint: [...underInit.entrypoint, "nats-server"],
   command: [],
   env: { PATH: `${paths.programs}:${usualPath}` },
   files: underInit.files,

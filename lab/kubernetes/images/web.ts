@@ -1,10 +1,10 @@
-import type { Image } from './image.ts';
-import { underInit } from './init.ts';
+import type { Image } from "./image.ts";
+import { underInit } from "./init.ts";
 
 /**
- * A tiny web server, in the Perl that every Debian has: 2 MB for each one that runs, where a Node would take 40. It serves
- * any number of keep-alive connections, in one process. `/` tells which pod answers; `/healthz` is 503 while /tmp/unready is
- * there.
+ * A tiny web server, in the Perl that every Debian has: 2 MB for each one that runs, where a Node would take 40. It
+ * serves any number of keep-alive connections, in one process. `/` tells which pod answers; `/healthz` is 503 while
+ * /tmp/unready is there.
  */
 const program = String.raw`use strict;
 use Socket;
@@ -56,10 +56,10 @@ for (;;) {
 `;
 
 export const web: Image = {
-  name: 'lab/web',
-  entrypoint: [...underInit.entrypoint, 'perl', '/srv/web'],
+  name: "lab/web",
+  entrypoint: [...underInit.entrypoint, "perl", "/srv/web"],
   command: [],
   env: {},
-  files: { ...underInit.files, '/srv/web': program },
+  files: { ...underInit.files, "/srv/web": program },
   sizeBytes: 4_000_000,
 };

@@ -1,7 +1,10 @@
-import { setTimeout as wait } from 'node:timers/promises';
-import { allTexts, query, type QueryApi } from '../../query.ts';
+import { setTimeout as wait } from "node:timers/promises";
+import { allTexts, query, type QueryApi } from "../../query.ts";
 
-/** The node's pool of addresses for pods: secondary addresses of its network interface, as AWS's network plugin keeps one. */
+/**
+ * The node's pool of addresses for pods: secondary addresses of its network interface, as AWS's network plugin keeps
+ * one.
+ */
 export interface AddressPool {
   /** @throws when EC2 gives none */
   take(): Promise<string>;
@@ -31,8 +34,11 @@ export function createAddressPool({ ec2, interfaceId, initial, cooldownMs, log }
   let assigning: Promise<void> | undefined;
 
   async function assign(count: number): Promise<void> {
-    const xml = await query(ec2, 'AssignPrivateIpAddresses', { NetworkInterfaceId: interfaceId, SecondaryPrivateIpAddressCount: count });
-    for (const address of allTexts(xml, 'privateIpAddress')) free.set(address, 0);
+    const xml = await query(ec2, "AssignPrivateIpAddresses", {
+      NetworkInterfaceId: interfaceId,
+      SecondaryPrivateIpAddressCount: count,
+    });
+    for (const address of allTexts(xml, "privateIpAddress")) free.set(address, 0);
   }
   const inStock = (): string[] => [...free].filter(([, from]) => from <= performance.now()).map(([address]) => address);
 
@@ -49,14 +55,14 @@ export function createAddressPool({ ec2, interfaceId, initial, cooldownMs, log }
     if (surplus.length === 0) return;
     for (const address of surplus) free.delete(address);
     const list = Object.fromEntries(surplus.map((address, index) => [`PrivateIpAddress.${index + 1}`, address]));
-    await query(ec2, 'UnassignPrivateIpAddresses', { NetworkInterfaceId: interfaceId, ...list });
+    await query(ec2, "UnassignPrivateIpAddresses", { NetworkInterfaceId: interfaceId, ...list });
   }
 
   const inBackground = (what: string, work: () => Promise<void>): void => {
     work().catch((error: unknown) => log(`${what}: ${error instanceof Error ? error.message : String(error)}`));
   };
 
-  inBackground('addresses for pods', () => restock(warmTarget));
+  inBackground("addresses for pods", () => restock(warmTarget));
   return {
     async take() {
       let [address] = inStock();
@@ -68,13 +74,13 @@ export function createAddressPool({ ec2, interfaceId, initial, cooldownMs, log }
       }
       free.delete(address);
       used.add(address);
-      inBackground('addresses for pods', () => restock(warmTarget));
+      inBackground("addresses for pods", () => restock(warmTarget));
       return address;
     },
     give(address) {
       if (!used.delete(address)) return;
       free.set(address, performance.now() + cooldownMs);
-      inBackground('addresses given back', async () => {
+      inBackground("addresses given back", async () => {
         await wait(cooldownMs, undefined, { ref: false });
         await giveBack();
       });

@@ -1,11 +1,11 @@
-import type { Client } from '../client/index.ts';
-import type { ClusterTiming } from '../names.ts';
-import type { Pod } from '../objects.ts';
-import type { AddressPool } from './addresses.ts';
-import type { EventRecorder } from './events.ts';
-import type { ResourceLimits } from './resource-limits.ts';
-import type { PortMap } from './runtime/port-map.ts';
-import type { StatusWriter } from './status-writer.ts';
+import type { Client } from "../client/index.ts";
+import type { ClusterTiming } from "../names.ts";
+import type { Pod } from "../objects.ts";
+import type { AddressPool } from "./addresses.ts";
+import type { EventRecorder } from "./events.ts";
+import type { ResourceLimits } from "./resource-limits.ts";
+import type { PortMap } from "./runtime/port-map.ts";
+import type { StatusWriter } from "./status-writer.ts";
 
 /** The machine that a kubelet runs on. */
 export interface NodeIdentity {
@@ -32,9 +32,9 @@ export interface KubeletContext {
   /** The pods on this node. */
   readonly pods: () => Pod[];
   /** The lab's sabotage switches. */
-  readonly sabotage: { isOn(name: 'slow-start' | 'no-network-policies'): boolean };
+  readonly sabotage: { isOn(name: "slow-start" | "no-network-policies"): boolean };
   readonly log: (line: string) => void;
 }
 
 /** Where a kubelet keeps what it makes; the machine's own /run, so it is gone with the machine. */
-export const kubeletFolder = '/run/kubelet';
+export const kubeletFolder = "/run/kubelet";

@@ -1,5 +1,5 @@
-import type { Pod } from '../objects.ts';
-import type { ContainerSpec } from './spec.ts';
+import type { Pod } from "../objects.ts";
+import type { ContainerSpec } from "./spec.ts";
 
 /** What a pod may be told of itself, beyond its own object. */
 export interface PodFacts {
@@ -10,11 +10,11 @@ export interface PodFacts {
 }
 
 /** Reads the data of a ConfigMap or a Secret; undefined when there is none of this name. */
-export type DataSource = (kind: 'ConfigMap' | 'Secret', name: string) => Promise<Record<string, string> | undefined>;
+export type DataSource = (kind: "ConfigMap" | "Secret", name: string) => Promise<Record<string, string> | undefined>;
 
 /** A reference to something missing, which prevents a container from being created. */
 export class ConfigError extends Error {
-  override readonly name = 'ConfigError';
+  override readonly name = "ConfigError";
 }
 
 /**
@@ -22,16 +22,21 @@ export class ConfigError extends Error {
  *
  * @throws ConfigError when one refers to something missing
  */
-export async function environmentOf(pod: Pod, container: ContainerSpec, facts: PodFacts, read: DataSource): Promise<Record<string, string>> {
+export async function environmentOf(
+  pod: Pod,
+  container: ContainerSpec,
+  facts: PodFacts,
+  read: DataSource,
+): Promise<Record<string, string>> {
   const env: Record<string, string> = {};
-  for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
-    const [kind, from] = configMapRef ? (['ConfigMap', configMapRef] as const) : (['Secret', secretRef!] as const);
+  for (const { prefix = "", configMapRef, secretRef } of container.envFrom ?? []) {
+    const [kind, from] = configMapRef ? (["ConfigMap", configMapRef] as const) : (["Secret", secretRef!] as const);
     const data = await read(kind, from.name);
     if (data === undefined && !from.optional) throw new ConfigError(`${kind.toLowerCase()} "${from.name}" not found`);
     for (const [key, value] of Object.entries(data ?? {})) env[prefix + key] = value;
   }
   for (const { name, value, valueFrom } of container.env ?? []) {
-    if (valueFrom === undefined || valueFrom === null) env[name] = expand(value ?? '', env);
+    if (valueFrom === undefined || valueFrom === null) env[name] = expand(value ?? "", env);
     else {
       const found = await valueOf(pod, valueFrom, facts, read);
       if (found !== undefined) env[name] = found;
@@ -40,7 +45,7 @@ export async function environmentOf(pod: Pod, container: ContainerSpec, facts: P
   return env;
 }
 
-type ValueSource = NonNullable<NonNullable<ContainerSpec['env']>[number]['valueFrom']>;
+type ValueSource = NonNullable<NonNullable<ContainerSpec["env"]>[number]["valueFrom"]>;
 interface KeySelector {
   name: string;
   key: string;
@@ -49,17 +54,22 @@ interface KeySelector {
 
 async function valueOf(pod: Pod, source: ValueSource, facts: PodFacts, read: DataSource): Promise<string | undefined> {
   if (source.fieldRef) return fieldOf(pod, source.fieldRef.fieldPath, facts);
-  for (const [field, kind] of [['configMapKeyRef', 'ConfigMap'], ['secretKeyRef', 'Secret']] as const) {
+  for (const [field, kind] of [
+    ["configMapKeyRef", "ConfigMap"],
+    ["secretKeyRef", "Secret"],
+  ] as const) {
     const selector = source[field] as KeySelector | undefined;
     if (!selector) continue;
     const data = await read(kind, selector.name);
     const value = data?.[selector.key];
     if (value !== undefined || selector.optional) return value;
     throw new ConfigError(
-      data === undefined ? `${kind.toLowerCase()} "${selector.name}" not found` : `couldn't find key ${selector.key} in ${kind} ${pod.metadata.namespace}/${selector.name}`,
+      data === undefined
+        ? `${kind.toLowerCase()} "${selector.name}" not found`
+        : `couldn't find key ${selector.key} in ${kind} ${pod.metadata.namespace}/${selector.name}`,
     );
   }
-  throw new ConfigError(`this node can't take a value from ${Object.keys(source).join(', ')}`);
+  throw new ConfigError(`this node can't take a value from ${Object.keys(source).join(", ")}`);
 }
 
 /** @throws ConfigError for a path that names nothing */
@@ -67,31 +77,36 @@ export function fieldOf(pod: Pod, path: string, facts: PodFacts): string {
   const { metadata, spec } = pod;
   const entry = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path);
   if (entry) {
-    const value = metadata[entry[1] as 'labels' | 'annotations']?.[entry[2]!];
+    const value = metadata[entry[1] as "labels" | "annotations"]?.[entry[2]!];
     // Since 1.35 the binding copies the node's zone into this label; older servers leave it unset.
-    return value ?? (entry[2] === 'topology.kubernetes.io/zone' ? facts.zone : '');
+    return value ?? (entry[2] === "topology.kubernetes.io/zone" ? facts.zone : "");
   }
   const fields: Record<string, string | undefined> = {
-    'metadata.name': metadata.name,
-    'metadata.namespace': metadata.namespace,
-    'metadata.uid': metadata.uid,
-    'spec.nodeName': facts.node,
-    'spec.serviceAccountName': spec.serviceAccountName ?? 'default',
-    'status.hostIP': facts.hostIp,
-    'status.hostIPs': facts.hostIp,
-    'status.podIP': facts.podIp,
-    'status.podIPs': facts.podIp,
-    'metadata.labels': lines(metadata.labels),
-    'metadata.annotations': lines(metadata.annotations),
+    "metadata.name": metadata.name,
+    "metadata.namespace": metadata.namespace,
+    "metadata.uid": metadata.uid,
+    "spec.nodeName": facts.node,
+    "spec.serviceAccountName": spec.serviceAccountName ?? "default",
+    "status.hostIP": facts.hostIp,
+    "status.hostIPs": facts.hostIp,
+    "status.podIP": facts.podIp,
+    "status.podIPs": facts.podIp,
+    "metadata.labels": lines(metadata.labels),
+    "metadata.annotations": lines(metadata.annotations),
   };
   const value = Object.hasOwn(fields, path) ? fields[path] : undefined;
   if (value === undefined) throw new ConfigError(`the field path "${path}" is not supported`);
   return value;
 }
 
-const lines = (map: Record<string, string> = {}): string => Object.entries(map).map(([key, value]) => `${key}=${JSON.stringify(value)}\n`).join('');
+const lines = (map: Record<string, string> = {}): string =>
+  Object.entries(map)
+    .map(([key, value]) => `${key}=${JSON.stringify(value)}\n`)
+    .join("");
 
 /** `$(NAME)` is the value of a variable, `$$` a dollar; an unknown name stays as it is. */
 export function expand(text: string, env: Readonly<Record<string, string>>): string {
-  return text.replace(/\$\$|\$\(([^)]+)\)/g, (found, name: string | undefined) => (name === undefined ? '$' : Object.hasOwn(env, name) ? env[name]! : found));
+  return text.replace(/\$\$|\$\(([^)]+)\)/g, (found, name: string | undefined) =>
+    name === undefined ? "$" : Object.hasOwn(env, name) ? env[name]! : found,
+  );
 }

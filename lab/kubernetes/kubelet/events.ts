@@ -1,5 +1,5 @@
-import { events, isNotFound, type Client } from '../client/index.ts';
-import type { KubeEvent, KubeObject } from '../objects.ts';
+import { events, isNotFound, type Client } from "../client/index.ts";
+import type { KubeEvent, KubeObject } from "../objects.ts";
 
 /** Tells the cluster what happens to its pods and to the node. Never waits, never fails: events are for people. */
 export interface EventRecorder {
@@ -8,7 +8,7 @@ export interface EventRecorder {
 }
 
 export interface EventText {
-  readonly type: 'Normal' | 'Warning';
+  readonly type: "Normal" | "Warning";
   readonly reason: string;
   readonly message: string;
   /** The container that it is about. */
@@ -49,7 +49,7 @@ export function createEventRecorder(client: Client, node: string, log: (line: st
       before.count++;
       try {
         const { lastTimestamp } = draft;
-        await client.patch(events, before, 'merge', { count: before.count, lastTimestamp });
+        await client.patch(events, before, "merge", { count: before.count, lastTimestamp });
         return;
       } catch (error) {
         // The server forgets events after an hour: then it is a new one.
@@ -57,7 +57,7 @@ export function createEventRecorder(client: Client, node: string, log: (line: st
       }
     }
     await client.create(events, draft);
-    known.set(key, { namespace: draft.metadata.namespace ?? 'default', name: draft.metadata.name, draft, count: 1 });
+    known.set(key, { namespace: draft.metadata.namespace ?? "default", name: draft.metadata.name, draft, count: 1 });
     if (known.size > mostRemembered) known.delete(known.keys().next().value!);
   }
 
@@ -67,26 +67,36 @@ export function createEventRecorder(client: Client, node: string, log: (line: st
       if (closed || !mayWrite(uid)) return;
       const at = `${new Date().toISOString().slice(0, 19)}Z`;
       const fieldPath = container === undefined ? {} : { fieldPath: `spec.containers{${container}}` };
-      const kind = about.kind ?? 'Pod';
-      const involvedObject = { kind, ...(namespace ? { namespace } : {}), name, uid, apiVersion: 'v1', ...(kind === 'Pod' && resourceVersion ? { resourceVersion } : {}), ...fieldPath };
+      const kind = about.kind ?? "Pod";
+      const involvedObject = {
+        kind,
+        ...(namespace ? { namespace } : {}),
+        name,
+        uid,
+        apiVersion: "v1",
+        ...(kind === "Pod" && resourceVersion ? { resourceVersion } : {}),
+        ...fieldPath,
+      };
       const unique = BigInt(Math.floor((performance.timeOrigin + performance.now()) * 1e6)).toString(16);
       const draft: KubeEvent = {
-        metadata: { name: `${name}.${unique}`, namespace: namespace ?? 'default' },
+        metadata: { name: `${name}.${unique}`, namespace: namespace ?? "default" },
         involvedObject,
         reason,
         message,
         type,
-        source: { component: 'kubelet', host: node },
+        source: { component: "kubelet", host: node },
         firstTimestamp: at,
         lastTimestamp: at,
         count: 1,
         eventTime: null,
-        reportingComponent: 'kubelet',
+        reportingComponent: "kubelet",
         reportingInstance: node,
       };
       last = last
         .then(() => write(JSON.stringify([uid, fieldPath, type, reason, message]), draft))
-        .catch((error: unknown) => log(`the event ${reason} of ${name} is lost: ${error instanceof Error ? error.message : String(error)}`));
+        .catch((error: unknown) =>
+          log(`the event ${reason} of ${name} is lost: ${error instanceof Error ? error.message : String(error)}`),
+        );
     },
     close: () => void (closed = true),
   };

@@ -1,27 +1,27 @@
 /**
- * The kubelet: it makes its machine a Node, runs the pods that are bound to it as real process trees, and tells the API how
- * they are.
+ * The kubelet: it makes its machine a Node, runs the pods that are bound to it as real process trees, and tells the API
+ * how they are.
  */
-import { mkdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { keyOf, pods, startInformer, type Client, type Informer } from '../client/index.ts';
-import type { ClusterTiming } from '../names.ts';
-import type { Pod } from '../objects.ts';
-import type { QueryApi } from '../../query.ts';
-import { isMirror, isStatic, marks } from '../static-pod-marks.ts';
-import { createAddressPool } from './addresses.ts';
-import { kubeletFolder, type KubeletContext, type NodeIdentity } from './context.ts';
-import { createEventRecorder, type EventText } from './events.ts';
-import { startPolicyAgent } from './network-policies.ts';
-import { keepRegistered } from './node-registration.ts';
-import { graceAtEnd, startPodWorker, type PodWorker } from './pod-worker.ts';
-import { createResourceLimits } from './resource-limits.ts';
-import { createPortMap } from './runtime/port-map.ts';
-import { leftNetworks, prepareNode, removePodNetwork } from './runtime/pod-network.ts';
-import { isMirrorOf, keepMirrors, startStaticPods } from './static-pods/index.ts';
-import { createStatusWriter } from './status-writer.ts';
+import { mkdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { keyOf, pods, startInformer, type Client, type Informer } from "../client/index.ts";
+import type { ClusterTiming } from "../names.ts";
+import type { Pod } from "../objects.ts";
+import type { QueryApi } from "../../query.ts";
+import { isMirror, isStatic, marks } from "../static-pod-marks.ts";
+import { createAddressPool } from "./addresses.ts";
+import { kubeletFolder, type KubeletContext, type NodeIdentity } from "./context.ts";
+import { createEventRecorder, type EventText } from "./events.ts";
+import { startPolicyAgent } from "./network-policies.ts";
+import { keepRegistered } from "./node-registration.ts";
+import { graceAtEnd, startPodWorker, type PodWorker } from "./pod-worker.ts";
+import { createResourceLimits } from "./resource-limits.ts";
+import { createPortMap } from "./runtime/port-map.ts";
+import { leftNetworks, prepareNode, removePodNetwork } from "./runtime/pod-network.ts";
+import { isMirrorOf, keepMirrors, startStaticPods } from "./static-pods/index.ts";
+import { createStatusWriter } from "./status-writer.ts";
 
-export type { NodeIdentity } from './context.ts';
+export type { NodeIdentity } from "./context.ts";
 
 export interface KubeletOptions {
   readonly client: Client;
@@ -34,7 +34,7 @@ export interface KubeletOptions {
   readonly timing: ClusterTiming;
   /** The lab's folder in the trees of control groups. */
   readonly cgroup: string;
-  readonly sabotage: KubeletContext['sabotage'];
+  readonly sabotage: KubeletContext["sabotage"];
   readonly log: (line: string) => void;
 }
 
@@ -64,22 +64,33 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     }),
     ports: createPortMap(),
     events,
-    statuses: createStatusWriter(client, (pod) => (isStatic(pod) ? mirrorOf(pod)?.metadata.uid : pod.metadata.uid), log),
+    statuses: createStatusWriter(
+      client,
+      (pod) => (isStatic(pod) ? mirrorOf(pod)?.metadata.uid : pod.metadata.uid),
+      log,
+    ),
     pods: () => [...workers.values()].map(({ pod }) => pod),
     limits: createResourceLimits({
       folder: join(options.cgroup, node.instanceId),
       tell(message) {
         log(message);
-        tellOfNode({ type: 'Warning', reason: 'ResourceLimitsNotEnforced', message });
+        tellOfNode({ type: "Warning", reason: "ResourceLimitsNotEnforced", message });
       },
     }),
   };
-  const tellOfNode = (event: EventText): void => events.record({ kind: 'Node', metadata: { name: node.name, uid: node.name } }, event);
+  const tellOfNode = (event: EventText): void =>
+    events.record({ kind: "Node", metadata: { name: node.name, uid: node.name } }, event);
   const workers = new Map<string, PodWorker>();
   // Static pods run at once; the API comes later.
   let informer: Informer<Pod> | undefined;
   const staticPods = startStaticPods({ context, workers, changed: (key) => informer && mirrors.look(key) });
-  const mirrors = keepMirrors({ client, node: node.name, running: staticPods.running, stored: (key) => informer?.store.get(key), log });
+  const mirrors = keepMirrors({
+    client,
+    node: node.name,
+    running: staticPods.running,
+    stored: (key) => informer?.store.get(key),
+    log,
+  });
 
   function mirrorOf(pod: Pod): Pod | undefined {
     const found = informer?.store.get(keyOf(pod));
@@ -107,7 +118,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   }
 
   function begin(pod: Pod, uid: string): PodWorker | undefined {
-    const isOver = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
+    const isOver = pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
     // A pod that ended before this kubelet started is only deleted on request.
     if (isOver && pod.metadata.deletionTimestamp === undefined) return undefined;
     const worker = startPodWorker(context, pod);
@@ -119,7 +130,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const registration = keepRegistered({ client: options.impatientClient, node, timing, log });
   registration.registered
     .then(() => {
-      tellOfNode({ type: 'Normal', reason: 'Starting', message: 'Starting kubelet.' });
+      tellOfNode({ type: "Normal", reason: "Starting", message: "Starting kubelet." });
       log(`node ${node.name} is registered`);
     })
     .catch((error: unknown) => log(String(error)));
@@ -138,12 +149,16 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     },
   });
   return {
-    pod: (namespace, name) => [...workers.values()].find(({ pod: { metadata } }) => metadata.namespace === namespace && metadata.name === name),
+    pod: (namespace, name) =>
+      [...workers.values()].find(({ pod: { metadata } }) => metadata.namespace === namespace && metadata.name === name),
     pods: context.pods,
   };
 }
 
-/** A kubelet that was here before has ended, and the kernel has ended its containers with it; their networks and files go now. */
+/**
+ * A kubelet that was here before has ended, and the kernel has ended its containers with it; their networks and files
+ * go now.
+ */
 async function clearLeft(): Promise<void> {
   for (const uid of leftNetworks()) await removePodNetwork(uid);
   rmSync(kubeletFolder, { recursive: true, force: true });

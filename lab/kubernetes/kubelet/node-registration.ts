@@ -1,15 +1,15 @@
-import { isAlreadyExists, isConflict, isNotFound, leases, nodes, type Client } from '../client/index.ts';
-import { leaseNamespace, type ClusterTiming } from '../names.ts';
-import type { Lease, Node } from '../objects.ts';
-import type { NodeIdentity } from './context.ts';
-import { isShownHealthy, nodeConditions, nodeObject } from './node-object.ts';
-import { pause } from './pause.ts';
+import { isAlreadyExists, isConflict, isNotFound, leases, nodes, type Client } from "../client/index.ts";
+import { leaseNamespace, type ClusterTiming } from "../names.ts";
+import type { Lease, Node } from "../objects.ts";
+import type { NodeIdentity } from "./context.ts";
+import { isShownHealthy, nodeConditions, nodeObject } from "./node-object.ts";
+import { pause } from "./pause.ts";
 
 export interface RegistrationOptions {
   /** Gives up on an answer sooner than the lease runs out. */
   readonly client: Client;
   readonly node: NodeIdentity;
-  readonly timing: Pick<ClusterTiming, 'leaseRenewMs' | 'leaseDurationSeconds' | 'nodeStatusMs'>;
+  readonly timing: Pick<ClusterTiming, "leaseRenewMs" | "leaseDurationSeconds" | "nodeStatusMs">;
   readonly log: (line: string) => void;
 }
 
@@ -23,7 +23,7 @@ export interface Registration {
 const reportMs = 300_000;
 
 const seconds = (): string => `${new Date().toISOString().slice(0, 19)}Z`;
-const micros = (): string => new Date().toISOString().replace('Z', '000Z');
+const micros = (): string => new Date().toISOString().replace("Z", "000Z");
 
 /** Keeps this machine a Node of the cluster: registers it, renews its Lease, and keeps its status up to date. */
 export function keepRegistered({ client, node, timing, log }: RegistrationOptions): Registration {
@@ -33,7 +33,10 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
   let lease: Lease | undefined;
   let reportedMs = -Infinity;
 
-  /** A Node of this name from before, perhaps from an earlier run of this kubelet, is taken over: what others wrote stays. */
+  /**
+   * A Node of this name from before, perhaps from an earlier run of this kubelet, is taken over: what others wrote
+   * stays.
+   */
   async function register(): Promise<Node> {
     const wanted = nodeObject(node, seconds());
     try {
@@ -41,8 +44,8 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const { labels, annotations } = wanted.metadata;
-      await client.patch(nodes, { name: node.name }, 'merge', { metadata: { labels, annotations }, spec: wanted.spec });
-      return await client.patch(nodes, { name: node.name }, 'strategic', { status: wanted.status }, 'status');
+      await client.patch(nodes, { name: node.name }, "merge", { metadata: { labels, annotations }, spec: wanted.spec });
+      return await client.patch(nodes, { name: node.name }, "strategic", { status: wanted.status }, "status");
     }
   }
 
@@ -54,7 +57,7 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
       registered.resolve(known);
       if (isShownHealthy(known) && now - reportedMs < reportMs) return;
       const conditions = nodeConditions(known.status?.conditions, seconds());
-      await client.patch(nodes, { name: node.name }, 'strategic', { status: { conditions } }, 'status');
+      await client.patch(nodes, { name: node.name }, "strategic", { status: { conditions } }, "status");
       reportedMs = now;
     } catch (error) {
       // Deleted by somebody while it runs: it comes back as a new one.
@@ -66,7 +69,8 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
   async function renew(): Promise<void> {
     const spec = { holderIdentity: node.name, leaseDurationSeconds: timing.leaseDurationSeconds, renewTime: micros() };
     const at = { namespace: leaseNamespace, name: node.name };
-    const owner = uid === undefined ? {} : { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: node.name, uid }] };
+    const owner =
+      uid === undefined ? {} : { ownerReferences: [{ apiVersion: "v1", kind: "Node", name: node.name, uid }] };
     try {
       if (lease) lease = await client.update(leases, { ...lease, spec: { ...lease.spec, ...spec } });
       else lease = await client.create(leases, { metadata: { ...at, ...owner }, spec });
@@ -93,7 +97,7 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
   }
 
   const failed = (error: unknown): void => log(`the registration ended: ${String(error)}`);
-  repeat('node status', timing.nodeStatusMs, report).catch(failed);
-  registered.promise.then(() => repeat('lease', timing.leaseRenewMs, renew)).catch(failed);
+  repeat("node status", timing.nodeStatusMs, report).catch(failed);
+  registered.promise.then(() => repeat("lease", timing.leaseRenewMs, renew)).catch(failed);
   return { registered: registered.promise, close: () => closing.abort() };
 }

@@ -1,8 +1,8 @@
-import { isDeepStrictEqual } from 'node:util';
-import type { Condition, Pod, ResourceRequirements } from '../objects.ts';
-import { podRequests, readQuantity, sumRequests } from '../quantity.ts';
-import type { RunningContainer } from './container/index.ts';
-import { containersOf, initContainersOf } from './spec.ts';
+import { isDeepStrictEqual } from "node:util";
+import type { Condition, Pod, ResourceRequirements } from "../objects.ts";
+import { podRequests, readQuantity, sumRequests } from "../quantity.ts";
+import type { RunningContainer } from "./container/index.ts";
+import { containersOf, initContainersOf } from "./spec.ts";
 
 /** The resources allocated to a pod, which may be less or more than its spec now asks for. */
 export interface PodResize {
@@ -11,7 +11,7 @@ export interface PodResize {
   /** Gives the containers what the newest spec asks for, where possible. @returns whether its status changed */
   look(pod: Pod): boolean;
   /** What a status says of it; nothing when all is done. */
-  conditions(): Pick<Condition, 'type' | 'status' | 'reason' | 'message'>[];
+  conditions(): Pick<Condition, "type" | "status" | "reason" | "message">[];
 }
 
 export interface PodResizeOptions {
@@ -25,7 +25,7 @@ export interface PodResizeOptions {
 
 interface Refusal {
   /** `Deferred` waits for room; `Infeasible` for another spec. */
-  readonly reason: 'Deferred' | 'Infeasible';
+  readonly reason: "Deferred" | "Infeasible";
   readonly message: string;
 }
 
@@ -40,25 +40,39 @@ export function createPodResize({ first, allocatable, neighbours, containers }: 
   function refusal(wanted: Resources, pod: Pod): Refusal | undefined {
     for (const [name, resources] of wanted) {
       const obstacle = containers.get(name)?.obstacleTo(resources);
-      if (obstacle !== undefined) return { reason: 'Infeasible', message: obstacle };
+      if (obstacle !== undefined) return { reason: "Infeasible", message: obstacle };
     }
     const own = podRequests(pod.spec);
-    const had = podRequests({ ...pod.spec, containers: pod.spec.containers.map((each) => ({ ...each, resources: allocated.get(each.name) ?? {} })) });
+    const had = podRequests({
+      ...pod.spec,
+      containers: pod.spec.containers.map((each) => ({ ...each, resources: allocated.get(each.name) ?? {} })),
+    });
     const taken = sumRequests(neighbours());
-    for (const name of ['cpu', 'memory']) {
+    for (const name of ["cpu", "memory"]) {
       const [asks, has] = [own[name] ?? 0, readQuantity(allocatable[name])];
       if (asks <= (had[name] ?? 0)) continue;
       const used = taken[name] ?? 0;
       const [requested, capacity] = [`requested: ${whole(name, asks)}`, `capacity: ${whole(name, has)}`];
-      if (asks > has) return { reason: 'Infeasible', message: `Node didn't have enough capacity: ${name}, ${requested}, ${capacity}` };
-      if (asks + used > has) return { reason: 'Deferred', message: `Node didn't have enough resource: ${name}, ${requested}, used: ${whole(name, used)}, ${capacity}` };
+      if (asks > has)
+        return {
+          reason: "Infeasible",
+          message: `Node didn't have enough capacity: ${name}, ${requested}, ${capacity}`,
+        };
+      if (asks + used > has)
+        return {
+          reason: "Deferred",
+          message: `Node didn't have enough resource: ${name}, ${requested}, used: ${whole(name, used)}, ${capacity}`,
+        };
     }
     return undefined;
   }
 
   /** Whether a container's enforced resources differ from its allocated ones. */
   function lags(): boolean {
-    return [...containers].some(([name, { view }]) => view.resources !== undefined && !isDeepStrictEqual(view.resources, allocated.get(name) ?? {}));
+    return [...containers].some(
+      ([name, { view }]) =>
+        view.resources !== undefined && !isDeepStrictEqual(view.resources, allocated.get(name) ?? {}),
+    );
   }
 
   function actuate(): void {
@@ -85,14 +99,23 @@ export function createPodResize({ first, allocatable, neighbours, containers }: 
     },
     conditions() {
       return [
-        ...(pending ? [{ type: 'PodResizePending', status: 'True' as const, ...pending }] : []),
-        ...(lags() ? [{ type: 'PodResizeInProgress', status: 'True' as const, ...(failure === undefined ? {} : { reason: 'Error', message: failure }) }] : []),
+        ...(pending ? [{ type: "PodResizePending", status: "True" as const, ...pending }] : []),
+        ...(lags()
+          ? [
+              {
+                type: "PodResizeInProgress",
+                status: "True" as const,
+                ...(failure === undefined ? {} : { reason: "Error", message: failure }),
+              },
+            ]
+          : []),
       ];
     },
   };
 }
 
-const resourcesOf = (pod: Pod): Resources => new Map([...initContainersOf(pod), ...containersOf(pod)].map(({ name, resources = {} }) => [name, resources]));
+const resourcesOf = (pod: Pod): Resources =>
+  new Map([...initContainersOf(pod), ...containersOf(pod)].map(({ name, resources = {} }) => [name, resources]));
 
 /** As kubelets count: cores in thousandths, memory in bytes. */
-const whole = (name: string, value: number): number => Math.round(name === 'cpu' ? value * 1000 : value);
+const whole = (name: string, value: number): number => Math.round(name === "cpu" ? value * 1000 : value);

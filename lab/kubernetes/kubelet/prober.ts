@@ -1,7 +1,7 @@
-import type { Probe } from '../objects.ts';
-import { ask, type ProbeTarget } from './probe.ts';
+import type { Probe } from "../objects.ts";
+import { ask, type ProbeTarget } from "./probe.ts";
 
-export type ProbeKind = 'Readiness' | 'Liveness' | 'Startup';
+export type ProbeKind = "Readiness" | "Liveness" | "Startup";
 
 export interface ProberOptions {
   readonly kind: ProbeKind;
@@ -20,7 +20,7 @@ export function startProber({ kind, probe, target, decided, failed, isWaiting }:
   const periodMs = (probe.periodSeconds ?? 10) * 1000;
   const successThreshold = probe.successThreshold ?? 1;
   const failureThreshold = probe.failureThreshold ?? 3;
-  let opinion = kind === 'Liveness';
+  let opinion = kind === "Liveness";
   let streak = 0;
   let wasGood: boolean | undefined;
   let timer: NodeJS.Timeout | undefined;
@@ -34,12 +34,19 @@ export function startProber({ kind, probe, target, decided, failed, isWaiting }:
       streak = good === wasGood ? streak + 1 : 1;
       wasGood = good;
       if (!good) failed(why);
-      if (streak >= (good ? successThreshold : failureThreshold) && (good !== opinion || (!good && kind !== 'Readiness' && streak === failureThreshold))) {
+      if (
+        streak >= (good ? successThreshold : failureThreshold) &&
+        (good !== opinion || (!good && kind !== "Readiness" && streak === failureThreshold))
+      ) {
         opinion = good;
         decided(good);
       }
     }
-    if (!stopped) timer = setTimeout(() => void round(), isWaiting() ? 100 : Math.max(periodMs - (performance.now() - startedMs), 10));
+    if (!stopped)
+      timer = setTimeout(
+        () => void round(),
+        isWaiting() ? 100 : Math.max(periodMs - (performance.now() - startedMs), 10),
+      );
   }
   timer = setTimeout(() => void round(), (probe.initialDelaySeconds ?? 0) * 1000);
 

@@ -1,7 +1,7 @@
-import { join } from 'node:path';
-import { cgroupTrees, removeCgroup, type CgroupTrees } from '../../cgroups.ts';
-import { limitsOf, makeCgroup, type Cgroup } from './runtime/cgroup.ts';
-import type { ContainerSpec } from './spec.ts';
+import { join } from "node:path";
+import { cgroupTrees, removeCgroup, type CgroupTrees } from "../../cgroups.ts";
+import { limitsOf, makeCgroup, type Cgroup } from "./runtime/cgroup.ts";
+import type { ContainerSpec } from "./spec.ts";
 
 /** Enforces the limits of one kubelet's containers, where the system allows it. */
 export interface ResourceLimits {
@@ -27,8 +27,9 @@ export function createResourceLimits({ folder, tell, trees = cgroupTrees() }: Li
       const { cgroup, obstacles } = makeCgroup(trees, join(folder, run), limits);
       for (const obstacle of obstacles) {
         // The same for every container, except for its name.
-        const reason = obstacle.replaceAll(run, '…');
-        if (!told.has(reason)) tell(`Limits of containers are not enforced on this node, but count for the scheduler: ${reason}`);
+        const reason = obstacle.replaceAll(run, "…");
+        if (!told.has(reason))
+          tell(`Limits of containers are not enforced on this node, but count for the scheduler: ${reason}`);
         told.add(reason);
       }
       return cgroup;

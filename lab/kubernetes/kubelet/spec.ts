@@ -1,4 +1,4 @@
-import type { Container, Pod } from '../objects.ts';
+import type { Container, Pod } from "../objects.ts";
 
 /** The parts of a pod's spec that only its kubelet looks at. */
 export interface VolumeMount {
@@ -26,7 +26,7 @@ export interface Volume {
   hostPath?: { path: string; type?: string };
   configMap?: { name: string; items?: KeyToPath[]; optional?: boolean };
   secret?: { secretName: string; items?: KeyToPath[]; optional?: boolean };
-  downwardAPI?: ProjectedSource['downwardAPI'];
+  downwardAPI?: ProjectedSource["downwardAPI"];
   projected?: { sources?: ProjectedSource[] };
   persistentVolumeClaim?: { claimName: string };
 }

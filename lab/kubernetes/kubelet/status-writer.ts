@@ -1,7 +1,7 @@
-import { isConflict, isNotFound, pods, type Client } from '../client/index.ts';
-import type { Pod, PodStatus } from '../objects.ts';
-import { pause } from './pause.ts';
-import { ownConditions, resizeConditions, saysTheSame } from './pod-status.ts';
+import { isConflict, isNotFound, pods, type Client } from "../client/index.ts";
+import type { Pod, PodStatus } from "../objects.ts";
+import { pause } from "./pause.ts";
+import { ownConditions, resizeConditions, saysTheSame } from "./pod-status.ts";
 
 /** Writes pod statuses to the API: the newest of each, in order, for as long as it takes. */
 export interface StatusWriter {
@@ -31,7 +31,11 @@ const retryMs = 1_000;
 const settleMs = 1_000;
 
 /** @param objectUid the uid of the object that has the pod's status; undefined while there is none */
-export function createStatusWriter(client: Client, objectUid: (pod: Pod) => string | undefined, log: (line: string) => void): StatusWriter {
+export function createStatusWriter(
+  client: Client,
+  objectUid: (pod: Pod) => string | undefined,
+  log: (line: string) => void,
+): StatusWriter {
   const entries = new Map<string, Entry>();
 
   async function work(uid: string, entry: Entry): Promise<void> {
@@ -41,11 +45,18 @@ export function createStatusWriter(client: Client, objectUid: (pod: Pod) => stri
       // It is rewritten as soon as there is one.
       if (object === undefined) return;
       try {
-        await client.patch(pods, { namespace: pod.metadata.namespace, name: pod.metadata.name }, 'strategic', patchOf(object, status), 'status');
+        await client.patch(
+          pods,
+          { namespace: pod.metadata.namespace, name: pod.metadata.name },
+          "strategic",
+          patchOf(object, status),
+          "status",
+        );
         entry.writtenVersion = version;
       } catch (error) {
         // Gone, or another pod has its name: nobody wants to know any more.
-        if (isNotFound(error) || isConflict(error) || /metadata\.uid: .*immutable/.test(String(error))) return void (entry.writtenVersion = entry.version);
+        if (isNotFound(error) || isConflict(error) || /metadata\.uid: .*immutable/.test(String(error)))
+          return void (entry.writtenVersion = entry.version);
         log(`status of ${pod.metadata.name}: ${error instanceof Error ? error.message : String(error)}`);
         await pause(retryMs);
       }
@@ -64,7 +75,14 @@ export function createStatusWriter(client: Client, objectUid: (pod: Pod) => stri
   return {
     put(pod, status) {
       const uid = pod.metadata.uid!;
-      const entry = entries.get(uid) ?? { pod, status, version: 0, writtenVersion: 0, working: undefined, comparing: undefined };
+      const entry = entries.get(uid) ?? {
+        pod,
+        status,
+        version: 0,
+        writtenVersion: 0,
+        working: undefined,
+        comparing: undefined,
+      };
       if (entry.version > 0 && JSON.stringify(entry.status) === JSON.stringify(status)) return;
       Object.assign(entry, { pod, status, version: entry.version + 1 });
       entries.set(uid, entry);
@@ -91,11 +109,18 @@ export function createStatusWriter(client: Client, objectUid: (pod: Pod) => stri
   };
 }
 
-/** With the uid, so that it can't hit another pod of the same name. What is left out of a condition is removed, and a resize that is over. */
+/**
+ * With the uid, so that it can't hit another pod of the same name. What is left out of a condition is removed, and a
+ * resize that is over.
+ */
 function patchOf(uid: string, status: PodStatus): unknown {
   const conditions = (status.conditions ?? []).map((condition) =>
-    [...ownConditions, ...resizeConditions].some((type) => type === condition.type) ? { reason: null, message: null, ...condition } : condition,
+    [...ownConditions, ...resizeConditions].some((type) => type === condition.type)
+      ? { reason: null, message: null, ...condition }
+      : condition,
   );
-  const over = resizeConditions.filter((type) => !conditions.some((condition) => condition.type === type)).map((type) => ({ $patch: 'delete', type }));
+  const over = resizeConditions
+    .filter((type) => !conditions.some((condition) => condition.type === type))
+    .map((type) => ({ $patch: "delete", type }));
   return { metadata: { uid }, status: { ...status, conditions: [...conditions, ...over] } };
 }

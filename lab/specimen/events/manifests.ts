@@ -1,16 +1,19 @@
-import { configMaps, namespaces, services } from '../../kubernetes/client/index.ts';
-import type { ContainerSpec } from '../../kubernetes/kubelet/spec.ts';
-import { bank, brokers } from '../../kubernetes/names.ts';
-import type { PodSpec } from '../../kubernetes/objects.ts';
-import { statefulSets } from '../../kubernetes/workload-objects.ts';
-import type { Specimen } from '../../kubernetes/workloads.ts';
-import { brokersKey } from '../services/event-settings.ts';
+import { configMaps, namespaces, services } from "../../kubernetes/client/index.ts";
+import type { ContainerSpec } from "../../kubernetes/kubelet/spec.ts";
+import { bank, brokers } from "../../kubernetes/names.ts";
+import type { PodSpec } from "../../kubernetes/objects.ts";
+import { statefulSets } from "../../kubernetes/workload-objects.ts";
+import type { Specimen } from "../../kubernetes/workloads.ts";
+import { brokersKey } from "../services/event-settings.ts";
 
 const { namespace, name, replicas, clientPort, routePort, monitorPort } = brokers;
 const labels = { app: name };
 
 /** The name of each broker's pod, which stays the same for good. */
-export const brokerHosts: readonly string[] = Array.from({ length: replicas }, (_, index) => `${name}-${index}.${name}.${namespace}.svc.cluster.local`);
+export const brokerHosts: readonly string[] = Array.from(
+  { length: replicas },
+  (_, index) => `${name}-${index}.${name}.${namespace}.svc.cluster.local`,
+);
 
 /** `$POD_NAME` is an environment variable. A tag lets a stream be pinned to one server. */
 const settings = `server_name: $POD_NAME
@@ -21,24 +24,24 @@ jetstream { store_dir: "/data", max_memory_store: 64MB, max_file_store: 256MB }
 cluster {
   name: ${name}
   listen: "0.0.0.0:${routePort}"
-  routes: [${brokerHosts.map((host) => `"nats-route://${host}:${routePort}"`).join(', ')}]
+  routes: [${brokerHosts.map((host) => `"nats-route://${host}:${routePort}"`).join(", ")}]
 }
 `;
 
 const server: ContainerSpec = {
   name,
-  image: 'nats',
-  args: ['--config', '/etc/nats/nats.conf'],
-  env: [{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
+  image: "nats",
+  args: ["--config", "/etc/nats/nats.conf"],
+  env: [{ name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } }],
   ports: [
-    { name: 'client', containerPort: clientPort },
-    { name: 'monitor', containerPort: monitorPort },
+    { name: "client", containerPort: clientPort },
+    { name: "monitor", containerPort: monitorPort },
   ],
-  readinessProbe: { httpGet: { path: '/', port: 'monitor' }, periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 2 },
-  resources: { requests: { cpu: '100m', memory: '64Mi' } },
+  readinessProbe: { httpGet: { path: "/", port: "monitor" }, periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 2 },
+  resources: { requests: { cpu: "100m", memory: "64Mi" } },
   volumeMounts: [
-    { name: 'settings', mountPath: '/etc/nats' },
-    { name: 'data', mountPath: '/data' },
+    { name: "settings", mountPath: "/etc/nats" },
+    { name: "data", mountPath: "/data" },
   ],
 };
 
@@ -47,23 +50,53 @@ const pod: PodSpec = {
   terminationGracePeriodSeconds: 5,
   containers: [server],
   volumes: [
-    { name: 'settings', configMap: { name } },
-    { name: 'data', emptyDir: {} },
+    { name: "settings", configMap: { name } },
+    { name: "data", emptyDir: {} },
   ],
-  topologySpreadConstraints: [{ maxSkew: 1, minDomains: replicas, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'DoNotSchedule', labelSelector: { matchLabels: labels } }],
+  topologySpreadConstraints: [
+    {
+      maxSkew: 1,
+      minDomains: replicas,
+      topologyKey: "topology.kubernetes.io/zone",
+      whenUnsatisfiable: "DoNotSchedule",
+      labelSelector: { matchLabels: labels },
+    },
+  ],
 };
 
 /** Three brokers of NATS, and where services find them. */
 export const eventLog: readonly Specimen[] = [
   { resource: namespaces, object: { metadata: { name: namespace } } },
-  { resource: configMaps, object: { metadata: { name, namespace }, data: { 'nats.conf': settings } } },
-  { resource: configMaps, object: { metadata: { name: brokersKey.name, namespace: bank.namespace }, data: { [brokersKey.key]: brokerHosts.map((host) => `${host}:${clientPort}`).join(',') } } },
-  { resource: services, object: { metadata: { name, namespace, labels }, spec: { clusterIP: 'None', selector: labels, ports: [{ name: 'client', port: clientPort, targetPort: clientPort, protocol: 'TCP' }] } } },
+  { resource: configMaps, object: { metadata: { name, namespace }, data: { "nats.conf": settings } } },
+  {
+    resource: configMaps,
+    object: {
+      metadata: { name: brokersKey.name, namespace: bank.namespace },
+      data: { [brokersKey.key]: brokerHosts.map((host) => `${host}:${clientPort}`).join(",") },
+    },
+  },
+  {
+    resource: services,
+    object: {
+      metadata: { name, namespace, labels },
+      spec: {
+        clusterIP: "None",
+        selector: labels,
+        ports: [{ name: "client", port: clientPort, targetPort: clientPort, protocol: "TCP" }],
+      },
+    },
+  },
   {
     resource: statefulSets,
     object: {
       metadata: { name, namespace, labels },
-      spec: { serviceName: name, podManagementPolicy: 'Parallel', replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+      spec: {
+        serviceName: name,
+        podManagementPolicy: "Parallel",
+        replicas,
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: pod },
+      },
     },
   },
 ];

@@ -1,5 +1,5 @@
-import { request, type IncomingMessage } from 'node:http';
-import type { Endpoint } from './endpoint.ts';
+import { request, type IncomingMessage } from "node:http";
+import type { Endpoint } from "./endpoint.ts";
 
 /** A request as it is sent to an endpoint. */
 export interface Outgoing {
@@ -12,7 +12,14 @@ export interface Outgoing {
 }
 
 /** Why there is no answer, as the metrics name it. */
-export type Failure = 'refused' | 'unreachable' | 'connect_timeout' | 'attempt_timeout' | 'reset' | 'deadline' | 'cancelled';
+export type Failure =
+  | "refused"
+  | "unreachable"
+  | "connect_timeout"
+  | "attempt_timeout"
+  | "reset"
+  | "deadline"
+  | "cancelled";
 
 export type Outcome =
   | { readonly answer: IncomingMessage }
@@ -28,10 +35,10 @@ export interface AttemptTimeouts {
 
 /** Why the signal aborted a request. */
 export class Ended extends Error {
-  override readonly name = 'Ended';
-  readonly failure: 'deadline' | 'cancelled';
+  override readonly name = "Ended";
+  readonly failure: "deadline" | "cancelled";
 
-  constructor(failure: 'deadline' | 'cancelled') {
+  constructor(failure: "deadline" | "cancelled") {
     super(failure);
     this.failure = failure;
   }
@@ -42,47 +49,59 @@ export class Ended extends Error {
  *
  * @param signal ends it, with an {@link Ended} as its reason; also after the answer has begun
  */
-export function attempt(endpoint: Endpoint, { method, path, headers, body }: Outgoing, { connectTimeoutMs, attemptTimeoutMs }: AttemptTimeouts, signal: AbortSignal): Promise<Outcome> {
+export function attempt(
+  endpoint: Endpoint,
+  { method, path, headers, body }: Outgoing,
+  { connectTimeoutMs, attemptTimeoutMs }: AttemptTimeouts,
+  signal: AbortSignal,
+): Promise<Outcome> {
   return new Promise((resolve) => {
     const { host, port, pool } = endpoint;
     let sent = false;
     const outgoing = request({ agent: pool, host, port, method, path, headers });
-    let timer = setTimeout(() => outgoing.destroy(new AttemptTimeout(`no connection within ${connectTimeoutMs} ms`)), connectTimeoutMs);
+    let timer = setTimeout(
+      () => outgoing.destroy(new AttemptTimeout(`no connection within ${connectTimeoutMs} ms`)),
+      connectTimeoutMs,
+    );
     const stop = (): void => void outgoing.destroy(signal.reason as Error);
     const begin = (): void => {
       clearTimeout(timer);
       sent = true;
-      if (attemptTimeoutMs > 0) timer = setTimeout(() => outgoing.destroy(new AttemptTimeout(`no answer within ${attemptTimeoutMs} ms`)), attemptTimeoutMs);
+      if (attemptTimeoutMs > 0)
+        timer = setTimeout(
+          () => outgoing.destroy(new AttemptTimeout(`no answer within ${attemptTimeoutMs} ms`)),
+          attemptTimeoutMs,
+        );
       if (body) body.pipe(outgoing);
       else outgoing.end();
     };
-    signal.addEventListener('abort', stop, { once: true });
-    outgoing.on('socket', (socket) => {
+    signal.addEventListener("abort", stop, { once: true });
+    outgoing.on("socket", (socket) => {
       socket.setNoDelay(true);
-      if (socket.connecting) socket.once('connect', begin);
+      if (socket.connecting) socket.once("connect", begin);
       else begin();
     });
-    outgoing.on('response', (answer) => {
+    outgoing.on("response", (answer) => {
       clearTimeout(timer);
       resolve({ answer });
     });
     // Once the response has begun, it reports this error too.
-    outgoing.on('error', (error) => resolve({ failure: failureOf(error, sent), sent, message: error.message }));
-    outgoing.on('close', () => {
+    outgoing.on("error", (error) => resolve({ failure: failureOf(error, sent), sent, message: error.message }));
+    outgoing.on("close", () => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', stop);
+      signal.removeEventListener("abort", stop);
     });
     if (signal.aborted) stop();
   });
 }
 
 class AttemptTimeout extends Error {
-  override readonly name = 'AttemptTimeout';
+  override readonly name = "AttemptTimeout";
 }
 
 function failureOf(error: Error, sent: boolean): Failure {
   if (error instanceof Ended) return error.failure;
-  if (error instanceof AttemptTimeout) return sent ? 'attempt_timeout' : 'connect_timeout';
-  if (sent) return 'reset';
-  return 'code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'unreachable';
+  if (error instanceof AttemptTimeout) return sent ? "attempt_timeout" : "connect_timeout";
+  if (sent) return "reset";
+  return "code" in error && error.code === "ECONNREFUSED" ? "refused" : "unreachable";
 }

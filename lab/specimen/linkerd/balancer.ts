@@ -1,4 +1,4 @@
-import type { Endpoint } from './endpoint.ts';
+import type { Endpoint } from "./endpoint.ts";
 
 /** The endpoints of one service, and which of them gets the next request. */
 export interface Balancer {
@@ -28,7 +28,7 @@ export function createBalancer(make: (address: string) => Endpoint): Balancer {
       const untried = endpoints.filter((endpoint) => !tried.has(endpoint));
       const candidates = untried.length > 0 ? untried : endpoints;
       // One on probation comes first: without a request it would never be found healthy again.
-      const probation = candidates.find(({ accrual }) => accrual.state(nowMs) === 'probation' && accrual.isOpen(nowMs));
+      const probation = candidates.find(({ accrual }) => accrual.state(nowMs) === "probation" && accrual.isOpen(nowMs));
       if (probation) return probation;
       const open = candidates.filter(({ accrual }) => accrual.isOpen(nowMs));
       // When all are marked dead, requests go to them anyway: a guess is better than no answer.

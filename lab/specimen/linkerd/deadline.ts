@@ -1,7 +1,7 @@
 /** In nanoseconds since 1970: when it was written, and the deadline. */
 const form = /^(\d{1,19}) (\d{1,19})$/;
 
-export const deadlineHeader = 'l5d-ctx-deadline';
+export const deadlineHeader = "l5d-ctx-deadline";
 
 /** When a request has to be answered. */
 export interface Deadline {
@@ -19,7 +19,7 @@ export interface Deadline {
  * @param longestMs the total timeout
  */
 export function deadlineOf(given: string | undefined, nowMs: number, longestMs: number): Deadline {
-  const asked = form.exec(given ?? '')?.[2];
+  const asked = form.exec(given ?? "")?.[2];
   const own = nowMs + longestMs;
   const untilMs = asked === undefined ? own : Math.min(own, Number(BigInt(asked) / 1_000n) / 1_000);
   return { leftMs: Math.max(0, untilMs - nowMs), header: `${nanoseconds(nowMs)} ${nanoseconds(untilMs)}` };

@@ -1,18 +1,20 @@
-import { pods, startInformer, type Client } from '../../kubernetes/client/index.ts';
-import type { Pod } from '../../kubernetes/objects.ts';
+import { pods, startInformer, type Client } from "../../kubernetes/client/index.ts";
+import type { Pod } from "../../kubernetes/objects.ts";
 
 /**
  * Annotations on the proxy's own pod that make it delay requests, as over a slow link;
  * linkerd 1.x has no such thing. It reports what it does in the third one.
  */
 export const delayAnnotations = {
-  takes: 'firedrill.dev/takes-delay',
-  delay: 'firedrill.dev/delay',
-  inForce: 'firedrill.dev/delay-in-force',
+  takes: "firedrill.dev/takes-delay",
+  delay: "firedrill.dev/delay",
+  inForce: "firedrill.dev/delay-in-force",
 } as const;
 
 export interface Delays {
-  /** How long a request for this service (`accounts.bank`) is held back, in milliseconds; drawn afresh for each request. */
+  /**
+   * How long a request for this service (`accounts.bank`) is held back, in milliseconds; drawn afresh for each request.
+   */
   forRequest(service: string): number;
   close(): void;
 }
@@ -40,8 +42,10 @@ export function followDelays(client: Client, namespace: string, name: string, lo
     if (!read) return log(`can't parse the requested delay: ${text}`);
     asked = read;
     if (annotations[delayAnnotations.inForce] === text) return;
-    await client.patch(pods, { namespace, name }, 'merge', { metadata: { uid: own.metadata.uid, annotations: { [delayAnnotations.inForce]: text ?? null } } });
-    log(text === undefined ? 'no longer delaying requests' : `delaying requests: ${text}`);
+    await client.patch(pods, { namespace, name }, "merge", {
+      metadata: { uid: own.metadata.uid, annotations: { [delayAnnotations.inForce]: text ?? null } },
+    });
+    log(text === undefined ? "no longer delaying requests" : `delaying requests: ${text}`);
   };
   const look = (): void => {
     const own = informer.store.get(`${namespace}/${name}`);
@@ -53,7 +57,12 @@ export function followDelays(client: Client, namespace: string, name: string, lo
   };
   informer.on({ added: look, changed: look });
   return {
-    forRequest: (service) => (asked.ms > 0 && (asked.services.length === 0 || asked.services.includes(service)) && Math.random() * 100 < asked.percent ? asked.ms : 0),
+    forRequest: (service) =>
+      asked.ms > 0 &&
+      (asked.services.length === 0 || asked.services.includes(service)) &&
+      Math.random() * 100 < asked.percent
+        ? asked.ms
+        : 0,
     close() {
       closed = true;
       informer.close();
@@ -65,7 +74,7 @@ export function followDelays(client: Client, namespace: string, name: string, lo
 function readDelay(text: string): Asked | undefined {
   try {
     const { ms, services, percent } = JSON.parse(text) as Partial<Asked>;
-    if (typeof ms !== 'number' || typeof percent !== 'number' || !(services instanceof Array)) return undefined;
+    if (typeof ms !== "number" || typeof percent !== "number" || !(services instanceof Array)) return undefined;
     return { ms, percent, services: services.map(String) };
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;

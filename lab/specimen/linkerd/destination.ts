@@ -31,9 +31,14 @@ export function targetOf(url: string, host: string | undefined, usualNamespace: 
   const rest = absolute ? absolute[2]! : url;
   const found = authority === undefined ? null : name.exec(authority);
   if (authority === undefined || !found) return undefined;
-  const [, service = '', namespace = usualNamespace, port] = found;
-  return { destination: { namespace, service, port }, authority, path: rest.startsWith('/') || rest === '*' ? rest : `/${rest}` };
+  const [, service = "", namespace = usualNamespace, port] = found;
+  return {
+    destination: { namespace, service, port },
+    authority,
+    path: rest.startsWith("/") || rest === "*" ? rest : `/${rest}`,
+  };
 }
 
 /** As linkerd 1.x writes the name of what was asked for, such as `/svc/accounts.bank`. */
-export const logicalName = ({ namespace, service, port }: Destination): string => `/svc/${service}.${namespace}${port === undefined ? '' : `:${port}`}`;
+export const logicalName = ({ namespace, service, port }: Destination): string =>
+  `/svc/${service}.${namespace}${port === undefined ? "" : `:${port}`}`;

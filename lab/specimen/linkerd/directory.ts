@@ -1,8 +1,8 @@
-import { keyOf, type Informer } from '../../kubernetes/client/index.ts';
-import type { EndpointSubset, Endpoints } from '../../kubernetes/workload-objects.ts';
-import { createBalancer, type Balancer } from './balancer.ts';
-import type { Destination } from './destination.ts';
-import type { Endpoint } from './endpoint.ts';
+import { keyOf, type Informer } from "../../kubernetes/client/index.ts";
+import type { EndpointSubset, Endpoints } from "../../kubernetes/workload-objects.ts";
+import { createBalancer, type Balancer } from "./balancer.ts";
+import type { Destination } from "./destination.ts";
+import type { Endpoint } from "./endpoint.ts";
 
 /** Where services are: follows their Endpoints, and keeps a balancer for each that was asked for. */
 export interface Directory {
@@ -19,19 +19,29 @@ const mostBalancers = 1_000;
  * @param endpoints their state; while the API is down, the last known one
  * @param make an endpoint for an address of a service
  */
-export function createDirectory(endpoints: Informer<Endpoints>, make: (service: string, address: string) => Endpoint): Directory {
-  const balancers = new Map<string, { readonly key: string; readonly port: string | undefined; readonly balancer: Balancer }>();
+export function createDirectory(
+  endpoints: Informer<Endpoints>,
+  make: (service: string, address: string) => Endpoint,
+): Directory {
+  const balancers = new Map<
+    string,
+    { readonly key: string; readonly port: string | undefined; readonly balancer: Balancer }
+  >();
 
   const refresh = (changed: Endpoints, gone = false): void => {
     for (const { key, port, balancer } of balancers.values()) {
       if (key === keyOf(changed)) balancer.update(gone ? [] : addressesOf(changed, port));
     }
   };
-  endpoints.on({ added: (object) => refresh(object), changed: (object) => refresh(object), deleted: (object) => refresh(object, true) });
+  endpoints.on({
+    added: (object) => refresh(object),
+    changed: (object) => refresh(object),
+    deleted: (object) => refresh(object, true),
+  });
   return {
     balancerOf({ namespace, service, port }) {
       const key = `${namespace}/${service}`;
-      const name = `${service}.${namespace}${port === undefined ? '' : `:${port}`}`;
+      const name = `${service}.${namespace}${port === undefined ? "" : `:${port}`}`;
       const found = balancers.get(name);
       if (found) return found.balancer;
       const balancer = createBalancer((address) => make(name, address));
@@ -47,7 +57,8 @@ export function createDirectory(endpoints: Informer<Endpoints>, make: (service: 
 /**
  * The addresses of a service that take requests.
  *
- * @param port a port's name, or the number that its pods listen at; without one, or with 80, the port named http or the first
+ * @param port a port's name, or the number that its pods listen at; without one, or with 80, the port named http or the
+ *   first
  */
 export function addressesOf({ subsets }: Endpoints, port: string | undefined): string[] {
   return (subsets ?? []).flatMap((subset) => {
@@ -58,6 +69,6 @@ export function addressesOf({ subsets }: Endpoints, port: string | undefined): s
 
 function portOf({ ports = [] }: EndpointSubset, wanted: string | undefined): number | undefined {
   const exact = ports.find(({ name, port }) => name === wanted || String(port) === wanted);
-  if (exact || (wanted !== undefined && wanted !== '80')) return exact?.port;
-  return (ports.find(({ name }) => name === 'http') ?? ports[0])?.port;
+  if (exact || (wanted !== undefined && wanted !== "80")) return exact?.port;
+  return (ports.find(({ name }) => name === "http") ?? ports[0])?.port;
 }

@@ -1,5 +1,10 @@
-import { Agent } from 'node:http';
-import { createFailureAccrual, type AccrualEvents, type FailureAccrual, type FailureAccrualOptions } from './failure-accrual.ts';
+import { Agent } from "node:http";
+import {
+  createFailureAccrual,
+  type AccrualEvents,
+  type FailureAccrual,
+  type FailureAccrualOptions,
+} from "./failure-accrual.ts";
 
 /** One address of a service: its connections, its requests in flight, and its circuit breaker. */
 export interface Endpoint {
@@ -23,9 +28,13 @@ export interface EndpointOptions {
   readonly idleMs: number;
 }
 
-export function createEndpoint(address: string, { accrual, mostIdle, idleMs }: EndpointOptions, events: AccrualEvents): Endpoint {
-  const colon = address.lastIndexOf(':');
-  const pool = new Agent({ keepAlive: true, maxFreeSockets: mostIdle, timeout: idleMs, scheduling: 'lifo' });
+export function createEndpoint(
+  address: string,
+  { accrual, mostIdle, idleMs }: EndpointOptions,
+  events: AccrualEvents,
+): Endpoint {
+  const colon = address.lastIndexOf(":");
+  const pool = new Agent({ keepAlive: true, maxFreeSockets: mostIdle, timeout: idleMs, scheduling: "lifo" });
   return {
     address,
     host: address.slice(0, colon),

@@ -9,7 +9,7 @@ export interface FailureAccrualOptions {
 export const usualFailureAccrual: FailureAccrualOptions = { failures: 5, backOff: { minMs: 5_000, maxMs: 300_000 } };
 
 /** `probation`: its pause is over, and one request decides. */
-export type EndpointState = 'alive' | 'dead' | 'probation';
+export type EndpointState = "alive" | "dead" | "probation";
 
 /** The circuit breaker of one endpoint. */
 export interface FailureAccrual {
@@ -31,24 +31,31 @@ export interface AccrualEvents {
   probed(): void;
 }
 
-export function createFailureAccrual({ failures, backOff }: FailureAccrualOptions, events: AccrualEvents): FailureAccrual {
+export function createFailureAccrual(
+  { failures, backOff }: FailureAccrualOptions,
+  events: AccrualEvents,
+): FailureAccrual {
   let inARow = 0;
   let deadUntilMs: number | undefined;
   let pauseMs = 0;
   let probing = false;
 
-  const state = (nowMs: number): EndpointState => (deadUntilMs === undefined ? 'alive' : nowMs < deadUntilMs ? 'dead' : 'probation');
+  const state = (nowMs: number): EndpointState =>
+    deadUntilMs === undefined ? "alive" : nowMs < deadUntilMs ? "dead" : "probation";
   /** Decorrelated jitter: from the shortest pause to three times the last one. */
   const lie = (nowMs: number): void => {
-    pauseMs = pauseMs === 0 ? backOff.minMs : Math.min(backOff.maxMs, backOff.minMs + Math.random() * (pauseMs * 3 - backOff.minMs));
+    pauseMs =
+      pauseMs === 0
+        ? backOff.minMs
+        : Math.min(backOff.maxMs, backOff.minMs + Math.random() * (pauseMs * 3 - backOff.minMs));
     deadUntilMs = nowMs + pauseMs;
     probing = false;
   };
   return {
     state,
-    isOpen: (nowMs) => state(nowMs) === 'alive' || (state(nowMs) === 'probation' && !probing),
+    isOpen: (nowMs) => state(nowMs) === "alive" || (state(nowMs) === "probation" && !probing),
     begin(nowMs) {
-      if (state(nowMs) !== 'probation' || probing) return;
+      if (state(nowMs) !== "probation" || probing) return;
       probing = true;
       events.probed();
     },

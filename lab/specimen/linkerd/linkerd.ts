@@ -1,21 +1,24 @@
 /**
- * The stand-in for linkerd 1.x: an HTTP proxy that finds services by watching Endpoints, balances, retries, gives up, breaks
- * circuits and reports metrics.
+ * The stand-in for linkerd 1.x: an HTTP proxy that finds services by watching Endpoints, balances, retries, gives up,
+ * breaks circuits and reports metrics.
  */
-import { once } from 'node:events';
-import type { Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { keyOf, startInformer, type Client } from '../../kubernetes/client/index.ts';
-import { endpoints as endpointsResource, type Endpoints } from '../../kubernetes/workload-objects.ts';
-import { createAdminServer } from './admin.ts';
-import { configKeys, followConfig } from './config.ts';
-import { followDelays, noDelays } from './delay.ts';
-import { createDirectory, type Directory } from './directory.ts';
-import { createEndpoint, type EndpointOptions } from './endpoint.ts';
-import { createMetrics } from './metrics.ts';
-import { createProxy, type ProxyOptions } from './proxy.ts';
+import { once } from "node:events";
+import type { Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { keyOf, startInformer, type Client } from "../../kubernetes/client/index.ts";
+import { endpoints as endpointsResource, type Endpoints } from "../../kubernetes/workload-objects.ts";
+import { createAdminServer } from "./admin.ts";
+import { configKeys, followConfig } from "./config.ts";
+import { followDelays, noDelays } from "./delay.ts";
+import { createDirectory, type Directory } from "./directory.ts";
+import { createEndpoint, type EndpointOptions } from "./endpoint.ts";
+import { createMetrics } from "./metrics.ts";
+import { createProxy, type ProxyOptions } from "./proxy.ts";
 
-export interface LinkerdOptions extends Pick<ProxyOptions, 'namespace' | 'budget' | 'totalTimeoutMs' | 'connectTimeoutMs' | 'attemptTimeoutMs'>, EndpointOptions {
+export interface LinkerdOptions
+  extends
+    Pick<ProxyOptions, "namespace" | "budget" | "totalTimeoutMs" | "connectTimeoutMs" | "attemptTimeoutMs">,
+    EndpointOptions {
   readonly client: Client;
   /** Where its own pods are, and its ConfigMap. */
   readonly ownNamespace: string;
@@ -37,12 +40,12 @@ export interface Linkerd {
 
 /** The list of endpoints can't be parsed. */
 export class ParseError extends Error {
-  override readonly name = 'ParseError';
+  override readonly name = "ParseError";
 }
 
 /**
- * Starts the proxy. Its admin port is open at once; resolves when it takes requests, which is when the first list of endpoints
- * is there.
+ * Starts the proxy. Its admin port is open at once; resolves when it takes requests, which is when the first list of
+ * endpoints is there.
  *
  * @throws ParseError with the sabotage on, when a service has no endpoints
  */
@@ -56,7 +59,8 @@ export async function startLinkerd(options: LinkerdOptions): Promise<Linkerd> {
   const config = await followConfig(client, options.ownNamespace, log);
   const informer = startInformer<Endpoints>(client, endpointsResource, { log });
   await informer.synced;
-  const delays = options.podName === undefined ? noDelays : followDelays(client, options.ownNamespace, options.podName, log);
+  const delays =
+    options.podName === undefined ? noDelays : followDelays(client, options.ownNamespace, options.podName, log);
   const shut = (): void => {
     config.close();
     delays.close();
@@ -68,14 +72,26 @@ export async function startLinkerd(options: LinkerdOptions): Promise<Linkerd> {
     if (empty) {
       shut();
       admin.close();
-      throw new ParseError(`endpoints ${keyOf(empty)}: can't parse subsets: expected a list with an element, found ${JSON.stringify(empty.subsets ?? null)}`);
+      throw new ParseError(
+        `endpoints ${keyOf(empty)}: can't parse subsets: expected a list with an element, found ${JSON.stringify(empty.subsets ?? null)}`,
+      );
     }
   }
-  const directory = (known.directory = createDirectory(informer, (service, address) => createEndpoint(address, options, accrualEvents(metrics, service))));
-  const proxy = createProxy({ ...options, directory, metrics, isWithoutRetries: () => config.isOn(configKeys.noRetries), needsDns: () => config.isOn(configKeys.needsDns), isOneLine: () => config.isOn(configKeys.oneLine), delayOf: delays.forRequest });
-  proxy.on('request', (_request, response) => {
+  const directory = (known.directory = createDirectory(informer, (service, address) =>
+    createEndpoint(address, options, accrualEvents(metrics, service)),
+  ));
+  const proxy = createProxy({
+    ...options,
+    directory,
+    metrics,
+    isWithoutRetries: () => config.isOn(configKeys.noRetries),
+    needsDns: () => config.isOn(configKeys.needsDns),
+    isOneLine: () => config.isOn(configKeys.oneLine),
+    delayOf: delays.forRequest,
+  });
+  proxy.on("request", (_request, response) => {
     active++;
-    response.on('close', () => active--);
+    response.on("close", () => active--);
   });
   const proxyPort = await listen(proxy, options.proxyPort, host);
   log(`listening on ${host}:${proxyPort}, knows ${informer.store.size} services`);
@@ -96,16 +112,16 @@ export async function startLinkerd(options: LinkerdOptions): Promise<Linkerd> {
 }
 
 const accrualEvents = (metrics: ReturnType<typeof createMetrics>, service: string) => {
-  const labels = { rt: 'outgoing', service };
+  const labels = { rt: "outgoing", service };
   return {
-    removed: () => metrics.count('rt:client:failure_accrual:removals', labels),
-    revived: () => metrics.count('rt:client:failure_accrual:revivals', labels),
-    probed: () => metrics.count('rt:client:failure_accrual:probes', labels),
+    removed: () => metrics.count("rt:client:failure_accrual:removals", labels),
+    revived: () => metrics.count("rt:client:failure_accrual:revivals", labels),
+    probed: () => metrics.count("rt:client:failure_accrual:probes", labels),
   };
 };
 
 async function listen(server: Server, port: number, host: string): Promise<number> {
   server.listen(port, host);
-  await once(server, 'listening');
+  await once(server, "listening");
   return (server.address() as AddressInfo).port;
 }

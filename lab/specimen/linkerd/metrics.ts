@@ -1,6 +1,9 @@
 export type Labels = Readonly<Record<string, string>>;
 
-/** Counters and histograms of the proxy, in Prometheus' text format, by the names that linkerd 1.x gives them where it has them. */
+/**
+ * Counters and histograms of the proxy, in Prometheus' text format, by the names that linkerd 1.x gives them where it
+ * has them.
+ */
 export interface Metrics {
   count(name: string, labels?: Labels): void;
   /** @param ms a latency */
@@ -32,7 +35,12 @@ export function createMetrics(): Metrics {
     },
     observe(name, ms, labels = {}) {
       const key = name + labelText(labels);
-      const histogram = histograms.get(key) ?? { name, labels: labelText(labels), counts: Array.from({ length: upperBounds.length + 1 }, () => 0), sum: 0 };
+      const histogram = histograms.get(key) ?? {
+        name,
+        labels: labelText(labels),
+        counts: Array.from({ length: upperBounds.length + 1 }, () => 0),
+        sum: 0,
+      };
       histograms.set(key, histogram);
       const bucket = upperBounds.findIndex((bound) => ms <= bound);
       histogram.counts[bucket < 0 ? upperBounds.length : bucket]!++;
@@ -45,25 +53,35 @@ export function createMetrics(): Metrics {
         families.set(name, family);
         family.lines.push(...lines);
       };
-      for (const [name, byLabels] of counters) put(name, 'counter', [...byLabels].map(([labels, value]) => line(name, labels, value)));
-      for (const histogram of histograms.values()) put(histogram.name, 'histogram', linesOf(histogram));
-      for (const { name, labels, value } of gauges) put(name, 'gauge', [line(name, labelText(labels), value)]);
-      return [...families].map(([name, { type, lines }]) => `# TYPE ${name} ${type}\n${lines.join('')}`).join('');
+      for (const [name, byLabels] of counters)
+        put(
+          name,
+          "counter",
+          [...byLabels].map(([labels, value]) => line(name, labels, value)),
+        );
+      for (const histogram of histograms.values()) put(histogram.name, "histogram", linesOf(histogram));
+      for (const { name, labels, value } of gauges) put(name, "gauge", [line(name, labelText(labels), value)]);
+      return [...families].map(([name, { type, lines }]) => `# TYPE ${name} ${type}\n${lines.join("")}`).join("");
     },
   };
 }
 
-const line = (name: string, labels: string, value: number): string => `${name}${labels === '' ? '' : `{${labels}}`} ${value}\n`;
+const line = (name: string, labels: string, value: number): string =>
+  `${name}${labels === "" ? "" : `{${labels}}`} ${value}\n`;
 
 const labelText = (labels: Labels): string =>
-  Object.entries(labels).map(([name, value]) => `${name}="${value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')}"`).join(',');
+  Object.entries(labels)
+    .map(
+      ([name, value]) => `${name}="${value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n")}"`,
+    )
+    .join(",");
 
 function linesOf({ name, labels, counts, sum }: Histogram): string[] {
-  const before = labels === '' ? '' : `${labels},`;
+  const before = labels === "" ? "" : `${labels},`;
   let total = 0;
   const buckets = [...upperBounds, Infinity].map((bound, at) => {
     total += counts[at]!;
-    return line(`${name}_bucket`, `${before}le="${bound === Infinity ? '+Inf' : bound}"`, total);
+    return line(`${name}_bucket`, `${before}le="${bound === Infinity ? "+Inf" : bound}"`, total);
   });
   return [...buckets, line(`${name}_sum`, labels, sum), line(`${name}_count`, labels, total)];
 }

@@ -1,8 +1,8 @@
-import { Resolver } from 'node:dns/promises';
+import { Resolver } from "node:dns/promises";
 
 const resolver = new Resolver({ timeout: 1_000, tries: 1 });
 /** A name server's replies for names that it doesn't know, or has no address for. */
-const answers = new Set(['ENOTFOUND', 'ENODATA']);
+const answers = new Set(["ENOTFOUND", "ENODATA"]);
 
 /**
  * Asks the name server for a service.
@@ -14,7 +14,7 @@ export async function silenceOfNameServer(service: string): Promise<string | und
     await resolver.resolve4(`${service}.svc.cluster.local`);
     return undefined;
   } catch (error) {
-    const { code = 'ESERVFAIL' } = error as NodeJS.ErrnoException;
+    const { code = "ESERVFAIL" } = error as NodeJS.ErrnoException;
     return answers.has(code) ? undefined : code;
   }
 }

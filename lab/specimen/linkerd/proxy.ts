@@ -1,18 +1,18 @@
-import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { pipeline } from 'node:stream';
-import { setTimeout as wait } from 'node:timers/promises';
-import { attempt, Ended, type AttemptTimeouts, type Outgoing, type Outcome } from './attempt.ts';
-import type { Balancer } from './balancer.ts';
-import { deadlineHeader, deadlineOf } from './deadline.ts';
-import { logicalName, targetOf, type Target } from './destination.ts';
-import type { Directory } from './directory.ts';
-import type { Endpoint } from './endpoint.ts';
-import { headersForNextHop } from './headers.ts';
-import type { Metrics } from './metrics.ts';
-import { silenceOfNameServer } from './name-server.ts';
-import { createRetryBudget, type RetryBudget, type RetryBudgetOptions } from './retry-budget.ts';
-import { traceHeaders } from './trace.ts';
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { pipeline } from "node:stream";
+import { setTimeout as wait } from "node:timers/promises";
+import { attempt, Ended, type AttemptTimeouts, type Outgoing, type Outcome } from "./attempt.ts";
+import type { Balancer } from "./balancer.ts";
+import { deadlineHeader, deadlineOf } from "./deadline.ts";
+import { logicalName, targetOf, type Target } from "./destination.ts";
+import type { Directory } from "./directory.ts";
+import type { Endpoint } from "./endpoint.ts";
+import { headersForNextHop } from "./headers.ts";
+import type { Metrics } from "./metrics.ts";
+import { silenceOfNameServer } from "./name-server.ts";
+import { createRetryBudget, type RetryBudget, type RetryBudgetOptions } from "./retry-budget.ts";
+import { traceHeaders } from "./trace.ts";
 
 export interface ProxyOptions extends AttemptTimeouts {
   readonly directory: Directory;
@@ -33,12 +33,15 @@ export interface ProxyOptions extends AttemptTimeouts {
 }
 
 /** What may be sent twice: as with linkerd's `io.l5d.http.retryableRead5XX`. */
-const reads = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
+const reads = new Set(["GET", "HEAD", "OPTIONS", "TRACE"]);
 /** However much budget there is. */
 const mostAttempts = 6;
-const rt = 'outgoing';
+const rt = "outgoing";
 
-/** The proxy's server: it takes requests of services of this node and sends each to an endpoint of the service that it names. */
+/**
+ * The proxy's server: it takes requests of services of this node and sends each to an endpoint of the service that it
+ * names.
+ */
 export function createProxy(options: ProxyOptions): Server {
   const budgets = new Map<string, RetryBudget>();
   const budgetOf = (service: string): RetryBudget => {
@@ -56,17 +59,20 @@ export function createProxy(options: ProxyOptions): Server {
   };
 
   const server = createServer({ keepAliveTimeout: 60_000, requestTimeout: 0 }, (incoming, response) => {
-    options.metrics.count('rt:server:requests', { rt });
-    if (!server.listening) response.setHeader('connection', 'close');
-    const target = targetOf(incoming.url ?? '', incoming.headers.host, options.namespace);
-    if (!target) return refuse(response, 400, `no service is named by ${JSON.stringify(incoming.headers.host ?? incoming.url)}`);
+    options.metrics.count("rt:server:requests", { rt });
+    if (!server.listening) response.setHeader("connection", "close");
+    const target = targetOf(incoming.url ?? "", incoming.headers.host, options.namespace);
+    if (!target)
+      return refuse(response, 400, `no service is named by ${JSON.stringify(incoming.headers.host ?? incoming.url)}`);
     const balancer = options.directory.balancerOf(target.destination);
     if (balancer.endpoints.length === 0) {
-      options.metrics.count('rt:server:no_hosts', { rt });
+      options.metrics.count("rt:server:no_hosts", { rt });
       return refuse(response, 502, `No hosts are available for ${logicalName(target.destination)}`);
     }
     const service = `${target.destination.service}.${target.destination.namespace}`;
-    route({ incoming, response, target, balancer, service, budget: budgetOf(service), options, holdBack }).catch((error: unknown) => response.destroy(error as Error));
+    route({ incoming, response, target, balancer, service, budget: budgetOf(service), options, holdBack }).catch(
+      (error: unknown) => response.destroy(error as Error),
+    );
   });
   return server;
 }
@@ -91,19 +97,20 @@ async function route(routing: Routing): Promise<void> {
   const startedMs = performance.now();
   const { leftMs, header } = deadlineOf(firstOf(incoming.headers[deadlineHeader]), Date.now(), options.totalTimeoutMs);
   const ending = new AbortController();
-  const deadline = setTimeout(() => ending.abort(new Ended('deadline')), leftMs);
-  response.on('close', () => {
+  const deadline = setTimeout(() => ending.abort(new Ended("deadline")), leftMs);
+  response.on("close", () => {
     clearTimeout(deadline);
-    if (!response.writableFinished) ending.abort(new Ended('cancelled'));
-    metrics.observe('rt:service:request_latency_ms', performance.now() - startedMs, { rt, service });
+    if (!response.writableFinished) ending.abort(new Ended("cancelled"));
+    metrics.observe("rt:service:request_latency_ms", performance.now() - startedMs, { rt, service });
   });
-  metrics.count('rt:service:requests', { rt, service });
+  metrics.count("rt:service:requests", { rt, service });
   budget.deposit(startedMs);
   const delayMs = options.delayOf(service);
-  if (delayMs > 0 || options.isOneLine()) await Promise.race([holdBack(delayMs), once(ending.signal, 'abort')]);
+  if (delayMs > 0 || options.isOneLine()) await Promise.race([holdBack(delayMs), once(ending.signal, "abort")]);
 
   const silence = options.needsDns() ? await silenceOfNameServer(service) : undefined;
-  if (silence !== undefined) return refuse(response, 502, `${logicalName(target.destination)} can't be looked up: ${silence}`);
+  if (silence !== undefined)
+    return refuse(response, 502, `${logicalName(target.destination)} can't be looked up: ${silence}`);
 
   const outgoing = outgoingOf(incoming, target, header);
   const mayRepeat = reads.has(outgoing.method) && outgoing.body === undefined;
@@ -113,74 +120,96 @@ async function route(routing: Routing): Promise<void> {
     if (!endpoint) return refuse(response, 502, `No hosts are available for ${logicalName(target.destination)}`);
     tried.add(endpoint);
     const outcome = await ask(endpoint, outgoing, options, ending.signal);
-    const isSafe = 'failure' in outcome ? !outcome.sent || mayRepeat : mayRepeat;
-    const isGood = 'answer' in outcome && outcome.answer.statusCode! < 500;
+    const isSafe = "failure" in outcome ? !outcome.sent || mayRepeat : mayRepeat;
+    const isGood = "answer" in outcome && outcome.answer.statusCode! < 500;
     if (!isGood && isSafe && !ending.signal.aborted && attempts < mostAttempts && maySpend(routing)) {
-      metrics.count('rt:service:retries:total', { rt, service });
-      if ('answer' in outcome) outcome.answer.resume();
+      metrics.count("rt:service:retries:total", { rt, service });
+      if ("answer" in outcome) outcome.answer.resume();
       endpoint.load--;
       continue;
     }
     whenClosed(response, () => endpoint.load--);
-    if ('answer' in outcome) return pass(outcome.answer, routing, endpoint);
-    metrics.count('rt:service:failures', { rt, service, exception: outcome.failure });
-    if (outcome.failure === 'cancelled') return;
-    if (outcome.failure === 'deadline' || outcome.failure === 'attempt_timeout') return refuse(response, 504, `${logicalName(target.destination)} did not answer in time`);
-    return refuse(response, 502, `${logicalName(target.destination)} at ${endpoint.address}: ${outcome.message}`, !outcome.sent);
+    if ("answer" in outcome) return pass(outcome.answer, routing, endpoint);
+    metrics.count("rt:service:failures", { rt, service, exception: outcome.failure });
+    if (outcome.failure === "cancelled") return;
+    if (outcome.failure === "deadline" || outcome.failure === "attempt_timeout")
+      return refuse(response, 504, `${logicalName(target.destination)} did not answer in time`);
+    return refuse(
+      response,
+      502,
+      `${logicalName(target.destination)} at ${endpoint.address}: ${outcome.message}`,
+      !outcome.sent,
+    );
   }
 }
 
 function maySpend({ budget, service, options }: Routing): boolean {
   if (options.isWithoutRetries()) return false;
   if (budget.withdraw(performance.now())) return true;
-  options.metrics.count('rt:service:retries:budget_exhausted', { rt, service });
+  options.metrics.count("rt:service:retries:budget_exhausted", { rt, service });
   return false;
 }
 
 /** Sends to an endpoint once. Its load stays counted. The result is reported to its circuit breaker. */
-async function ask(endpoint: Endpoint, outgoing: Outgoing, options: ProxyOptions, signal: AbortSignal): Promise<Outcome> {
+async function ask(
+  endpoint: Endpoint,
+  outgoing: Outgoing,
+  options: ProxyOptions,
+  signal: AbortSignal,
+): Promise<Outcome> {
   const { metrics } = options;
   const { accrual, address } = endpoint;
   accrual.begin(performance.now());
   endpoint.load++;
   const outcome = await attempt(endpoint, outgoing, options, signal);
-  if ('answer' in outcome) {
+  if ("answer" in outcome) {
     const { statusCode = 0 } = outcome.answer;
-    metrics.count('rt:client:status', { rt, endpoint: address, status: String(statusCode) });
+    metrics.count("rt:client:status", { rt, endpoint: address, status: String(statusCode) });
     if (statusCode < 500) accrual.succeeded();
     else accrual.failed(performance.now());
     return outcome;
   }
-  metrics.count('rt:client:failures', { rt, endpoint: address, exception: outcome.failure });
-  if (outcome.failure === 'cancelled') accrual.abandoned();
+  metrics.count("rt:client:failures", { rt, endpoint: address, exception: outcome.failure });
+  if (outcome.failure === "cancelled") accrual.abandoned();
   else accrual.failed(performance.now());
   return outcome;
 }
 
-/** Passes a response to the client. A truncated one closes the client's connection: half a response must not look complete. */
-function pass(answer: IncomingMessage, { response, service, options: { metrics } }: Routing, { accrual }: Endpoint): void {
-  const { statusCode = 502, statusMessage = '' } = answer;
-  metrics.count(statusCode < 500 ? 'rt:service:success' : 'rt:service:failures', { rt, service, ...(statusCode < 500 ? {} : { exception: 'status_5xx' }) });
+/**
+ * Passes a response to the client. A truncated one closes the client's connection: half a response must not look
+ * complete.
+ */
+function pass(
+  answer: IncomingMessage,
+  { response, service, options: { metrics } }: Routing,
+  { accrual }: Endpoint,
+): void {
+  const { statusCode = 502, statusMessage = "" } = answer;
+  metrics.count(statusCode < 500 ? "rt:service:success" : "rt:service:failures", {
+    rt,
+    service,
+    ...(statusCode < 500 ? {} : { exception: "status_5xx" }),
+  });
   response.writeHead(statusCode, statusMessage, headersForNextHop(answer.rawHeaders, answer.headers));
   pipeline(answer, response, (error) => {
     // A client that went away says nothing about the endpoint.
     if (!error || !answer.errored) return;
-    metrics.count('rt:service:failures', { rt, service, exception: 'broken_off' });
+    metrics.count("rt:service:failures", { rt, service, exception: "broken_off" });
     accrual.failed(performance.now());
   });
 }
 
 function outgoingOf(incoming: IncomingMessage, { authority, path, destination }: Target, deadline: string): Outgoing {
-  const { headers, rawHeaders, method = 'GET' } = incoming;
-  const isChunked = headers['transfer-encoding'] !== undefined;
-  const hasBody = isChunked || Number(headers['content-length'] ?? 0) > 0;
+  const { headers, rawHeaders, method = "GET" } = incoming;
+  const isChunked = headers["transfer-encoding"] !== undefined;
+  const hasBody = isChunked || Number(headers["content-length"] ?? 0) > 0;
   const added = {
     host: authority,
     [deadlineHeader]: deadline,
     ...traceHeaders(headers),
-    'l5d-dst-service': logicalName(destination),
-    via: `${headers.via === undefined ? '' : `${headers.via}, `}1.1 linkerd`,
-    ...(isChunked ? { 'transfer-encoding': 'chunked' } : {}),
+    "l5d-dst-service": logicalName(destination),
+    via: `${headers.via === undefined ? "" : `${headers.via}, `}1.1 linkerd`,
+    ...(isChunked ? { "transfer-encoding": "chunked" } : {}),
   };
   const kept = headersForNextHop(rawHeaders, headers, Object.keys(added));
   return { method, path, headers: [...kept, ...Object.entries(added).flat()], body: hasBody ? incoming : undefined };
@@ -191,10 +220,10 @@ function refuse(response: ServerResponse, status: number, why: string, retryable
   if (response.headersSent || response.destroyed) return void response.destroy();
   const text = `${why}\n`;
   response.writeHead(status, {
-    'content-type': 'text/plain',
-    'content-length': Buffer.byteLength(text),
-    'l5d-err': encodeURIComponent(why),
-    ...(retryable ? { 'l5d-retryable': 'true' } : {}),
+    "content-type": "text/plain",
+    "content-length": Buffer.byteLength(text),
+    "l5d-err": encodeURIComponent(why),
+    ...(retryable ? { "l5d-retryable": "true" } : {}),
   });
   response.end(text);
 }
@@ -202,7 +231,7 @@ function refuse(response: ServerResponse, status: number, why: string, retryable
 /** Also if it has already closed. */
 function whenClosed(response: ServerResponse, action: () => void): void {
   if (response.closed) action();
-  else response.once('close', action);
+  else response.once("close", action);
 }
 
 const firstOf = (value: string | string[] | undefined): string | undefined => (Array.isArray(value) ? value[0] : value);

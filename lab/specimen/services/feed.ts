@@ -1,8 +1,8 @@
-import type { Account } from './accounts.ts';
-import type { Card } from './cards.ts';
-import { isAccount } from './customers.ts';
-import type { MeshAnswer } from './mesh.ts';
-import { notFound, ok, refused, type Service, type Surroundings } from './service.ts';
+import type { Account } from "./accounts.ts";
+import type { Card } from "./cards.ts";
+import { isAccount } from "./customers.ts";
+import type { MeshAnswer } from "./mesh.ts";
+import { notFound, ok, refused, type Service, type Surroundings } from "./service.ts";
 
 /** This many payments are remembered; the oldest are forgotten first. */
 const mostRemembered = 1_000;
@@ -13,27 +13,38 @@ interface Paid {
 }
 
 /**
- * `GET /feed/:account`: the account's feed, put together from accounts and cards, which it calls at the same time, and payments that
- * it has heard of.
+ * `GET /feed/:account`: the account's feed, put together from accounts and cards, which it calls at the same time, and
+ * payments that it has heard of.
  */
 export const feed = ({ mesh, events }: Surroundings): Service => {
   const heard: Paid[] = [];
   events?.use((bus) =>
-    bus.follow('payments.made', (text) => {
+    bus.follow("payments.made", (text) => {
       const paid = paidIn(text);
       if (paid && heard.push(paid) > mostRemembered) heard.shift();
     }),
   );
   return async (asked) => {
     const [, account, ...rest] = asked.segments;
-    if (asked.method !== 'GET' || rest.length > 0 || !isAccount(account)) return notFound(asked);
+    if (asked.method !== "GET" || rest.length > 0 || !isAccount(account)) return notFound(asked);
     const { headers: context } = asked;
-    const answers = await Promise.all(['accounts', 'cards'].map((service) => mesh.call(service, { path: `/${service}/${account}`, context })));
+    const answers = await Promise.all(
+      ["accounts", "cards"].map((service) => mesh.call(service, { path: `/${service}/${account}`, context })),
+    );
     const bad = answers.find(({ status }) => status !== 200);
     if (bad) return refused(502, `accounts or cards answered ${bad.status}`);
     const [{ balancePence }, own] = answers.map(jsonOf) as [Account, Card[]];
-    const paid = heard.flatMap(({ account: from, amountPence }) => (from === account ? [{ kind: 'payment', amountPence }] : []));
-    return ok({ account, items: [{ kind: 'balance', balancePence }, ...own.map(({ lastFour, state }) => ({ kind: 'card', lastFour, state })), ...paid] });
+    const paid = heard.flatMap(({ account: from, amountPence }) =>
+      from === account ? [{ kind: "payment", amountPence }] : [],
+    );
+    return ok({
+      account,
+      items: [
+        { kind: "balance", balancePence },
+        ...own.map(({ lastFour, state }) => ({ kind: "card", lastFour, state })),
+        ...paid,
+      ],
+    });
   };
 };
 

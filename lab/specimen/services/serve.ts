@@ -1,8 +1,8 @@
-import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { NoAnswer } from './mesh.ts';
-import { refused, type Answer, type Asked, type Service } from './service.ts';
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { NoAnswer } from "./mesh.ts";
+import { refused, type Answer, type Asked, type Service } from "./service.ts";
 
 export interface ServeOptions {
   readonly host: string;
@@ -35,8 +35,8 @@ export async function serve(service: Service, { host, port, pod, version, log }:
   async function answerTo(incoming: IncomingMessage): Promise<Answer> {
     const body = await bodyOf(incoming);
     if (body === undefined) return refused(413, `a body has at most ${mostBodyBytes} bytes`);
-    const { method = 'GET', url: path = '/', headers } = incoming;
-    if (path === '/healthz') return draining ? refused(503, 'shutting down') : { status: 200, body: { ready: true } };
+    const { method = "GET", url: path = "/", headers } = incoming;
+    if (path === "/healthz") return draining ? refused(503, "shutting down") : { status: 200, body: { ready: true } };
     const segments = segmentsOf(path);
     if (!segments) return refused(400, `the path ${path} can't be read`);
     try {
@@ -50,12 +50,12 @@ export async function serve(service: Service, { host, port, pod, version, log }:
   function send(response: ServerResponse, { status, body, headers = {} }: Answer): void {
     const bytes = Buffer.isBuffer(body) ? body : Buffer.from(`${JSON.stringify(body)}\n`);
     response.writeHead(status, {
-      'content-type': 'application/json',
-      'x-served-by': pod,
-      'x-version': version,
+      "content-type": "application/json",
+      "x-served-by": pod,
+      "x-version": version,
       ...headers,
-      'content-length': bytes.length,
-      ...(draining ? { connection: 'close' } : {}),
+      "content-length": bytes.length,
+      ...(draining ? { connection: "close" } : {}),
     });
     response.end(bytes);
   }
@@ -66,18 +66,18 @@ export async function serve(service: Service, { host, port, pod, version, log }:
       (answer) => send(response, answer),
       (error: unknown) => {
         log(error instanceof Error ? (error.stack ?? error.message) : String(error));
-        if (!response.headersSent) send(response, refused(500, 'it failed'));
+        if (!response.headersSent) send(response, refused(500, "it failed"));
       },
     );
   });
   server.listen(port, host);
-  await once(server, 'listening');
+  await once(server, "listening");
   return {
     port: (server.address() as AddressInfo).port,
     async end(drainMs) {
       draining = true;
       await new Promise((resolve) => setTimeout(resolve, drainMs));
-      const closed = once(server, 'close');
+      const closed = once(server, "close");
       server.close();
       const late = setTimeout(() => server.closeAllConnections(), finishMs);
       await closed;
@@ -98,9 +98,9 @@ async function bodyOf(incoming: IncomingMessage): Promise<Buffer | undefined> {
 }
 
 /** @returns undefined for a path that isn't well formed */
-function segmentsOf(path: string): Asked['segments'] | undefined {
+function segmentsOf(path: string): Asked["segments"] | undefined {
   try {
-    return path.split('?')[0]!.split('/').filter(Boolean).map(decodeURIComponent);
+    return path.split("?")[0]!.split("/").filter(Boolean).map(decodeURIComponent);
   } catch (error) {
     if (error instanceof URIError) return undefined;
     throw error;

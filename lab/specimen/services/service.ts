@@ -1,7 +1,7 @@
-import type { IncomingHttpHeaders } from 'node:http';
-import type { EventBus } from './event-bus.ts';
-import type { Wrong } from './event-settings.ts';
-import type { Mesh } from './mesh.ts';
+import type { IncomingHttpHeaders } from "node:http";
+import type { EventBus } from "./event-bus.ts";
+import type { Wrong } from "./event-settings.ts";
+import type { Mesh } from "./mesh.ts";
 
 /** A request, read to its end. */
 export interface Asked {

@@ -11,12 +11,17 @@ export interface Shift {
  * @throws Error for what can't be read
  */
 export function shiftsIn(text: string): Shift[] {
-  return text.split(',').map((part) => part.trim()).filter(Boolean).map((part) => {
-    const [, service, version, number] = /^([a-z][a-z-]*)-(v\d+):(\d+(?:\.\d+)?)$/.exec(part) ?? [];
-    const percent = Number(number);
-    if (service === undefined || percent > 100) throw new Error(`SHIFT is "${text}"; give a service's version and a percentage, such as accounts-v2:10`);
-    return { service, to: `${service}-${version}`, percent };
-  });
+  return text
+    .split(",")
+    .map((part) => part.trim())
+    .filter(Boolean)
+    .map((part) => {
+      const [, service, version, number] = /^([a-z][a-z-]*)-(v\d+):(\d+(?:\.\d+)?)$/.exec(part) ?? [];
+      const percent = Number(number);
+      if (service === undefined || percent > 100)
+        throw new Error(`SHIFT is "${text}"; give a service's version and a percentage, such as accounts-v2:10`);
+      return { service, to: `${service}-${version}`, percent };
+    });
 }
 
 /**

@@ -1,5 +1,5 @@
-import type { Readings } from './readings.ts';
-import type { Window } from './window.ts';
+import type { Readings } from "./readings.ts";
+import type { Window } from "./window.ts";
 
 /** What the page shows of the run. All that people do changes this and then has it shown again. */
 export interface Explorer {
@@ -20,7 +20,7 @@ export function need<T extends Element = HTMLElement>(selector: string, within: 
 }
 
 /** An element with a class and a text, which is never read as HTML. */
-export function made(tag: string, look: string, text = ''): HTMLElement {
+export function made(tag: string, look: string, text = ""): HTMLElement {
   const element = document.createElement(tag);
   element.className = look;
   element.textContent = text;

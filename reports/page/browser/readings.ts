@@ -48,5 +48,8 @@ export function readAll({ lanes, texts }: Readings, atMs: number): GroupReading[
     const said = groups.get(lane.group) ?? new Map<string, string[]>();
     groups.set(lane.group, said.set(text, [...(said.get(text) ?? []), lane.name]));
   }
-  return [...groups].map(([group, said]) => ({ group, said: [...said].map(([text, names]) => ({ text, lanes: names })) }));
+  return [...groups].map(([group, said]) => ({
+    group,
+    said: [...said].map(([text, names]) => ({ text, lanes: names })),
+  }));
 }

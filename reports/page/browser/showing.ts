@@ -1,11 +1,11 @@
-import { time } from '../../../runner/core/durations.ts';
-import { moment } from '../../words/lengths.ts';
-import { showWindow } from './charts.ts';
-import { sayInstant, showCrosshair } from './crosshair.ts';
-import { need } from './explorer.ts';
-import type { Explorer } from './explorer.ts';
-import { linkedTime } from './instants.ts';
-import { closeUp, fitted, following, spanMs, zoomed, type Window } from './window.ts';
+import { time } from "../../../runner/core/durations.ts";
+import { moment } from "../../words/lengths.ts";
+import { showWindow } from "./charts.ts";
+import { sayInstant, showCrosshair } from "./crosshair.ts";
+import { need } from "./explorer.ts";
+import type { Explorer } from "./explorer.ts";
+import { linkedTime } from "./instants.ts";
+import { closeUp, fitted, following, spanMs, zoomed, type Window } from "./window.ts";
 
 /** Shows a part of the run. */
 export function look(explorer: Explorer, window: Window): void {
@@ -13,7 +13,7 @@ export function look(explorer: Explorer, window: Window): void {
   showWindow(explorer);
   showCrosshair(explorer);
   const isWhole = spanMs(window) > 0.999 * spanMs(explorer.whole);
-  need('#shown').textContent = isWhole
+  need("#shown").textContent = isWhole
     ? `the whole run, ${time(spanMs(window))}`
     : `${moment(window.fromMs)} to ${moment(window.toMs)}, ${time(spanMs(window))}`;
   need<HTMLButtonElement>('[data-does="whole"]').disabled = isWhole;
@@ -46,7 +46,8 @@ export function zoom(explorer: Explorer, factor: number): void {
 export function followLink(explorer: Explorer, hash: string): void {
   const time = linkedTime(hash);
   if (!time) {
-    if (hash.startsWith('#target-')) document.querySelector(`#${CSS.escape(hash.slice(1))} details`)?.setAttribute('open', '');
+    if (hash.startsWith("#target-"))
+      document.querySelector(`#${CSS.escape(hash.slice(1))} details`)?.setAttribute("open", "");
     return;
   }
   const { whole, window } = explorer;
@@ -56,5 +57,5 @@ export function followLink(explorer: Explorer, hash: string): void {
     look(explorer, closeUp(window, whole, atMs));
     sayInstant(explorer);
   } else look(explorer, fitted(time, whole));
-  need('#timeline').scrollIntoView();
+  need("#timeline").scrollIntoView();
 }

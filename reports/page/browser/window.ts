@@ -47,7 +47,10 @@ export function closeUp(window: Window, whole: Window, atMs: number): Window {
   return fitted({ fromMs: atMs - span / 2, toMs: atMs + span / 2 }, whole);
 }
 
-/** Which of the charts to magnify: the one that shows the least of the run but all of the window. The first shows the whole. */
+/**
+ * Which of the charts to magnify: the one that shows the least of the run but all of the window. The first shows the
+ * whole.
+ */
 export function finest(charts: readonly Window[], window: Window): number {
   const slackMs = 1e-6 * spanMs(window);
   let best = 0;

@@ -1,5 +1,5 @@
-import type { HeldDay } from './held-day.ts';
-import type { TestedRun } from './tested.ts';
+import type { HeldDay } from "./held-day.ts";
+import type { TestedRun } from "./tested.ts";
 
 /** A weakness that a drill has shown, from the run that showed it first to the one that no longer did. */
 export interface WeaknessFound {
@@ -14,10 +14,10 @@ export interface WeaknessFound {
   /** The last of them. */
   readonly last: When;
   /**
-   * `addressed`: the same drill held later, on the same platform. `drill changed`: a drill of this name held, but its faults, probes
-   * or SLOs were different.
+   * `addressed`: the same drill held later, on the same platform. `drill changed`: a drill of this name held, but its
+   * faults, probes or SLOs were different.
    */
-  readonly state: 'open' | 'addressed' | 'drill changed';
+  readonly state: "open" | "addressed" | "drill changed";
   /** The run that held; null while it is open. */
   readonly retest: When | null;
 }
@@ -33,7 +33,7 @@ export interface DrillCoverage {
   readonly title: string;
   readonly environment: string;
   readonly runs: number;
-  readonly last: When & { readonly verdict: TestedRun['verdict'] };
+  readonly last: When & { readonly verdict: TestedRun["verdict"] };
   /** When it last gave an answer, held or broken; null when it never did. */
   readonly answered: When | null;
 }
@@ -57,14 +57,24 @@ export interface Evidence {
 }
 
 /**
- * Puts runs together as an auditor asks for them. A run whose journal was changed proves nothing: it addresses no finding. Pure.
+ * Puts runs together as an auditor asks for them. A run whose journal was changed proves nothing: it addresses no
+ * finding. Pure.
  *
  * @param period milliseconds since 1970
  */
-export function evidenceOf(runs: readonly TestedRun[], odd: Evidence['odd'], period: { readonly fromMs: number; readonly untilMs: number }, days: readonly HeldDay[] = []): Evidence {
+export function evidenceOf(
+  runs: readonly TestedRun[],
+  odd: Evidence["odd"],
+  period: { readonly fromMs: number; readonly untilMs: number },
+  days: readonly HeldDay[] = [],
+): Evidence {
   const inOrder = runs.toSorted((a, b) => (a.startedAt < b.startedAt ? -1 : 1));
   const drills = [...Map.groupBy(inOrder, ({ drill, platform }) => JSON.stringify([drill, platform])).values()];
-  const findings = drills.flatMap(findingsOf).sort((a, b) => Number(a.state === 'addressed') - Number(b.state === 'addressed') || (a.found.at < b.found.at ? 1 : -1));
+  const findings = drills
+    .flatMap(findingsOf)
+    .sort(
+      (a, b) => Number(a.state === "addressed") - Number(b.state === "addressed") || (a.found.at < b.found.at ? 1 : -1),
+    );
   return {
     from: new Date(period.fromMs).toISOString(),
     until: new Date(period.untilMs).toISOString(),
@@ -79,33 +89,52 @@ export function evidenceOf(runs: readonly TestedRun[], odd: Evidence['odd'], per
 
 /** @param runs of one drill on one platform, oldest first */
 function findingsOf(runs: readonly TestedRun[]): WeaknessFound[] {
-  const found: { first: TestedRun; last: TestedRun; times: number; what: Map<string, string>; held: TestedRun | null; same: boolean }[] = [];
+  const found: {
+    first: TestedRun;
+    last: TestedRun;
+    times: number;
+    what: Map<string, string>;
+    held: TestedRun | null;
+    same: boolean;
+  }[] = [];
   for (const run of runs) {
     const open = found.findLast(({ same }) => !same);
-    if (run.verdict === 'broken') {
+    if (run.verdict === "broken") {
       const finding = open ?? { first: run, last: run, times: 0, what: new Map(), held: null, same: false };
       if (!open) found.push(finding);
-      for (const { name, verdict, measured, why } of run.objectives) if (verdict === 'broken') finding.what.set(name, `${name}: ${measured}${why === '' ? '' : ` (${why})`}`);
+      for (const { name, verdict, measured, why } of run.objectives)
+        if (verdict === "broken") finding.what.set(name, `${name}: ${measured}${why === "" ? "" : ` (${why})`}`);
       Object.assign(finding, { last: run, times: finding.times + 1, held: null });
-    } else if (open && run.verdict === 'held' && run.record.changes.length === 0) {
+    } else if (open && run.verdict === "held" && run.record.changes.length === 0) {
       open.held = run;
       open.same = run.asked === open.last.asked;
     }
   }
   return found.map(({ first, last, times, what, held, same }) => ({
-    drill: last.drill, title: last.title, environment: last.environment,
+    drill: last.drill,
+    title: last.title,
+    environment: last.environment,
     what: what.size > 0 ? [...what.values()] : [last.headline],
-    found: whenOf(first), times, last: whenOf(last),
-    state: held === null ? 'open' : same ? 'addressed' : 'drill changed',
+    found: whenOf(first),
+    times,
+    last: whenOf(last),
+    state: held === null ? "open" : same ? "addressed" : "drill changed",
     retest: held && whenOf(held),
   }));
 }
 
 function coverageOf(runs: readonly TestedRun[]): DrillCoverage {
   const last = runs.at(-1)!;
-  const answered = runs.findLast(({ verdict, record }) => verdict !== 'inconclusive' && record.changes.length === 0);
+  const answered = runs.findLast(({ verdict, record }) => verdict !== "inconclusive" && record.changes.length === 0);
   const { drill, title, environment, verdict } = last;
-  return { drill, title, environment, runs: runs.length, last: { ...whenOf(last), verdict }, answered: answered ? whenOf(answered) : null };
+  return {
+    drill,
+    title,
+    environment,
+    runs: runs.length,
+    last: { ...whenOf(last), verdict },
+    answered: answered ? whenOf(answered) : null,
+  };
 }
 
 function whenOf({ run, startedAt }: TestedRun): When {

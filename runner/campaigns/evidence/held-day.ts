@@ -1,5 +1,5 @@
-import type { VerifiedRun } from '../../journal/index.ts';
-import type { DayFacts } from '../gameday/judge-day.ts';
+import type { VerifiedRun } from "../../journal/index.ts";
+import type { DayFacts } from "../gameday/judge-day.ts";
 
 /** A game day, summarised for an auditor. Plain data. */
 export interface HeldDay {
@@ -21,5 +21,15 @@ export interface HeldDay {
 /** Pure. */
 export function heldDay({ day, drills }: DayFacts, record: VerifiedRun): HeldDay {
   const { id, title, environment, startedAt, endedAt, ledBy, people } = day;
-  return { day: id, title, environment, startedAt, endedAt, ledBy, people, runs: drills.flatMap(({ runId }) => runId ?? []), record };
+  return {
+    day: id,
+    title,
+    environment,
+    startedAt,
+    endedAt,
+    ledBy,
+    people,
+    runs: drills.flatMap(({ runId }) => runId ?? []),
+    record,
+  };
 }

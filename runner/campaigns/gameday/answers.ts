@@ -10,7 +10,7 @@ const goWords = /^(?:go|yes|y)(?![\w-])[\s,:;.-]*(.*)$/is;
 const noGoWords = /^(?:no[- ]?go|no|n)(?![\w-])[\s,:;.-]*(.*)$/is;
 
 /** Reads `go`, `no-go, the dashboards are red`; undefined for what is neither. */
-export function readSaying(text: string): Omit<Answer, 'who'> | undefined {
+export function readSaying(text: string): Omit<Answer, "who"> | undefined {
   const said = text.trim();
   const no = noGoWords.exec(said);
   if (no) return { go: false, why: no[1]!.trim() };
@@ -19,11 +19,11 @@ export function readSaying(text: string): Omit<Answer, 'who'> | undefined {
 }
 
 /** Reads a name alone, or a name with what they say: `kim: no-go`. Undefined when there is no name. */
-export function readName(text: string): { readonly who: string; readonly said?: Omit<Answer, 'who'> } | undefined {
-  const [name = '', ...rest] = text.split(':');
+export function readName(text: string): { readonly who: string; readonly said?: Omit<Answer, "who"> } | undefined {
+  const [name = "", ...rest] = text.split(":");
   const who = name.trim();
-  if (who === '') return undefined;
-  const said = rest.length > 0 ? readSaying(rest.join(':')) : undefined;
+  if (who === "") return undefined;
+  const said = rest.length > 0 ? readSaying(rest.join(":")) : undefined;
   return said ? { who, said } : { who };
 }
 

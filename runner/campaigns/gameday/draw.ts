@@ -1,6 +1,13 @@
-import { drawText, type Draw, type Gameday, type GamedayStep, type OnBroken, type OnNoGo } from '../../../scenarios/gameday.ts';
-import { settingTexts } from '../../../scenarios/settings.ts';
-import { ExpectedError, seeded, type Rng } from '../../core/index.ts';
+import {
+  drawText,
+  type Draw,
+  type Gameday,
+  type GamedayStep,
+  type OnBroken,
+  type OnNoGo,
+} from "../../../scenarios/gameday.ts";
+import { settingTexts } from "../../../scenarios/settings.ts";
+import { ExpectedError, seeded, type Rng } from "../../core/index.ts";
 
 /** A drill that may be drawn, as the command line takes it. */
 export interface Candidate {
@@ -13,7 +20,7 @@ export interface Candidate {
 export type PlannedStep = PlannedDrill | PlannedPause | PlannedQuestion;
 
 export interface PlannedDrill {
-  readonly kind: 'drill';
+  readonly kind: "drill";
   /** As the command line takes it: a name of the catalogue, or a path. */
   readonly drill: string;
   readonly title: string;
@@ -30,12 +37,12 @@ export interface PlannedDrill {
 }
 
 export interface PlannedPause {
-  readonly kind: 'pause';
+  readonly kind: "pause";
   readonly forMs: number;
 }
 
 export interface PlannedQuestion {
-  readonly kind: 'question';
+  readonly kind: "question";
   readonly ask: string;
 }
 
@@ -47,10 +54,18 @@ export interface PlannedQuestion {
  */
 export function drawDrills(draw: Draw, candidates: readonly Candidate[], rng: Rng): Candidate[] {
   const { pick, of } = draw;
-  const fit = 'tag' in of ? candidates.filter(({ tags }) => tags.includes(of.tag)) : of.drills.flatMap((name) => candidates.filter(({ drill }) => drill === name));
+  const fit =
+    "tag" in of
+      ? candidates.filter(({ tags }) => tags.includes(of.tag))
+      : of.drills.flatMap((name) => candidates.filter(({ drill }) => drill === name));
   if (fit.length < pick) {
-    const there = fit.length === 0 ? 'there is none' : `there ${fit.length === 1 ? 'is' : 'are'} only ${fit.map(({ drill }) => drill).join(', ')}`;
-    throw new ExpectedError(`the draw "${drawText(draw)}" finds too few drills that this environment can run: ${there}`);
+    const there =
+      fit.length === 0
+        ? "there is none"
+        : `there ${fit.length === 1 ? "is" : "are"} only ${fit.map(({ drill }) => drill).join(", ")}`;
+    throw new ExpectedError(
+      `the draw "${drawText(draw)}" finds too few drills that this environment can run: ${there}`,
+    );
   }
   return rng.sample(fit, pick);
 }
@@ -70,19 +85,25 @@ export interface Drills {
  * @throws ExpectedError when the file has no day, or a draw finds too few
  */
 export function planDay(gameday: Gameday, drills: Drills, seed: number): PlannedStep[] {
-  if (!gameday.drills) throw new ExpectedError(`game day ${gameday.name} has no drills, only a schedule: firedrill gameday schedule`);
+  if (!gameday.drills)
+    throw new ExpectedError(`game day ${gameday.name} has no drills, only a schedule: firedrill gameday schedule`);
   const rng = seeded(seed);
   const steps = gameday.drills.flatMap((step) => stepsOf(step, gameday, drills, rng));
   // After all draws, so that an extra question or pause changes no target.
-  return steps.map((step) => (step.kind === 'drill' ? { ...step, seed: Math.floor(rng.next() * 2 ** 32) } : step));
+  return steps.map((step) => (step.kind === "drill" ? { ...step, seed: Math.floor(rng.next() * 2 ** 32) } : step));
 }
 
 function stepsOf(step: GamedayStep, gameday: Gameday, drills: Drills, rng: Rng): PlannedStep[] {
-  if (step.pause !== undefined) return [{ kind: 'pause', forMs: step.pause }];
-  const chosen = step.drill !== undefined ? [drills.named(step.drill)] : step.draw ? drawDrills(byCommand(step.draw, drills), candidatesOf(step.draw, drills), rng) : [];
-  if (chosen.length === 0) return [{ kind: 'question', ask: step.ask! }];
+  if (step.pause !== undefined) return [{ kind: "pause", forMs: step.pause }];
+  const chosen =
+    step.drill !== undefined
+      ? [drills.named(step.drill)]
+      : step.draw
+        ? drawDrills(byCommand(step.draw, drills), candidatesOf(step.draw, drills), rng)
+        : [];
+  if (chosen.length === 0) return [{ kind: "question", ask: step.ask! }];
   return chosen.map(({ drill, title }) => ({
-    kind: 'drill',
+    kind: "drill",
     drill,
     title,
     set: settingTexts(step.set),
@@ -96,9 +117,9 @@ function stepsOf(step: GamedayStep, gameday: Gameday, drills: Drills, rng: Rng):
 }
 
 function byCommand(draw: Draw, { named }: Drills): Draw {
-  return 'tag' in draw.of ? draw : { ...draw, of: { drills: draw.of.drills.map((name) => named(name).drill) } };
+  return "tag" in draw.of ? draw : { ...draw, of: { drills: draw.of.drills.map((name) => named(name).drill) } };
 }
 
 function candidatesOf({ of }: Draw, { named, catalogue }: Drills): readonly Candidate[] {
-  return 'tag' in of ? catalogue : of.drills.map(named);
+  return "tag" in of ? catalogue : of.drills.map(named);
 }

@@ -1,9 +1,9 @@
-import { exitCodes, ExpectedError, mostSevere, type ExitCode } from '../../core/index.ts';
-import { timeOf } from '../../journal/index.ts';
-import { lastAnswers, type Answer } from './answers.ts';
-import type { DayEntry, DayOutcome, DayRun, SkippedFor } from './day.ts';
-import type { PlannedDrill, PlannedStep } from './draw.ts';
-import { isAnythingLeft } from './progress.ts';
+import { exitCodes, ExpectedError, mostSevere, type ExitCode } from "../../core/index.ts";
+import { timeOf } from "../../journal/index.ts";
+import { lastAnswers, type Answer } from "./answers.ts";
+import type { DayEntry, DayOutcome, DayRun, SkippedFor } from "./day.ts";
+import type { PlannedDrill, PlannedStep } from "./draw.ts";
+import { isAnythingLeft } from "./progress.ts";
 
 /** All that the report of a day shows: its facts, as `reports/words` has put them into words. */
 export interface JudgedDay {
@@ -50,7 +50,7 @@ export interface DayDrill {
   readonly number: number;
   readonly planned: PlannedDrill;
   /** `died`: it began, and its end is not known. */
-  readonly state: 'run' | 'skipped' | 'not run' | 'died';
+  readonly state: "run" | "skipped" | "not run" | "died";
   readonly skippedFor: SkippedFor | null;
   /** The exit code of its process, or what its being skipped counts as; null when it was killed or never began. */
   readonly exitCode: number | null;
@@ -70,7 +70,17 @@ export interface DayDrill {
 export interface DayMoment {
   /** UTC. */
   readonly at: string;
-  readonly kind: 'day' | 'announcement' | 'question' | 'answer' | 'decision' | 'drill' | 'fault' | 'note' | 'pause' | 'skipped';
+  readonly kind:
+    | "day"
+    | "announcement"
+    | "question"
+    | "answer"
+    | "decision"
+    | "drill"
+    | "fault"
+    | "note"
+    | "pause"
+    | "skipped";
   readonly text: string;
   /** Who said so. */
   readonly who: string | null;
@@ -78,20 +88,20 @@ export interface DayMoment {
   readonly tMs: number | null;
 }
 
-type EntryOf<T extends DayEntry['type']> = Extract<DayEntry, { type: T }>;
+type EntryOf<T extends DayEntry["type"]> = Extract<DayEntry, { type: T }>;
 
 /** What the journal of a day says, without words. */
-export interface DayFacts extends Omit<JudgedDay, 'day' | 'drills' | 'timeline'> {
-  readonly day: Omit<JudgedDay['day'], 'outcomeReason'>;
+export interface DayFacts extends Omit<JudgedDay, "day" | "drills" | "timeline"> {
+  readonly day: Omit<JudgedDay["day"], "outcomeReason">;
   /** Null when the journal stops without an end. */
-  readonly end: MomentFacts<EntryOf<'day.ended'>> | null;
+  readonly end: MomentFacts<EntryOf<"day.ended">> | null;
   readonly drills: readonly DrillFacts[];
   readonly timeline: readonly MomentFacts[];
 }
 
-export interface DrillFacts extends Omit<DayDrill, 'why'> {
+export interface DrillFacts extends Omit<DayDrill, "why"> {
   /** The entry that says why it was skipped or has no verdict; null if it has one, or if there is no such entry. */
-  readonly because: MomentFacts<EntryOf<'step.skipped' | 'drill.ended'>> | null;
+  readonly because: MomentFacts<EntryOf<"step.skipped" | "drill.ended">> | null;
 }
 
 /** An entry, with context from other entries. */
@@ -112,13 +122,14 @@ export interface MomentFacts<Entry extends DayEntry = DayEntry> {
  */
 export function judgeDay(given: readonly DayEntry[]): DayFacts {
   const started = given[0];
-  if (started?.type !== 'day.started') throw new ExpectedError('this is not a journal of a game day: it does not begin with its start');
+  if (started?.type !== "day.started")
+    throw new ExpectedError("this is not a journal of a game day: it does not begin with its start");
   const entries = onOneClock(given, started);
-  const end = entries.findLast((entry) => entry.type === 'day.ended' || entry.type === 'day.resumed');
-  const ended = end?.type === 'day.ended' ? end : undefined;
+  const end = entries.findLast((entry) => entry.type === "day.ended" || entry.type === "day.resumed");
+  const ended = end?.type === "day.ended" ? end : undefined;
   const drills = drillsOf(entries, started.steps);
-  const announced = entries.find((entry) => entry.type === 'announcement');
-  const ledBy = namesOf(entries.flatMap((entry) => (entry.type === 'lead' ? [entry.who] : [])));
+  const announced = entries.find((entry) => entry.type === "announcement");
+  const ledBy = namesOf(entries.flatMap((entry) => (entry.type === "lead" ? [entry.who] : [])));
   return {
     schemaVersion: 1,
     day: {
@@ -131,14 +142,16 @@ export function judgeDay(given: readonly DayEntry[]): DayFacts {
       command: started.command,
       by: started.by,
       ledBy,
-      people: namesOf([...ledBy, ...entries.flatMap((entry) => (entry.type === 'answer' ? [entry.who] : []))]),
+      people: namesOf([...ledBy, ...entries.flatMap((entry) => (entry.type === "answer" ? [entry.who] : []))]),
       tell: started.gameday.tell,
       firedrillVersion: started.firedrill,
       nodeVersion: started.node,
       startedAt: started.at,
       endedAt: entries.at(-1)!.at,
       outcome: ended?.outcome ?? null,
-      unattended: entries.some((entry) => (entry.type === 'day.started' || entry.type === 'day.resumed') && entry.unattended),
+      unattended: entries.some(
+        (entry) => (entry.type === "day.started" || entry.type === "day.resumed") && entry.unattended,
+      ),
       isAnythingLeft: isAnythingLeft(entries),
     },
     end: ended ? momentOf(ended, started.steps, entries) : null,
@@ -157,7 +170,9 @@ function namesOf(names: readonly string[]): string[] {
 /** What people said to the last question before this entry. */
 function answersBefore(entry: DayEntry, entries: readonly DayEntry[]): Answer[] {
   const before = entries.slice(0, entries.indexOf(entry));
-  return before.slice(before.findLastIndex(({ type }) => type === 'question') + 1).flatMap((one) => (one.type === 'answer' ? [one] : []));
+  return before
+    .slice(before.findLastIndex(({ type }) => type === "question") + 1)
+    .flatMap((one) => (one.type === "answer" ? [one] : []));
 }
 
 /** The wall clock may have been set back during the day: returns all times as if it hadn't been. */
@@ -169,65 +184,104 @@ function onOneClock(entries: readonly DayEntry[], first: DayEntry): DayEntry[] {
     const atMs = Math.max(reachedMs, Date.parse(timeOf(entry, first)));
     if (Number.isNaN(atMs)) return entry;
     reachedMs = atMs;
-    const faultMs = entry.type === 'drill.broke' ? Date.parse(entry.faultAt) + atMs - writtenMs : Number.NaN;
-    return { ...entry, at: new Date(atMs).toISOString(), ...(Number.isNaN(faultMs) ? {} : { faultAt: new Date(faultMs).toISOString() }) };
+    const faultMs = entry.type === "drill.broke" ? Date.parse(entry.faultAt) + atMs - writtenMs : Number.NaN;
+    return {
+      ...entry,
+      at: new Date(atMs).toISOString(),
+      ...(Number.isNaN(faultMs) ? {} : { faultAt: new Date(faultMs).toISOString() }),
+    };
   });
 }
 
 function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): DrillFacts[] {
-  const drills = steps.flatMap((planned, step) => (planned.kind === 'drill' ? [{ step, planned }] : []));
+  const drills = steps.flatMap((planned, step) => (planned.kind === "drill" ? [{ step, planned }] : []));
   return drills.map(({ step, planned }, index) => {
-    const own = entries.filter((entry) => 'step' in entry && entry.step === step);
-    const ended = own.findLast((entry) => entry.type === 'drill.ended');
-    const running = own.findLast((entry) => entry.type === 'drill.running');
-    const begun = own.findLastIndex((entry) => entry.type === 'drill.begun');
+    const own = entries.filter((entry) => "step" in entry && entry.step === step);
+    const ended = own.findLast((entry) => entry.type === "drill.ended");
+    const running = own.findLast((entry) => entry.type === "drill.running");
+    const begun = own.findLastIndex((entry) => entry.type === "drill.begun");
     // What was a no-go may have been run later.
-    const skipped = own.slice(begun + 1).findLast((entry) => entry.type === 'step.skipped');
-    const asked = own.findLast((entry) => entry.type === 'question' && entry.about === 'step');
-    const decided = own.find((entry) => entry.type === 'decision' && entry.seq > (asked?.seq ?? Infinity));
-    const answers = lastAnswers(own.flatMap((entry) => (entry.type === 'answer' && asked && entry.seq > asked.seq && entry.seq < (decided?.seq ?? Infinity) ? [{ who: entry.who, go: entry.go, why: entry.why }] : [])));
-    const restored = own.slice(begun + 1).findLast((entry) => entry.type === 'drill.restored');
+    const skipped = own.slice(begun + 1).findLast((entry) => entry.type === "step.skipped");
+    const asked = own.findLast((entry) => entry.type === "question" && entry.about === "step");
+    const decided = own.find((entry) => entry.type === "decision" && entry.seq > (asked?.seq ?? Infinity));
+    const answers = lastAnswers(
+      own.flatMap((entry) =>
+        entry.type === "answer" && asked && entry.seq > asked.seq && entry.seq < (decided?.seq ?? Infinity)
+          ? [{ who: entry.who, go: entry.go, why: entry.why }]
+          : [],
+      ),
+    );
+    const restored = own.slice(begun + 1).findLast((entry) => entry.type === "drill.restored");
     const run = restored?.run ?? ended?.run ?? null;
     const runId = run?.id ?? running?.run ?? null;
     const died = begun !== -1 && !skipped && (ended?.code ?? null) === null;
     const mayBeLeft = !restored && ((run?.open.length ?? 0) > 0 || (died && runId !== null));
-    const exitCode = restored && ended?.code === exitCodes.notUndone ? exitCodes[restored.run.verdict.value] : (ended?.code ?? skipped?.code ?? null);
-    const base = { number: index + 1, planned, skippedFor: skipped?.because ?? null, exitCode, run, runId, mayBeLeft, answers };
-    if (skipped) return { ...base, state: 'skipped', because: momentOf(skipped, steps, entries) };
+    const exitCode =
+      restored && ended?.code === exitCodes.notUndone
+        ? exitCodes[restored.run.verdict.value]
+        : (ended?.code ?? skipped?.code ?? null);
+    const base = {
+      number: index + 1,
+      planned,
+      skippedFor: skipped?.because ?? null,
+      exitCode,
+      run,
+      runId,
+      mayBeLeft,
+      answers,
+    };
+    if (skipped) return { ...base, state: "skipped", because: momentOf(skipped, steps, entries) };
     // Refused after all: the targets were no longer those that people had said go to.
     const isRefused = ended?.run === null && (ended.code === exitCodes.refused || ended.code === exitCodes.badInput);
-    if (isRefused) return { ...base, state: 'skipped', skippedFor: 'refused', because: momentOf(ended, steps, entries) };
-    if (ended) return { ...base, state: ended.code === null ? 'died' : 'run', because: ended.run && ended.code !== null ? null : momentOf(ended, steps, entries) };
-    return { ...base, state: begun === -1 ? 'not run' : 'died', because: null };
+    if (isRefused)
+      return { ...base, state: "skipped", skippedFor: "refused", because: momentOf(ended, steps, entries) };
+    if (ended)
+      return {
+        ...base,
+        state: ended.code === null ? "died" : "run",
+        because: ended.run && ended.code !== null ? null : momentOf(ended, steps, entries),
+      };
+    return { ...base, state: begun === -1 ? "not run" : "died", because: null };
   });
 }
 
 function exitCodeOf(drills: readonly DrillFacts[], outcome: DayOutcome | null): ExitCode {
   const codes = drills.map(({ state, exitCode, run }) => {
-    if (state === 'died') return run?.open.length ? exitCodes.notUndone : exitCodes.inconclusive;
+    if (state === "died") return run?.open.length ? exitCodes.notUndone : exitCodes.inconclusive;
     return exitCode ?? exitCodes.inconclusive;
   });
-  const own = outcome === 'interrupted' ? exitCodes.interrupted : outcome === 'finished' ? exitCodes.held : exitCodes.inconclusive;
+  const own =
+    outcome === "interrupted"
+      ? exitCodes.interrupted
+      : outcome === "finished"
+        ? exitCodes.held
+        : exitCodes.inconclusive;
   return mostSevere([...codes, own]);
 }
 
-function momentOf<Entry extends DayEntry>(entry: Entry, steps: readonly PlannedStep[], entries: readonly DayEntry[]): MomentFacts<Entry> {
+function momentOf<Entry extends DayEntry>(
+  entry: Entry,
+  steps: readonly PlannedStep[],
+  entries: readonly DayEntry[],
+): MomentFacts<Entry> {
   const one: DayEntry = entry;
-  const isNoGo = (one.type === 'step.skipped' && one.because === 'no-go') || (one.type === 'day.ended' && one.outcome === 'stopped' && one.by === undefined);
+  const isNoGo =
+    (one.type === "step.skipped" && one.because === "no-go") ||
+    (one.type === "day.ended" && one.outcome === "stopped" && one.by === undefined);
   return {
     entry,
-    step: 'step' in one && one.step !== null ? (steps[one.step] ?? null) : null,
+    step: "step" in one && one.step !== null ? (steps[one.step] ?? null) : null,
     noGo: isNoGo ? lastAnswers(answersBefore(one, entries)).filter(({ go }) => !go) : [],
-    tMs: one.type === 'note' ? sinceFault(one, entries) : null,
+    tMs: one.type === "note" ? sinceFault(one, entries) : null,
   };
 }
 
 /** Counts from the fault that the drill's own report counts from. */
-function sinceFault({ at, step, runMs }: DayEntry & { type: 'note' }, entries: readonly DayEntry[]): number | null {
+function sinceFault({ at, step, runMs }: DayEntry & { type: "note" }, entries: readonly DayEntry[]): number | null {
   if (runMs === null) return null;
-  const ofDrill = entries.filter((entry) => 'step' in entry && entry.step === step);
-  const broke = ofDrill.findLast((entry) => entry.type === 'drill.broke');
-  const ended = ofDrill.findLast((entry) => entry.type === 'drill.ended');
+  const ofDrill = entries.filter((entry) => "step" in entry && entry.step === step);
+  const broke = ofDrill.findLast((entry) => entry.type === "drill.broke");
+  const ended = ofDrill.findLast((entry) => entry.type === "drill.ended");
   const zero = broke?.faultAt ?? ended?.run?.firstFaultAt ?? null;
   return zero === null ? null : Date.parse(at) - Date.parse(zero);
 }

@@ -1,5 +1,5 @@
-import type { DayEntry } from './day.ts';
-import type { PlannedStep } from './draw.ts';
+import type { DayEntry } from "./day.ts";
+import type { PlannedStep } from "./draw.ts";
 
 /** How far a day has come. */
 export interface DayProgress {
@@ -11,11 +11,11 @@ export interface DayProgress {
   readonly postponed: readonly number[];
 }
 
-type StepState = 'under way' | 'postponed' | 'done';
+type StepState = "under way" | "postponed" | "done";
 
 /** How far a day has come, from its journal. */
 export function progressOf(entries: readonly DayEntry[]): DayProgress {
-  const { steps } = entries[0] as DayEntry & { type: 'day.started' };
+  const { steps } = entries[0] as DayEntry & { type: "day.started" };
   const states = new Map<number, StepState>();
   for (const entry of entries) {
     const state = stateAfter(entry, steps);
@@ -23,45 +23,58 @@ export function progressOf(entries: readonly DayEntry[]): DayProgress {
   }
   const inState = (is: StepState): number[] => [...steps.keys()].filter((step) => states.get(step) === is);
   const open = steps.findIndex((_, step) => !states.has(step));
-  const cutOff = inState('under way').at(-1);
-  const running = entries.findLast((entry) => entry.type === 'drill.begun' || entry.type === 'drill.running');
+  const cutOff = inState("under way").at(-1);
+  const running = entries.findLast((entry) => entry.type === "drill.begun" || entry.type === "drill.running");
   return {
     next: open === -1 ? steps.length : open,
-    cutOff: cutOff === undefined ? null : { step: cutOff, run: running?.type === 'drill.running' && running.step === cutOff ? running.run : null },
-    postponed: inState('postponed'),
+    cutOff:
+      cutOff === undefined
+        ? null
+        : { step: cutOff, run: running?.type === "drill.running" && running.step === cutOff ? running.run : null },
+    postponed: inState("postponed"),
   };
 }
 
-function stateAfter(entry: DayEntry, steps: readonly PlannedStep[]): { readonly step: number; readonly is: StepState } | undefined {
-  if (!('step' in entry) || entry.step === null) return undefined;
+function stateAfter(
+  entry: DayEntry,
+  steps: readonly PlannedStep[],
+): { readonly step: number; readonly is: StepState } | undefined {
+  if (!("step" in entry) || entry.step === null) return undefined;
   const { step } = entry;
   const kind = steps[step]?.kind;
   switch (entry.type) {
-    case 'drill.begun': return { step, is: 'under way' };
-    case 'drill.ended': return { step, is: 'done' };
-    case 'step.skipped': return { step, is: entry.because === 'no-go' || entry.because === 'hours' ? 'postponed' : 'done' };
+    case "drill.begun":
+      return { step, is: "under way" };
+    case "drill.ended":
+      return { step, is: "done" };
+    case "step.skipped":
+      return { step, is: entry.because === "no-go" || entry.because === "hours" ? "postponed" : "done" };
     // Before a drill, somebody may want a pause that the day has not planned.
-    case 'pause.ended': return kind === 'pause' ? { step, is: 'done' } : undefined;
-    case 'decision': return kind === 'question' && entry.go ? { step, is: 'done' } : undefined;
-    default: return undefined;
+    case "pause.ended":
+      return kind === "pause" ? { step, is: "done" } : undefined;
+    case "decision":
+      return kind === "question" && entry.go ? { step, is: "done" } : undefined;
+    default:
+      return undefined;
   }
 }
 
 /** Whether there is anything left to resume. */
 export function isAnythingLeft(entries: readonly DayEntry[]): boolean {
-  const { steps } = entries[0] as DayEntry & { type: 'day.started' };
+  const { steps } = entries[0] as DayEntry & { type: "day.started" };
   const { next, cutOff, postponed } = progressOf(entries);
   return next < steps.length || cutOff !== null || postponed.length > 0;
 }
 
 /**
- * What is left of a planned pause that had begun, in milliseconds; null when it had not. It stands still after the day was
- * interrupted. If the day was killed, nobody knows when, and people go by the wall clock, so the pause kept running.
+ * What is left of a planned pause that had begun, in milliseconds; null when it had not. It stands still after the day
+ * was interrupted. If the day was killed, nobody knows when, and people go by the wall clock, so the pause kept
+ * running.
  */
 export function pauseLeftMs(entries: readonly DayEntry[], step: number): number | null {
-  const began = entries.findLast((entry) => entry.type === 'pause' && entry.step === step);
-  if (began?.type !== 'pause') return null;
+  const began = entries.findLast((entry) => entry.type === "pause" && entry.step === step);
+  if (began?.type !== "pause") return null;
   const since = entries.slice(entries.indexOf(began));
-  const stoppedAt = since.find(({ type }) => type === 'day.ended') ?? since.at(-1)!;
+  const stoppedAt = since.find(({ type }) => type === "day.ended") ?? since.at(-1)!;
   return Math.max(0, began.forMs - (stoppedAt.t - began.t));
 }

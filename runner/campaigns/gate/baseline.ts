@@ -1,9 +1,9 @@
-import { z } from 'zod';
-import { ExpectedError, inKeyOrder } from '../../core/index.ts';
-import { ownLengths, type JudgedRun } from '../../judging/index.ts';
-import type { Sample } from '../statistics/differences.ts';
-import { median } from '../statistics/median.ts';
-import type { NotCompared } from './result.ts';
+import { z } from "zod";
+import { ExpectedError, inKeyOrder } from "../../core/index.ts";
+import { ownLengths, type JudgedRun } from "../../judging/index.ts";
+import type { Sample } from "../statistics/differences.ts";
+import { median } from "../statistics/median.ts";
+import type { NotCompared } from "./result.ts";
 
 const time = z.strictObject({
   /** Sorted, in whole steps of what the error bars justify; one for each run. */
@@ -37,36 +37,48 @@ export type DrillBaseline = z.output<typeof drill>;
 
 /** @throws ExpectedError if it isn't a baseline */
 export function parseBaseline(text: string, file: string): Baseline {
-  const wrong = (why: string): ExpectedError => new ExpectedError(`${file} is not a baseline (${why}); make one with: firedrill baseline update`);
+  const wrong = (why: string): ExpectedError =>
+    new ExpectedError(`${file} is not a baseline (${why}); make one with: firedrill baseline update`);
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
     // The parser's message would quote a file that a suite may name, whatever it is.
-    throw wrong('it is not JSON');
+    throw wrong("it is not JSON");
   }
   const result = baselineSchema.safeParse(value);
   if (result.success) return result.data;
   const [issue] = result.error.issues;
-  throw wrong(`${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
+  throw wrong(`${issue?.path.join(".") ?? ""}: ${issue?.message ?? ""}`);
 }
 
-/** As it is committed: keys in order, numbers of one time in one line, so that a diff shows what has changed. Ends in a newline. */
+/**
+ * As it is committed: keys in order, numbers of one time in one line, so that a diff shows what has changed. Ends in a
+ * newline.
+ */
 export function printBaseline(baseline: Baseline): string {
   const text = JSON.stringify(inKeyOrder(baseline), null, 2);
-  return `${text.replaceAll(/\[\s+([\d.,\s]+?)\s+\]/g, (_list, numbers: string) => `[${numbers.replaceAll(/\s+/g, ' ')}]`)}\n`;
+  return `${text.replaceAll(/\[\s+([\d.,\s]+?)\s+\]/g, (_list, numbers: string) => `[${numbers.replaceAll(/\s+/g, " ")}]`)}\n`;
 }
 
 /** The name of the environment in a baseline: labs are alike, whatever they are called. */
-export function environmentNameOf({ environment }: Pick<JudgedRun, 'environment'>): string {
-  return environment.enter ? 'lab' : environment.name;
+export function environmentNameOf({ environment }: Pick<JudgedRun, "environment">): string {
+  return environment.enter ? "lab" : environment.name;
 }
 
 /** Why the two can't be compared, if they are from different platforms; undefined if nothing suggests that. */
-export function otherPlatform(before: Pick<DrillBaseline, 'environment' | 'platform'>, now: Pick<DrillBaseline, 'environment' | 'platform'>): NotCompared | undefined {
-  if (before.environment !== now.environment) return { code: 'other-platform', what: null, before: before.environment, now: now.environment };
-  const [what] = Object.keys({ ...before.platform, ...now.platform }).filter((key) => before.platform && now.platform && before.platform[key] !== now.platform[key]);
-  return what === undefined ? undefined : { code: 'other-platform', what, before: before.platform![what], now: now.platform![what] };
+export function otherPlatform(
+  before: Pick<DrillBaseline, "environment" | "platform">,
+  now: Pick<DrillBaseline, "environment" | "platform">,
+): NotCompared | undefined {
+  if (before.environment !== now.environment)
+    return { code: "other-platform", what: null, before: before.environment, now: now.environment };
+  const [what] = Object.keys({ ...before.platform, ...now.platform }).filter(
+    (key) => before.platform && now.platform && before.platform[key] !== now.platform[key],
+  );
+  return what === undefined
+    ? undefined
+    : { code: "other-platform", what, before: before.platform![what], now: now.platform![what] };
 }
 
 /**
@@ -77,19 +89,32 @@ export function otherPlatform(before: Pick<DrillBaseline, 'environment' | 'platf
 export function drillBaseline(runs: readonly JudgedRun[], measure: string): DrillBaseline {
   const first = runs[0]!;
   const samples = samplesOf(runs);
-  const times: DrillBaseline['times'] = {};
+  const times: DrillBaseline["times"] = {};
   for (const { slo, of, sample } of samples) {
     if (!sample.values.every(Number.isFinite)) continue;
     const stepMs = stepOf(sample.plusMinus);
-    (times[slo] ??= {})[of] = { ms: sample.values.map((value) => rounded(value, stepMs)).sort((a, b) => a - b), plusMinusMs: rounded(sample.plusMinus, stepMs) };
+    (times[slo] ??= {})[of] = {
+      ms: sample.values.map((value) => rounded(value, stepMs)).sort((a, b) => a - b),
+      plusMinusMs: rounded(sample.plusMinus, stepMs),
+    };
   }
-  return { drill: first.run.drill, environment: environmentNameOf(first), firedrill: first.run.firedrillVersion, ...(first.run.platform && { platform: first.run.platform }), measure, runs: runs.length, times, ...stepTimes(runs) };
+  return {
+    drill: first.run.drill,
+    environment: environmentNameOf(first),
+    firedrill: first.run.firedrillVersion,
+    ...(first.run.platform && { platform: first.run.platform }),
+    measure,
+    runs: runs.length,
+    times,
+    ...stepTimes(runs),
+  };
 }
 
 /** To the tenth of a second: they explain, and are compared with nothing but each other. */
-function stepTimes(runs: readonly JudgedRun[]): Pick<DrillBaseline, 'steps'> {
-  const steps: NonNullable<DrillBaseline['steps']> = {};
-  for (const { fault, step, ms } of runs.flatMap(({ waterfall }) => ownLengths(waterfall))) ((steps[fault] ??= {})[step] ??= []).push(rounded(ms, 100));
+function stepTimes(runs: readonly JudgedRun[]): Pick<DrillBaseline, "steps"> {
+  const steps: NonNullable<DrillBaseline["steps"]> = {};
+  for (const { fault, step, ms } of runs.flatMap(({ waterfall }) => ownLengths(waterfall)))
+    ((steps[fault] ??= {})[step] ??= []).push(rounded(ms, 100));
   for (const own of Object.values(steps)) for (const ms of Object.values(own)) ms.sort((a, b) => a - b);
   return Object.keys(steps).length === 0 ? {} : { steps };
 }
@@ -104,7 +129,11 @@ export interface NamedSample {
 export function samplesOf(runs: readonly JudgedRun[]): NamedSample[] {
   const found = new Map<string, { slo: string; of: string; values: number[]; errors: number[] }>();
   for (const { slos } of runs) {
-    for (const { name, slo: { formerly: slo = name }, times = [] } of slos) {
+    for (const {
+      name,
+      slo: { formerly: slo = name },
+      times = [],
+    } of slos) {
       for (const { of, length, bestMs } of times) {
         const key = JSON.stringify([slo, of]);
         const one = found.get(key) ?? { slo, of, values: [], errors: [] };
@@ -114,10 +143,16 @@ export function samplesOf(runs: readonly JudgedRun[]): NamedSample[] {
       }
     }
   }
-  return [...found.values()].map(({ slo, of, values, errors }) => ({ slo, of, sample: { values, plusMinus: median(errors) } }));
+  return [...found.values()].map(({ slo, of, values, errors }) => ({
+    slo,
+    of,
+    sample: { values, plusMinus: median(errors) },
+  }));
 }
 
-/** The rounding step for figures with this error: 10 ms for 27 ms, 100 ms for 250 ms. At least a tenth of a millisecond. */
+/**
+ * The rounding step for figures with this error: 10 ms for 27 ms, 100 ms for 250 ms. At least a tenth of a millisecond.
+ */
 export function stepOf(plusMinusMs: number): number {
   return Math.max(0.1, 10 ** Math.floor(Math.log10(Math.max(plusMinusMs, 0.1))));
 }

@@ -1,6 +1,6 @@
-import { exitCodes, mostSevere } from '../../core/index.ts';
-import type { Driven } from './drive.ts';
-import type { Comparison } from './result.ts';
+import { exitCodes, mostSevere } from "../../core/index.ts";
+import type { Driven } from "./drive.ts";
+import type { Comparison } from "./result.ts";
 
 export interface Conclusion {
   readonly exitCode: number;
@@ -12,7 +12,15 @@ export interface Conclusion {
 export function conclude(driven: Driven, comparison: Comparison | null): Conclusion {
   const slower = comparison?.times.filter((time) => time.slower) ?? [];
   // A gate that should have compared, but couldn't compare anything, has checked nothing.
-  const sawNothing = comparison !== null && driven.exitCode === exitCodes.held && driven.runs.length > 0 && comparison.times.every(({ finding }) => finding === 'too few runs');
-  const exitCode = mostSevere([driven.exitCode, ...(slower.length > 0 ? [exitCodes.broken] : []), ...(sawNothing ? [exitCodes.inconclusive] : [])]);
+  const sawNothing =
+    comparison !== null &&
+    driven.exitCode === exitCodes.held &&
+    driven.runs.length > 0 &&
+    comparison.times.every(({ finding }) => finding === "too few runs");
+  const exitCode = mostSevere([
+    driven.exitCode,
+    ...(slower.length > 0 ? [exitCodes.broken] : []),
+    ...(sawNothing ? [exitCodes.inconclusive] : []),
+  ]);
   return { exitCode, sawNothing };
 }

@@ -1,9 +1,12 @@
-import { exitCodes, messageOf, mostSevere, type Clock } from '../../core/index.ts';
-import { newLacks, type Lack } from '../health.ts';
-import { mayBegin, roundsOf } from './order.ts';
-import type { EndedRun, GateDrill, PlannedRun } from './result.ts';
+import { exitCodes, messageOf, mostSevere, type Clock } from "../../core/index.ts";
+import { newLacks, type Lack } from "../health.ts";
+import { mayBegin, roundsOf } from "./order.ts";
+import type { EndedRun, GateDrill, PlannedRun } from "./result.ts";
 
-/** How a gate runs drills and checks the platform. Environments are named as drills name them; null is that of the command line. */
+/**
+ * How a gate runs drills and checks the platform. Environments are named as drills name them; null is that of the
+ * command line.
+ */
 export interface GateRunner {
   readonly clock: Clock;
   /**
@@ -20,24 +23,28 @@ export interface GateRunner {
 
 /** Why an environment doesn't count as healthy. */
 export type Unhealthy =
-  | { readonly code: 'lack'; readonly lack: Lack }
+  | { readonly code: "lack"; readonly lack: Lack }
   /** A run has left something open; `text` says how to undo it. */
-  | { readonly code: 'left'; readonly text: string }
-  | { readonly code: 'unchecked'; readonly of: 'health' | 'leftovers'; readonly why: string };
+  | { readonly code: "left"; readonly text: string }
+  | { readonly code: "unchecked"; readonly of: "health" | "leftovers"; readonly why: string };
 
 /** Why a gate ended early. */
 export type GateStop =
-  | { readonly code: 'unhealthy'; /** The drill that ran last; null before the first. */ readonly after: string | null; readonly found: readonly Unhealthy[] }
-  | { readonly code: 'not-undone' | 'left-broken'; readonly run: string }
-  | { readonly code: 'fail-fast'; readonly drill: string; readonly exitCode: number }
-  | { readonly code: 'out-of-time'; readonly withinMs: number }
-  | { readonly code: 'interrupted' };
+  | {
+      readonly code: "unhealthy";
+      /** The drill that ran last; null before the first. */ readonly after: string | null;
+      readonly found: readonly Unhealthy[];
+    }
+  | { readonly code: "not-undone" | "left-broken"; readonly run: string }
+  | { readonly code: "fail-fast"; readonly drill: string; readonly exitCode: number }
+  | { readonly code: "out-of-time"; readonly withinMs: number }
+  | { readonly code: "interrupted" };
 
 export type GateEvent =
-  | { readonly type: 'begun'; readonly planned: PlannedRun }
-  | { readonly type: 'ended'; readonly ended: EndedRun }
-  | { readonly type: 'waiting'; readonly environment: string | null; readonly lacks: readonly Unhealthy[] }
-  | { readonly type: 'not-run'; readonly planned: PlannedRun; readonly stopped: GateStop };
+  | { readonly type: "begun"; readonly planned: PlannedRun }
+  | { readonly type: "ended"; readonly ended: EndedRun }
+  | { readonly type: "waiting"; readonly environment: string | null; readonly lacks: readonly Unhealthy[] }
+  | { readonly type: "not-run"; readonly planned: PlannedRun; readonly stopped: GateStop };
 
 export interface DriveInput {
   readonly drills: readonly GateDrill[];
@@ -95,20 +102,21 @@ export async function drive(input: DriveInput): Promise<Driven> {
       if (lacks.told.length > 0) {
         notWhole.push(...lacks.told);
         waiting.unshift(planned);
-        return stop({ code: 'unhealthy', after: null, found: lacks.told }, exitCodes.inconclusive);
+        return stop({ code: "unhealthy", after: null, found: lacks.told }, exitCodes.inconclusive);
       }
     }
     if (ending.aborted) {
       waiting.unshift(planned);
       return;
     }
-    onEvent({ type: 'begun', planned });
+    onEvent({ type: "begun", planned });
     const ended = asCounted(await runner.run(planned, ending));
     runs.push(ended);
     codes.push(ended.exitCode);
-    onEvent({ type: 'ended', ended });
+    onEvent({ type: "ended", ended });
     await checkAfter(ended);
-    if (input.failFast && ended.exitCode !== exitCodes.held) stop({ code: 'fail-fast', drill: ended.drill.id, exitCode: ended.exitCode });
+    if (input.failFast && ended.exitCode !== exitCodes.held)
+      stop({ code: "fail-fast", drill: ended.drill.id, exitCode: ended.exitCode });
   };
 
   /** A run cut off by the time limit proves nothing; one that its user ended counts as interrupted. */
@@ -120,59 +128,70 @@ export async function drive(input: DriveInput): Promise<Driven> {
   /** Nothing was touched by a run that was refused, or had bad input. */
   const checkAfter = async ({ drill, exitCode, run }: EndedRun): Promise<void> => {
     const { environment } = drill;
-    if (exitCode === exitCodes.notUndone) return stop({ code: 'not-undone', run });
+    if (exitCode === exitCodes.notUndone) return stop({ code: "not-undone", run });
     const left = await leftIn(environment);
     if (left.length > 0) {
       notWhole.push(...left);
-      return stop({ code: 'left-broken', run }, exitCodes.notUndone);
+      return stop({ code: "left-broken", run }, exitCodes.notUndone);
     }
     if (exitCode === exitCodes.refused || exitCode === exitCodes.badInput || interrupt.aborted) return;
     const { told } = await settle(environment, atStart.get(environment) ?? [], input.wholeWithinMs);
     if (told.length === 0) return;
     notWhole.push(...told);
     // The user has stopped waiting: that it is not healthy yet says little.
-    stop({ code: 'unhealthy', after: drill.id, found: told }, interrupt.aborted ? undefined : exitCodes.notUndone);
+    stop({ code: "unhealthy", after: drill.id, found: told }, interrupt.aborted ? undefined : exitCodes.notUndone);
   };
 
   const leftIn = async (environment: string | null): Promise<readonly Unhealthy[]> => {
     try {
-      return (await runner.left(environment)).map((text) => ({ code: 'left', text }));
+      return (await runner.left(environment)).map((text) => ({ code: "left", text }));
     } catch (error) {
-      return [{ code: 'unchecked', of: 'leftovers', why: messageOf(error) }];
+      return [{ code: "unchecked", of: "leftovers", why: messageOf(error) }];
     }
   };
 
   /** Polls until the environment is healthy or the time is up. */
-  const settle = async (environment: string | null, before: readonly Lack[], forMs: number): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
+  const settle = async (
+    environment: string | null,
+    before: readonly Lack[],
+    forMs: number,
+  ): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
     const untilMs = clock.now() + forMs;
     for (let first = true; ; first = false) {
       const { found, told } = await lookOnce(environment, before);
       if (told.length === 0 || clock.now() >= untilMs || interrupt.aborted) return { found, told };
-      if (first) onEvent({ type: 'waiting', environment, lacks: told });
+      if (first) onEvent({ type: "waiting", environment, lacks: told });
       await clock.sleep(lookAgainMs);
     }
   };
 
-  const lookOnce = async (environment: string | null, before: readonly Lack[]): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
+  const lookOnce = async (
+    environment: string | null,
+    before: readonly Lack[],
+  ): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
     try {
       const found = await runner.look(environment, interrupt);
       // At the start there is nothing to compare with, so whatever may be intentional is assumed to be.
       const told = atStart.has(environment) ? newLacks(found, before) : found.filter(({ mayBeMeant }) => !mayBeMeant);
-      return { found, told: told.map((lack) => ({ code: 'lack', lack })) };
+      return { found, told: told.map((lack) => ({ code: "lack", lack })) };
     } catch (error) {
       if (interrupt.aborted) return { found: [], told: [] };
-      return { found: [], told: [{ code: 'unchecked', of: 'health', why: messageOf(error) }] };
+      return { found: [], told: [{ code: "unchecked", of: "health", why: messageOf(error) }] };
     }
   };
 
   try {
     while (waiting.length > 0 || running.size > 0) {
-      if (interrupt.aborted) stop({ code: 'interrupted' }, exitCodes.interrupted);
-      else if (budget.signal.aborted && waiting.length > 0) stop({ code: 'out-of-time', withinMs: withinMs! }, exitCodes.inconclusive);
+      if (interrupt.aborted) stop({ code: "interrupted" }, exitCodes.interrupted);
+      else if (budget.signal.aborted && waiting.length > 0)
+        stop({ code: "out-of-time", withinMs: withinMs! }, exitCodes.inconclusive);
       const next = waiting[0];
       if (next && stopped === null && mayBegin(next, [...running.keys()])) {
         waiting.shift();
-        running.set(next, one(next).finally(() => running.delete(next)));
+        running.set(
+          next,
+          one(next).finally(() => running.delete(next)),
+        );
         continue;
       }
       if (running.size === 0) break;
@@ -182,7 +201,7 @@ export async function drive(input: DriveInput): Promise<Driven> {
     takeBack();
     await Promise.allSettled(running.values());
   }
-  if (interrupt.aborted) stop({ code: 'interrupted' }, exitCodes.interrupted);
-  for (const planned of waiting) onEvent({ type: 'not-run', planned, stopped: stopped! });
+  if (interrupt.aborted) stop({ code: "interrupted" }, exitCodes.interrupted);
+  for (const planned of waiting) onEvent({ type: "not-run", planned, stopped: stopped! });
   return { runs, notRun: waiting, notWhole, exitCode: mostSevere(codes), stopped };
 }

@@ -1,8 +1,8 @@
-import type { GateDrill, PlannedRun } from './result.ts';
+import type { GateDrill, PlannedRun } from "./result.ts";
 
 /**
- * All runs in their order: round after round, so that what drifts with time hits every drill alike, and within a round as
- * listed, except where a drill has to come after another.
+ * All runs in their order: round after round, so that what drifts with time hits every drill alike, and within a round
+ * as listed, except where a drill has to come after another.
  */
 export function roundsOf(drills: readonly GateDrill[]): PlannedRun[] {
   const inOrder = ordered(drills);
@@ -12,7 +12,9 @@ export function roundsOf(drills: readonly GateDrill[]): PlannedRun[] {
   );
 }
 
-/** Each drill as early as it is listed, and behind those that it comes after. What is not among them is not waited for. */
+/**
+ * Each drill as early as it is listed, and behind those that it comes after. What is not among them is not waited for.
+ */
 function ordered(drills: readonly GateDrill[]): GateDrill[] {
   const result: GateDrill[] = [];
   const place = (drill: GateDrill): void => {

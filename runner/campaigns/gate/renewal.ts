@@ -1,5 +1,5 @@
-import { differences, fewestRuns, tolerance, type Difference } from '../statistics/differences.ts';
-import { otherPlatform, type DrillBaseline } from './baseline.ts';
+import { differences, fewestRuns, tolerance, type Difference } from "../statistics/differences.ts";
+import { otherPlatform, type DrillBaseline } from "./baseline.ts";
 
 /** The recommended number of repeats for a gate: a baseline that is too small for it is useless. */
 const usualRepeats = 10;
@@ -9,7 +9,12 @@ export interface Objections {
   /** How many runs were broken or inconclusive, and out of how many. */
   readonly notHeld: { readonly count: number; readonly of: number } | null;
   /** The times that are slower than in the baseline before. */
-  readonly slower: readonly { readonly slo: string; readonly of: string; readonly runs: number; readonly difference: Difference }[];
+  readonly slower: readonly {
+    readonly slo: string;
+    readonly of: string;
+    readonly runs: number;
+    readonly difference: Difference;
+  }[];
   /** With so few runs a gate of the usual size could not detect a slowdown. */
   readonly tooFew: boolean;
 }
@@ -26,14 +31,29 @@ export function objectionsTo(next: DrillBaseline, ran: number, before: DrillBase
   const named = Object.entries(next.times).flatMap(([slo, parts]) =>
     Object.entries(parts).flatMap(([of, now]) => {
       const was = comparable ? before.times[slo]?.[of] : undefined;
-      return was ? [{ slo, of, runs: now.ms.length, pair: { now: { values: now.ms, plusMinus: now.plusMinusMs }, before: { values: was.ms, plusMinus: was.plusMinusMs }, tolerated: tolerance } }] : [];
+      return was
+        ? [
+            {
+              slo,
+              of,
+              runs: now.ms.length,
+              pair: {
+                now: { values: now.ms, plusMinus: now.plusMinusMs },
+                before: { values: was.ms, plusMinus: was.plusMinusMs },
+                tolerated: tolerance,
+              },
+            },
+          ]
+        : [];
     }),
   );
   const found = differences(named.map(({ pair }) => pair));
   const times = Object.values(next.times).reduce((sum, parts) => sum + Object.keys(parts).length, 0);
   return {
     notHeld: next.runs < ran ? { count: ran - next.runs, of: ran } : null,
-    slower: named.flatMap(({ slo, of, runs }, index) => (found[index]!.finding === 'slower' ? [{ slo, of, runs, difference: found[index]! }] : [])),
+    slower: named.flatMap(({ slo, of, runs }, index) =>
+      found[index]!.finding === "slower" ? [{ slo, of, runs, difference: found[index]! }] : [],
+    ),
     tooFew: times > 0 && (fewestRuns(next.runs, times) ?? Infinity) > usualRepeats,
   };
 }

@@ -1,6 +1,6 @@
-import type { JudgedRun } from '../../judging/index.ts';
-import type { Difference } from '../statistics/differences.ts';
-import type { GrownStep } from '../statistics/grown-step.ts';
+import type { JudgedRun } from "../../judging/index.ts";
+import type { Difference } from "../statistics/differences.ts";
+import type { GrownStep } from "../statistics/grown-step.ts";
 
 /** A drill of a gate, with all that the suite says of it. */
 export interface GateDrill {
@@ -93,14 +93,21 @@ export interface GateResult {
   /** What the environment lacked to be healthy, when that stopped the gate. */
   readonly notWhole: readonly string[];
   /** Null when no baseline was named. */
-  readonly comparison: (Omit<Comparison, 'missing'> & { readonly missing: readonly { readonly drill: string; readonly why: string }[] }) | null;
+  readonly comparison:
+    | (Omit<Comparison, "missing"> & { readonly missing: readonly { readonly drill: string; readonly why: string }[] })
+    | null;
 }
 
 /** Why a drill can't be compared with its baseline. */
 export type NotCompared =
-  | { readonly code: 'not-measured' | 'not-in-baseline' | 'other-measure' }
+  | { readonly code: "not-measured" | "not-in-baseline" | "other-measure" }
   /** `what`: the id that differs, such as `etcd cluster`; null if it is the environment's name. */
-  | { readonly code: 'other-platform'; readonly what: string | null; readonly before: string | undefined; readonly now: string | undefined };
+  | {
+      readonly code: "other-platform";
+      readonly what: string | null;
+      readonly before: string | undefined;
+      readonly now: string | undefined;
+    };
 
 export interface Comparison {
   /** Where the baseline came from. */

@@ -1,5 +1,5 @@
-import { ExpectedError } from '../../core/index.ts';
-import type { GateDrill } from './result.ts';
+import { ExpectedError } from "../../core/index.ts";
+import type { GateDrill } from "./result.ts";
 
 /** The second of four: `2/4`. */
 export interface Shard {
@@ -15,8 +15,8 @@ export function parseShard(text: string): Shard {
 }
 
 /**
- * The drills of one shard. Every drill is in exactly one, the same for the same list; drills that come after one another stay
- * together, as do those that run beside each other. Each goes where the fewest runs are.
+ * The drills of one shard. Every drill is in exactly one, the same for the same list; drills that come after one
+ * another stay together, as do those that run beside each other. Each goes where the fewest runs are.
  */
 export function shardOf(drills: readonly GateDrill[], { index, of }: Shard): GateDrill[] {
   const loads = Array<number>(of).fill(0);

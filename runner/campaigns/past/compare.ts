@@ -1,11 +1,11 @@
-import type { Bar } from '../../core/index.ts';
-import type { VerdictValue } from '../../judging/index.ts';
-import type { DrillBaseline } from '../gate/baseline.ts';
-import { differences, tolerance, type Difference, type Sample } from '../statistics/differences.ts';
-import { grownStep, type GrownStep } from '../statistics/grown-step.ts';
-import { median } from '../statistics/median.ts';
-import { allSamples, baselineSamples, stepsOf, type Figures, type Samples } from './samples.ts';
-import type { RunSummary } from './summary.ts';
+import type { Bar } from "../../core/index.ts";
+import type { VerdictValue } from "../../judging/index.ts";
+import type { DrillBaseline } from "../gate/baseline.ts";
+import { differences, tolerance, type Difference, type Sample } from "../statistics/differences.ts";
+import { grownStep, type GrownStep } from "../statistics/grown-step.ts";
+import { median } from "../statistics/median.ts";
+import { allSamples, baselineSamples, stepsOf, type Figures, type Samples } from "./samples.ts";
+import type { RunSummary } from "./summary.ts";
 
 /** One side of a comparison: runs from one time, of one drill or of several. */
 export interface Side {
@@ -39,13 +39,13 @@ export interface ComparedSide {
 }
 
 export interface ComparedRow {
-  readonly kind: 'slo' | 'step';
+  readonly kind: "slo" | "step";
   /** The SLO's name; for a step of the waterfall its fault and its name. */
   readonly name: string;
   /** Which figure: `recovery`, `p99`, or `used` for the share of a limit that was used. */
   readonly of: string;
   /** Milliseconds, or parts of the limit. */
-  readonly unit: 'ms' | 'part';
+  readonly unit: "ms" | "part";
   /** One for each side; null where it has none. */
   readonly figures: readonly (ComparedFigure | null)[];
   /** One for each side after the first. */
@@ -71,7 +71,7 @@ export interface Change extends Difference {
 }
 
 interface Row {
-  readonly kind: ComparedRow['kind'];
+  readonly kind: ComparedRow["kind"];
   readonly name: string;
   readonly of: string;
   readonly figures: readonly (Figures | null)[];
@@ -95,14 +95,29 @@ export function compareRuns(sides: readonly Side[], baseline?: BaselineSide): Ru
   const compared = [...drills].flatMap((drill) => {
     const own = sides.flatMap(({ name, runs }) => ofDrill(name, runs, drill));
     const before = baseline?.drills.find((one) => one.drill === drill);
-    return own.length + (before ? 1 : 0) < Math.min(2, sides.length + (baseline ? 1 : 0)) ? [] : [{ drill, sides: own, before: before && { name: baseline!.name, drill: before } }];
+    return own.length + (before ? 1 : 0) < Math.min(2, sides.length + (baseline ? 1 : 0))
+      ? []
+      : [{ drill, sides: own, before: before && { name: baseline!.name, drill: before } }];
   });
-  const drafts = compared.map((one) => ({ ...one, rows: rowsOf([...(one.before ? [baselineSamples(one.before.drill)] : []), ...one.sides.map(({ runs }) => allSamples(runs.filter(({ complete }) => complete)))]) }));
+  const drafts = compared.map((one) => ({
+    ...one,
+    rows: rowsOf([
+      ...(one.before ? [baselineSamples(one.before.drill)] : []),
+      ...one.sides.map(({ runs }) => allSamples(runs.filter(({ complete }) => complete))),
+    ]),
+  }));
   const found = changesOf(drafts.flatMap(({ rows }) => rows));
   return drafts.map(({ drill, sides: own, before, rows }) => ({
     drill,
     sides: [...(before ? [sideOfBaseline(before)] : []), ...own.map(comparedSide)],
-    rows: rows.map((row) => ({ kind: row.kind, name: row.name, of: row.of, unit: row.of === 'used' ? 'part' : 'ms', figures: row.figures.map(figureOf), changes: found.get(row)! })),
+    rows: rows.map((row) => ({
+      kind: row.kind,
+      name: row.name,
+      of: row.of,
+      unit: row.of === "used" ? "part" : "ms",
+      figures: row.figures.map(figureOf),
+      changes: found.get(row)!,
+    })),
     grown: grownSteps(own, before?.drill),
     notes: notesOf(own, before?.drill),
   }));
@@ -116,7 +131,7 @@ function ofDrill(name: string, runs: readonly RunSummary[], drill: string): Side
 function rowsOf(samples: readonly Samples[]): Row[] {
   const keys = new Set(samples.flatMap((one) => [...one.keys()]));
   return [...keys].map((key) => {
-    const [kind, name, of] = JSON.parse(key) as [ComparedRow['kind'], string, string];
+    const [kind, name, of] = JSON.parse(key) as [ComparedRow["kind"], string, string];
     return { kind, name, of, figures: samples.map((one) => one.get(key) ?? null) };
   });
 }
@@ -126,8 +141,13 @@ function changesOf(rows: readonly Row[]): ReadonlyMap<Row, (Change | null)[]> {
   const pairs = new Map(
     rows.map((row) => {
       const [before, ...after] = row.figures;
-      const isTime = row.kind === 'slo' && row.of !== 'used';
-      return [row, after.map((now): Compared | null => (before && now && before.values.length > 0 && now.values.length > 0 ? { before, now, isTime } : null))];
+      const isTime = row.kind === "slo" && row.of !== "used";
+      return [
+        row,
+        after.map((now): Compared | null =>
+          before && now && before.values.length > 0 && now.values.length > 0 ? { before, now, isTime } : null,
+        ),
+      ];
     }),
   );
   const all = [...pairs.values()].flat().filter((pair) => pair !== null);
@@ -142,20 +162,39 @@ function changesOf(rows: readonly Row[]): ReadonlyMap<Row, (Change | null)[]> {
 
 function changeOf(difference: Difference): Change {
   const { finding } = difference;
-  return { ...difference, moreThanNoise: finding === 'too few runs' ? null : finding !== 'no slower' };
+  return { ...difference, moreThanNoise: finding === "too few runs" ? null : finding !== "no slower" };
 }
 
 function grownSteps(sides: readonly Side[], baseline: DrillBaseline | undefined): (GrownStep | null)[] {
-  const steps = [...(baseline ? [stepsOf(baseline)] : []), ...sides.map(({ runs }) => stepsOf(runs.filter(({ complete }) => complete)))];
+  const steps = [
+    ...(baseline ? [stepsOf(baseline)] : []),
+    ...sides.map(({ runs }) => stepsOf(runs.filter(({ complete }) => complete))),
+  ];
   return steps.slice(1).map((now) => grownStep(now, steps[0]!));
 }
 
 function figureOf(figures: Figures | null): ComparedFigure | null {
   if (!figures || (figures.values.length === 0 && figures.verdicts === null)) return null;
   const { values, plusMinus, verdicts } = figures;
-  if (values.length === 0) return { median: Number.POSITIVE_INFINITY, least: Number.POSITIVE_INFINITY, most: Number.POSITIVE_INFINITY, count: 0, plusMinus, verdicts };
+  if (values.length === 0)
+    return {
+      median: Number.POSITIVE_INFINITY,
+      least: Number.POSITIVE_INFINITY,
+      most: Number.POSITIVE_INFINITY,
+      count: 0,
+      plusMinus,
+      verdicts,
+    };
   const [bar] = figures.bars ?? [];
-  return { median: median(values), least: Math.min(...values), most: Math.max(...values), count: values.length, plusMinus, verdicts, ...(values.length === 1 && bar ? { bar } : {}) };
+  return {
+    median: median(values),
+    least: Math.min(...values),
+    most: Math.max(...values),
+    count: values.length,
+    plusMinus,
+    verdicts,
+    ...(values.length === 1 && bar ? { bar } : {}),
+  };
 }
 
 function comparedSide({ name, runs }: Side): ComparedSide {
@@ -164,7 +203,8 @@ function comparedSide({ name, runs }: Side): ComparedSide {
   const scores = runs.map(({ score }) => score.value);
   // As for one run: what is broken outranks what is not known, which outranks the rest.
   const broken = scores.filter((value) => value !== null && value <= 0) as number[];
-  const score = broken.length > 0 ? Math.min(...broken) : scores.includes(null) ? null : Math.min(...(scores as number[]));
+  const score =
+    broken.length > 0 ? Math.min(...broken) : scores.includes(null) ? null : Math.min(...(scores as number[]));
   return { name, runs: runs.length, verdicts, score };
 }
 
@@ -175,11 +215,16 @@ function sideOfBaseline({ name, drill }: { readonly name: string; readonly drill
 function notesOf(sides: readonly Side[], baseline: DrillBaseline | undefined): string[] {
   const runs = sides.flatMap((side) => side.runs);
   const measures = new Set([...runs.map(({ measure }) => measure), ...(baseline ? [baseline.measure] : [])]);
-  const environments = new Set([...runs.map(({ environment }) => environment), ...(baseline ? [baseline.environment] : [])]);
+  const environments = new Set([
+    ...runs.map(({ environment }) => environment),
+    ...(baseline ? [baseline.environment] : []),
+  ]);
   const incomplete = runs.filter(({ complete }) => !complete);
   return [
-    ...(measures.size > 1 ? ['they do not all break, watch and ask for the same things: their times are not comparable'] : []),
-    ...(environments.size > 1 ? [`they are from different environments: ${[...environments].join(', ')}`] : []),
+    ...(measures.size > 1
+      ? ["they do not all break, watch and ask for the same things: their times are not comparable"]
+      : []),
+    ...(environments.size > 1 ? [`they are from different environments: ${[...environments].join(", ")}`] : []),
     ...incomplete.map(({ run }) => `${run} ended early, or broke nothing: its figures are left out`),
   ];
 }

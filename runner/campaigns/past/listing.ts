@@ -1,5 +1,5 @@
-import { areaScores, type AreaScore, type VerdictValue } from '../../judging/index.ts';
-import type { RunSummary } from './summary.ts';
+import { areaScores, type AreaScore, type VerdictValue } from "../../judging/index.ts";
+import type { RunSummary } from "./summary.ts";
 
 /** A run in a list, and where its reports are. */
 export interface ListedRun {
@@ -14,7 +14,7 @@ export interface ListedRun {
 
 /** A gate or a game day, whose runs have folders of their own. */
 export interface ListedCampaign {
-  readonly kind: 'gate' | 'game day';
+  readonly kind: "gate" | "game day";
   readonly folder: string;
   readonly says: string;
   /** The file of its report in its folder; null where it has none. */
@@ -42,11 +42,25 @@ export interface Filter {
 }
 
 /** Those runs that a filter lets through, newest first. Pure. */
-export function listingOf(runs: readonly ListedRun[], { odd = [], campaigns = [] }: Partial<Pick<Listing, 'odd' | 'campaigns'>>, { drill, verdict, sinceMs = -Infinity, untilMs = Infinity }: Filter): Listing {
+export function listingOf(
+  runs: readonly ListedRun[],
+  { odd = [], campaigns = [] }: Partial<Pick<Listing, "odd" | "campaigns">>,
+  { drill, verdict, sinceMs = -Infinity, untilMs = Infinity }: Filter,
+): Listing {
   const shown = runs.filter(({ summary }) => {
     const beganMs = Date.parse(summary.startedAt);
-    return (drill === undefined || summary.drill === drill) && (verdict === undefined || (summary.verdict === verdict && !summary.running)) && beganMs >= sinceMs && beganMs < untilMs;
+    return (
+      (drill === undefined || summary.drill === drill) &&
+      (verdict === undefined || (summary.verdict === verdict && !summary.running)) &&
+      beganMs >= sinceMs &&
+      beganMs < untilMs
+    );
   });
   const inOrder = shown.toSorted((a, b) => (a.summary.startedAt < b.summary.startedAt ? 1 : -1));
-  return { runs: inOrder, areas: areaScores(inOrder.flatMap(({ summary }) => (summary.running ? [] : [summary]))), campaigns: campaigns.toSorted((a, b) => (a.folder < b.folder ? 1 : -1)), odd };
+  return {
+    runs: inOrder,
+    areas: areaScores(inOrder.flatMap(({ summary }) => (summary.running ? [] : [summary]))),
+    campaigns: campaigns.toSorted((a, b) => (a.folder < b.folder ? 1 : -1)),
+    odd,
+  };
 }

@@ -1,7 +1,15 @@
-import type { Bar, WellAgain } from '../../core/index.ts';
-import { ownLengths, type JudgedRun, type JudgedSlo, type OwnLength, type Recovery, type Score, type VerdictValue } from '../../judging/index.ts';
-import { environmentNameOf } from '../gate/baseline.ts';
-import { measureOf } from '../gate/measure.ts';
+import type { Bar, WellAgain } from "../../core/index.ts";
+import {
+  ownLengths,
+  type JudgedRun,
+  type JudgedSlo,
+  type OwnLength,
+  type Recovery,
+  type Score,
+  type VerdictValue,
+} from "../../judging/index.ts";
+import { environmentNameOf } from "../gate/baseline.ts";
+import { measureOf } from "../gate/measure.ts";
 
 /** What is kept of a run to list it beside others, and to compare it with them. Plain data; lengths in milliseconds. */
 export interface RunSummary {
@@ -76,26 +84,38 @@ export function summaryOf(judged: JudgedRun): RunSummary {
     exitCode: verdict.exitCode,
     headline: verdict.headline,
     score,
-    complete: run.outcome === 'finished' && faults.some(({ injectedMs }) => injectedMs !== null),
+    complete: run.outcome === "finished" && faults.some(({ injectedMs }) => injectedMs !== null),
     ...(plan?.quorum && { keepsQuorum: plan.quorum.holds }),
     slos: slos.map(summedSlo),
     steps: ownLengths(waterfall),
     recovery: lastBack(waterfall),
-    ...(responses && { responses: { leftOut: responses.leftOut, measure: measureOf({ ...scenario, respond: [] }), well: responses.well } }),
+    ...(responses && {
+      responses: { leftOut: responses.leftOut, measure: measureOf({ ...scenario, respond: [] }), well: responses.well },
+    }),
   };
 }
 
 function summedSlo({ name, verdict, measured, used, times = [], slo }: JudgedSlo): SummedSlo {
-  return { name: slo.formerly ?? name, verdict, measured, used, times: times.map(({ of, length, bestMs }) => ({ of, limitMs: limitOf(slo, of), ...timeOf(length, bestMs) })) };
+  return {
+    name: slo.formerly ?? name,
+    verdict,
+    measured,
+    used,
+    times: times.map(({ of, length, bestMs }) => ({ of, limitMs: limitOf(slo, of), ...timeOf(length, bestMs) })),
+  };
 }
 
-function limitOf({ longestOutage, recoversWithin, latency }: JudgedSlo['slo'], of: string): number | null {
+function limitOf({ longestOutage, recoversWithin, latency }: JudgedSlo["slo"], of: string): number | null {
   return longestOutage ?? recoversWithin ?? latency?.[of as keyof typeof latency] ?? null;
 }
 
 function timeOf({ min, max }: Bar, bestMs: number): SummedTime {
   const ends = Number.isFinite(bestMs);
-  return { ms: bestMs, plusMs: ends && Number.isFinite(max) ? Math.max(0, max - bestMs) : 0, minusMs: ends && Number.isFinite(min) ? Math.max(0, bestMs - min) : 0 };
+  return {
+    ms: bestMs,
+    plusMs: ends && Number.isFinite(max) ? Math.max(0, max - bestMs) : 0,
+    minusMs: ends && Number.isFinite(min) ? Math.max(0, bestMs - min) : 0,
+  };
 }
 
 function lastBack(waterfall: readonly Recovery[]): SummedTime | null {

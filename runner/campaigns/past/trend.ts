@@ -1,7 +1,7 @@
-import type { VerdictValue } from '../../judging/index.ts';
-import { differences, tolerance, type Difference, type Sample } from '../statistics/differences.ts';
-import { median } from '../statistics/median.ts';
-import type { RunSummary, SummedTime } from './summary.ts';
+import type { VerdictValue } from "../../judging/index.ts";
+import { differences, tolerance, type Difference, type Sample } from "../statistics/differences.ts";
+import { median } from "../statistics/median.ts";
+import type { RunSummary, SummedTime } from "./summary.ts";
 
 /** How long recovery took, run after run. Plain data. */
 export interface Trend {
@@ -35,7 +35,7 @@ export interface TrendPoint extends SummedTime {
 const sizes = { newest: 5, before: 20 } as const;
 
 /** The name of the series that no SLO is about. */
-const wholeAgain = 'the last target is healthy again';
+const wholeAgain = "the last target is healthy again";
 
 /**
  * The times of a drill's SLOs over its runs, and how long it took until all was whole. Pure.
@@ -53,9 +53,10 @@ export function trendOf(drill: string, runs: readonly RunSummary[]): Trend {
   };
   for (const { run, startedAt, slos, recovery, verdict } of complete) {
     for (const slo of slos) {
-      for (const { of, limitMs, ms, plusMs, minusMs } of slo.times) add(slo.name, of, { run, startedAt, verdict: slo.verdict, limitMs, ms, plusMs, minusMs });
+      for (const { of, limitMs, ms, plusMs, minusMs } of slo.times)
+        add(slo.name, of, { run, startedAt, verdict: slo.verdict, limitMs, ms, plusMs, minusMs });
     }
-    if (recovery) add(wholeAgain, 'recovery', { run, startedAt, verdict, limitMs: null, ...recovery });
+    if (recovery) add(wholeAgain, "recovery", { run, startedAt, verdict, limitMs: null, ...recovery });
   }
   const all = [...series.values()];
   const halves = all.map(({ points }) => {
@@ -63,12 +64,18 @@ export function trendOf(drill: string, runs: readonly RunSummary[]): Trend {
     return { newest: points.slice(from), before: points.slice(Math.max(0, from - sizes.before), from) };
   });
   const compared = halves.filter(({ before }) => before.length > 0);
-  const found = differences(compared.map(({ newest, before }) => ({ now: sampleOf(newest), before: sampleOf(before), tolerated: tolerance })));
+  const found = differences(
+    compared.map(({ newest, before }) => ({ now: sampleOf(newest), before: sampleOf(before), tolerated: tolerance })),
+  );
   const changes = halves.map((half) => {
     const index = compared.indexOf(half);
     return index < 0 ? null : { ...found[index]!, newest: half.newest.length, before: half.before.length };
   });
-  return { drill, series: all.map((one, index) => ({ ...one, change: changes[index]! })), leftOut: runs.length - complete.length };
+  return {
+    drill,
+    series: all.map((one, index) => ({ ...one, change: changes[index]! })),
+    leftOut: runs.length - complete.length,
+  };
 }
 
 function sampleOf(points: readonly TrendPoint[]): Sample {

@@ -1,5 +1,5 @@
-import { formatDuration } from '../../../scenarios/duration.ts';
-import type { Clock } from '../../core/index.ts';
+import { formatDuration } from "../../../scenarios/duration.ts";
+import type { Clock } from "../../core/index.ts";
 
 /** Smaller steps are routine clock corrections. */
 const toleranceMs = 2_000;
@@ -12,12 +12,12 @@ export interface ClockStep {
 }
 
 /**
- * Detects when the wall clock was set, and when this machine slept, which its monotonic time counts. A virtual machine that
- * was paused can't detect that: its clock is put forward afterwards, and that is what is reported.
+ * Detects when the wall clock was set, and when this machine slept, which its monotonic time counts. A virtual machine
+ * that was paused can't detect that: its clock is put forward afterwards, and that is what is reported.
  *
  * @returns a function to poll: it gives the step since its last call, or undefined
  */
-export function watchClock(clock: Pick<Clock, 'now' | 'wall' | 'slept'>): () => ClockStep | undefined {
+export function watchClock(clock: Pick<Clock, "now" | "wall" | "slept">): () => ClockStep | undefined {
   let aheadMs = clock.wall() - clock.now();
   let sleptMs = clock.slept();
   return () => {
@@ -29,6 +29,6 @@ export function watchClock(clock: Pick<Clock, 'now' | 'wall' | 'slept'>): () => 
     sleptMs += asleepMs;
     if (asleepMs >= toleranceMs) return { byMs: asleepMs, says: `this machine slept for ${formatDuration(asleepMs)}` };
     if (Math.abs(byMs) < toleranceMs) return undefined;
-    return { byMs, says: `the clock was set ${byMs < 0 ? 'back' : 'forward'} by ${formatDuration(Math.abs(byMs))}` };
+    return { byMs, says: `the clock was set ${byMs < 0 ? "back" : "forward"} by ${formatDuration(Math.abs(byMs))}` };
   };
 }

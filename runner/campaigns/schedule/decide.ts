@@ -1,5 +1,5 @@
-import { slotsAfter, type Recurring, type Slot } from './slots.ts';
-import type { ScheduleState } from './state.ts';
+import { slotsAfter, type Recurring, type Slot } from "./slots.ts";
+import type { ScheduleState } from "./state.ts";
 
 /** Slots of one recurring thing that were not run in time. */
 export interface Missed {
@@ -27,7 +27,11 @@ const lookBackMs = 7 * 24 * 3_600_000;
  *
  * @param nowMs the wall clock; UTC, milliseconds since 1970
  */
-export function decide(recurring: readonly Recurring[], { seen, claimed }: Pick<ScheduleState, 'seen' | 'claimed'>, nowMs: number): Decision {
+export function decide(
+  recurring: readonly Recurring[],
+  { seen, claimed }: Pick<ScheduleState, "seen" | "claimed">,
+  nowMs: number,
+): Decision {
   const missed: Missed[] = [];
   const due: Slot[] = [];
   const next: Slot[] = [];

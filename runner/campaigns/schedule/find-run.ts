@@ -1,6 +1,6 @@
-import { join } from 'node:path';
-import { entriesIfAny, runStamp } from '../../journal/index.ts';
-import { runNames } from '../../recovery/index.ts';
+import { join } from "node:path";
+import { entriesIfAny, runStamp } from "../../journal/index.ts";
+import { runNames } from "../../recovery/index.ts";
 
 /** A run begins after its slot was claimed; clocks that were set meanwhile are off by no more than this. */
 const slackMs = 2 * 3_600_000;
@@ -22,5 +22,5 @@ export async function findRunOf(out: string, seed: number, sinceMs: number): Pro
 }
 
 function seedOfRun(folder: string): number | undefined {
-  return entriesIfAny(folder).find((entry) => entry.type === 'run.started')?.seed;
+  return entriesIfAny(folder).find((entry) => entry.type === "run.started")?.seed;
 }

@@ -1,9 +1,9 @@
-import { join } from 'node:path';
-import { formatDuration } from '../../../scenarios/duration.ts';
-import { listed, type PlannedFault, type Target } from '../../core/index.ts';
-import { platformKey } from '../../environment/index.ts';
-import { entriesIfAny, runStamp, type Entry } from '../../journal/index.ts';
-import { runNames } from '../../recovery/index.ts';
+import { join } from "node:path";
+import { formatDuration } from "../../../scenarios/duration.ts";
+import { listed, type PlannedFault, type Target } from "../../core/index.ts";
+import { platformKey } from "../../environment/index.ts";
+import { entriesIfAny, runStamp, type Entry } from "../../journal/index.ts";
+import { runNames } from "../../recovery/index.ts";
 
 /** When each group was last hit. UTC, milliseconds since 1970. */
 export type Hits = ReadonlyMap<string, { readonly atMs: number; readonly run: string }>;
@@ -16,17 +16,19 @@ const longestRunMs = 24 * 3_600_000;
  */
 export function groupOf({ kind, group, workload, namespace, name }: Target): string {
   if (group !== undefined) return `group ${group}`;
-  if (workload !== undefined) return `${workload} in ${namespace ?? '(unknown)'}`;
+  if (workload !== undefined) return `${workload} in ${namespace ?? "(unknown)"}`;
   return `${kind} ${name}`;
 }
 
 /** What a run has hit, by its journal; what was spared was not. Pure. */
 export function hitsOf(entries: readonly Entry[]): [group: string, atMs: number][] {
-  const intents = new Map(entries.flatMap((entry) => (entry.type === 'fault.intent' ? [[entry.fault, entry.targets] as const] : [])));
+  const intents = new Map(
+    entries.flatMap((entry) => (entry.type === "fault.intent" ? [[entry.fault, entry.targets] as const] : [])),
+  );
   return entries.flatMap((entry) => {
     // One that failed may have hit all the same.
-    if (entry.type !== 'fault.injected' && entry.type !== 'fault.failed') return [];
-    const spared = entry.type === 'fault.injected' ? (entry.spared ?? []) : [];
+    if (entry.type !== "fault.injected" && entry.type !== "fault.failed") return [];
+    const spared = entry.type === "fault.injected" ? (entry.spared ?? []) : [];
     const targets = intents.get(entry.fault)?.filter(({ id }) => !spared.includes(id)) ?? [];
     return targets.map((target): [string, number] => [groupOf(target), Date.parse(entry.at)]);
   });
@@ -44,9 +46,10 @@ export async function recentHits(out: string, sinceMs: number, platform: string)
     if (/^\d{8}T\d{6}Z/.test(name) && name < earliest) continue;
     // A run without a first entry has hit nothing.
     const entries = entriesIfAny(join(out, name));
-    const started = entries.find((entry) => entry.type === 'run.started');
+    const started = entries.find((entry) => entry.type === "run.started");
     if (!started || platformKey(started.environment) !== platform) continue;
-    for (const [group, atMs] of hitsOf(entries)) if (atMs >= sinceMs && atMs > (hits.get(group)?.atMs ?? 0)) hits.set(group, { atMs, run: name });
+    for (const [group, atMs] of hitsOf(entries))
+      if (atMs >= sinceMs && atMs > (hits.get(group)?.atMs ?? 0)) hits.set(group, { atMs, run: name });
   }
   return hits;
 }
@@ -57,7 +60,12 @@ export async function recentHits(out: string, sinceMs: number, platform: string)
  * @param betweenMs the minimum time between two kills in one group
  * @returns undefined when it may go on
  */
-export function tooSoon(faults: readonly Pick<PlannedFault, 'targets'>[], hits: Hits, betweenMs: number, nowMs: number): string | undefined {
+export function tooSoon(
+  faults: readonly Pick<PlannedFault, "targets">[],
+  hits: Hits,
+  betweenMs: number,
+  nowMs: number,
+): string | undefined {
   const groups = [...new Set(faults.flatMap(({ targets }) => targets.map(groupOf)))];
   const recent = groups.flatMap((group) => {
     const hit = hits.get(group);
@@ -65,6 +73,9 @@ export function tooSoon(faults: readonly Pick<PlannedFault, 'targets'>[], hits: 
   });
   if (recent.length === 0) return undefined;
   const freeMs = Math.max(...recent.map(({ atMs }) => atMs)) + betweenMs;
-  const which = listed(recent.map(({ group, atMs, run }) => `${group} (${new Date(atMs).toISOString()}, run ${run})`), 3);
+  const which = listed(
+    recent.map(({ group, atMs, run }) => `${group} (${new Date(atMs).toISOString()}, run ${run})`),
+    3,
+  );
   return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it may again from ${new Date(freeMs).toISOString()} on`;
 }

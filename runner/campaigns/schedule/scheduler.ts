@@ -1,11 +1,11 @@
-import { hostname } from 'node:os';
-import type { Clock } from '../../core/index.ts';
-import { outsideHours, type Calendar } from '../../planning/index.ts';
-import { watchClock } from './clock-watch.ts';
-import { decide } from './decide.ts';
-import type { Recurring, Slot } from './slots.ts';
-import type { StateFile } from './state-file.ts';
-import { stateOf, type OpenSlot } from './state.ts';
+import { hostname } from "node:os";
+import type { Clock } from "../../core/index.ts";
+import { outsideHours, type Calendar } from "../../planning/index.ts";
+import { watchClock } from "./clock-watch.ts";
+import { decide } from "./decide.ts";
+import type { Recurring, Slot } from "./slots.ts";
+import type { StateFile } from "./state-file.ts";
+import { stateOf, type OpenSlot } from "./state.ts";
 
 /** The wall clock is checked at least this often: timers don't notice that it was set, or that the machine slept. */
 const lookEveryMs = 30_000;
@@ -34,9 +34,9 @@ export interface SchedulerInput {
 }
 
 /**
- * Runs what recurs, each slot at most once: its claim is on the disk before anything of it begins, and what is claimed is
- * never run again. One at a time; what could not begin in time is written down as missed, and only the newest of what is
- * due is run.
+ * Runs what recurs, each slot at most once: its claim is on the disk before anything of it begins, and what is claimed
+ * is never run again. One at a time; what could not begin in time is written down as missed, and only the newest of
+ * what is due is run.
  *
  * @returns the exit codes of the slots that were run, and of those that were refused
  * @throws ExpectedError when the state can't be written
@@ -49,22 +49,26 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
   // With slots closer together than its drills take, something would always be due.
   const mayRun = ({ of }: Slot): boolean => !once || !ran.has(of);
   await start(input);
-  let missedBecause = 'no scheduler was running';
+  let missedBecause = "no scheduler was running";
   while (!stop.aborted) {
     const stepped = step();
     if (stepped) {
       missedBecause = stepped.says;
       note(stepped.says);
-      await state.append({ type: 'clock', ...stepped });
+      await state.append({ type: "clock", ...stepped });
     }
     const nowMs = clock.wall();
     const { missed, due, next } = decide(recurring, stateOf(state.records), nowMs);
     for (const { first, last, count, overtaken } of missed) {
-      const why = overtaken ? 'a later one was due by then' : missedBecause;
-      await state.append({ type: 'missed', ...dueOf(last), count, first: timeOf(first.atMs), why });
-      note(count === 1 ? `missed: ${last.key}: ${why}` : `missed: ${count} slots of ${last.of}, from ${first.wall} to ${last.wall} in ${last.timeZone}: ${why}`);
+      const why = overtaken ? "a later one was due by then" : missedBecause;
+      await state.append({ type: "missed", ...dueOf(last), count, first: timeOf(first.atMs), why });
+      note(
+        count === 1
+          ? `missed: ${last.key}: ${why}`
+          : `missed: ${count} slots of ${last.of}, from ${first.wall} to ${last.wall} in ${last.timeZone}: ${why}`,
+      );
     }
-    missedBecause = 'its time passed between two checks of the clock';
+    missedBecause = "its time passed between two checks of the clock";
     const slot = due.find(mayRun);
     if (slot) {
       ran.add(slot.of);
@@ -78,7 +82,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
     if (once && !next.some((one) => one.atMs <= nowMs && mayRun(one))) break;
     await pause(clock, Math.min(lookEveryMs, startMs - nowMs), stop);
   }
-  await state.append({ type: 'stopped', why: stop.aborted ? reasonOf(stop) : 'all that was due has had its slot' });
+  await state.append({ type: "stopped", why: stop.aborted ? reasonOf(stop) : "all that was due has had its slot" });
   return exits;
 }
 
@@ -87,43 +91,57 @@ async function start({ recurring, state, clock, look, note, once = false }: Sche
   const before = stateOf(state.records);
   for (const open of before.open) {
     const { run, todo } = await look(open);
-    const why = open.begun ? `its scheduler was gone before drill ${open.begun.drill} had ended` : 'its scheduler was gone before its first drill, or between two drills';
-    await state.append({ type: 'interrupted', slot: open.claimed.slot, why, todo, ...(run === undefined ? {} : { run }) });
+    const why = open.begun
+      ? `its scheduler was gone before drill ${open.begun.drill} had ended`
+      : "its scheduler was gone before its first drill, or between two drills";
+    await state.append({
+      type: "interrupted",
+      slot: open.claimed.slot,
+      why,
+      todo,
+      ...(run === undefined ? {} : { run }),
+    });
     note(`interrupted: ${open.claimed.slot}: ${why}; it is not run again; ${todo}`);
   }
   const nowMs = clock.wall();
   if (before.lastMs !== undefined && before.lastMs - nowMs > behindMs) {
     const says = `the clock is behind the last record, of ${timeOf(before.lastMs)}: it was set back`;
     note(says);
-    await state.append({ type: 'clock', byMs: nowMs - before.lastMs, says });
+    await state.append({ type: "clock", byMs: nowMs - before.lastMs, says });
   }
   const entries = recurring.map(({ name, cron, timeZone, jitterMs, lateMs }) => {
     // A scheduler started by a timer for the same slot comes up a little after it.
     const sinceMs = once ? nowMs - jitterMs - lateMs : nowMs;
     return { name, cron, timeZone, jitterMs, lateMs, since: timeOf(sinceMs) };
   });
-  await state.append({ type: 'started', pid: process.pid, host: hostname(), entries });
+  await state.append({ type: "started", pid: process.pid, host: hostname(), entries });
 }
 
-async function runSlot(slot: Slot, { state, clock, stop, note, run }: SchedulerInput, calendar: Calendar): Promise<number | undefined> {
+async function runSlot(
+  slot: Slot,
+  { state, clock, stop, note, run }: SchedulerInput,
+  calendar: Calendar,
+): Promise<number | undefined> {
   const outside = outsideHours(calendar, { wallMs: clock.wall(), takesMs: 0 });
   if (outside.length > 0) {
-    await skip(outside.join('; '));
+    await skip(outside.join("; "));
     return undefined;
   }
-  await state.append({ type: 'claimed', ...dueOf(slot), ...(slot.asked === undefined ? {} : { asked: slot.asked }) });
-  note(`slot ${slot.key}${slot.asked === undefined ? '' : `, asked for ${slot.asked}, which the clocks skip on this day`}`);
+  await state.append({ type: "claimed", ...dueOf(slot), ...(slot.asked === undefined ? {} : { asked: slot.asked }) });
+  note(
+    `slot ${slot.key}${slot.asked === undefined ? "" : `, asked for ${slot.asked}, which the clocks skip on this day`}`,
+  );
   const end = await run(slot, stop);
-  if ('skipped' in end) {
+  if ("skipped" in end) {
     await skip(end.skipped);
     return end.exit;
   }
-  await state.append({ type: 'ended', slot: slot.key, exit: end.exit });
+  await state.append({ type: "ended", slot: slot.key, exit: end.exit });
   note(`ended: ${slot.key}: exit code ${end.exit}`);
   return end.exit;
 
   async function skip(why: string): Promise<void> {
-    await state.append({ type: 'skipped', ...dueOf(slot), why });
+    await state.append({ type: "skipped", ...dueOf(slot), why });
     note(`skipped: ${slot.key}: ${why}`);
   }
 }

@@ -1,5 +1,5 @@
-import { cronOf } from '../../../scenarios/cron.ts';
-import { momentOf, seeded, seedFor, utcOf, wallTimeAt, type WallTime } from '../../core/index.ts';
+import { cronOf } from "../../../scenarios/cron.ts";
+import { momentOf, seeded, seedFor, utcOf, wallTimeAt, type WallTime } from "../../core/index.ts";
 
 /** A recurring entry of a schedule. */
 export interface Recurring {
@@ -36,9 +36,9 @@ export interface Slot {
 const mostShiftMs = 3 * 3_600_000;
 
 /**
- * The slots of one recurring thing after a moment, in order, without an end unless the expression has one. What counts is
- * local time. A time that occurs twice is one slot, the first; one that the clocks skip is due at the
- * moment at which they are put forward past it; slots that fall onto one moment are one.
+ * The slots of one recurring thing after a moment, in order, without an end unless the expression has one. What counts
+ * is local time. A time that occurs twice is one slot, the first; one that the clocks skip is due at the moment at
+ * which they are put forward past it; slots that fall onto one moment are one.
  */
 export function* slotsAfter(recurring: Recurring, afterMs: number): Generator<Slot, void> {
   const { cron, timeZone } = recurring;
@@ -52,7 +52,7 @@ export function* slotsAfter(recurring: Recurring, afterMs: number): Generator<Sl
     const { atMs, comes } = momentOf(timeZone, wall);
     if (atMs <= lastMs) continue;
     lastMs = atMs;
-    yield slotAt(recurring, atMs, comes === 'never' ? wall : undefined);
+    yield slotAt(recurring, atMs, comes === "never" ? wall : undefined);
   }
 }
 
@@ -60,5 +60,14 @@ function slotAt({ name, timeZone, jitterMs, lateMs }: Recurring, atMs: number, a
   const wall = wallTimeAt(timeZone, atMs);
   const key = `${name}@${wall}[${timeZone}]`;
   const startMs = atMs + Math.floor(seeded(seedFor(0, `jitter ${key}`)).next() * jitterMs);
-  return { key, of: name, wall, timeZone, atMs, startMs, lateFromMs: startMs + lateMs, ...(asked === undefined ? {} : { asked }) };
+  return {
+    key,
+    of: name,
+    wall,
+    timeZone,
+    atMs,
+    startMs,
+    lateFromMs: startMs + lateMs,
+    ...(asked === undefined ? {} : { asked }),
+  };
 }

@@ -1,12 +1,12 @@
-import { mkdir, open, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { appendHere, ExpectedError, messageOf, privateFile, privateFolder, type Clock } from '../../core/index.ts';
-import { recordSchema, type RecordOf, type ScheduleRecord } from './record.ts';
+import { mkdir, open, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { appendHere, ExpectedError, messageOf, privateFile, privateFolder, type Clock } from "../../core/index.ts";
+import { recordSchema, type RecordOf, type ScheduleRecord } from "./record.ts";
 
-export const stateFileName = 'schedule.ndjson';
+export const stateFileName = "schedule.ndjson";
 
 /** The record without what the file adds to it. */
-export type NewRecord = { [T in ScheduleRecord['type']]: Omit<RecordOf<T>, 'at'> }[ScheduleRecord['type']];
+export type NewRecord = { [T in ScheduleRecord["type"]]: Omit<RecordOf<T>, "at"> }[ScheduleRecord["type"]];
 
 /** The records of a schedule on disk, to which lines are added. */
 export interface StateFile {
@@ -47,7 +47,11 @@ export async function openStateFile(folder: string, clock: Clock): Promise<State
           await file.appendFile(`${JSON.stringify(whole)}\n`);
           await file.sync();
         } catch (error) {
-          throw new ExpectedError(`the state of the schedule can't be written, so nothing more is started: ${path}: ${messageOf(error)}`, undefined, { cause: error });
+          throw new ExpectedError(
+            `the state of the schedule can't be written, so nothing more is started: ${path}: ${messageOf(error)}`,
+            undefined,
+            { cause: error },
+          );
         }
         records.push(whole);
         return whole;
@@ -56,21 +60,28 @@ export async function openStateFile(folder: string, clock: Clock): Promise<State
     };
   } catch (error) {
     if (error instanceof ExpectedError) throw error;
-    throw new ExpectedError(`the state of the schedule can't be kept in ${folder}: ${messageOf(error)}`, undefined, { cause: error });
+    throw new ExpectedError(`the state of the schedule can't be kept in ${folder}: ${messageOf(error)}`, undefined, {
+      cause: error,
+    });
   }
 }
 
 async function readWhole(path: string): Promise<{ records: ScheduleRecord[]; wholeBytes: number; isWhole: boolean }> {
   let text: string;
   try {
-    text = await readFile(path, 'utf8');
+    text = await readFile(path, "utf8");
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { records: [], wholeBytes: 0, isWhole: true };
-    throw new ExpectedError(`the state of the schedule can't be read: ${messageOf(error)}`, undefined, { cause: error });
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return { records: [], wholeBytes: 0, isWhole: true };
+    throw new ExpectedError(`the state of the schedule can't be read: ${messageOf(error)}`, undefined, {
+      cause: error,
+    });
   }
   // A line counts once its end is there: what was cut short was not on the disk when something was begun.
-  const whole = text.slice(0, text.lastIndexOf('\n') + 1);
-  const records = whole.split('\n').slice(0, -1).map((line, index) => recordOf(line, `${path}:${index + 1}`));
+  const whole = text.slice(0, text.lastIndexOf("\n") + 1);
+  const records = whole
+    .split("\n")
+    .slice(0, -1)
+    .map((line, index) => recordOf(line, `${path}:${index + 1}`));
   return { records, wholeBytes: Buffer.byteLength(whole), isWhole: whole.length === text.length };
 }
 
@@ -78,13 +89,17 @@ function recordOf(line: string, where: string): ScheduleRecord {
   try {
     return recordSchema.parse(JSON.parse(line));
   } catch (error) {
-    throw new ExpectedError(`${where} is not a line of a schedule's state: ${line.slice(0, 60)}; another version wrote it, or somebody has edited it: give another --state, or fix that line`, undefined, { cause: error });
+    throw new ExpectedError(
+      `${where} is not a line of a schedule's state: ${line.slice(0, 60)}; another version wrote it, or somebody has edited it: give another --state, or fix that line`,
+      undefined,
+      { cause: error },
+    );
   }
 }
 
 /** A file that was made is there after a crash only when its folder is on the disk as well. */
 async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
+  const handle = await open(folder, "r");
   try {
     await handle.sync();
   } finally {

@@ -1,4 +1,4 @@
-import type { RecordOf, ScheduleRecord } from './record.ts';
+import type { RecordOf, ScheduleRecord } from "./record.ts";
 
 /** The state that a schedule's records add up to. Times are UTC, in milliseconds since 1970. */
 export interface ScheduleState {
@@ -9,17 +9,17 @@ export interface ScheduleState {
   /** Claimed but not ended: its scheduler is running it, or has died. */
   readonly open: readonly OpenSlot[];
   /** The last drills that ended, by drill. */
-  readonly last: ReadonlyMap<string, RecordOf<'finished'>>;
+  readonly last: ReadonlyMap<string, RecordOf<"finished">>;
   /** What the last scheduler was started with. */
-  readonly started: RecordOf<'started'> | undefined;
+  readonly started: RecordOf<"started"> | undefined;
   /** When the last line was written; undefined when there is none. */
   readonly lastMs: number | undefined;
 }
 
 export interface OpenSlot {
-  readonly claimed: RecordOf<'claimed'>;
+  readonly claimed: RecordOf<"claimed">;
   /** The drill of it that had begun and not finished. */
-  readonly begun: RecordOf<'begun'> | undefined;
+  readonly begun: RecordOf<"begun"> | undefined;
 }
 
 /** Works out where a schedule stands. Pure. */
@@ -27,15 +27,15 @@ export function stateOf(records: readonly ScheduleRecord[]): ScheduleState {
   const seen = new Map<string, { recurs: string; untilMs: number }>();
   const claimed = new Set<string>();
   const open = new Map<string, OpenSlot>();
-  const last = new Map<string, RecordOf<'finished'>>();
-  let started: RecordOf<'started'> | undefined;
+  const last = new Map<string, RecordOf<"finished">>();
+  let started: RecordOf<"started"> | undefined;
   const look = (of: string, due: string): void => {
     const before = seen.get(of);
     if (before) seen.set(of, { ...before, untilMs: Math.max(before.untilMs, Date.parse(due)) });
   };
   for (const record of records) {
     switch (record.type) {
-      case 'started':
+      case "started":
         for (const name of seen.keys()) if (!record.entries.some((entry) => entry.name === name)) seen.delete(name);
         for (const { name, cron, timeZone, since } of record.entries) {
           const recurs = `${cron} ${timeZone}`;
@@ -43,35 +43,43 @@ export function stateOf(records: readonly ScheduleRecord[]): ScheduleState {
         }
         started = record;
         break;
-      case 'clock':
+      case "clock":
         // A period that repeats is examined again; what was claimed stays claimed.
-        for (const [name, { recurs, untilMs }] of seen) seen.set(name, { recurs, untilMs: Math.min(untilMs, Date.parse(record.at)) });
+        for (const [name, { recurs, untilMs }] of seen)
+          seen.set(name, { recurs, untilMs: Math.min(untilMs, Date.parse(record.at)) });
         break;
-      case 'claimed':
+      case "claimed":
         claimed.add(record.slot);
         open.set(record.slot, { claimed: record, begun: undefined });
         look(record.of, record.due);
         break;
-      case 'begun':
-      case 'finished': {
+      case "begun":
+      case "finished": {
         const one = open.get(record.slot);
-        if (one) open.set(record.slot, { ...one, begun: record.type === 'begun' ? record : undefined });
-        if (record.type === 'finished') last.set(record.drill, record);
+        if (one) open.set(record.slot, { ...one, begun: record.type === "begun" ? record : undefined });
+        if (record.type === "finished") last.set(record.drill, record);
         break;
       }
-      case 'ended':
-      case 'interrupted':
+      case "ended":
+      case "interrupted":
         open.delete(record.slot);
         break;
-      case 'skipped':
-      case 'missed':
+      case "skipped":
+      case "missed":
         open.delete(record.slot);
         look(record.of, record.due);
         break;
-      case 'stopped':
+      case "stopped":
         break;
     }
   }
   const lastAt = records.at(-1)?.at;
-  return { seen, claimed, open: [...open.values()], last, started, lastMs: lastAt === undefined ? undefined : Date.parse(lastAt) };
+  return {
+    seen,
+    claimed,
+    open: [...open.values()],
+    last,
+    started,
+    lastMs: lastAt === undefined ? undefined : Date.parse(lastAt),
+  };
 }

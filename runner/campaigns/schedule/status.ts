@@ -1,9 +1,9 @@
-import type { VerdictValue } from '../../judging/index.ts';
-import type { Hold } from '../../recovery/index.ts';
-import type { RunSummary } from '../past/summary.ts';
-import { decide } from './decide.ts';
-import type { ScheduleRecord } from './record.ts';
-import { stateOf } from './state.ts';
+import type { VerdictValue } from "../../judging/index.ts";
+import type { Hold } from "../../recovery/index.ts";
+import type { RunSummary } from "../past/summary.ts";
+import { decide } from "./decide.ts";
+import type { ScheduleRecord } from "./record.ts";
+import { stateOf } from "./state.ts";
 
 /** Where things stand. Plain data; all times UTC, ISO 8601. */
 export interface Status {
@@ -24,7 +24,12 @@ export interface Status {
   /** What those have broken, and undo themselves. */
   readonly breaking: readonly Breaking[];
   /** Runs on this machine with another folder and environment: they are listed, but need no action here. */
-  readonly elsewhere: readonly { readonly run: string; readonly environment: string; readonly folder: string; readonly underWay: boolean }[];
+  readonly elsewhere: readonly {
+    readonly run: string;
+    readonly environment: string;
+    readonly folder: string;
+    readonly underWay: boolean;
+  }[];
   /** What nobody is going to undo. */
   readonly broken: readonly Broken[];
   /** What couldn't be checked. */
@@ -71,13 +76,21 @@ export interface Broken {
   readonly tried?: readonly { readonly at: string; readonly said: string }[];
 }
 
-/** The next slot of each thing that recurs, as the last scheduler was started with them: one that is due and has not begun, or else the one to come. Pure. */
+/**
+ * The next slot of each thing that recurs, as the last scheduler was started with them: one that is due and has not
+ * begun, or else the one to come. Pure.
+ */
 export function nextSlots(records: readonly ScheduleRecord[], nowMs: number): NextSlot[] {
   const state = stateOf(records);
   const { due, next } = decide(state.started?.entries ?? [], state, nowMs);
   const toCome = next.filter(({ of }) => !due.some((one) => one.of === of));
   return [...due, ...toCome].map(({ key, of, wall, timeZone, atMs, startMs }) => ({
-    slot: key, of, wall, timeZone, at: new Date(atMs).toISOString(), begins: new Date(startMs).toISOString(),
+    slot: key,
+    of,
+    wall,
+    timeZone,
+    at: new Date(atMs).toISOString(),
+    begins: new Date(startMs).toISOString(),
   }));
 }
 

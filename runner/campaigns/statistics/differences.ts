@@ -1,10 +1,13 @@
-import type { Bar } from '../../core/index.ts';
-import { holm } from './holm.ts';
-import { median } from './median.ts';
-import { leastP, rankTest } from './rank-test.ts';
-import { shiftOf } from './shift.ts';
+import type { Bar } from "../../core/index.ts";
+import { holm } from "./holm.ts";
+import { median } from "./median.ts";
+import { leastP, rankTest } from "./rank-test.ts";
+import { shiftOf } from "./shift.ts";
 
-/** At most this part of all comparisons may call anything slower on a system that has not changed. Promised in docs/gate.md. */
+/**
+ * At most this part of all comparisons may call anything slower on a system that has not changed. Promised in
+ * docs/gate.md.
+ */
 export const promisedErrorRate = 0.01;
 
 /** What the test is set to: a fifth is kept in reserve, as two days are never quite alike. */
@@ -30,7 +33,7 @@ export interface Pair {
   readonly tolerated: number;
 }
 
-export type Finding = 'slower' | 'quicker' | 'no slower' | 'too few runs';
+export type Finding = "slower" | "quicker" | "no slower" | "too few runs";
 
 export interface Difference {
   readonly finding: Finding;
@@ -40,16 +43,22 @@ export interface Difference {
   readonly byPart: number | null;
   /** 95%; null with too few runs for one. */
   readonly interval: Bar | null;
-  /** How likely the values would be so much higher by chance alone; null where the difference is too small to matter. */
+  /**
+   * How likely the values would be so much higher by chance alone; null where the difference is too small to matter.
+   */
   readonly p: number | null;
-  /** With too few runs: how many more would detect a difference of 10%; null if even {@link mostProposed} on each side wouldn't. */
+  /**
+   * With too few runs: how many more would detect a difference of 10%; null if even {@link mostProposed} on each side
+   * wouldn't.
+   */
   readonly more: { readonly now: number; readonly before: number } | null;
 }
 
 /**
- * What became slower or quicker by more than noise: the one method behind gates, baselines, comparisons and trends. Each finding has
- * to pass three tests: the values rank higher than chance explains (by {@link rankTest}, corrected for the number of comparisons by
- * {@link holm}), the typical difference is more than what is tolerated, and it is more than what one measurement can be wrong by.
+ * What became slower or quicker by more than noise: the one method behind gates, baselines, comparisons and trends.
+ * Each finding has to pass three tests: the values rank higher than chance explains (by {@link rankTest}, corrected for
+ * the number of comparisons by {@link holm}), the typical difference is more than what is tolerated, and it is more
+ * than what one measurement can be wrong by.
  *
  * @param pairs all that are compared at once: the more they are, the more each has to differ
  * @returns in the order of `pairs`
@@ -57,18 +66,29 @@ export interface Difference {
 export function differences(pairs: readonly Pair[]): Difference[] {
   const found = pairs.map(compare);
   // What differs by too little to matter is not rejected: a larger p-value is always a valid one.
-  const slower = holm(found.map(({ p }) => p ?? 1), errorRate);
-  const quicker = holm(found.map(({ pQuicker }) => pQuicker ?? 1), errorRate);
+  const slower = holm(
+    found.map(({ p }) => p ?? 1),
+    errorRate,
+  );
+  const quicker = holm(
+    found.map(({ pQuicker }) => pQuicker ?? 1),
+    errorRate,
+  );
   return found.map(({ pQuicker: _, ...one }, index) => {
     const pair = pairs[index]!;
-    if (slower[index]) return { ...one, finding: 'slower', more: null };
-    if (quicker[index]) return { ...one, finding: 'quicker', more: null };
-    if (leastP(pair.now.values.length, pair.before.values.length) <= errorRate / pairs.length) return { ...one, finding: 'no slower', more: null };
-    return { ...one, finding: 'too few runs', more: moreRuns(pair, errorRate / pairs.length) };
+    if (slower[index]) return { ...one, finding: "slower", more: null };
+    if (quicker[index]) return { ...one, finding: "quicker", more: null };
+    if (leastP(pair.now.values.length, pair.before.values.length) <= errorRate / pairs.length)
+      return { ...one, finding: "no slower", more: null };
+    return { ...one, finding: "too few runs", more: moreRuns(pair, errorRate / pairs.length) };
   });
 }
 
-function compare({ now, before, tolerated }: Pair): Omit<Difference, 'finding' | 'more'> & { readonly pQuicker: number | null } {
+function compare({
+  now,
+  before,
+  tolerated,
+}: Pair): Omit<Difference, "finding" | "more"> & { readonly pQuicker: number | null } {
   const was = median(before.values);
   const { by, interval } = shiftOf(now.values, before.values);
   const atLeast = Math.max(tolerated * was, now.plusMinus + before.plusMinus);
@@ -82,7 +102,7 @@ function compare({ now, before, tolerated }: Pair): Omit<Difference, 'finding' |
 }
 
 /** Assumes the scatter of these samples: with so few it is a guess, and is presented as one. */
-function moreRuns({ now, before }: Pair, mostChance: number): Difference['more'] {
+function moreRuns({ now, before }: Pair, mostChance: number): Difference["more"] {
   const was = median(before.values);
   const scatter = [now, before]
     .flatMap(({ values, plusMinus }) => [-plusMinus, ...values.map((value) => value - median(values)), plusMinus])
@@ -91,8 +111,17 @@ function moreRuns({ now, before }: Pair, mostChance: number): Difference['more']
   if (!(was > 0 && was < Infinity) || scatter.length === 0) return null;
   for (let size = 2; size <= mostProposed; size += 1) {
     if (leastP(size, size) > mostChance) continue;
-    const typical = Array.from({ length: size }, (_, index) => scatter[Math.floor(((index + 0.5) / size) * scatter.length)]!);
-    if (rankTest(typical.map((value) => value + tolerance * was), typical) > mostChance) continue;
+    const typical = Array.from(
+      { length: size },
+      (_, index) => scatter[Math.floor(((index + 0.5) / size) * scatter.length)]!,
+    );
+    if (
+      rankTest(
+        typical.map((value) => value + tolerance * was),
+        typical,
+      ) > mostChance
+    )
+      continue;
     return { now: Math.max(0, size - now.values.length), before: Math.max(0, size - before.values.length) };
   }
   return null;

@@ -1,4 +1,4 @@
-import { shiftOf } from './shift.ts';
+import { shiftOf } from "./shift.ts";
 
 /** What a step of the recovery took by itself, run by run. */
 export interface StepTimes {
@@ -19,7 +19,7 @@ export function grownStep(now: readonly StepTimes[], before: readonly StepTimes[
   const grown = now.flatMap(({ fault, step, ms }): GrownStep[] => {
     const was = before.find((one) => one.fault === fault && one.step === step);
     // That the objectives are met is the sum of all, not a step of its own.
-    if (!was || step === 'SLO met' || ms.length === 0 || was.ms.length === 0) return [];
+    if (!was || step === "SLO met" || ms.length === 0 || was.ms.length === 0) return [];
     const { by: byMs } = shiftOf(ms, was.ms);
     return byMs > 0 ? [{ fault, step, byMs }] : [];
   });

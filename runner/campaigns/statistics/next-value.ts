@@ -18,7 +18,9 @@ const leastSpread = 0.1;
  * @param lengthsMs finite; the newest first
  * @returns undefined with too few of them
  */
-export function nextValue(lengthsMs: readonly number[]): { readonly minMs: number; readonly maxMs: number } | undefined {
+export function nextValue(
+  lengthsMs: readonly number[],
+): { readonly minMs: number; readonly maxMs: number } | undefined {
   const logs = lengthsMs.slice(0, mostValues).map((ms) => Math.log(ms + alikeMs));
   const t = studentsT[logs.length - fewestValues];
   if (t === undefined) return undefined;

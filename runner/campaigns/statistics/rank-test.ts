@@ -1,9 +1,10 @@
-import { ascending } from './median.ts';
+import { ascending } from "./median.ts";
 
 /**
- * The one-sided Wilcoxon rank-sum test (Mann-Whitney): how likely values of `now` would stand so high among all, if it were
- * chance alone which of the values belong to `now`. Exact, also with ties: it counts the ways to choose as many of the pooled
- * values whose ranks add up to at least as much. Only the order of the values counts, so infinity is a value like others.
+ * The one-sided Wilcoxon rank-sum test (Mann-Whitney): how likely values of `now` would stand so high among all, if it
+ * were chance alone which of the values belong to `now`. Exact, also with ties: it counts the ways to choose as many of
+ * the pooled values whose ranks add up to at least as much. Only the order of the values counts, so infinity is a value
+ * like others.
  *
  * @returns the p-value, more than 0, at most 1; 1 when one of the samples is empty
  */
@@ -15,14 +16,16 @@ export function rankTest(now: readonly number[], before: readonly number[]): num
   return shareOfChoices(ranks, now.length, observed);
 }
 
-/** The least p-value that samples of these sizes can give: when every value of one is above every value of the other. */
+/**
+ * The least p-value that samples of these sizes can give: when every value of one is above every value of the other.
+ */
 export function leastP(now: number, before: number): number {
   return now === 0 || before === 0 ? 1 : 1 / choose(now + before, now);
 }
 
 /**
- * How likely it is, if chance alone decides, that at least `wins` of all pairs have the higher value in the first sample. For samples
- * without ties.
+ * How likely it is, if chance alone decides, that at least `wins` of all pairs have the higher value in the first
+ * sample. For samples without ties.
  */
 export function tailOf(now: number, before: number, wins: number): number {
   if (now === 0 || before === 0) return 1;
@@ -34,7 +37,7 @@ export function tailOf(now: number, before: number, wins: number): number {
 function doubledRanks(values: readonly number[]): number[] {
   const order = [...values.keys()].sort((a, b) => ascending(values[a]!, values[b]!));
   const ranks = Array<number>(values.length).fill(0);
-  for (let first = 0; first < order.length; ) {
+  for (let first = 0; first < order.length;) {
     let last = first;
     while (last + 1 < order.length && values[order[last + 1]!] === values[order[first]!]) last += 1;
     for (let index = first; index <= last; index++) ranks[order[index]!] = first + last + 2;
@@ -45,7 +48,8 @@ function doubledRanks(values: readonly number[]): number[] {
 
 /** Of all ways to choose `size` of the ranks, the share whose sum is at least `least`. */
 function shareOfChoices(ranks: readonly number[], size: number, least: number): number {
-  // Counted from the top, where fewer sums have to be told apart: as far as the sum of what is missing to the highest rank.
+  // Counted from the top, where fewer sums have to be told apart: as far as the sum of what is missing to the highest
+  // rank.
   const highest = Math.max(...ranks);
   const most = size * highest - least;
   // ways[k][missing]: in how many ways k of the ranks seen so far miss so much together.

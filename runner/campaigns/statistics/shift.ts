@@ -1,6 +1,6 @@
-import type { Bar } from '../../core/index.ts';
-import { ascending, median } from './median.ts';
-import { tailOf } from './rank-test.ts';
+import type { Bar } from "../../core/index.ts";
+import { ascending, median } from "./median.ts";
+import { tailOf } from "./rank-test.ts";
 
 /** What may lie outside of an interval, on each side. */
 const outside = 0.025;
@@ -13,13 +13,16 @@ export interface Shift {
 }
 
 /**
- * Hodges and Lehmann's shift: the median of all differences between a value of one sample and a value of the other. Its interval
- * is what the rank-sum test would not reject, so both say the same. Infinity is a value like others.
+ * Hodges and Lehmann's shift: the median of all differences between a value of one sample and a value of the other. Its
+ * interval is what the rank-sum test would not reject, so both say the same. Infinity is a value like others.
  */
 export function shiftOf(now: readonly number[], before: readonly number[]): Shift {
   const differences = now.flatMap((one) => before.map((other) => (one === other ? 0 : one - other))).sort(ascending);
   const cut = cutFor(now.length, before.length);
-  return { by: median(differences), interval: cut === 0 ? null : { min: differences[cut - 1]!, max: differences[differences.length - cut]! } };
+  return {
+    by: median(differences),
+    interval: cut === 0 ? null : { min: differences[cut - 1]!, max: differences[differences.length - cut]! },
+  };
 }
 
 const cuts = new Map<string, number>();

@@ -1,10 +1,10 @@
-import { Ints } from '../columns.ts';
-import { outcomes, steps } from '../etcd-history.ts';
-import type { Problem } from './problem.ts';
+import { Ints } from "../columns.ts";
+import { outcomes, steps } from "../etcd-history.ts";
+import type { Problem } from "./problem.ts";
 
 /**
- * Keys that have to be looked at together, as one operation decides on all of them: one without an answer, or an answer that
- * is about several at once (that a comparison failed, that so many were deleted).
+ * Keys that have to be looked at together, as one operation decides on all of them: one without an answer, or an answer
+ * that is about several at once (that a comparison failed, that so many were deleted).
  *
  * @returns for each key the number of its component: one of its keys
  */
@@ -31,11 +31,13 @@ export function findComponents({ history, open, placed, keysOfLease }: Problem):
     const from = history.compareFrom.data[item]!;
     const to = history.compareFrom.data[item + 1]!;
     if (to > from && placed[item] !== 0) join(keysOf(history, item));
-    else if (to - from > 1 && history.outcome.data[item] === outcomes.ok && history.succeeded.data[item] === 0) join(history.compareKey.data.subarray(from, to));
+    else if (to - from > 1 && history.outcome.data[item] === outcomes.ok && history.succeeded.data[item] === 0)
+      join(history.compareKey.data.subarray(from, to));
     for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
       const lo = history.stepLo.data[step]!;
       const hi = history.stepHi.data[step]!;
-      if (history.stepKind.data[step] !== steps.delete || hi - lo < 2 || history.outcome.data[item] === outcomes.failed) continue;
+      if (history.stepKind.data[step] !== steps.delete || hi - lo < 2 || history.outcome.data[item] === outcomes.failed)
+        continue;
       for (let key = lo + 1; key < hi; key += 1) parent[find(key)] = find(lo);
     }
   }
@@ -43,8 +45,9 @@ export function findComponents({ history, open, placed, keysOfLease }: Problem):
 }
 
 /** All keys that an operation names. */
-export function* keysOf(history: Problem['history'], item: number): Generator<number> {
-  for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1) yield history.compareKey.data[compare]!;
+export function* keysOf(history: Problem["history"], item: number): Generator<number> {
+  for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1)
+    yield history.compareKey.data[compare]!;
   for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
     for (let key = history.stepLo.data[step]!; key < history.stepHi.data[step]!; key += 1) yield key;
   }
@@ -69,7 +72,8 @@ export function itemsOf(problem: Problem, components: Int32Array, wanted: readon
       for (const key of keysOfLease[lease]!) add(item, key);
       continue;
     }
-    for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1) add(item, history.compareKey.data[compare]!);
+    for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1)
+      add(item, history.compareKey.data[compare]!);
     for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
       for (let key = history.stepLo.data[step]!; key < history.stepHi.data[step]!; key += 1) add(item, key);
     }

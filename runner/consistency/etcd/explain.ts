@@ -1,8 +1,8 @@
-import type { Counterexample } from '../verdict.ts';
-import { outcomes, steps, type EtcdHistory } from '../etcd-history.ts';
-import type { Judged } from './linearizability.ts';
-import { compareText, named, pastAnswer, rowText, shown } from './shown.ts';
-import type { Conflict } from './state.ts';
+import type { Counterexample } from "../verdict.ts";
+import { outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
+import type { Judged } from "./linearizability.ts";
+import { compareText, named, pastAnswer, rowText, shown } from "./shown.ts";
+import type { Conflict } from "./state.ts";
 
 /**
  * The few operations that can't all have happened: two that contradict time, or an answer, what it should have followed
@@ -13,7 +13,12 @@ export function explain({ problem, outOfTime, sameRevision, conflict }: Judged):
   if (outOfTime) {
     const { earlier, later } = outOfTime;
     return {
-      violation: { code: 'revision-order', earlier: named(history, earlier), later: named(history, later), isRead: problem.sees[later] === 1 },
+      violation: {
+        code: "revision-order",
+        earlier: named(history, earlier),
+        later: named(history, later),
+        isRead: problem.sees[later] === 1,
+      },
       ...(problem.sees[later] === 1 ? pastAnswer(history, later) : {}),
       operations: [shown(history, earlier), shown(history, later, true)],
       stuckAtMs: history.call.data[later]!,
@@ -22,7 +27,12 @@ export function explain({ problem, outOfTime, sameRevision, conflict }: Judged):
   if (sameRevision) {
     const [first, second] = sameRevision;
     return {
-      violation: { code: 'same-revision', first: named(history, first), second: named(history, second), revision: problem.reached[first]! },
+      violation: {
+        code: "same-revision",
+        first: named(history, first),
+        second: named(history, second),
+        revision: problem.reached[first]!,
+      },
       operations: [shown(history, first), shown(history, second, true)],
       stuckAtMs: null,
     };
@@ -30,33 +40,56 @@ export function explain({ problem, outOfTime, sameRevision, conflict }: Judged):
   return ofConflict(problem, conflict!);
 }
 
-function ofConflict(problem: Judged['problem'], conflict: Conflict): Counterexample {
+function ofConflict(problem: Judged["problem"], conflict: Conflict): Counterexample {
   const { history } = problem;
   const { item, key, kind, row } = conflict;
   const before = lastWrite(problem, item, key);
   const others = new Set<number>();
   if (before !== undefined) others.add(before);
-  const source = row >= 0 && kind === 'row' ? writerOf(history, key, history.rowValue.data[row]!) : undefined;
+  const source = row >= 0 && kind === "row" ? writerOf(history, key, history.rowValue.data[row]!) : undefined;
   if (source !== undefined) others.add(source);
   others.delete(item);
   const open = problem.open.filter((one) => one.keys.includes(key)).length;
-  const shows = kind === 'row' ? rowText(history, row) : kind === 'compare' ? compareText(history, row) : kind === 'future' ? String(history.at.data[item]) : undefined;
-  const facts = { ...(shows !== undefined && { shows }), ...(kind === 'row' && source === undefined && { neverWritten: true as const }), ...(before !== undefined && { lastWrite: named(history, before) }) };
+  const shows =
+    kind === "row"
+      ? rowText(history, row)
+      : kind === "compare"
+        ? compareText(history, row)
+        : kind === "future"
+          ? String(history.at.data[item])
+          : undefined;
+  const facts = {
+    ...(shows !== undefined && { shows }),
+    ...(kind === "row" && source === undefined && { neverWritten: true as const }),
+    ...(before !== undefined && { lastWrite: named(history, before) }),
+  };
   return {
-    violation: { code: 'conflict', operation: named(history, item), kind, key: history.keyText(key), ...facts, open },
-    operations: [...[...others].sort((a, b) => problem.about[a]! - problem.about[b]!).map((other) => shown(history, other)), shown(history, item, true)],
+    violation: { code: "conflict", operation: named(history, item), kind, key: history.keyText(key), ...facts, open },
+    operations: [
+      ...[...others].sort((a, b) => problem.about[a]! - problem.about[b]!).map((other) => shown(history, other)),
+      shown(history, item, true),
+    ],
     stuckAtMs: item < history.length && history.ret.data[item]! < Infinity ? history.ret.data[item]! : null,
   };
 }
 
 /** The last operation known to have changed a key before an item's turn. */
-function lastWrite({ history, order, placed, about, sees }: Judged['problem'], item: number, key: number): number | undefined {
+function lastWrite(
+  { history, order, placed, about, sees }: Judged["problem"],
+  item: number,
+  key: number,
+): number | undefined {
   let last: number | undefined;
   for (const other of order) {
     if (other === item || about[other]! > about[item]!) break;
     if (other >= history.length || (sees[other] === 1 && placed[other] === 0)) continue;
     for (let step = history.stepFrom.data[other]!; step < history.stepFrom.data[other + 1]!; step += 1) {
-      if (history.stepKind.data[step] !== steps.read && history.stepLo.data[step]! <= key && key < history.stepHi.data[step]!) last = other;
+      if (
+        history.stepKind.data[step] !== steps.read &&
+        history.stepLo.data[step]! <= key &&
+        key < history.stepHi.data[step]!
+      )
+        last = other;
     }
   }
   return last;
@@ -66,7 +99,12 @@ function writerOf(history: EtcdHistory, key: number, value: number): number | un
   for (let item = 0; item < history.length; item += 1) {
     if (history.outcome.data[item] === outcomes.failed) continue;
     for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
-      if (history.stepKind.data[step] === steps.put && history.stepValue.data[step] === value && history.stepLo.data[step] === key) return item;
+      if (
+        history.stepKind.data[step] === steps.put &&
+        history.stepValue.data[step] === value &&
+        history.stepLo.data[step] === key
+      )
+        return item;
     }
   }
   return undefined;

@@ -55,16 +55,18 @@ export interface Guest {
 }
 
 /**
- * Whether all find room: each a free revision within its bounds, those of one list in their order. Jobs of one length with
- * releases and deadlines on one machine: once the bounds are made to agree with the order, taking the earliest deadline first
- * finds a schedule whenever there is one.
+ * Whether all find room: each a free revision within its bounds, those of one list in their order. Jobs of one length
+ * with releases and deadlines on one machine: once the bounds are made to agree with the order, taking the earliest
+ * deadline first finds a schedule whenever there is one.
  */
 export function findRoom(lists: readonly (readonly Guest[])[], free: FreeRevisions): boolean {
   const guests: Guest[] = [];
   for (const list of lists) {
     const own = list.map(({ lo, hi }) => ({ lo: free.atOrAfter(lo), hi }));
-    for (let index = 1; index < own.length; index += 1) own[index]!.lo = free.atOrAfter(Math.max(own[index]!.lo, own[index - 1]!.lo + 1));
-    for (let index = own.length - 2; index >= 0; index -= 1) own[index]!.hi = Math.min(own[index]!.hi, own[index + 1]!.hi - 1);
+    for (let index = 1; index < own.length; index += 1)
+      own[index]!.lo = free.atOrAfter(Math.max(own[index]!.lo, own[index - 1]!.lo + 1));
+    for (let index = own.length - 2; index >= 0; index -= 1)
+      own[index]!.hi = Math.min(own[index]!.hi, own[index + 1]!.hi - 1);
     guests.push(...own);
   }
   guests.sort((a, b) => a.lo - b.lo);
@@ -76,7 +78,8 @@ export function findRoom(lists: readonly (readonly Guest[])[], free: FreeRevisio
     revision = free.atOrAfter(revision);
     while (next < guests.length && guests[next]!.lo <= revision) waiting.push(guests[next++]!);
     let urgent = 0;
-    for (let index = 1; index < waiting.length; index += 1) if (waiting[index]!.hi < waiting[urgent]!.hi) urgent = index;
+    for (let index = 1; index < waiting.length; index += 1)
+      if (waiting[index]!.hi < waiting[urgent]!.hi) urgent = index;
     if (waiting[urgent]!.hi < revision) return false;
     waiting.splice(urgent, 1);
     revision += 1;

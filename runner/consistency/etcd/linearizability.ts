@@ -1,12 +1,15 @@
-import type { Budget, FindingBasis, Verdict } from '../verdict.ts';
-import type { EtcdHistory } from '../etcd-history.ts';
-import { findComponents, itemsOf, keysOf } from './components.ts';
-import { makeProblem, type Problem, type Scope } from './problem.ts';
-import { findRoom, type Guest } from './free-revisions.ts';
-import { ComponentSearch, type Contradicted } from './search.ts';
-import { EtcdState, nothing, type Conflict } from './state.ts';
+import type { Budget, FindingBasis, Verdict } from "../verdict.ts";
+import type { EtcdHistory } from "../etcd-history.ts";
+import { findComponents, itemsOf, keysOf } from "./components.ts";
+import { makeProblem, type Problem, type Scope } from "./problem.ts";
+import { findRoom, type Guest } from "./free-revisions.ts";
+import { ComponentSearch, type Contradicted } from "./search.ts";
+import { EtcdState, nothing, type Conflict } from "./state.ts";
 
-/** Two operations whose revisions contradict time: `earlier` returned before `later` was called, and has a higher revision. */
+/**
+ * Two operations whose revisions contradict time: `earlier` returned before `later` was called, and has a higher
+ * revision.
+ */
 export interface OutOfTime {
   readonly earlier: number;
   readonly later: number;
@@ -26,33 +29,55 @@ export interface Judged {
 const everySoManyItems = 65_536;
 
 /**
- * Are these operations linearizable? Each success has the revision of the state that it made or saw, so there is one order to
- * look at; what is left to search for is where operations without an answer took effect. The method, what it needs and its
- * proof are in docs/consistency.md.
+ * Are these operations linearizable? Each success has the revision of the state that it made or saw, so there is one
+ * order to look at; what is left to search for is where operations without an answer took effect. The method, what it
+ * needs and its proof are in docs/consistency.md.
  *
  * @returns exact: held or broken, unless the time or the memory ran out or the history lacks what the method needs
  */
 export function judgeEtcd(history: EtcdHistory, scope: Scope, budget: Budget): Judged {
   const problem = makeProblem(history, scope);
   const future = problem.order.find((item) => item < history.length && problem.about[item]! > problem.reached[item]!);
-  if (future !== undefined) return { verdict: 'broken', problem, conflict: { kind: 'future', item: future, key: history.stepLo.data[history.stepFrom.data[future]!]!, row: -1, step: -1, need: nothing } };
+  if (future !== undefined)
+    return {
+      verdict: "broken",
+      problem,
+      conflict: {
+        kind: "future",
+        item: future,
+        key: history.stepLo.data[history.stepFrom.data[future]!]!,
+        row: -1,
+        step: -1,
+        need: nothing,
+      },
+    };
   const outOfTime = findOutOfTime(problem);
   // Which of several was seen is a guess where they are not unique: it can acquit, but not accuse.
-  const isGuess = (items: readonly number[]): boolean => problem.notUnique !== undefined && items.some((item) => problem.placed[item] !== 0);
-  const guessed: Judged = { verdict: 'unknown', problem, ...(problem.notUnique === undefined ? {} : { why: problem.notUnique }) };
-  if (outOfTime) return isGuess([outOfTime.earlier, outOfTime.later]) ? guessed : { verdict: 'broken', problem, outOfTime };
+  const isGuess = (items: readonly number[]): boolean =>
+    problem.notUnique !== undefined && items.some((item) => problem.placed[item] !== 0);
+  const guessed: Judged = {
+    verdict: "unknown",
+    problem,
+    ...(problem.notUnique === undefined ? {} : { why: problem.notUnique }),
+  };
+  if (outOfTime)
+    return isGuess([outOfTime.earlier, outOfTime.later]) ? guessed : { verdict: "broken", problem, outOfTime };
   const sameRevision = findSameRevision(problem);
-  if (sameRevision) return isGuess(sameRevision) ? guessed : { verdict: 'broken', problem, sameRevision };
+  if (sameRevision) return isGuess(sameRevision) ? guessed : { verdict: "broken", problem, sameRevision };
   const components = findComponents(problem);
   const conflicts = replay(problem, components, budget);
-  if (!conflicts) return { verdict: 'unknown', problem, why: { code: 'out-of-budget', of: 'time' } };
-  if (conflicts.size === 0) return { verdict: 'held', problem };
+  if (!conflicts) return { verdict: "unknown", problem, why: { code: "out-of-budget", of: "time" } };
+  if (conflicts.size === 0) return { verdict: "held", problem };
   if (problem.notUnique !== undefined) return guessed;
   const withOpen = new Set(problem.open.map(({ keys }) => components[keys[0]!]!));
   const hopeless = [...conflicts].find(([component]) => !withOpen.has(component));
-  if (hopeless) return { verdict: 'broken', problem, conflict: hopeless[1] };
+  if (hopeless) return { verdict: "broken", problem, conflict: hopeless[1] };
   const items = itemsOf(problem, components, [...conflicts.keys()]);
-  const searches = [...conflicts].map(([component, conflict], index) => ({ component, conflict, items: items[index]! }));
+  const searches = [...conflicts].map(([component, conflict], index) => ({
+    component,
+    conflict,
+    items: items[index]!,
+  }));
   return searchAll(problem, components, searches, budget);
 }
 
@@ -62,11 +87,12 @@ function findOutOfTime({ history, inTime, reached, sees }: Problem): OutOfTime |
   const call = history.call.data;
   const ret = history.ret.data;
   let last = -1;
-  for (let from = 0; from < inTime.length; ) {
+  for (let from = 0; from < inTime.length;) {
     const first = inTime[from]!;
     let to = from + 1;
     // Those that saw one revision can stand in the order of their calls.
-    if (sees[first] === 1) while (to < inTime.length && sees[inTime[to]!] === 1 && reached[inTime[to]!] === reached[first]) to += 1;
+    if (sees[first] === 1)
+      while (to < inTime.length && sees[inTime[to]!] === 1 && reached[inTime[to]!] === reached[first]) to += 1;
     for (let index = from; index < to; index += 1) {
       const item = inTime[index]!;
       if (item < count && last >= 0 && ret[item]! < call[last]!) return { earlier: item, later: last };
@@ -127,7 +153,12 @@ function replay(problem: Problem, components: Int32Array, budget: Budget): Map<n
 }
 
 /** Components share nothing but the revisions that are free. */
-function searchAll(problem: Problem, components: Int32Array, searches: readonly Contradicted[], budget: Budget): Judged {
+function searchAll(
+  problem: Problem,
+  components: Int32Array,
+  searches: readonly Contradicted[],
+  budget: Budget,
+): Judged {
   const begin = (one: Contradicted): ComponentSearch => new ComponentSearch(problem, one, components, budget);
   const first: (readonly Guest[])[] = [];
   let why: FindingBasis | undefined;
@@ -136,11 +167,11 @@ function searchAll(problem: Problem, components: Int32Array, searches: readonly 
     const guests = search.next();
     if (guests) first.push(guests);
     // One component without a solution is enough, however little is known of the others.
-    else if (search.unknown === undefined) return { verdict: 'broken', problem, conflict: search.conflict };
+    else if (search.unknown === undefined) return { verdict: "broken", problem, conflict: search.conflict };
     else why ??= search.unknown;
   }
-  if (why !== undefined) return { verdict: 'unknown', problem, why };
-  if (findRoom(first, problem.free)) return { verdict: 'held', problem };
+  if (why !== undefined) return { verdict: "unknown", problem, why };
+  if (findRoom(first, problem.free)) return { verdict: "held", problem };
   const found: (readonly Guest[])[] = [];
   const solve = (index: number): boolean => {
     if (index === searches.length) return findRoom(found, problem.free);
@@ -149,12 +180,14 @@ function searchAll(problem: Problem, components: Int32Array, searches: readonly 
       found[index] = guests;
       if (solve(index + 1)) return true;
       found.length = index;
-      if (budget.over()) why = { code: 'out-of-budget', of: 'time' };
+      if (budget.over()) why = { code: "out-of-budget", of: "time" };
       if (why !== undefined) return false;
     }
     why ??= search.unknown;
     return false;
   };
-  if (solve(0)) return { verdict: 'held', problem };
-  return why === undefined ? { verdict: 'broken', problem, conflict: searches[0]!.conflict } : { verdict: 'unknown', problem, why };
+  if (solve(0)) return { verdict: "held", problem };
+  return why === undefined
+    ? { verdict: "broken", problem, conflict: searches[0]!.conflict }
+    : { verdict: "unknown", problem, why };
 }

@@ -1,10 +1,13 @@
-import type { EtcdHistory } from '../etcd-history.ts';
-import type { HashRecord } from '../records.ts';
-import type { Finding } from '../verdict.ts';
+import type { EtcdHistory } from "../etcd-history.ts";
+import type { HashRecord } from "../records.ts";
+import type { Finding } from "../verdict.ts";
 
-const check = 'members agree';
+const check = "members agree";
 
-/** Do all members hold the same at one revision, by HashKV? Hashes that begin at different compactions aren't comparable. */
+/**
+ * Do all members hold the same at one revision, by HashKV? Hashes that begin at different compactions aren't
+ * comparable.
+ */
 export function judgeMembers({ hashes }: EtcdHistory): Finding {
   const groups = new Map<string, HashRecord[]>();
   for (const hash of hashes) {
@@ -20,10 +23,22 @@ export function judgeMembers({ hashes }: EtcdHistory): Finding {
     const other = group.find(({ hash }) => hash !== group[0]!.hash);
     if (!other) continue;
     const first = group[0]!;
-    const differ = { code: 'members-differ', first: first.m, second: other.m, revision: other.at } as const;
-    const operations = [first, other].map((one) => ({ client: one.m, callMs: one.t, returnMs: one.t, text: `HashKV at revision ${one.at} is ${one.hash}`, impossible: one === other, line: 0 }));
-    return { check, verdict: 'broken', basis: differ, counterexample: { violation: differ, operations, stuckAtMs: other.t } };
+    const differ = { code: "members-differ", first: first.m, second: other.m, revision: other.at } as const;
+    const operations = [first, other].map((one) => ({
+      client: one.m,
+      callMs: one.t,
+      returnMs: one.t,
+      text: `HashKV at revision ${one.at} is ${one.hash}`,
+      impossible: one === other,
+      line: 0,
+    }));
+    return {
+      check,
+      verdict: "broken",
+      basis: differ,
+      counterexample: { violation: differ, operations, stuckAtMs: other.t },
+    };
   }
-  if (compared === 0) return { check, verdict: 'unknown', basis: { code: 'no-hashes' } };
-  return { check, verdict: 'held', basis: { code: 'members-agree', revisions: compared } };
+  if (compared === 0) return { check, verdict: "unknown", basis: { code: "no-hashes" } };
+  return { check, verdict: "held", basis: { code: "members-agree", revisions: compared } };
 }

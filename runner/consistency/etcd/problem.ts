@@ -1,8 +1,8 @@
-import { Ints, orderBy } from '../columns.ts';
-import { branches, kindOf, outcomes, steps, type EtcdHistory } from '../etcd-history.ts';
-import type { FindingBasis } from '../verdict.ts';
-import { FreeRevisions } from './free-revisions.ts';
-import { settle, type Evidence, type OpenOperation } from './settle.ts';
+import { Ints, orderBy } from "../columns.ts";
+import { branches, kindOf, outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
+import type { FindingBasis } from "../verdict.ts";
+import { FreeRevisions } from "./free-revisions.ts";
+import { settle, type Evidence, type OpenOperation } from "./settle.ts";
 
 /** All that the checks of etcd's operations need to know of a history, made once. */
 export interface Problem {
@@ -35,15 +35,21 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
   const count = history.length;
   const leases = history.leases.texts.length;
   const keysOfLease = leaseKeys(history);
-  const calls = Float64Array.from({ length: count + leases }, (_, item) => (item < count ? history.call.data[item]! : -Infinity));
+  const calls = Float64Array.from({ length: count + leases }, (_, item) =>
+    item < count ? history.call.data[item]! : -Infinity,
+  );
   for (let item = 0; item < count; item += 1) {
     if (history.kind.data[item] !== kindOf.grant) continue;
     calls[count + history.lease.data[item]!] = history.call.data[item]!;
   }
   const candidates: number[] = [];
-  for (let item = 0; item < count; item += 1) if (history.outcome.data[item] === outcomes.ambiguous && writes(history, item)) candidates.push(item);
+  for (let item = 0; item < count; item += 1)
+    if (history.outcome.data[item] === outcomes.ambiguous && writes(history, item)) candidates.push(item);
   for (const [lease, keys] of keysOfLease.entries()) if (keys.length > 0) candidates.push(count + lease);
-  const bases = basesOf(history, candidates.map((item) => calls[item]!));
+  const bases = basesOf(
+    history,
+    candidates.map((item) => calls[item]!),
+  );
   const all = candidates.map((item, index) => describe(history, item, bases[index]!, keysOfLease));
 
   const known = revisionsOfWrites(history);
@@ -63,7 +69,11 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
       about[item] = placed[item]!;
       inTime.push(item);
       inOrder.push(item);
-    } else if (item < count && history.outcome.data[item] === outcomes.ok && history.kind.data[item] !== kindOf.keepalive) {
+    } else if (
+      item < count &&
+      history.outcome.data[item] === outcomes.ok &&
+      history.kind.data[item] !== kindOf.keepalive
+    ) {
       reached[item] = history.revision.data[item]!;
       about[item] = history.at.data[item]! || reached[item]!;
       sees[item] = history.raises.data[item] === 1 ? 0 : 1;
@@ -92,7 +102,8 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
 }
 
 function writes(history: EtcdHistory, item: number): boolean {
-  for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) if (history.stepKind.data[step] !== steps.read) return true;
+  for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1)
+    if (history.stepKind.data[step] !== steps.read) return true;
   return false;
 }
 
@@ -116,11 +127,17 @@ function basesOf(history: EtcdHistory, calls: readonly number[]): number[] {
   // The first call behind each return gets its revision; what an earlier call knows, a later one knows as well.
   const best = new Float64Array(sorted.length).fill(1);
   for (let item = 0; item < history.length; item += 1) {
-    if (history.outcome.data[item] !== outcomes.ok || history.serializable.data[item] === 1 || history.kind.data[item] === kindOf.keepalive) continue;
+    if (
+      history.outcome.data[item] !== outcomes.ok ||
+      history.serializable.data[item] === 1 ||
+      history.kind.data[item] === kindOf.keepalive
+    )
+      continue;
     const after = firstAbove(sorted, history.ret.data[item]!);
     if (after < best.length && history.revision.data[item]! > best[after]!) best[after] = history.revision.data[item]!;
   }
-  for (let index = 1; index < best.length; index += 1) if (best[index - 1]! > best[index]!) best[index] = best[index - 1]!;
+  for (let index = 1; index < best.length; index += 1)
+    if (best[index - 1]! > best[index]!) best[index] = best[index - 1]!;
   // Equal calls stand side by side and know the same: the first of them.
   return calls.map((call) => best[firstAbove(sorted, call, true)]!);
 }
@@ -136,7 +153,12 @@ function firstAbove(sorted: Float64Array, value: number, orEqual = false): numbe
   return lo;
 }
 
-function describe(history: EtcdHistory, item: number, base: number, keysOfLease: readonly (readonly number[])[]): OpenOperation {
+function describe(
+  history: EtcdHistory,
+  item: number,
+  base: number,
+  keysOfLease: readonly (readonly number[])[],
+): OpenOperation {
   if (item >= history.length) {
     const keys = keysOfLease[item - history.length]!;
     return { item, base, puts: [], deletes: keys, keys, conditional: true, className: `end of lease ${item}` };
@@ -155,10 +177,24 @@ function describe(history: EtcdHistory, item: number, base: number, keysOfLease:
   }
   const keys = new Set([...puts, ...deletes]);
   const compared = history.compareFrom.data[item]! < history.compareFrom.data[item + 1]!;
-  for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1) keys.add(history.compareKey.data[compare]!);
-  const plain = !compared && !leased && stepTo - stepFrom === 1 && history.stepBranch.data[stepFrom] === branches.plain && !isCompared(history, history.stepValue.data[stepFrom]!);
+  for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1)
+    keys.add(history.compareKey.data[compare]!);
+  const plain =
+    !compared &&
+    !leased &&
+    stepTo - stepFrom === 1 &&
+    history.stepBranch.data[stepFrom] === branches.plain &&
+    !isCompared(history, history.stepValue.data[stepFrom]!);
   const className = plain ? `${[...puts].join()} ${[...deletes].join()}` : `operation ${item}`;
-  return { item, base, puts: [...puts], deletes: [...deletes], keys: [...keys], conditional: compared || leased, className };
+  return {
+    item,
+    base,
+    puts: [...puts],
+    deletes: [...deletes],
+    keys: [...keys],
+    conditional: compared || leased,
+    className,
+  };
 }
 
 const comparedValues = new WeakMap<EtcdHistory, Set<number>>();
@@ -168,7 +204,8 @@ function isCompared(history: EtcdHistory, value: number): boolean {
   let values = comparedValues.get(history);
   if (!values) {
     values = new Set();
-    for (let compare = 0; compare < history.compareKey.length; compare += 1) if (history.compareTarget.data[compare] === 0) values.add(history.compareOperand.data[compare]!);
+    for (let compare = 0; compare < history.compareKey.length; compare += 1)
+      if (history.compareTarget.data[compare] === 0) values.add(history.compareOperand.data[compare]!);
     comparedValues.set(history, values);
   }
   return values.has(value);
@@ -177,7 +214,8 @@ function isCompared(history: EtcdHistory, value: number): boolean {
 function revisionsOfWrites(history: EtcdHistory): Float64Array {
   const revisions = new Float64Array(history.length);
   let count = 0;
-  for (let item = 0; item < history.length; item += 1) if (history.raises.data[item] === 1) revisions[count++] = history.revision.data[item]!;
+  for (let item = 0; item < history.length; item += 1)
+    if (history.raises.data[item] === 1) revisions[count++] = history.revision.data[item]!;
   return revisions.slice(0, count).sort();
 }
 

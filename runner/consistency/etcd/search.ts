@@ -1,9 +1,9 @@
-import type { Budget, FindingBasis } from '../verdict.ts';
-import { keysOf } from './components.ts';
-import type { Problem } from './problem.ts';
-import { findRoom, type Guest } from './free-revisions.ts';
-import type { OpenOperation } from './settle.ts';
-import { EtcdState, type Conflict, type Need } from './state.ts';
+import type { Budget, FindingBasis } from "../verdict.ts";
+import { keysOf } from "./components.ts";
+import type { Problem } from "./problem.ts";
+import { findRoom, type Guest } from "./free-revisions.ts";
+import type { OpenOperation } from "./settle.ts";
+import { EtcdState, type Conflict, type Need } from "./state.ts";
 
 /** An open operation that was put before an item. Its revision, not known yet, is a negative number of its own. */
 interface Inserted {
@@ -25,7 +25,10 @@ export interface Contradicted {
   readonly conflict: Conflict;
 }
 
-/** Keys whose state alone made it fail; null for all. What was put in and touches none of them can't have been the reason. */
+/**
+ * Keys whose state alone made it fail; null for all. What was put in and touches none of them can't have been the
+ * reason.
+ */
 type Blame = ReadonlySet<number> | null;
 
 interface Choice {
@@ -42,9 +45,9 @@ const bytesAPlacement = 200;
 const stepsBetweenLooks = 4096;
 
 /**
- * Finds places for open operations among those of one component, so that every answer is right: depth first, and only where an
- * answer is wrong without one. Whatever it puts in is in every solution that contains what it had put in before, or is one of
- * all alternatives; that makes it complete (docs/consistency.md).
+ * Finds places for open operations among those of one component, so that every answer is right: depth first, and only
+ * where an answer is wrong without one. Whatever it puts in is in every solution that contains what it had put in
+ * before, or is one of all alternatives; that makes it complete (docs/consistency.md).
  */
 export class ComponentSearch {
   /** The first contradiction that nothing fixes. */
@@ -87,7 +90,11 @@ export class ComponentSearch {
     for (const one of this.#open) this.#classes.set(one.className, [...(this.#classes.get(one.className) ?? []), one]);
     this.#items = items;
     this.#marks = new Int32Array(this.#items.length + 1);
-    this.#settledDepends = this.#items.some((item) => problem.placed[item] !== 0 && (item >= history.length || history.compareFrom.data[item]! < history.compareFrom.data[item + 1]!));
+    this.#settledDepends = this.#items.some(
+      (item) =>
+        problem.placed[item] !== 0 &&
+        (item >= history.length || history.compareFrom.data[item]! < history.compareFrom.data[item + 1]!),
+    );
     this.#depends = this.#settledDepends || this.#open.some(({ conditional }) => conditional);
     this.#state = new EtcdState(history, problem.keysOfLease, active, (revision) => problem.free.isOccupied(revision));
     this.#state.search();
@@ -96,7 +103,7 @@ export class ComponentSearch {
   /** Where the open operations of a solution have room, in their order; undefined when there is no other solution. */
   next(): readonly Guest[] | undefined {
     const guests = this.#next();
-    if (this.#state.undecided) this.unknown ??= { code: 'unknown-revision' };
+    if (this.#state.undecided) this.unknown ??= { code: "unknown-revision" };
     return this.unknown === undefined ? guests : undefined;
   }
 
@@ -108,11 +115,16 @@ export class ComponentSearch {
       let blame: Blame = null;
       if (conflict === null) {
         const guests = this.#guests();
-        if (!('className' in guests) && findRoom([guests], this.#problem.free)) return guests;
-      } else if ('need' in conflict) {
+        if (!("className" in guests) && findRoom([guests], this.#problem.free)) return guests;
+      } else if ("need" in conflict) {
         if (this.#isHopeless(conflict)) return undefined;
         blame = this.#because([conflict.key, ...conflict.need.keys]);
-        this.#choices.push({ alternatives: this.#alternatives(conflict.need, this.#pointer), tried: undefined, signature: '', blame });
+        this.#choices.push({
+          alternatives: this.#alternatives(conflict.need, this.#pointer),
+          tried: undefined,
+          signature: "",
+          blame,
+        });
       } else blame = this.#because(conflict.keys);
       if (!this.#back(blame)) return undefined;
     }
@@ -122,9 +134,10 @@ export class ComponentSearch {
   #because(keys: Iterable<number>): Blame {
     if (this.#settledDepends) return null;
     const all = new Set(keys);
-    for (let before = -1; before !== all.size; ) {
+    for (let before = -1; before !== all.size;) {
       before = all.size;
-      for (const open of this.#open) if (open.conditional && open.keys.some((key) => all.has(key))) for (const key of open.keys) all.add(key);
+      for (const open of this.#open)
+        if (open.conditional && open.keys.some((key) => all.has(key))) for (const key of open.keys) all.add(key);
     }
     return all;
   }
@@ -148,7 +161,9 @@ export class ComponentSearch {
         if (this.#state.check(item, about[item]!)) continue;
       } else {
         if (this.#state.take(item, placed[item]!)) continue;
-        const keys = [...(item < history.length ? keysOf(history, item) : this.#problem.keysOfLease[item - history.length]!)];
+        const keys = [
+          ...(item < history.length ? keysOf(history, item) : this.#problem.keysOfLease[item - history.length]!),
+        ];
         this.#state.hadNoEffect(item, keys[0]!, keys, placed[item]!);
       }
       const { conflict } = this.#state;
@@ -161,14 +176,14 @@ export class ComponentSearch {
   #isOver(): boolean {
     if ((this.#sinceLook += 1) > stepsBetweenLooks) {
       this.#sinceLook = 0;
-      if (this.#budget.over()) this.unknown = { code: 'out-of-budget', of: 'time' };
+      if (this.#budget.over()) this.unknown = { code: "out-of-budget", of: "time" };
     }
     return this.unknown !== undefined;
   }
 
   /**
-   * Takes the next alternative of the latest choice that has one and had to do with the failure: trying others of those that
-   * had not would fail for the same reason.
+   * Takes the next alternative of the latest choice that has one and had to do with the failure: trying others of those
+   * that had not would fail for the same reason.
    */
   #back(why: Blame): boolean {
     let blame = why;
@@ -202,14 +217,14 @@ export class ComponentSearch {
       let failed = this.#seen.get(signature);
       if (failed === undefined) {
         this.#seenBytes += bytesAPlacement + 2 * signature.length;
-        if (this.#seenBytes > this.#budget.memoryBytes) this.unknown = { code: 'out-of-budget', of: 'memory' };
+        if (this.#seenBytes > this.#budget.memoryBytes) this.unknown = { code: "out-of-budget", of: "memory" };
         const guests = this.#guests();
-        if (!('className' in guests) && findRoom([guests], this.#problem.free)) {
+        if (!("className" in guests) && findRoom([guests], this.#problem.free)) {
           choice.tried = place;
           choice.signature = signature;
           return this.unknown === undefined;
         }
-        failed = 'className' in guests ? this.#because(guests.keys) : null;
+        failed = "className" in guests ? this.#because(guests.keys) : null;
         this.#seen.set(signature, failed);
       }
       choice.blame = union(choice.blame, failed);
@@ -245,18 +260,29 @@ export class ComponentSearch {
   }
 
   #signature(): string {
-    return this.#filled.map((gap) => `${gap}:${this.#inserted.get(gap)!.map(({ open }) => open.className).join('+')}`).join();
+    return this.#filled
+      .map(
+        (gap) =>
+          `${gap}:${this.#inserted
+            .get(gap)!
+            .map(({ open }) => open.className)
+            .join("+")}`,
+      )
+      .join();
   }
 
   /**
-   * Whether there is no solution at all, whatever was chosen: the key's state follows from answers and from operations that
-   * were answered alone, and nothing that could fix it is there.
+   * Whether there is no solution at all, whatever was chosen: the key's state follows from answers and from operations
+   * that were answered alone, and nothing that could fix it is there.
    */
   #isHopeless({ need, key }: Conflict): boolean {
     if (this.#depends) return false;
-    if (need.effect !== 'none' && this.#open.some((open) => open.base < need.hi && hasEffect(open, need))) return false;
+    if (need.effect !== "none" && this.#open.some((open) => open.base < need.hi && hasEffect(open, need))) return false;
     const told = this.#state.told[key]!;
-    return !this.#filled.some((gap) => (told === 0 || this.#hiOf(gap) > told) && this.#inserted.get(gap)!.some(({ open }) => open.keys.includes(key)));
+    return !this.#filled.some(
+      (gap) =>
+        (told === 0 || this.#hiOf(gap) > told) && this.#inserted.get(gap)!.some(({ open }) => open.keys.includes(key)),
+    );
   }
 
   *#alternatives(need: Need, from: number): Generator<Place, undefined> {
@@ -267,9 +293,15 @@ export class ComponentSearch {
       const next = members[used.get(members[0]!.className) ?? 0];
       return next ? [{ open: next, base: members[0]!.base }] : [];
     });
-    if (need.effect !== 'none') yield* this.#within(need, from, left.filter(({ open }) => hasEffect(open, need)));
-    const anything: Need = { effect: 'any', keys: [], lo: 0, hi: Infinity, exactly: 0 };
-    // Where effects depend on what they find, what fixes it may be anything: the first in time that has an effect at all.
+    if (need.effect !== "none")
+      yield* this.#within(
+        need,
+        from,
+        left.filter(({ open }) => hasEffect(open, need)),
+      );
+    const anything: Need = { effect: "any", keys: [], lo: 0, hi: Infinity, exactly: 0 };
+    // Where effects depend on what they find, what fixes it may be anything: the first in time that has an effect at
+    // all.
     if (this.#depends) yield* this.#within(anything, from, left);
     return undefined;
   }
@@ -327,6 +359,6 @@ function union(some: Blame, more: Blame): Blame {
 }
 
 function hasEffect(open: OpenOperation, { effect, keys }: Need): boolean {
-  const on = effect === 'put' ? open.puts : effect === 'delete' ? open.deletes : open.keys;
+  const on = effect === "put" ? open.puts : effect === "delete" ? open.deletes : open.keys;
   return on.some((key) => keys.includes(key));
 }

@@ -1,12 +1,21 @@
-import { kindOf, branches, steps, targets, type EtcdHistory } from '../etcd-history.ts';
+import { kindOf, branches, steps, targets, type EtcdHistory } from "../etcd-history.ts";
 
 /**
- * A moment that isn't known as a number yet: the revision of an operation that was put between others. Told from real ones
- * by being negative.
+ * A moment that isn't known as a number yet: the revision of an operation that was put between others. Told from real
+ * ones by being negative.
  */
 export type Revision = number;
 
-export type ConflictKind = 'row' | 'absent' | 'outside' | 'count' | 'compare' | 'lease' | 'no effect' | 'lease ended' | 'future';
+export type ConflictKind =
+  | "row"
+  | "absent"
+  | "outside"
+  | "count"
+  | "compare"
+  | "lease"
+  | "no effect"
+  | "lease ended"
+  | "future";
 
 /** Why an operation can't come next, and what would have to stand before it so that it could. */
 export interface Conflict {
@@ -19,9 +28,12 @@ export interface Conflict {
   readonly need: Need;
 }
 
-/** An operation with an effect of this kind on one of the keys, later than `lo` and before `hi` (at it, for what only reads). */
+/**
+ * An operation with an effect of this kind on one of the keys, later than `lo` and before `hi` (at it, for what only
+ * reads).
+ */
 export interface Need {
-  readonly effect: 'none' | 'put' | 'delete' | 'any';
+  readonly effect: "none" | "put" | "delete" | "any";
   readonly keys: readonly number[];
   readonly lo: Revision;
   readonly hi: Revision;
@@ -34,12 +46,12 @@ const entryLength = 8;
 const endOfLease = -1;
 const newPin = -2;
 
-export const nothing: Need = { effect: 'none', keys: [], lo: 0, hi: 0, exactly: 0 };
+export const nothing: Need = { effect: "none", keys: [], lo: 0, hi: 0, exactly: 0 };
 
 /**
- * etcd's state, as documented: a put sets mod_revision and increments the version, or begins a new life of the
- * key with create_revision; a deletion ends it; all of a transaction has one revision. Operations are applied one by one,
- * and their answers are compared with what is held.
+ * etcd's state, as documented: a put sets mod_revision and increments the version, or begins a new life of the key with
+ * create_revision; a deletion ends it; all of a transaction has one revision. Operations are applied one by one, and
+ * their answers are compared with what is held.
  */
 export class EtcdState {
   readonly value: Int32Array;
@@ -51,7 +63,9 @@ export class EtcdState {
   readonly ended: Uint8Array;
   /** When the key went away last; 0 where it never did. */
   readonly gone: Float64Array;
-  /** Up to when answers account for all changes to the key: nothing can be inserted before that in this life of the key. */
+  /**
+   * Up to when answers account for all changes to the key: nothing can be inserted before that in this life of the key.
+   */
   readonly told: Float64Array;
   /** 0 for keys that are left out. */
   readonly active: Uint8Array;
@@ -69,7 +83,12 @@ export class EtcdState {
   #searching = false;
 
   /** @param isOccupied whether another operation is known to have this revision */
-  constructor(history: EtcdHistory, keysOfLease: readonly (readonly number[])[], active: Uint8Array, isOccupied: (revision: Revision) => boolean) {
+  constructor(
+    history: EtcdHistory,
+    keysOfLease: readonly (readonly number[])[],
+    active: Uint8Array,
+    isOccupied: (revision: Revision) => boolean,
+  ) {
     this.#isOccupied = isOccupied;
     const count = history.keyCount;
     this.#history = history;
@@ -139,7 +158,7 @@ export class EtcdState {
         const key = history.stepLo.data[step]!;
         if (this.active[key] === 0) continue;
         const lease = history.stepLease.data[step]!;
-        if (lease >= 0 && this.ended[lease] === 1) return this.#fails('lease ended', item, key, -1, step, nothing);
+        if (lease >= 0 && this.ended[lease] === 1) return this.#fails("lease ended", item, key, -1, step, nothing);
         this.#put(key, history.stepValue.data[step]!, lease, at);
       } else if (kind === steps.read) {
         if (!this.#read(item, step, hi)) return false;
@@ -198,7 +217,7 @@ export class EtcdState {
 
   /** A settled operation that changes nothing where it was seen to. */
   hadNoEffect(item: number, key: number, keys: readonly number[], at: Revision): void {
-    this.#fails('no effect', item, key, -1, -1, { effect: 'any', keys, lo: 0, hi: at - 1, exactly: 0 });
+    this.#fails("no effect", item, key, -1, -1, { effect: "any", keys, lo: 0, hi: at - 1, exactly: 0 });
   }
 
   #isTaken(step: number, branch: number): boolean {
@@ -261,19 +280,30 @@ export class EtcdState {
     const rowTo = history.rowFrom.data[step + 1]!;
     const lo = history.stepLo.data[step]!;
     // A truncated answer says nothing about keys after its last row.
-    const end = history.stepMore.data[step] === 0 ? history.stepHi.data[step]! : row === rowTo ? lo : history.rowKey.data[rowTo - 1]! + 1;
+    const end =
+      history.stepMore.data[step] === 0
+        ? history.stepHi.data[step]!
+        : row === rowTo
+          ? lo
+          : history.rowKey.data[rowTo - 1]! + 1;
     for (let key = lo; key < end; key += 1) {
       const has = row < rowTo && history.rowKey.data[row] === key;
       if (this.active[key] === 1) {
         if (has) {
           if (!this.#isRow(item, key, row, step, hi)) return false;
         } else if (this.mod[key] !== 0) {
-          return this.#fails('absent', item, key, -1, step, { effect: 'delete', keys: [key], lo: this.mod[key]!, hi, exactly: 0 });
+          return this.#fails("absent", item, key, -1, step, {
+            effect: "delete",
+            keys: [key],
+            lo: this.mod[key]!,
+            hi,
+            exactly: 0,
+          });
         }
       }
       if (has) row += 1;
     }
-    if (row < rowTo) return this.#fails('outside', item, history.rowKey.data[row]!, row, step, nothing);
+    if (row < rowTo) return this.#fails("outside", item, history.rowKey.data[row]!, row, step, nothing);
     return true;
   }
 
@@ -286,7 +316,7 @@ export class EtcdState {
     if (this.mod[key] === mod && this.value[key] === history.rowValue.data[row]) {
       const created = this.pins.get(this.create[key]!) ?? this.create[key]!;
       // Not every tool reports a key's lease.
-      if (lease >= 0 && lease !== this.lease[key]) return this.#fails('row', item, key, row, step, nothing);
+      if (lease >= 0 && lease !== this.lease[key]) return this.#fails("row", item, key, row, step, nothing);
       if (create === 0 || created === create || (created < 0 && this.#pin(created, create))) {
         if (version === 0 || this.version[key] === version) {
           if (this.#searching && version > 0 && create > 0) {
@@ -296,15 +326,28 @@ export class EtcdState {
           return true;
         }
         const lo = Math.max(create, this.told[key]!);
-        const need: Need = version > this.version[key]! ? { effect: 'put', keys: [key], lo, hi: mod - 1, exactly: 0 } : nothing;
-        return this.#fails('row', item, key, row, step, need);
+        const need: Need =
+          version > this.version[key]! ? { effect: "put", keys: [key], lo, hi: mod - 1, exactly: 0 } : nothing;
+        return this.#fails("row", item, key, row, step, need);
       }
       if (created < 0 || create > created) {
-        return this.#fails('row', item, key, row, step, { effect: 'delete', keys: [key], lo: Math.max(created, 0), hi: create - 1, exactly: 0 });
+        return this.#fails("row", item, key, row, step, {
+          effect: "delete",
+          keys: [key],
+          lo: Math.max(created, 0),
+          hi: create - 1,
+          exactly: 0,
+        });
       }
-      return this.#fails('row', item, key, row, step, { effect: 'put', keys: [key], lo: create - 1, hi: create, exactly: create });
+      return this.#fails("row", item, key, row, step, {
+        effect: "put",
+        keys: [key],
+        lo: create - 1,
+        hi: create,
+        exactly: create,
+      });
     }
-    return this.#fails('row', item, key, row, step, nothing);
+    return this.#fails("row", item, key, row, step, nothing);
   }
 
   #deleted(item: number, step: number, hi: Revision): boolean {
@@ -322,9 +365,16 @@ export class EtcdState {
       }
     }
     if (!whole || told < 0 || count === told) return true;
-    if (end - lo > 1) return this.#fails('count', item, lo, -1, step, { effect: 'any', keys: range(lo, end), lo: 0, hi, exactly: 0 });
-    const effect = told > count ? 'put' : 'delete';
-    return this.#fails('count', item, lo, -1, step, { effect: told > 1 ? 'none' : effect, keys: [lo], lo: Math.max(effect === 'put' ? this.gone[lo]! : 0, 0), hi, exactly: 0 });
+    if (end - lo > 1)
+      return this.#fails("count", item, lo, -1, step, { effect: "any", keys: range(lo, end), lo: 0, hi, exactly: 0 });
+    const effect = told > count ? "put" : "delete";
+    return this.#fails("count", item, lo, -1, step, {
+      effect: told > 1 ? "none" : effect,
+      keys: [lo],
+      lo: Math.max(effect === "put" ? this.gone[lo]! : 0, 0),
+      hi,
+      exactly: 0,
+    });
   }
 
   #compares(item: number, from: number, to: number, hi: Revision): boolean {
@@ -344,9 +394,23 @@ export class EtcdState {
       }
     }
     if (succeeded && failed < 0) return true;
-    if (to - from === 1) return this.#fails('compare', item, history.compareKey.data[from]!, from, -1, this.#changeFor(from, succeeded, hi));
+    if (to - from === 1)
+      return this.#fails(
+        "compare",
+        item,
+        history.compareKey.data[from]!,
+        from,
+        -1,
+        this.#changeFor(from, succeeded, hi),
+      );
     const keys = succeeded ? [history.compareKey.data[failed]!] : [...history.compareKey.data.subarray(from, to)];
-    return this.#fails('compare', item, keys[0]!, succeeded ? failed : from, -1, { effect: 'any', keys, lo: 0, hi, exactly: 0 });
+    return this.#fails("compare", item, keys[0]!, succeeded ? failed : from, -1, {
+      effect: "any",
+      keys,
+      lo: 0,
+      hi,
+      exactly: 0,
+    });
   }
 
   /** What would have to happen to a key so that a comparison comes out as it did. */
@@ -355,12 +419,12 @@ export class EtcdState {
     const key = history.compareKey.data[compare]!;
     const target = targets[history.compareTarget.data[compare]!]!;
     const last = Math.max(this.mod[key]!, this.gone[key]!, 0);
-    const isNumber = target === 'version' || target === 'create' || target === 'mod';
+    const isNumber = target === "version" || target === "create" || target === "mod";
     if (isNumber && history.compareOperand.data[compare] === 0 && history.compareRelation.data[compare] !== 2) {
       const wantsAbsent = (history.compareRelation.data[compare] === 0) === succeeded;
-      return { effect: wantsAbsent ? 'delete' : 'put', keys: [key], lo: last, hi, exactly: 0 };
+      return { effect: wantsAbsent ? "delete" : "put", keys: [key], lo: last, hi, exactly: 0 };
     }
-    return { effect: 'any', keys: [key], lo: target === 'version' || target === 'create' ? 0 : last, hi, exactly: 0 };
+    return { effect: "any", keys: [key], lo: target === "version" || target === "create" ? 0 : last, hi, exactly: 0 };
   }
 
   /** @param wanted what the answer says, if there is one: a revision that isn't known can be made to be so */
@@ -372,12 +436,12 @@ export class EtcdState {
     const relation = history.compareRelation.data[compare]!;
     const absent = this.mod[key] === 0;
     let held: number;
-    if (target === 'value') {
+    if (target === "value") {
       // etcd: a comparison of the value of a key that isn't there fails, whatever it is.
       if (absent) return false;
       held = this.value[key]!;
     } else held = this[target][key]!;
-    if ((target === 'create' || target === 'mod') && held < 0) {
+    if ((target === "create" || target === "mod") && held < 0) {
       const pinned = this.pins.get(held);
       if (pinned === undefined) {
         if (relation === 0 && wanted === true && operand > 0) return this.#pin(held, operand);
@@ -404,7 +468,13 @@ export class EtcdState {
     const lease = this.#history.lease.data[item]!;
     for (const key of this.#keysOfLease[lease]!) {
       if (this.active[key] === 1 && this.mod[key] !== 0 && this.lease[key] === lease) {
-        return this.#fails('lease', item, key, -1, -1, { effect: 'delete', keys: [key], lo: this.mod[key]!, hi, exactly: 0 });
+        return this.#fails("lease", item, key, -1, -1, {
+          effect: "delete",
+          keys: [key],
+          lo: this.mod[key]!,
+          hi,
+          exactly: 0,
+        });
       }
     }
     return true;

@@ -1,11 +1,11 @@
-import type { WatchEvent } from '../../platform/index.ts';
-import { outcomes, steps, type EtcdHistory } from '../etcd-history.ts';
-import type { WatchRecord } from '../records.ts';
-import { short } from '../short.ts';
-import type { Counterexample, Finding } from '../verdict.ts';
-import { named, shown } from './shown.ts';
+import type { WatchEvent } from "../../platform/index.ts";
+import { outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
+import type { WatchRecord } from "../records.ts";
+import { short } from "../short.ts";
+import type { Counterexample, Finding } from "../verdict.ts";
+import { named, shown } from "./shown.ts";
 
-const check = 'watch';
+const check = "watch";
 
 interface Told {
   readonly text: string;
@@ -16,15 +16,15 @@ interface Told {
 }
 
 /**
- * Do all watches report every change, once, in revision order, all of a revision together, and as it was written?
- * A stream covers the revisions from where it was opened to the last that it reported; if it was notified of a compaction, what
- * lies before that is not missing. Streams are compared with the writes that were answered and with each other, so what an
- * operation without an answer did is looked at as well.
+ * Do all watches report every change, once, in revision order, all of a revision together, and as it was written? A
+ * stream covers the revisions from where it was opened to the last that it reported; if it was notified of a
+ * compaction, what lies before that is not missing. Streams are compared with the writes that were answered and with
+ * each other, so what an operation without an answer did is looked at as well.
  *
  * @param placed by operation: when one without an answer is known to have taken effect; 0 when it isn't
  */
 export function judgeWatches(history: EtcdHistory, placed?: Float64Array): Finding {
-  if (history.watches.length === 0) return { check, verdict: 'unknown', basis: { code: 'no-watch' } };
+  if (history.watches.length === 0) return { check, verdict: "unknown", basis: { code: "no-watch" } };
   const streams = new Map<string, WatchRecord[]>();
   for (const record of history.watches) {
     const own = streams.get(record.watch);
@@ -35,13 +35,13 @@ export function judgeWatches(history: EtcdHistory, placed?: Float64Array): Findi
   const covered: Covered[] = [];
   for (const [name, records] of streams) {
     const read = readStream(name, records, log);
-    if ('violation' in read) return broken(read);
+    if ("violation" in read) return broken(read);
     covered.push(read);
   }
   const wrong = compareWithWrites(history, placed, log, covered) ?? findMissing(log, covered);
   if (wrong) return broken(wrong);
   const events = covered.reduce((sum, { revisions }) => sum + revisions.size, 0);
-  return { check, verdict: 'held', basis: { code: 'watches-agree', watches: streams.size, revisions: events } };
+  return { check, verdict: "held", basis: { code: "watches-agree", watches: streams.size, revisions: events } };
 }
 
 interface Covered {
@@ -51,7 +51,11 @@ interface Covered {
   readonly spans: readonly { from: number; to: number }[];
 }
 
-function readStream(stream: string, records: readonly WatchRecord[], log: Map<number, Map<string, Told>>): Covered | Counterexample {
+function readStream(
+  stream: string,
+  records: readonly WatchRecord[],
+  log: Map<number, Map<string, Told>>,
+): Covered | Counterexample {
   const revisions = new Set<number>();
   const spans: { from: number; to: number }[] = [];
   let last = 0;
@@ -70,7 +74,8 @@ function readStream(stream: string, records: readonly WatchRecord[], log: Map<nu
     for (const event of record.events ?? []) {
       const revision = modOf(event);
       if (revision < before) return outOfOrder(stream, record, event, before);
-      if (revision !== before && revision <= last) return outOfOrder(stream, record, event, revisions.has(revision) ? undefined : last);
+      if (revision !== before && revision <= last)
+        return outOfOrder(stream, record, event, revisions.has(revision) ? undefined : last);
       before = revision;
       revisions.add(revision);
       const known = log.get(revision) ?? new Map<string, Told>();
@@ -81,7 +86,14 @@ function readStream(stream: string, records: readonly WatchRecord[], log: Map<nu
       if (other?.stream === stream && other.t === record.t) return outOfOrder(stream, record, event, undefined);
       if (other && (other.text !== text || other.detail !== detail)) {
         return {
-          violation: { code: 'watches-differ', watch: stream, revision, event: `${text} (${detail})`, other: other.stream, otherEvent: `${other.text} (${other.detail})` },
+          violation: {
+            code: "watches-differ",
+            watch: stream,
+            revision,
+            event: `${text} (${detail})`,
+            other: other.stream,
+            otherEvent: `${other.text} (${other.detail})`,
+          },
           operations: [shownTold(other, false), shownTold({ text, detail, stream, t: record.t }, true)],
           stuckAtMs: record.t,
         };
@@ -95,7 +107,12 @@ function readStream(stream: string, records: readonly WatchRecord[], log: Map<nu
   return { stream, revisions, spans };
 }
 
-function compareWithWrites(history: EtcdHistory, placed: Float64Array | undefined, log: ReadonlyMap<number, ReadonlyMap<string, Told>>, covered: readonly Covered[]): Counterexample | undefined {
+function compareWithWrites(
+  history: EtcdHistory,
+  placed: Float64Array | undefined,
+  log: ReadonlyMap<number, ReadonlyMap<string, Told>>,
+  covered: readonly Covered[],
+): Counterexample | undefined {
   const answered = new Map<number, number>();
   const may = new Set<string>();
   for (let item = 0; item < history.length; item += 1) {
@@ -105,34 +122,64 @@ function compareWithWrites(history: EtcdHistory, placed: Float64Array | undefine
     } else if (history.raises.data[item] === 1) answered.set(history.revision.data[item]!, item);
   }
   const leased = new Set<string>();
-  for (let step = 0; step < history.stepKind.length; step += 1) if (history.stepLease.data[step]! >= 0) leased.add(history.keyText(history.stepLo.data[step]!));
+  for (let step = 0; step < history.stepKind.length; step += 1)
+    if (history.stepLease.data[step]! >= 0) leased.add(history.keyText(history.stepLo.data[step]!));
   for (const [revision, item] of answered) {
     const told = log.get(revision);
     const expected = [...changesOf(history, item)];
     if (!told) {
-      const [blind] = covered.flatMap(({ stream, spans }) => spans.flatMap((span) => (span.from <= revision && revision <= span.to ? [{ stream, span }] : [])));
+      const [blind] = covered.flatMap(({ stream, spans }) =>
+        spans.flatMap((span) => (span.from <= revision && revision <= span.to ? [{ stream, span }] : [])),
+      );
       if (!blind) continue;
       const isKnown = blind.span.from === revision && expected.every(isDeletion);
-      return { violation: { code: 'watch-skipped', watch: blind.stream, revision, skipped: named(history, item), isKnown }, operations: [shown(history, item, true)], stuckAtMs: null };
+      return {
+        violation: { code: "watch-skipped", watch: blind.stream, revision, skipped: named(history, item), isKnown },
+        operations: [shown(history, item, true)],
+        stuckAtMs: null,
+      };
     }
     const lie = [...told.values()].find(({ text }) => !expected.includes(text));
-    if (lie) return { violation: { code: 'watch-invented', watch: lie.stream, revision, event: lie.text, write: named(history, item) }, operations: [shown(history, item), shownTold(lie, true)], stuckAtMs: lie.t };
+    if (lie)
+      return {
+        violation: {
+          code: "watch-invented",
+          watch: lie.stream,
+          revision,
+          event: lie.text,
+          write: named(history, item),
+        },
+        operations: [shown(history, item), shownTold(lie, true)],
+        stuckAtMs: lie.t,
+      };
     if (history.outcome.data[item] === outcomes.ambiguous) continue;
     const missing = expected.find((own) => !isDeletion(own) && ![...told.values()].some(({ text }) => text === own));
-    if (missing !== undefined) return { violation: { code: 'watch-partial', revision, missing, write: named(history, item) }, operations: [shown(history, item, true)], stuckAtMs: null };
+    if (missing !== undefined)
+      return {
+        violation: { code: "watch-partial", revision, missing, write: named(history, item) },
+        operations: [shown(history, item, true)],
+        stuckAtMs: null,
+      };
   }
   for (const [revision, told] of log) {
     if (answered.has(revision)) continue;
     for (const [key, event] of told) {
       if (may.has(event.text) || (isDeletion(event.text) && leased.has(key))) continue;
-      return { violation: { code: 'watch-invented', watch: event.stream, revision, event: event.text }, operations: [shownTold(event, true)], stuckAtMs: event.t };
+      return {
+        violation: { code: "watch-invented", watch: event.stream, revision, event: event.text },
+        operations: [shownTold(event, true)],
+        stuckAtMs: event.t,
+      };
     }
   }
   return undefined;
 }
 
 /** What one stream reports, every other that covers the revision must report too. */
-function findMissing(log: ReadonlyMap<number, ReadonlyMap<string, Told>>, covered: readonly Covered[]): Counterexample | undefined {
+function findMissing(
+  log: ReadonlyMap<number, ReadonlyMap<string, Told>>,
+  covered: readonly Covered[],
+): Counterexample | undefined {
   const revisions = [...log.keys()].sort((a, b) => a - b);
   for (const { stream, spans, revisions: own } of covered) {
     for (const { from, to } of spans) {
@@ -141,7 +188,17 @@ function findMissing(log: ReadonlyMap<number, ReadonlyMap<string, Told>>, covere
       const all = [...log.get(missing)!.values()];
       const [told] = all;
       const isKnown = missing === from && all.every(({ text }) => isDeletion(text));
-      return { violation: { code: 'watch-skipped', watch: stream, revision: missing, skipped: { text: told!.text, line: 0 }, isKnown }, operations: [shownTold(told!, true)], stuckAtMs: told!.t };
+      return {
+        violation: {
+          code: "watch-skipped",
+          watch: stream,
+          revision: missing,
+          skipped: { text: told!.text, line: 0 },
+          isKnown,
+        },
+        operations: [shownTold(told!, true)],
+        stuckAtMs: told!.t,
+      };
     }
   }
   return undefined;
@@ -151,33 +208,46 @@ function findMissing(log: ReadonlyMap<number, ReadonlyMap<string, Told>>, covere
 function* changesOf(history: EtcdHistory, item: number): Generator<string> {
   for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
     const kind = history.stepKind.data[step];
-    if (kind === steps.put) yield `put ${history.keyText(history.stepLo.data[step]!)} = ${history.values.texts[history.stepValue.data[step]!]}`;
-    else if (kind === steps.delete) for (let key = history.stepLo.data[step]!; key < history.stepHi.data[step]!; key += 1) yield `delete ${history.keyText(key)}`;
+    if (kind === steps.put)
+      yield `put ${history.keyText(history.stepLo.data[step]!)} = ${history.values.texts[history.stepValue.data[step]!]}`;
+    else if (kind === steps.delete)
+      for (let key = history.stepLo.data[step]!; key < history.stepHi.data[step]!; key += 1)
+        yield `delete ${history.keyText(key)}`;
   }
 }
 
 function textOf(event: WatchEvent): string {
-  return event[0] === 'put' ? `put ${event[1]} = ${event[2]}` : `delete ${event[1]}`;
+  return event[0] === "put" ? `put ${event[1]} = ${event[2]}` : `delete ${event[1]}`;
 }
 
 /** Changes are compared in their notation, which begins with the verb. */
 function isDeletion(change: string): boolean {
-  return change.startsWith('delete ');
+  return change.startsWith("delete ");
 }
 
 function modOf(event: WatchEvent): number {
-  return event[0] === 'put' ? event[3] : event[2];
+  return event[0] === "put" ? event[3] : event[2];
 }
 
 function outOfOrder(stream: string, { t }: WatchRecord, event: WatchEvent, after: number | undefined): Counterexample {
   const text = textOf(event);
-  return { violation: { code: 'watch-order', watch: stream, revision: modOf(event), event: text, ...(after !== undefined && { after }) }, operations: [shownTold({ text, detail: '', stream, t }, true)], stuckAtMs: t };
+  return {
+    violation: {
+      code: "watch-order",
+      watch: stream,
+      revision: modOf(event),
+      event: text,
+      ...(after !== undefined && { after }),
+    },
+    operations: [shownTold({ text, detail: "", stream, t }, true)],
+    stuckAtMs: t,
+  };
 }
 
-function shownTold({ text, stream, t }: Told, impossible: boolean): Counterexample['operations'][number] {
+function shownTold({ text, stream, t }: Told, impossible: boolean): Counterexample["operations"][number] {
   return { client: stream, callMs: t, returnMs: t, text: short(text), impossible, line: 0 };
 }
 
 function broken(counterexample: Counterexample): Finding {
-  return { check, verdict: 'broken', basis: { code: 'watch-wrong' }, counterexample };
+  return { check, verdict: "broken", basis: { code: "watch-wrong" }, counterexample };
 }

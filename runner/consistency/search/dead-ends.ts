@@ -1,8 +1,8 @@
 const bytesEach = 120;
 
 /**
- * Configurations from which no order went on. One that has used more of the operations without an answer can do less: it need not
- * be tried, either.
+ * Configurations from which no order went on. One that has used more of the operations without an answer can do less:
+ * it need not be tried, either.
  */
 export class DeadEnds {
   /** Their approximate size in memory. */
@@ -22,6 +22,9 @@ export class DeadEnds {
   }
 
   has(configuration: string, used: Int32Array): boolean {
-    return this.#used.get(configuration)?.some((fewer) => fewer.every((word, index) => (word & ~used[index]!) === 0)) ?? false;
+    return (
+      this.#used.get(configuration)?.some((fewer) => fewer.every((word, index) => (word & ~used[index]!) === 0)) ??
+      false
+    );
   }
 }

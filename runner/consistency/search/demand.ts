@@ -1,9 +1,9 @@
-import type { PlainOperation } from './history.ts';
-import type { KeyModel } from './models.ts';
+import type { PlainOperation } from "./history.ts";
+import type { KeyModel } from "./models.ts";
 
 /**
- * Which answers are still to come, and what can still lead to them. Once a value is overwritten that somebody is going to find,
- * something has to be left that makes it the value again.
+ * Which answers are still to come, and what can still lead to them. Once a value is overwritten that somebody is going
+ * to find, something has to be left that makes it the value again.
  */
 export class Demand {
   readonly #model: KeyModel;
@@ -11,7 +11,10 @@ export class Demand {
   readonly #finds: Int32Array;
   /** By text: how many are left that must find it. */
   readonly #finding: Int32Array;
-  /** By operation: its effect, which is a text, or, behind the last text, that something is appended; -1 for what leads to no text. */
+  /**
+   * By operation: its effect, which is a text, or, behind the last text, that something is appended; -1 for what leads
+   * to no text.
+   */
   readonly #effects: Int32Array;
   /** By effect: how many are left that have it. */
   readonly #left: number[];
@@ -81,7 +84,9 @@ export class Demand {
     const lengths = new Set(Array.from(appended.keys(), ({ length }) => length));
     for (const effect of appended.values()) this.#results.set(effect, []);
     this.#model.texts.forEach((value, text) => {
-      const effects = [...lengths].flatMap((length) => (length <= value.length ? (appended.get(value.slice(value.length - length)) ?? []) : []));
+      const effects = [...lengths].flatMap((length) =>
+        length <= value.length ? (appended.get(value.slice(value.length - length)) ?? []) : [],
+      );
       if (effects.length > 0) this.#appends.set(text, effects);
       for (const effect of effects) this.#results.get(effect)!.push(text);
     });

@@ -1,19 +1,22 @@
-import { BadRecord } from '../records.ts';
-import { past, readEdn, Unfinished, type Edn } from './edn.ts';
+import { BadRecord } from "../records.ts";
+import { past, readEdn, Unfinished, type Edn } from "./edn.ts";
 
 /** What may stand between maps: vectors and lists around them, and comments. */
 const between = /(?:[\s,[\]()]|;[^\n]*)*/y;
 /** No operation is longer. */
 const longestMap = 65_536;
 
-/** Takes the maps out of a text line by line, in their order: a line may have several, and a map may go on in the next lines. */
+/**
+ * Takes the maps out of a text line by line, in their order: a line may have several, and a map may go on in the next
+ * lines.
+ */
 export class EdnMaps {
-  #begun = '';
+  #begun = "";
   #begunAt = 0;
 
   /** Whether the next line goes on with a map. */
   get isWithin(): boolean {
-    return this.#begun !== '';
+    return this.#begun !== "";
   }
 
   /**
@@ -23,9 +26,10 @@ export class EdnMaps {
   *take(line: string, number: number): Generator<{ readonly map: Edn; readonly begunAt: number }> {
     const text = `${this.#begun}${line}\n`;
     let begunAt = this.isWithin ? this.#begunAt : number;
-    this.#begun = '';
+    this.#begun = "";
     for (let at = past(between, text, 0); at < text.length; begunAt = number) {
-      if (text[at] !== '{' && text[at] !== '#') throw new BadRecord(`has ${JSON.stringify(text.slice(at, at + 20))} where an operation should be`);
+      if (text[at] !== "{" && text[at] !== "#")
+        throw new BadRecord(`has ${JSON.stringify(text.slice(at, at + 20))} where an operation should be`);
       let end: number;
       let map: Edn;
       try {
@@ -43,6 +47,9 @@ export class EdnMaps {
 
   /** A last operation that was cut short is left out. @throws BadRecord where more than that would be lost */
   end(): void {
-    if ((this.#begun.match(/:type\s/g) ?? []).length > 1) throw new BadRecord(`has an operation in line ${this.#begunAt} that does not end; is a bracket or a quote missing?`);
+    if ((this.#begun.match(/:type\s/g) ?? []).length > 1)
+      throw new BadRecord(
+        `has an operation in line ${this.#begunAt} that does not end; is a bracket or a quote missing?`,
+      );
   }
 }

@@ -1,12 +1,18 @@
-import { short } from '../short.ts';
-import type { Counterexample, NamedOperation, Violation } from '../verdict.ts';
-import type { Contradiction } from './contradiction.ts';
-import type { PlainOperation } from './history.ts';
+import { short } from "../short.ts";
+import type { Counterexample, NamedOperation, Violation } from "../verdict.ts";
+import type { Contradiction } from "./contradiction.ts";
+import type { PlainOperation } from "./history.ts";
 
 /** One answer, and what it contradicts. */
 export function explainContradiction({ rule, others }: Contradiction, stuck: PlainOperation): Counterexample {
   const other = others.at(-1);
-  return show([...others, stuck], stuck, { code: 'contradiction', key: stuck.key, rule, answer: named(stuck), ...(other && { other: named(other) }) });
+  return show([...others, stuck], stuck, {
+    code: "contradiction",
+    key: stuck.key,
+    rule,
+    answer: named(stuck),
+    ...(other && { other: named(other) }),
+  });
 }
 
 /**
@@ -15,9 +21,21 @@ export function explainContradiction({ rule, others }: Contradiction, stuck: Pla
  * @param since the read before them that tells what was there
  * @param all the history of the key, which also tells of answers that came later
  */
-export function explainOrder({ operations: few, since }: { readonly operations: readonly PlainOperation[]; readonly since?: PlainOperation }, stuck: PlainOperation, all: readonly PlainOperation[]): Counterexample {
-  const operations = all.filter(({ client, callMs }) => few.some((one) => one.client === client && one.callMs === callMs));
-  return show(operations, stuck, { code: 'no-order', key: stuck.key, answer: named(stuck), ...(since && { since: named(since) }), operations: operations.length - (since ? 1 : 0) });
+export function explainOrder(
+  { operations: few, since }: { readonly operations: readonly PlainOperation[]; readonly since?: PlainOperation },
+  stuck: PlainOperation,
+  all: readonly PlainOperation[],
+): Counterexample {
+  const operations = all.filter(({ client, callMs }) =>
+    few.some((one) => one.client === client && one.callMs === callMs),
+  );
+  return show(operations, stuck, {
+    code: "no-order",
+    key: stuck.key,
+    answer: named(stuck),
+    ...(since && { since: named(since) }),
+    operations: operations.length - (since ? 1 : 0),
+  });
 }
 
 function show(operations: readonly PlainOperation[], stuck: PlainOperation, violation: Violation): Counterexample {
@@ -45,6 +63,8 @@ function textOf(operation: PlainOperation): string {
 }
 
 function whatOf({ call, answer }: PlainOperation): string {
-  if (call.f === 'read') return `read of ${answer === null ? 'nothing' : short(answer)}`;
-  return call.f === 'cas' ? `compare-and-set from ${short(call.from)} to ${short(call.to)}` : `${call.f} of ${short(call.value)}`;
+  if (call.f === "read") return `read of ${answer === null ? "nothing" : short(answer)}`;
+  return call.f === "cas"
+    ? `compare-and-set from ${short(call.from)} to ${short(call.to)}`
+    : `${call.f} of ${short(call.value)}`;
 }

@@ -1,9 +1,9 @@
 /** What can be asked of a register or of the keys of a store, without revisions. */
 export type Call =
-  | { readonly f: 'read' }
-  | { readonly f: 'write'; readonly value: string }
-  | { readonly f: 'cas'; readonly from: string; readonly to: string }
-  | { readonly f: 'append'; readonly value: string };
+  | { readonly f: "read" }
+  | { readonly f: "write"; readonly value: string }
+  | { readonly f: "cas"; readonly from: string; readonly to: string }
+  | { readonly f: "append"; readonly value: string };
 
 /** A value, or null where nothing was ever written (and for an answer that says nothing of the value). */
 export type Value = string | null;

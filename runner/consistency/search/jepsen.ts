@@ -1,12 +1,18 @@
-import { BadRecord } from '../records.ts';
-import { EdnMaps } from './edn-maps.ts';
-import { readEdn, shownEdn, type Edn } from './edn.ts';
-import type { Call, PlainOperation, Value } from './history.ts';
-import { Pairing } from './pairing.ts';
+import { BadRecord } from "../records.ts";
+import { EdnMaps } from "./edn-maps.ts";
+import { readEdn, shownEdn, type Edn } from "./edn.ts";
+import type { Call, PlainOperation, Value } from "./history.ts";
+import { Pairing } from "./pairing.ts";
 
-/** What the logger of operations says, in logs of today (`… [jepsen worker 0] jepsen.util: 0 …`) and of old (`INFO  jepsen.util - 0 …`). */
+/**
+ * What the logger of operations says, in logs of today (`… [jepsen worker 0] jepsen.util: 0 …`) and of old (`INFO
+ * jepsen.util - 0 …`).
+ */
 const logged = /\bjepsen\.util(?: -|:)\s+(.*)$/s;
-/** An operation in words, as in logs and in `history.txt`: process, type, function, value, and an error where there was one. */
+/**
+ * An operation in words, as in logs and in `history.txt`: process, type, function, value, and an error where there was
+ * one.
+ */
 const inWords = /^\s*(\S+)\s+(:\S+)\s+(:\S+)(?:\s+(.*?))?\s*$/s;
 /** The same as maps, as in `history.edn`, perhaps all of them in a vector. */
 const inMaps = /^\s*[[(]?\s*(?:#[\w.]+)?\{\s*:/;
@@ -22,8 +28,8 @@ interface Event {
 }
 
 /**
- * The histories of one register, or of several that are independent of each other, that Jepsen keeps: `jepsen.log`, `history.txt`
- * and `history.edn`. Lines of other loggers are passed over, and so is what a nemesis did.
+ * The histories of one register, or of several that are independent of each other, that Jepsen keeps: `jepsen.log`,
+ * `history.txt` and `history.edn`. Lines of other loggers are passed over, and so is what a nemesis did.
  */
 export class JepsenReader {
   readonly #pairing = new Pairing();
@@ -58,37 +64,48 @@ export class JepsenReader {
 
   /** Time is the place in the file, so a history that was sorted by anything else would be judged wrongly. */
   #checkOrder(map: Edn): void {
-    const [index, timeNs] = [':index', ':time'].map((key) => Number((map instanceof Map && (map as ReadonlyMap<string, Edn>).get(key)) || Number.NaN)) as [number, number];
+    const [index, timeNs] = [":index", ":time"].map((key) =>
+      Number((map instanceof Map && (map as ReadonlyMap<string, Edn>).get(key)) || Number.NaN),
+    ) as [number, number];
     const { index: lastIndex, timeNs: lastNs } = this.#last;
-    if (index <= lastIndex) throw new BadRecord(`has the :index ${index} behind ${lastIndex}; give the operations of one history in the order of their :index`);
-    if (timeNs < lastNs - jitterNs) throw new BadRecord(`has the :time ${timeNs} behind ${lastNs}; give the operations of one history in the order of their :time`);
+    if (index <= lastIndex)
+      throw new BadRecord(
+        `has the :index ${index} behind ${lastIndex}; give the operations of one history in the order of their :index`,
+      );
+    if (timeNs < lastNs - jitterNs)
+      throw new BadRecord(
+        `has the :time ${timeNs} behind ${lastNs}; give the operations of one history in the order of their :time`,
+      );
     this.#last = { index: Number.isNaN(index) ? lastIndex : index, timeNs: Number.isNaN(timeNs) ? lastNs : timeNs };
   }
 
   #takeEvent({ process, type, f: named, value, failed }: Event, number: number): void {
-    if (process === ':nemesis') return;
+    if (process === ":nemesis") return;
     const f = named.slice(1);
-    if (f !== 'read' && f !== 'write' && f !== 'cas') throw new BadRecord(`its operation is :${f}; :read, :write and :cas are understood`);
+    if (f !== "read" && f !== "write" && f !== "cas")
+      throw new BadRecord(`its operation is :${f}; :read, :write and :cas are understood`);
     this.#found += 1;
-    if (type === ':invoke') {
+    if (type === ":invoke") {
       this.#asked.set(process, f);
       const { key, call } = callOf(f, value);
-      this.#hasKeys ||= key !== '';
+      this.#hasKeys ||= key !== "";
       this.#pairing.invoked(process, key, call, number);
       return;
     }
     if (this.#asked.get(process) !== f) throw new BadRecord(`process ${process} has an answer without a matching call`);
-    if (type === ':ok') this.#pairing.ended(process, 'ok', f === 'read' ? answerOf(value, this.#pairing.keyOf(process)) : null);
-    else if (type === ':info') this.#pairing.ended(process, 'lost', null);
+    if (type === ":ok")
+      this.#pairing.ended(process, "ok", f === "read" ? answerOf(value, this.#pairing.keyOf(process)) : null);
+    else if (type === ":info") this.#pairing.ended(process, "lost", null);
     // A failure that gives another reason than its own operands may have been refused without a look.
-    else if (type === ':fail') this.#pairing.ended(process, f === 'cas' && !failed && Array.isArray(value) ? 'differs' : 'nothing', null);
+    else if (type === ":fail")
+      this.#pairing.ended(process, f === "cas" && !failed && Array.isArray(value) ? "differs" : "nothing", null);
     else throw new BadRecord(`its type is ${type}; :invoke, :ok, :fail and :info are understood`);
   }
 
   /** @throws BadRecord when there was none */
   end(): PlainOperation[] {
     this.#maps.end();
-    if (this.#found === 0) throw new BadRecord('has no operation');
+    if (this.#found === 0) throw new BadRecord("has no operation");
     const all = this.#pairing.all();
     return this.#hasKeys ? all.map(withOwnKey) : all;
   }
@@ -99,47 +116,54 @@ function eventInWords(line: string): Event | undefined {
   const said = logged.exec(line)?.[1] ?? line;
   const match = inWords.exec(said);
   if (!match || (said === line && !JepsenReader.matches(line))) return undefined;
-  const [, process, type, f, rest = ''] = match as unknown as [string, string, string, string, string?];
-  if (rest === '') return { process, type, f, value: 'nil', failed: false };
-  if (/\s:(?:invoke|ok|fail|info)\s+:(?:read|write|cas)\b/.test(rest)) throw new BadRecord('has several operations; give each a line of its own');
+  const [, process, type, f, rest = ""] = match as unknown as [string, string, string, string, string?];
+  if (rest === "") return { process, type, f, value: "nil", failed: false };
+  if (/\s:(?:invoke|ok|fail|info)\s+:(?:read|write|cas)\b/.test(rest))
+    throw new BadRecord("has several operations; give each a line of its own");
   const { value, end } = readEdn(rest);
   return { process, type, f, value, failed: end < rest.length };
 }
 
 function eventOfMap(map: Edn): Event {
-  if (!(map instanceof Map)) throw new BadRecord('is not an operation; give one such as {:process 0, :type :invoke, :f :write, :value 4}');
-  const [process, type, f] = [':process', ':type', ':f'].map((key) => {
+  if (!(map instanceof Map))
+    throw new BadRecord("is not an operation; give one such as {:process 0, :type :invoke, :f :write, :value 4}");
+  const [process, type, f] = [":process", ":type", ":f"].map((key) => {
     const value = (map as ReadonlyMap<string, Edn>).get(key);
-    if (typeof value !== 'string') throw new BadRecord(`has no ${key}; give one such as {:process 0, :type :invoke, :f :write, :value 4}`);
+    if (typeof value !== "string")
+      throw new BadRecord(`has no ${key}; give one such as {:process 0, :type :invoke, :f :write, :value 4}`);
     return value;
   }) as [string, string, string];
-  return { process, type, f, value: map.get(':value') ?? 'nil', failed: (map.get(':error') ?? 'nil') !== 'nil' };
+  return { process, type, f, value: map.get(":value") ?? "nil", failed: (map.get(":error") ?? "nil") !== "nil" };
 }
 
-/** A read of one of several registers names it when it is called: `[key nil]`; a comparison has its two values in a vector of their own. */
-function callOf(f: 'read' | 'write' | 'cas', value: Edn): { readonly key: string; readonly call: Call } {
+/**
+ * A read of one of several registers names it when it is called: `[key nil]`; a comparison has its two values in a
+ * vector of their own.
+ */
+function callOf(f: "read" | "write" | "cas", value: Edn): { readonly key: string; readonly call: Call } {
   const both = Array.isArray(value) && value.length === 2 ? (value as [Edn, Edn]) : undefined;
-  if (f === 'read') return { key: both?.[1] === 'nil' ? shownEdn(both[0]) : '', call: { f } };
-  if (f === 'write') {
-    if (value === 'nil') throw new BadRecord('writes nothing; give a value');
-    return { key: '', call: { f, value: shownEdn(value) } };
+  if (f === "read") return { key: both?.[1] === "nil" ? shownEdn(both[0]) : "", call: { f } };
+  if (f === "write") {
+    if (value === "nil") throw new BadRecord("writes nothing; give a value");
+    return { key: "", call: { f, value: shownEdn(value) } };
   }
   if (!both) throw new BadRecord(`compares by "${shownEdn(value)}"; give two values such as [0 3]`);
   const [first, second] = both;
-  if (!Array.isArray(second) || second.length !== 2) return { key: '', call: { f, from: shownEdn(first), to: shownEdn(second) } };
+  if (!Array.isArray(second) || second.length !== 2)
+    return { key: "", call: { f, from: shownEdn(first), to: shownEdn(second) } };
   return { key: shownEdn(first), call: { f, from: shownEdn(second[0] as Edn), to: shownEdn(second[1] as Edn) } };
 }
 
 function answerOf(value: Edn, key: string): Value {
-  const own = key !== '' && Array.isArray(value) && value.length === 2 ? (value[1] as Edn) : value;
-  return own === 'nil' ? null : shownEdn(own);
+  const own = key !== "" && Array.isArray(value) && value.length === 2 ? (value[1] as Edn) : value;
+  return own === "nil" ? null : shownEdn(own);
 }
 
 /** Only the reads and comparisons of a history tell whether a write of `[1 2]` is that of 2 to register 1. */
 function withOwnKey(operation: PlainOperation): PlainOperation {
   const { call } = operation;
-  if (call.f !== 'write') return operation;
+  if (call.f !== "write") return operation;
   const { value } = readEdn(call.value);
   if (!Array.isArray(value) || value.length !== 2) return operation;
-  return { ...operation, key: shownEdn(value[0] as Edn), call: { f: 'write', value: shownEdn(value[1] as Edn) } };
+  return { ...operation, key: shownEdn(value[0] as Edn), call: { f: "write", value: shownEdn(value[1] as Edn) } };
 }

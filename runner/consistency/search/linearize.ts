@@ -1,23 +1,23 @@
-import type { Budget } from '../verdict.ts';
-import { DeadEnds } from './dead-ends.ts';
-import { Demand } from './demand.ts';
-import type { PlainOperation, Value } from './history.ts';
-import { KeyModel, unasked, wrong } from './models.ts';
-import { never, Timeline } from './timeline.ts';
+import type { Budget } from "../verdict.ts";
+import { DeadEnds } from "./dead-ends.ts";
+import { Demand } from "./demand.ts";
+import type { PlainOperation, Value } from "./history.ts";
+import { KeyModel, unasked, wrong } from "./models.ts";
+import { never, Timeline } from "./timeline.ts";
 
 export interface Linearized {
-  readonly verdict: 'held' | 'broken' | 'unknown';
+  readonly verdict: "held" | "broken" | "unknown";
   /** Why it isn't known. */
-  readonly why?: 'time' | 'memory';
+  readonly why?: "time" | "memory";
 }
 
 const stepsBetweenLooks = 1024;
 
 /**
- * Is there an order of these operations on one key in which every answer is right and which real time allows? Wing and Gong's
- * search ("Testing and verifying concurrent objects", 1993) with Lowe's memory of configurations ("Testing for
- * linearizability", 2017): which operations are placed, and the state that they led to. Exact, and exponential at worst; so
- * bounded in time and memory. What it leaves out, and why that changes no verdict, is in docs/consistency.md.
+ * Is there an order of these operations on one key in which every answer is right and which real time allows? Wing and
+ * Gong's search ("Testing and verifying concurrent objects", 1993) with Lowe's memory of configurations ("Testing for
+ * linearizability", 2017): which operations are placed, and the state that they led to. Exact, and exponential at
+ * worst; so bounded in time and memory. What it leaves out, and why that changes no verdict, is in docs/consistency.md.
  *
  * @param fresh what a read gives before anything was written
  */
@@ -25,8 +25,8 @@ export function linearize(operations: readonly PlainOperation[], fresh: Value, b
   const byCall = operations.toSorted((a, b) => a.callMs - b.callMs);
   const search = new Search(byCall, new KeyModel(byCall, fresh));
   const why = search.run(budget);
-  if (why !== undefined) return { verdict: 'unknown', why };
-  return { verdict: search.asking === 0 ? 'held' : 'broken' };
+  if (why !== undefined) return { verdict: "unknown", why };
+  return { verdict: search.asking === 0 ? "held" : "broken" };
 }
 
 class Search {
@@ -41,7 +41,10 @@ class Search {
   readonly #used: Int32Array;
   /** By operation: its bit there; -1 for one with an answer. */
   readonly #lost: Int32Array;
-  /** For each operation the one that does the same and returns next before it, or was called before it where both never return. */
+  /**
+   * For each operation the one that does the same and returns next before it, or was called before it where both never
+   * return.
+   */
   readonly #twins: Int32Array;
   #state: number;
   readonly #placed: { operation: number; state: number }[] = [];
@@ -56,17 +59,18 @@ class Search {
     this.#used = new Int32Array(Math.ceil(lost / 32));
     this.#state = model.first;
     this.#twins = twinsOf(this.#time, model);
-    for (let operation = 0; operation < operations.length; operation += 1) if (model.isAsking(operation)) this.asking += 1;
+    for (let operation = 0; operation < operations.length; operation += 1)
+      if (model.isAsking(operation)) this.asking += 1;
   }
 
   /** @returns what it ran out of; undefined when it is done */
-  run(budget: Budget): 'time' | 'memory' | undefined {
+  run(budget: Budget): "time" | "memory" | undefined {
     if (this.#demand.isUnmetAtFirst(this.#state)) return undefined;
     this.#look();
     let moment = this.#time.first;
     for (let steps = 1; this.asking > 0; steps += 1) {
-      if (steps % stepsBetweenLooks === 0 && budget.over()) return 'time';
-      if (this.#deadEnds.bytes > budget.memoryBytes) return 'memory';
+      if (steps % stepsBetweenLooks === 0 && budget.over()) return "time";
+      if (this.#deadEnds.bytes > budget.memoryBytes) return "memory";
       if (this.#time.isCall(moment)) {
         moment = this.#place(this.#time.operationAt[moment]!) ? this.#time.first : this.#time.after(moment);
         continue;
@@ -85,7 +89,11 @@ class Search {
     const next = this.#model.after(operation, this.#state);
     if (next === wrong || this.#hasTwin(operation)) return false;
     // Without an effect that is of use it needs no place.
-    if (this.#time.returns[operation] === never && (next === this.#state || (next === unasked && !this.#model.unaskedHelps))) return false;
+    if (
+      this.#time.returns[operation] === never &&
+      (next === this.#state || (next === unasked && !this.#model.unaskedHelps))
+    )
+      return false;
     const before = this.#state;
     this.#put(operation, next);
     this.#look();
@@ -98,9 +106,14 @@ class Search {
 
   /** Places all read-only operations that fit the current state: now is as good as later. */
   #look(): void {
-    for (let moment = this.#time.first; moment < this.#time.end && this.#time.isCall(moment); moment = this.#time.after(moment)) {
+    for (
+      let moment = this.#time.first;
+      moment < this.#time.end && this.#time.isCall(moment);
+      moment = this.#time.after(moment)
+    ) {
       const operation = this.#time.operationAt[moment]!;
-      if (this.#model.isLooking(operation) && this.#model.after(operation, this.#state) !== wrong) this.#put(operation, this.#state);
+      if (this.#model.isLooking(operation) && this.#model.after(operation, this.#state) !== wrong)
+        this.#put(operation, this.#state);
     }
   }
 
@@ -136,9 +149,12 @@ class Search {
     return !this.#deadEnds.isEmpty && this.#deadEnds.has(this.#configuration(), this.#used);
   }
 
-  /** The state, the next return, and those that were called before it and aren't placed: with what was used, all that the future depends on. */
+  /**
+   * The state, the next return, and those that were called before it and aren't placed: with what was used, all that
+   * the future depends on.
+   */
   #configuration(): string {
-    let waiting = '';
+    let waiting = "";
     let moment = this.#time.first;
     for (; this.#time.isCall(moment); moment = this.#time.after(moment)) {
       const operation = this.#time.operationAt[moment]!;
@@ -150,7 +166,11 @@ class Search {
   /** Of two that do the same, the one that has to be done first can be. */
   #hasTwin(operation: number): boolean {
     const since = this.#time.first;
-    for (let twin = this.#twins[operation]!; twin >= 0 && this.#time.returns[twin]! > since; twin = this.#twins[twin]!) {
+    for (
+      let twin = this.#twins[operation]!;
+      twin >= 0 && this.#time.returns[twin]! > since;
+      twin = this.#twins[twin]!
+    ) {
       if (this.#isPlaced[twin] === 0 && this.#time.calls[twin]! < this.#time.calls[operation]!) return true;
     }
     return false;

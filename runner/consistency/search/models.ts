@@ -1,7 +1,7 @@
-import type { PlainOperation, Value } from './history.ts';
-import { findOrigins } from './origins.ts';
+import type { PlainOperation, Value } from "./history.ts";
+import { findOrigins } from "./origins.ts";
 
-export type PlainModel = 'register' | 'cas-register' | 'kv';
+export type PlainModel = "register" | "cas-register" | "kv";
 
 /** A text that no operation must find, nor any longer one that begins with it: what it is makes no difference. */
 export const unasked = -1;
@@ -18,8 +18,9 @@ const differs = 5;
 const extend = 6;
 
 /**
- * What one key can hold, as numbers: a text that operations must find is its place among them, and all that makes no difference is
- * one state. Values of a store that appends are long, and there are as many as orders of the appends; few of them lead to an answer.
+ * What one key can hold, as numbers: a text that operations must find is its place among them, and all that makes no
+ * difference is one state. Values of a store that appends are long, and there are as many as orders of the appends; few
+ * of them lead to an answer.
  */
 export class KeyModel {
   /** What operations must find. The state behind the last of them is that nothing was ever written. */
@@ -34,26 +35,36 @@ export class KeyModel {
   readonly #finds: Int32Array;
   readonly #leaves: Int32Array;
   readonly #states = new Map<string, number>();
-  /** States that texts begin with, in the order of their numbers: only where it isn't known what an append has found. */
+  /**
+   * States that texts begin with, in the order of their numbers: only where it isn't known what an append has found.
+   */
   readonly #beginnings: string[] = [];
   readonly #inOrder: readonly string[];
 
-  /** @param fresh what a read gives before anything was written: null for a register, '' for a store whose keys begin empty */
+  /**
+   * @param fresh what a read gives before anything was written: null for a register, '' for a store whose keys begin
+   *   empty
+   */
   constructor(operations: readonly PlainOperation[], fresh: Value) {
     const count = operations.length;
     const origins = findOrigins(operations, fresh);
     const texts: string[] = [];
     const textFound = (operation: number): Value => {
       const { call, answer } = operations[operation]!;
-      return call.f === 'read' ? (answer ?? fresh) : call.f === 'cas' ? call.from : (origins.found.get(operation) ?? null);
+      return call.f === "read"
+        ? (answer ?? fresh)
+        : call.f === "cas"
+          ? call.from
+          : (origins.found.get(operation) ?? null);
     };
     this.#operations = operations;
     this.#does = new Uint8Array(count);
     for (let operation = 0; operation < count; operation += 1) {
       const { call, returnMs, differs: isOther } = operations[operation]!;
-      if (call.f === 'cas') this.#does[operation] = isOther ? differs : returnMs === Infinity ? lostSwap : swap;
-      else if (call.f === 'append') this.#does[operation] = origins.found.has(operation) ? extend : origins.areAll ? write : append;
-      else this.#does[operation] = call.f === 'read' ? read : write;
+      if (call.f === "cas") this.#does[operation] = isOther ? differs : returnMs === Infinity ? lostSwap : swap;
+      else if (call.f === "append")
+        this.#does[operation] = origins.found.has(operation) ? extend : origins.areAll ? write : append;
+      else this.#does[operation] = call.f === "read" ? read : write;
       const text = textFound(operation);
       if (text === null || this.#states.has(text)) continue;
       this.#states.set(text, texts.length);
@@ -69,8 +80,9 @@ export class KeyModel {
       const { call } = operations[operation]!;
       const text = textFound(operation);
       this.#finds[operation] = text === null ? texts.length : this.#states.get(text)!;
-      if (call.f === 'append') this.#leaves[operation] = this.#does[operation] === extend ? this.#stateOf(text + call.value) : unasked;
-      else if (call.f !== 'read') this.#leaves[operation] = this.#stateOf(call.f === 'cas' ? call.to : call.value);
+      if (call.f === "append")
+        this.#leaves[operation] = this.#does[operation] === extend ? this.#stateOf(text + call.value) : unasked;
+      else if (call.f !== "read") this.#leaves[operation] = this.#stateOf(call.f === "cas" ? call.to : call.value);
     }
   }
 
@@ -82,7 +94,11 @@ export class KeyModel {
       case write:
         return this.#leaves[operation]!;
       case append:
-        return state === unasked ? unasked : this.#stateOf(this.#textOf(state) + (this.#operations[operation]!.call as { readonly value: string }).value);
+        return state === unasked
+          ? unasked
+          : this.#stateOf(
+              this.#textOf(state) + (this.#operations[operation]!.call as { readonly value: string }).value,
+            );
       case lostSwap:
         return state === this.#finds[operation] ? this.#leaves[operation]! : state;
       case differs:
@@ -98,7 +114,9 @@ export class KeyModel {
     return does === read || does === swap || does === extend ? this.#finds[operation]! : -1;
   }
 
-  /** The text that an operation leaves wherever it has an effect; -1 for none, or where that depends on what it finds. */
+  /**
+   * The text that an operation leaves wherever it has an effect; -1 for none, or where that depends on what it finds.
+   */
   textLeft(operation: number): number {
     const does = this.#does[operation];
     return does === read || does === differs || does === append ? -1 : this.textAt(this.#leaves[operation]!);
@@ -130,7 +148,9 @@ export class KeyModel {
   kindOf(operation: number): string | number {
     const does = this.#does[operation];
     if (does === write) return this.#leaves[operation]!;
-    return does === append ? `+${(this.#operations[operation]!.call as { readonly value: string }).value}` : `${does} ${this.#finds[operation]} ${this.#leaves[operation]}`;
+    return does === append
+      ? `+${(this.#operations[operation]!.call as { readonly value: string }).value}`
+      : `${does} ${this.#finds[operation]} ${this.#leaves[operation]}`;
   }
 
   #stateOf(text: string): number {
@@ -143,13 +163,13 @@ export class KeyModel {
   }
 
   #textOf(state: number): string {
-    if (state === this.texts.length) return '';
+    if (state === this.texts.length) return "";
     return state < this.texts.length ? this.texts[state]! : this.#beginnings[state - this.texts.length - 1]!;
   }
 
   #isBeginning(text: string): boolean {
     let lo = 0;
-    for (let hi = this.#inOrder.length; lo < hi; ) {
+    for (let hi = this.#inOrder.length; lo < hi;) {
       const middle = (lo + hi) >> 1;
       if (this.#inOrder[middle]! < text) lo = middle + 1;
       else hi = middle;

@@ -1,4 +1,4 @@
-import type { PlainOperation, Value } from './history.ts';
+import type { PlainOperation, Value } from "./history.ts";
 
 /** What led to the texts that were found, where a key is appended to. */
 export interface Origins {
@@ -9,8 +9,9 @@ export interface Origins {
 }
 
 /**
- * Where only one append can have led to an answer, it found the text without its end; and that text must have come from somewhere,
- * too. With values of their own, as tests write them, this tells the order of all appends that were ever read.
+ * Where only one append can have led to an answer, it found the text without its end; and that text must have come from
+ * somewhere, too. With values of their own, as tests write them, this tells the order of all appends that were ever
+ * read.
  *
  * @param fresh what a read gives before anything was written
  */
@@ -20,15 +21,15 @@ export function findOrigins(operations: readonly PlainOperation[], fresh: Value)
   const written = new Set<Value>([fresh]);
   const texts: string[] = [];
   operations.forEach(({ call, answer }, operation) => {
-    if (call.f === 'append') {
+    if (call.f === "append") {
       const same = appends.get(call.value);
       if (same) same.push(operation);
       else appends.set(call.value, [operation]);
-    } else if (call.f === 'read') texts.push(answer ?? fresh ?? '');
-    else if (call.f === 'write') written.add(call.value);
+    } else if (call.f === "read") texts.push(answer ?? fresh ?? "");
+    else if (call.f === "write") written.add(call.value);
   });
   // A comparison may be of a text that never was.
-  if (operations.some(({ call }) => call.f === 'cas')) return { found, areAll: false };
+  if (operations.some(({ call }) => call.f === "cas")) return { found, areAll: false };
   const lengths = [...new Set(Array.from(appends.keys(), ({ length }) => length))];
   let areAll = true;
   for (let text = texts.pop(); text !== undefined && appends.size > 0; text = texts.pop()) {
@@ -50,7 +51,11 @@ export function findOrigins(operations: readonly PlainOperation[], fresh: Value)
 }
 
 /** The appends whose value a text ends with; two are enough. */
-function sourcesOf(text: string, appends: ReadonlyMap<string, readonly number[]>, lengths: readonly number[]): readonly number[] {
+function sourcesOf(
+  text: string,
+  appends: ReadonlyMap<string, readonly number[]>,
+  lengths: readonly number[],
+): readonly number[] {
   let sources: readonly number[] = [];
   for (const length of lengths) {
     const same = length <= text.length ? appends.get(text.slice(text.length - length)) : undefined;

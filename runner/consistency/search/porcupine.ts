@@ -1,13 +1,27 @@
-import { BadRecord } from '../records.ts';
-import type { Call, PlainOperation } from './history.ts';
-import { Pairing } from './pairing.ts';
+import { BadRecord } from "../records.ts";
+import type { Call, PlainOperation } from "./history.ts";
+import { Pairing } from "./pairing.ts";
 
-/** One operation, and what may stand around it. Texts are passed over in long steps: those of a store that appends have thousands of letters. */
-const pattern = /[\s,[(]*\{\s*:process\s+(\S+?),?\s+:type\s+:(invoke|ok|info|fail),?\s+:f\s+:(get|put|append),?\s+:key\s+("[^"\\]*(?:\\.[^"\\]*)*"),?\s+:value\s+("[^"\\]*(?:\\.[^"\\]*)*"|nil)\s*\}[\s,\])]*/y;
+/**
+ * One operation, and what may stand around it. Texts are passed over in long steps: those of a store that appends have
+ * thousands of letters.
+ */
+const pattern =
+  /[\s,[(]*\{\s*:process\s+(\S+?),?\s+:type\s+:(invoke|ok|info|fail),?\s+:f\s+:(get|put|append),?\s+:key\s+("[^"\\]*(?:\\.[^"\\]*)*"),?\s+:value\s+("[^"\\]*(?:\\.[^"\\]*)*"|nil)\s*\}[\s,\])]*/y;
 
-type Operation = readonly [all: string, process: string, type: string, f: 'get' | 'put' | 'append', key: string, value: string];
+type Operation = readonly [
+  all: string,
+  process: string,
+  type: string,
+  f: "get" | "put" | "append",
+  key: string,
+  value: string,
+];
 
-/** The lines of porcupine's tests of a key-value store, such as `{:process 0, :type :invoke, :f :put, :key "0", :value "x"}`. */
+/**
+ * The lines of porcupine's tests of a key-value store, such as `{:process 0, :type :invoke, :f :put, :key "0", :value
+ * "x"}`.
+ */
 export class PorcupineReader {
   readonly #pairing = new Pairing();
   #found = 0;
@@ -18,40 +32,43 @@ export class PorcupineReader {
 
   /** @throws BadRecord */
   take(line: string, number: number, torn: boolean): void {
-    if (line.trim() === '') return;
-    for (pattern.lastIndex = 0; pattern.lastIndex < line.length; ) {
+    if (line.trim() === "") return;
+    for (pattern.lastIndex = 0; pattern.lastIndex < line.length;) {
       const from = pattern.lastIndex;
       const match = pattern.exec(line);
       // The process died while it wrote it.
-      if (!match && torn && !line.includes('}', from)) return;
-      if (!match) throw new BadRecord('is not an operation; give one such as {:process 0, :type :invoke, :f :put, :key "0", :value "x"}');
+      if (!match && torn && !line.includes("}", from)) return;
+      if (!match)
+        throw new BadRecord(
+          'is not an operation; give one such as {:process 0, :type :invoke, :f :put, :key "0", :value "x"}',
+        );
       this.#takeOperation(match as unknown as Operation, number);
     }
   }
 
   #takeOperation([, process, type, f, key, value]: Operation, number: number): void {
     this.#found += 1;
-    if (type === 'invoke') this.#pairing.invoked(process, textOf(key), callOf(f, value), number);
-    else if (type === 'ok') this.#pairing.ended(process, 'ok', f === 'get' && value !== 'nil' ? textOf(value) : null);
-    else this.#pairing.ended(process, type === 'info' ? 'lost' : 'nothing', null);
+    if (type === "invoke") this.#pairing.invoked(process, textOf(key), callOf(f, value), number);
+    else if (type === "ok") this.#pairing.ended(process, "ok", f === "get" && value !== "nil" ? textOf(value) : null);
+    else this.#pairing.ended(process, type === "info" ? "lost" : "nothing", null);
   }
 
   /** @throws BadRecord when there was none */
   end(): PlainOperation[] {
-    if (this.#found === 0) throw new BadRecord('has no operation');
+    if (this.#found === 0) throw new BadRecord("has no operation");
     return this.#pairing.all();
   }
 }
 
-function callOf(f: 'get' | 'put' | 'append', value: string): Call {
-  if (f === 'get') return { f: 'read' };
-  if (value === 'nil') throw new BadRecord(`:${f} has no value`);
-  return { f: f === 'put' ? 'write' : 'append', value: textOf(value) };
+function callOf(f: "get" | "put" | "append", value: string): Call {
+  if (f === "get") return { f: "read" };
+  if (value === "nil") throw new BadRecord(`:${f} has no value`);
+  return { f: f === "put" ? "write" : "append", value: textOf(value) };
 }
 
 /** The text that stands in quotes, as Clojure and JSON both write it. */
 function textOf(quoted: string): string {
-  if (!quoted.includes('\\')) return quoted.slice(1, -1);
+  if (!quoted.includes("\\")) return quoted.slice(1, -1);
   try {
     return JSON.parse(quoted) as string;
   } catch (error) {

@@ -1,11 +1,11 @@
-import type { PlainOperation } from './history.ts';
+import type { PlainOperation } from "./history.ts";
 
 /** It never returned. */
 export const never = 2 ** 31 - 1;
 
 /**
- * Calls and returns in the order of time, as a list from which operations are taken out and put back. A moment is a place in
- * that order; at one instant calls come first, so that what only touches is concurrent.
+ * Calls and returns in the order of time, as a list from which operations are taken out and put back. A moment is a
+ * place in that order; at one instant calls come first, so that what only touches is concurrent.
  */
 export class Timeline {
   readonly calls: Int32Array;
@@ -21,7 +21,8 @@ export class Timeline {
   constructor(operations: readonly PlainOperation[]) {
     const count = operations.length;
     const byReturn: number[] = [];
-    for (let operation = 0; operation < count; operation += 1) if (operations[operation]!.returnMs < Infinity) byReturn.push(operation);
+    for (let operation = 0; operation < count; operation += 1)
+      if (operations[operation]!.returnMs < Infinity) byReturn.push(operation);
     byReturn.sort((a, b) => operations[a]!.returnMs - operations[b]!.returnMs);
     const end = count + byReturn.length;
     this.end = end;
@@ -31,7 +32,9 @@ export class Timeline {
     this.#after = new Int32Array(end + 1);
     this.#before = new Int32Array(end + 1);
     for (let moment = 0, called = 0, returned = 0; moment < end; moment += 1) {
-      const isCall = called < count && (returned === byReturn.length || operations[called]!.callMs <= operations[byReturn[returned]!]!.returnMs);
+      const isCall =
+        called < count &&
+        (returned === byReturn.length || operations[called]!.callMs <= operations[byReturn[returned]!]!.returnMs);
       const operation = isCall ? called++ : byReturn[returned++]!;
       this.operationAt[moment] = operation;
       (isCall ? this.calls : this.returns)[operation] = moment;

@@ -1,11 +1,11 @@
-import type { Mask } from '../../core/index.ts';
-import { mostHeard, type Compared, type Difference, type HeardAnswer, type World } from '../../platform/index.ts';
+import type { Mask } from "../../core/index.ts";
+import { mostHeard, type Compared, type Difference, type HeardAnswer, type World } from "../../platform/index.ts";
 
 export interface ComparisonOptions {
   /** What is taken out of both bodies: regular expressions. */
   readonly normalise: readonly string[];
-  readonly mask: Pick<Mask, 'text'>;
-  readonly patterns: World['patterns'];
+  readonly mask: Pick<Mask, "text">;
+  readonly patterns: World["patterns"];
 }
 
 type Bodies = readonly [first: string, copy: string];
@@ -20,7 +20,7 @@ export class Comparison {
   /** Counted in order of arrival, however long one takes: the first few are recorded. */
   #counted = Promise.resolve();
   /** Answers whose counterpart is still in flight; the deadline bounds their number. */
-  readonly #waiting = new Map<number, { readonly of: 'first' | 'copy'; readonly answer: HeardAnswer | undefined }>();
+  readonly #waiting = new Map<number, { readonly of: "first" | "copy"; readonly answer: HeardAnswer | undefined }>();
   #same = 0;
   #different = 0;
   #unanswered = 0;
@@ -32,18 +32,19 @@ export class Comparison {
   }
 
   /** @param answer undefined when there was none in time */
-  settled(of: 'first' | 'copy', n: number, answer: HeardAnswer | undefined): void {
+  settled(of: "first" | "copy", n: number, answer: HeardAnswer | undefined): void {
     const other = this.#waiting.get(n);
     if (!other) {
       this.#waiting.set(n, { of, answer });
       return;
     }
     this.#waiting.delete(n);
-    const [first, copy] = of === 'first' ? [answer, other.answer] : [other.answer, answer];
+    const [first, copy] = of === "first" ? [answer, other.answer] : [other.answer, answer];
     if (!first || !copy) this.#unanswered += 1;
     else {
       const bodies: Bodies = [first.body, copy.body];
-      const normalised = first.status === copy.status && first.body !== copy.body ? this.#normalised(bodies) : Promise.resolve(bodies);
+      const normalised =
+        first.status === copy.status && first.body !== copy.body ? this.#normalised(bodies) : Promise.resolve(bodies);
       this.#counted = this.#counted.then(async () => {
         if (first.status === copy.status) await this.#count(n, bodies, await normalised);
         else this.#differ(n, `status ${first.status}, and ${copy.status} from the shadow`);
@@ -78,7 +79,7 @@ export class Comparison {
   async #count(n: number, bodies: Bodies, normalised: Bodies | undefined): Promise<void> {
     if (!normalised) this.#unanswered += 1;
     else if (normalised[0] === normalised[1]) this.#same += 1;
-    else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies) : '');
+    else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies) : "");
   }
 
   /** @returns undefined where it takes too long */
@@ -86,7 +87,10 @@ export class Comparison {
     const { normalise } = this.#options;
     if (normalise.length === 0) return bodies;
     const patterns = await this.#options.patterns();
-    const [first, copy] = await Promise.all([patterns.without(normalise, bodies[0]), patterns.without(normalise, bodies[1])]);
+    const [first, copy] = await Promise.all([
+      patterns.without(normalise, bodies[0]),
+      patterns.without(normalise, bodies[1]),
+    ]);
     return first === undefined || copy === undefined ? undefined : [first, copy];
   }
 
@@ -94,9 +98,9 @@ export class Comparison {
   async #whatDiffers(bodies: Bodies): Promise<string> {
     const { mask } = this.#options;
     const masked = await this.#normalised([mask.text(bodies[0]), mask.text(bodies[1])]);
-    if (!masked) return 'body';
+    if (!masked) return "body";
     const [first, copy] = masked;
-    if (first === copy) return 'body, in a part that is masked as a secret';
+    if (first === copy) return "body, in a part that is masked as a secret";
     let at = 0;
     while (first[at] === copy[at]) at += 1;
     const where = `body from character ${at + 1} on`;
@@ -109,5 +113,5 @@ export class Comparison {
 function around(text: string, at: number): string {
   const from = Math.max(0, at - shown.before);
   const part = text.slice(from, from + shown.all).toWellFormed();
-  return `“${from > 0 ? '…' : ''}${part}${from + shown.all < text.length ? '…' : ''}”`;
+  return `“${from > 0 ? "…" : ""}${part}${from + shown.all < text.length ? "…" : ""}”`;
 }

@@ -1,8 +1,8 @@
-import type { Clock } from '../../core/index.ts';
-import { latencyEncoder, OpenWindow } from '../../judging/index.ts';
-import type { HeardAnswer, Outcome, RequestWindow, Sender } from '../../platform/index.ts';
-import type { RunningStream } from '../ask-repeatedly.ts';
-import type { Arrivals } from './arrivals.ts';
+import type { Clock } from "../../core/index.ts";
+import { latencyEncoder, OpenWindow } from "../../judging/index.ts";
+import type { HeardAnswer, Outcome, RequestWindow, Sender } from "../../platform/index.ts";
+import type { RunningStream } from "../ask-repeatedly.ts";
+import type { Arrivals } from "./arrivals.ts";
 
 export interface OpenLoopOptions {
   readonly sender: Sender;
@@ -50,9 +50,9 @@ const lateDeadlineMs = 5;
 const readMs = 1;
 
 /**
- * Sends requests at times that are fixed in advance (an open loop): a slow answer delays no other request. Latency counts
- * from when a request was *due*, so that neither a slow service nor a late harness makes it look shorter: leaving that out
- * is what Gil Tene named coordinated omission.
+ * Sends requests at times that are fixed in advance (an open loop): a slow answer delays no other request. Latency
+ * counts from when a request was *due*, so that neither a slow service nor a late harness makes it look shorter:
+ * leaving that out is what Gil Tene named coordinated omission.
  *
  * Its memory is bounded by what can be under way within one deadline. What fell due while the process stalled is not
  * made up for: it is counted as unknown, and the stretch is reported as blind.
@@ -85,8 +85,8 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       const window = windowAt(dueMs, fromMs);
       if (lateMs > tooLateMs) {
         blindFromMs ??= dueMs;
-        window.settle(window.add(fromMs, 0), 'unknown', nowMs);
-        options.settled?.(next, 'unknown');
+        window.settle(window.add(fromMs, 0), "unknown", nowMs);
+        options.settled?.(next, "unknown");
       } else {
         if (blindFromMs !== undefined) options.blind(blindFromMs, nowMs);
         blindFromMs = undefined;
@@ -102,7 +102,9 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     takeBackTick = clock.schedule(isAlone ? dueMs : dueMs + togetherMs, onTick);
   }
 
-  /** The window in which a request is due. One that opens it and is sent before its time has it begin that much earlier. */
+  /**
+   * The window in which a request is due. One that opens it and is sent before its time has it begin that much earlier.
+   */
   function windowAt(dueMs: number, fromMs: number): OpenWindow {
     if (dueMs < current.toMs) return current;
     const index = Math.floor((dueMs - startAtMs) / windowMs);
@@ -113,7 +115,15 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
 
   function send(window: OpenWindow, fromMs: number, nowMs: number): void {
     if (nowMs - sentMs >= readMs) [sentBeforeMs, sentMs] = [sentMs, nowMs];
-    const request: Request = { n: next, window, index: window.add(fromMs, nowMs - fromMs), deadlineMs: nowMs + timeoutMs, cancel: () => {}, overdue: false, unheard: false };
+    const request: Request = {
+      n: next,
+      window,
+      index: window.add(fromMs, nowMs - fromMs),
+      deadlineMs: nowMs + timeoutMs,
+      cancel: () => {},
+      overdue: false,
+      unheard: false,
+    };
     inFlight.add(request);
     request.cancel = sender.send((outcome, answer) => settle(request, outcome, answer));
     takeBackDeadline ??= clock.schedule(request.deadlineMs, onDeadline);
@@ -123,7 +133,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     // What comes after the deadline is dropped here.
     if (!inFlight.delete(request)) return;
     const nowMs = clock.now();
-    if (typeof said === 'string') return conclude(request, said, nowMs, answer);
+    if (typeof said === "string") return conclude(request, said, nowMs, answer);
     const thought = said.then((outcome) => {
       thinking.delete(thought);
       conclude(request, outcome, nowMs, answer);
@@ -141,8 +151,8 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
 
   /** An answer read long after its deadline may or may not have come in time: the harness was stalled. */
   function inTime(outcome: Outcome, lateMs: number): Outcome {
-    if (outcome !== 'ok' || lateMs <= 0) return outcome;
-    return lateMs > lateDeadlineMs ? 'unknown' : 'timeout';
+    if (outcome !== "ok" || lateMs <= 0) return outcome;
+    return lateMs > lateDeadlineMs ? "unknown" : "timeout";
   }
 
   function closeSettled(): void {
@@ -168,7 +178,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
         request.unheard = lateMs >= timeoutMs / 2;
         continue;
       }
-      settle(request, request.unheard ? 'unknown' : 'timeout');
+      settle(request, request.unheard ? "unknown" : "timeout");
       request.cancel();
     }
     for (const request of inFlight) {
@@ -185,7 +195,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       takeBackTick();
       takeBackDeadline?.();
       for (const request of inFlight) {
-        settle(request, clock.now() >= request.deadlineMs ? 'timeout' : 'unknown');
+        settle(request, clock.now() >= request.deadlineMs ? "timeout" : "unknown");
         request.cancel();
       }
       await Promise.all(thinking);

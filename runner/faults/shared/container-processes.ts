@@ -1,8 +1,8 @@
-import { constants } from 'node:os';
-import { isNotStarted, type KubernetesClient } from '../../platform/index.ts';
+import { constants } from "node:os";
+import { isNotStarted, type KubernetesClient } from "../../platform/index.ts";
 
 /** The signals that a drill may send. */
-export const signalNames = ['STOP', 'TERM', 'KILL', 'INT', 'HUP', 'QUIT', 'USR1', 'USR2'] as const;
+export const signalNames = ["STOP", "TERM", "KILL", "INT", "HUP", "QUIT", "USR1", "USR2"] as const;
 export type SignalName = (typeof signalNames)[number];
 
 export interface ContainerRef {
@@ -27,8 +27,8 @@ export type Look =
   | {
       readonly processes: readonly ContainerProcess[];
       /**
-       * A bit mask of the signals that reach PID 1: those it has handlers for, and those it blocks in order to wait for them, as tini does.
-       * Undefined if the kernel doesn't report it.
+       * A bit mask of the signals that reach PID 1: those it has handlers for, and those it blocks in order to wait for
+       * them, as tini does. Undefined if the kernel doesn't report it.
        */
       readonly heard: bigint | undefined;
     }
@@ -36,47 +36,82 @@ export type Look =
 
 /** Uses shell builtins only, as images have few programs. Changes nothing: signal 0 only checks. */
 const lookScript = [
-  'kill -0 1 || exit 3',
+  "kill -0 1 || exit 3",
   'for d in /proc/[0-9]*; do { read -r line < "$d/stat"; } 2>/dev/null && echo "$line"; done',
   '{ while read -r key value; do case "$key" in SigBlk:|SigCgt:) echo "heard $value";; esac; done < /proc/1/status; } 2>/dev/null',
   'echo "self $$"',
-].join('; ');
+].join("; ");
 
-/** Runs `work` for each process `$p` of this container. The pod's other containers are visible too, but have different mount namespaces. */
-const each = (work: string): string => `for d in /proc/[0-9]*; do p=\${d#/proc/}; if [ "$p" != $$ ] && [ "$d/ns/mnt" -ef /proc/self/ns/mnt ]; then ${work}; fi; done`;
+/**
+ * Runs `work` for each process `$p` of this container. The pod's other containers are visible too, but have different
+ * mount namespaces.
+ */
+const each = (work: string): string =>
+  `for d in /proc/[0-9]*; do p=\${d#/proc/}; if [ "$p" != $$ ] && [ "$d/ns/mnt" -ef /proc/self/ns/mnt ]; then ${work}; fi; done`;
 
 /** The same inspection for pods whose containers share a process namespace. */
-const sharedLookScript = [each('kill -0 "$p" || exit 3; { read -r line < "$d/stat"; } 2>/dev/null && echo "$line"'), 'echo "self $$"'].join('; ');
+const sharedLookScript = [
+  each('kill -0 "$p" || exit 3; { read -r line < "$d/stat"; } 2>/dev/null && echo "$line"'),
+  'echo "self $$"',
+].join("; ");
 
 /** Runs a shell in a container to list its processes. */
-export async function lookInto(client: KubernetesClient, { namespace, pod, container, isShared }: ContainerRef, signal?: AbortSignal): Promise<Look> {
-  const ran = await client.exec({ namespace, pod, container, command: ['/bin/sh', '-c', isShared ? sharedLookScript : lookScript], isLook: true }, { signal }).catch((error: unknown) => {
-    if (isNotStarted(error)) return { refused: error.message };
-    throw error;
-  });
-  if ('refused' in ran) return ran;
+export async function lookInto(
+  client: KubernetesClient,
+  { namespace, pod, container, isShared }: ContainerRef,
+  signal?: AbortSignal,
+): Promise<Look> {
+  const ran = await client
+    .exec(
+      { namespace, pod, container, command: ["/bin/sh", "-c", isShared ? sharedLookScript : lookScript], isLook: true },
+      { signal },
+    )
+    .catch((error: unknown) => {
+      if (isNotStarted(error)) return { refused: error.message };
+      throw error;
+    });
+  if ("refused" in ran) return ran;
   const { exitCode, output } = ran;
   if (exitCode === undefined || exitCode === 126 || exitCode === 127) {
-    return { refused: `the image has no /bin/sh to send a signal with (${output.slice(0, 160)}): it needs a shell with a kill builtin, such as busybox` };
+    return {
+      refused: `the image has no /bin/sh to send a signal with (${output.slice(0, 160)}): it needs a shell with a kill builtin, such as busybox`,
+    };
   }
-  if (exitCode === 3) return { refused: `the shell may not send signals to ${isShared ? 'all processes of its container' : 'PID 1'} (${output.slice(0, 160)}): it needs the same user, or root` };
+  if (exitCode === 3)
+    return {
+      refused: `the shell may not send signals to ${isShared ? "all processes of its container" : "PID 1"} (${output.slice(0, 160)}): it needs the same user, or root`,
+    };
   const self = Number(/^self (\d+)$/m.exec(output)?.[1]);
   const processes = [...output.matchAll(/^(\d+) \((.*)\) ([A-Za-z]) (.*)$/gm)]
     // Field 22 of the whole line.
-    .map(([, pid, name, state, rest]) => ({ pid: Number(pid), name: name!, state: state!, started: rest!.split(' ')[18] ?? '' }))
+    .map(([, pid, name, state, rest]) => ({
+      pid: Number(pid),
+      name: name!,
+      state: state!,
+      started: rest!.split(" ")[18] ?? "",
+    }))
     .filter(({ pid }) => pid !== self);
-  if (exitCode !== 0 || processes.length === 0) return { refused: `the processes could not be checked (exit code ${exitCode}: ${output.slice(0, 160)})` };
+  if (exitCode !== 0 || processes.length === 0)
+    return { refused: `the processes could not be checked (exit code ${exitCode}: ${output.slice(0, 160)})` };
   const masks = [...output.matchAll(/^heard ([0-9a-f]+)$/gm)].map(([, mask]) => BigInt(`0x${mask}`));
   return { processes, heard: masks.length === 0 ? undefined : masks.reduce((all, mask) => all | mask) };
 }
 
 /**
- * Why this signal would have no effect. The kernel protects PID 1 of a namespace from signals that are sent from inside it and have no
- * handler. STOP and KILL can't have one, so they go to all other processes, which exist if the container runs under an init.
+ * Why this signal would have no effect. The kernel protects PID 1 of a namespace from signals that are sent from inside
+ * it and have no handler. STOP and KILL can't have one, so they go to all other processes, which exist if the container
+ * runs under an init.
  */
-export function shielded(name: SignalName, { processes, heard }: Extract<Look, { processes: unknown }>, isShared = false): string | undefined {
-  if (isShared) return isShieldedFrom(name) ? undefined : `its containers share a process namespace, so none of them has its own PID 1: only STOP and KILL can be sent, and they go to every process of the container`;
-  const first = processes.find(({ pid }) => pid === 1)?.name ?? 'unknown';
+export function shielded(
+  name: SignalName,
+  { processes, heard }: Extract<Look, { processes: unknown }>,
+  isShared = false,
+): string | undefined {
+  if (isShared)
+    return isShieldedFrom(name)
+      ? undefined
+      : `its containers share a process namespace, so none of them has its own PID 1: only STOP and KILL can be sent, and they go to every process of the container`;
+  const first = processes.find(({ pid }) => pid === 1)?.name ?? "unknown";
   if (isShieldedFrom(name)) {
     if (processes.some(({ pid }) => pid !== 1)) return undefined;
     return `its only process is PID 1 (${first}), which the kernel protects from ${name} sent from inside the container: run it under an init such as tini, set shareProcessNamespace on the pod, or send a signal that it handles`;
@@ -86,7 +121,7 @@ export function shielded(name: SignalName, { processes, heard }: Extract<Look, {
 }
 
 function isShieldedFrom(name: SignalName): boolean {
-  return name === 'STOP' || name === 'KILL';
+  return name === "STOP" || name === "KILL";
 }
 
 /** The processes that get the signal: PID 1, or all others if PID 1 is protected from it. */
@@ -96,8 +131,18 @@ export function meantBy(name: SignalName, processes: readonly ContainerProcess[]
 
 /** The command that sends the signal. A process that has just exited is not a failure. */
 export function sending(name: SignalName, isShared = false): string[] {
-  return ['/bin/sh', '-c', isShared ? `sent=1; ${each(`kill -${name} "$p" && sent=0`)}; exit $sent` : `kill -${name} ${isShieldedFrom(name) ? '-1' : '1'}`];
+  return [
+    "/bin/sh",
+    "-c",
+    isShared
+      ? `sent=1; ${each(`kill -${name} "$p" && sent=0`)}; exit $sent`
+      : `kill -${name} ${isShieldedFrom(name) ? "-1" : "1"}`,
+  ];
 }
 
 /** Resumes all stopped processes. */
-export const goOn = (isShared = false): string[] => ['/bin/sh', '-c', isShared ? each('kill -CONT "$p"') : 'kill -CONT -1; kill -CONT 1'];
+export const goOn = (isShared = false): string[] => [
+  "/bin/sh",
+  "-c",
+  isShared ? each('kill -CONT "$p"') : "kill -CONT -1; kill -CONT 1",
+];

@@ -1,7 +1,15 @@
-import type { FaultContext } from '../../kinds/index.ts';
-import { isConflict, isGone, resources, type CpuAmounts, type KubernetesClient, type PodRef, type V1Pod } from '../../platform/index.ts';
-import { patiently } from '../../recovery/index.ts';
-import { containerOf, isSameCpu, limitInForce, resizeObstacle } from './container-cpu.ts';
+import type { FaultContext } from "../../kinds/index.ts";
+import {
+  isConflict,
+  isGone,
+  resources,
+  type CpuAmounts,
+  type KubernetesClient,
+  type PodRef,
+  type V1Pod,
+} from "../../platform/index.ts";
+import { patiently } from "../../recovery/index.ts";
+import { containerOf, isSameCpu, limitInForce, resizeObstacle } from "./container-cpu.ts";
 
 /** One container of one specific pod. */
 export interface ContainerRef extends PodRef {
@@ -21,23 +29,32 @@ export type Resized = { readonly resized: Resize } | { readonly gone: true } | {
 const again = { everyMs: 300 };
 
 /**
- * Changes a container's CPU if it still has the expected value, or already has the new one. Each attempt is conditional on the resource
- * version it read, so it never overwrites a concurrent change, and an abandoned attempt can't take effect later.
+ * Changes a container's CPU if it still has the expected value, or already has the new one. Each attempt is conditional
+ * on the resource version it read, so it never overwrites a concurrent change, and an abandoned attempt can't take
+ * effect later.
  *
  * @throws KubernetesFailure for what the API refuses; the signal's reason
  */
-export async function resizeFrom(client: KubernetesClient, ref: ContainerRef, from: CpuAmounts, to: CpuAmounts, context: FaultContext): Promise<Resized> {
+export async function resizeFrom(
+  client: KubernetesClient,
+  ref: ContainerRef,
+  from: CpuAmounts,
+  to: CpuAmounts,
+  context: FaultContext,
+): Promise<Resized> {
   const { namespace, name, uid, container } = ref;
   const { signal, clock } = context;
   for (;;) {
     const pod = await read(client, ref, context);
     if (!pod) return { gone: true };
-    const limit = containerOf(pod, container)?.resources?.limits?.['cpu'];
+    const limit = containerOf(pod, container)?.resources?.limits?.["cpu"];
     const { resourceVersion, generation } = pod.metadata!;
     if (isSameCpu(limit, to.limit)) return { resized: { ...ref, limit: to.limit, generation } };
-    if (!isSameCpu(limit, from.limit)) return { other: limit ?? 'none' };
+    if (!isSameCpu(limit, from.limit)) return { other: limit ?? "none" };
     try {
-      const changed = await patiently(context, () => client.resizePod({ namespace, name, uid, resourceVersion }, container, to, { signal }));
+      const changed = await patiently(context, () =>
+        client.resizePod({ namespace, name, uid, resourceVersion }, container, to, { signal }),
+      );
       return { resized: { ...ref, limit: to.limit, generation: changed.metadata?.generation } };
     } catch (error) {
       if (isGone(error) && !(await read(client, ref, context))) return { gone: true };
@@ -52,14 +69,19 @@ export async function resizeFrom(client: KubernetesClient, ref: ContainerRef, fr
  *
  * @throws Error when the kubelet reports it as infeasible, or reports nothing within `forMs`; the signal's reason
  */
-export async function untilInForce(client: KubernetesClient, { limit, generation, ...ref }: Resize, forMs: number, context: FaultContext): Promise<void> {
+export async function untilInForce(
+  client: KubernetesClient,
+  { limit, generation, ...ref }: Resize,
+  forMs: number,
+  context: FaultContext,
+): Promise<void> {
   const { clock, signal, stopping } = context;
   const untilMs = clock.now() + forMs;
   for (;;) {
     const pod = await read(client, ref, context);
     if (!pod || isOver(pod) || isSameCpu(limitInForce(pod, ref.container), limit)) break;
     const obstacle = resizeObstacle(pod, generation);
-    const waits = `${ref.name}: the CPU limit of ${limit} for ${ref.container} has not been applied: ${obstacle?.text ?? 'its kubelet has not reported on it'}`;
+    const waits = `${ref.name}: the CPU limit of ${limit} for ${ref.container} has not been applied: ${obstacle?.text ?? "its kubelet has not reported on it"}`;
     if (obstacle?.final || clock.now() >= untilMs) throw new Error(waits);
     stopping?.throwIfAborted();
     context.awaits?.(waits);
@@ -68,10 +90,16 @@ export async function untilInForce(client: KubernetesClient, { limit, generation
   context.awaits?.(undefined);
 }
 
-const isOver = ({ status }: V1Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+const isOver = ({ status }: V1Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
 
 /** This exact pod; undefined if it is gone or was replaced by one with the same name. */
-async function read(client: KubernetesClient, { namespace, name, uid }: PodRef, context: FaultContext): Promise<V1Pod | undefined> {
-  const pod = await patiently(context, () => client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal: context.signal }));
+async function read(
+  client: KubernetesClient,
+  { namespace, name, uid }: PodRef,
+  context: FaultContext,
+): Promise<V1Pod | undefined> {
+  const pod = await patiently(context, () =>
+    client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal: context.signal }),
+  );
   return pod?.metadata?.uid === uid ? pod : undefined;
 }

@@ -1,21 +1,21 @@
-import { time, type Draw } from '../../core/index.ts';
-import type { FaultContext, InjectContext } from '../../kinds/index.ts';
-import type { Chosen, FisExperiment } from '../../platform/index.ts';
-import { lookUntilFound, onceVisible, waitUntil } from '../../recovery/index.ts';
-import { whyRefused } from './fis-template.ts';
+import { time, type Draw } from "../../core/index.ts";
+import type { FaultContext, InjectContext } from "../../kinds/index.ts";
+import type { Chosen, FisExperiment } from "../../platform/index.ts";
+import { lookUntilFound, onceVisible, waitUntil } from "../../recovery/index.ts";
+import { whyRefused } from "./fis-template.ts";
 
 /** How long FIS may take to choose targets and start, and to stop what it has started. */
 export const beginsWithinMs = 2 * 60_000;
 export const endsWithinMs = 5 * 60_000;
 const lookAgainMs = 1_000;
 
-const notBegun: readonly string[] = ['pending', 'initiating'];
-const over: readonly string[] = ['completed', 'stopped', 'failed', 'cancelled'];
+const notBegun: readonly string[] = ["pending", "initiating"];
+const over: readonly string[] = ["completed", "stopped", "failed", "cancelled"];
 
-type State = FisExperiment['state'];
+type State = FisExperiment["state"];
 
 function said({ status, reason }: State): string {
-  return `${status}${reason ? ` (${reason})` : ''}`;
+  return `${status}${reason ? ` (${reason})` : ""}`;
 }
 
 /**
@@ -24,25 +24,38 @@ function said({ status, reason }: State): string {
  * @returns the instances that it has chosen
  * @throws Error when it ended early, or hits instances that the plan did not count
  */
-export async function whenChosen(id: string, draws: readonly Draw[], context: InjectContext): Promise<readonly Chosen[]> {
+export async function whenChosen(
+  id: string,
+  draws: readonly Draw[],
+  context: InjectContext,
+): Promise<readonly Chosen[]> {
   const { world, clock, signal } = context;
   const fis = await world.fis();
   const begun: FisExperiment[] = [];
-  await waitUntil(context, beginsWithinMs, `AWS FIS did not start experiment ${id} within ${time(beginsWithinMs)}`, async () => {
-    const experiment = await onceVisible(clock, signal, () => fis.experiment(id, signal));
-    return !notBegun.includes(experiment.state.status) && begun.push(experiment) > 0;
-  });
+  await waitUntil(
+    context,
+    beginsWithinMs,
+    `AWS FIS did not start experiment ${id} within ${time(beginsWithinMs)}`,
+    async () => {
+      const experiment = await onceVisible(clock, signal, () => fis.experiment(id, signal));
+      return !notBegun.includes(experiment.state.status) && begun.push(experiment) > 0;
+    },
+  );
   const [experiment] = begun as [FisExperiment];
-  if (!['running', 'completed'].includes(experiment.state.status)) throw new Error(`AWS FIS has ended experiment ${id}: ${said(experiment.state)}`);
+  if (!["running", "completed"].includes(experiment.state.status))
+    throw new Error(`AWS FIS has ended experiment ${id}: ${said(experiment.state)}`);
   // The template may have been changed since it was planned.
   const [why] = whyRefused(experiment);
   if (why !== undefined) throw new Error(`experiment ${id} is not what was planned: ${why}`);
   const chosen = await lookUntilFound(clock, signal, () => fis.chosen(id, signal));
   if (chosen.length === 0) throw new Error(`AWS FIS does not report which instances experiment ${id} chose`);
-  const stranger = chosen.find(({ target, instance }) => !draws.some(({ by, of }) => by === target && of.includes(instance)));
+  const stranger = chosen.find(
+    ({ target, instance }) => !draws.some(({ by, of }) => by === target && of.includes(instance)),
+  );
   if (stranger) throw new Error(`experiment ${id} chose ${stranger.instance}, which the plan did not count`);
   const more = draws.find(({ by, most }) => chosen.filter(({ target }) => target === by).length > most);
-  if (more) throw new Error(`experiment ${id} chose more than the ${more.most} instances that the plan counted for ${more.by}`);
+  if (more)
+    throw new Error(`experiment ${id} chose more than the ${more.most} instances that the plan counted for ${more.by}`);
   return chosen;
 }
 
@@ -51,13 +64,17 @@ export async function whenChosen(id: string, draws: readonly Draw[], context: In
  *
  * @returns what was done, and the ids of the instances that it may have changed
  */
-export async function endExperiment(id: string, marked: readonly string[], context: FaultContext): Promise<{ readonly says: string; readonly hit: readonly string[] }> {
+export async function endExperiment(
+  id: string,
+  marked: readonly string[],
+  context: FaultContext,
+): Promise<{ readonly says: string; readonly hit: readonly string[] }> {
   const { world, clock, signal } = context;
   const fis = await world.fis();
   const look = (): Promise<FisExperiment> => onceVisible(clock, signal, () => fis.experiment(id, signal));
   let last = await look();
   const endedBefore = over.includes(last.state.status);
-  if (!endedBefore && last.state.status !== 'stopping') {
+  if (!endedBefore && last.state.status !== "stopping") {
     try {
       await fis.stop(id, signal);
     } catch (error) {
@@ -65,28 +82,39 @@ export async function endExperiment(id: string, marked: readonly string[], conte
       if (!over.includes((await look()).state.status)) throw error;
     }
   }
-  await waitUntil(context, endsWithinMs, `experiment ${id} is being stopped, but AWS FIS has not ended its actions`, async () => {
-    last = await look();
-    return over.includes(last.state.status);
-  });
+  await waitUntil(
+    context,
+    endsWithinMs,
+    `experiment ${id} is being stopped, but AWS FIS has not ended its actions`,
+    async () => {
+      last = await look();
+      return over.includes(last.state.status);
+    },
+  );
   const chosen = (await fis.chosen(id, signal)).map(({ instance }) => instance);
   const hasActed = Object.values(last.actions).some(({ startTime }) => startTime != null);
-  return { says: endedBefore ? `experiment ${id} had already ended: ${said(last.state)}` : `stopped experiment ${id}`, hit: chosen.length > 0 || !hasActed ? [...new Set(chosen)] : marked };
+  return {
+    says: endedBefore ? `experiment ${id} had already ended: ${said(last.state)}` : `stopped experiment ${id}`,
+    hit: chosen.length > 0 || !hasActed ? [...new Set(chosen)] : marked,
+  };
 }
 
 /** Logs every state change of an experiment and its actions, with the times from FIS, until it ends. */
-export async function tellOf(id: string, { world, clock, signal, note }: Pick<FaultContext, 'world' | 'clock' | 'signal' | 'note'>): Promise<void> {
+export async function tellOf(
+  id: string,
+  { world, clock, signal, note }: Pick<FaultContext, "world" | "clock" | "signal" | "note">,
+): Promise<void> {
   const fis = await world.fis();
   const told = new Map<string, string>();
   const tell = (what: string, state: State, seconds?: number | null): void => {
-    const text = `AWS FIS: ${what} is ${said(state)}${seconds == null ? '' : ` since ${new Date(seconds * 1_000).toISOString()}`}`;
+    const text = `AWS FIS: ${what} is ${said(state)}${seconds == null ? "" : ` since ${new Date(seconds * 1_000).toISOString()}`}`;
     if (told.get(what) !== text) note(text);
     told.set(what, text);
   };
   for (;;) {
     const { state, actions } = await fis.experiment(id, signal);
     for (const [name, { actionId, state: own, startTime, endTime }] of Object.entries(actions)) {
-      if (own && own.status !== 'pending') tell(`action ${name} (${actionId})`, own, endTime ?? startTime);
+      if (own && own.status !== "pending") tell(`action ${name} (${actionId})`, own, endTime ?? startTime);
     }
     tell(`experiment ${id}`, state);
     if (over.includes(state.status)) return;

@@ -1,21 +1,35 @@
-import { z } from 'zod';
-import type { FaultSpec } from '../../../scenarios/schema.ts';
-import { selectSchema, type Select } from '../../../scenarios/select.ts';
-import { ExpectedError, shortName, type Instance, type Target } from '../../core/index.ts';
-import { describeSelect, machinesIn, matchMachines, pickFrom, whatIsThere, type PlanContext } from '../../kinds/index.ts';
-import { listedMachines, MachineUnreachable } from '../../platform/index.ts';
-import { machineNames, type Looked } from './machine-targets.ts';
+import { z } from "zod";
+import type { FaultSpec } from "../../../scenarios/schema.ts";
+import { selectSchema, type Select } from "../../../scenarios/select.ts";
+import { ExpectedError, shortName, type Instance, type Target } from "../../core/index.ts";
+import {
+  describeSelect,
+  machinesIn,
+  matchMachines,
+  pickFrom,
+  whatIsThere,
+  type PlanContext,
+} from "../../kinds/index.ts";
+import { listedMachines, MachineUnreachable } from "../../platform/index.ts";
+import { machineNames, type Looked } from "./machine-targets.ts";
 
-const zoneName = z.string().min(1).refine((zone) => zone !== 'any', { error: 'give the name of a zone: any is only allowed in select' });
+const zoneName = z
+  .string()
+  .min(1)
+  .refine((zone) => zone !== "any", { error: "give the name of a zone: any is only allowed in select" });
 
 const { role, tags, names, leader, follower, pick } = selectSchema.shape;
 
 /** The other end of the connections, with the keys of `select`. */
 export const peersSchema = z.strictObject({
   role,
-  zone: zoneName.optional().describe('A zone such as `eu-west-1a`'),
-  notZone: zoneName.optional().describe('All zones but this one'),
-  tags, names, leader, follower, pick,
+  zone: zoneName.optional().describe("A zone such as `eu-west-1a`"),
+  notZone: zoneName.optional().describe("All zones but this one"),
+  tags,
+  names,
+  leader,
+  follower,
+  pick,
 });
 export type PeersSelect = z.output<typeof peersSchema>;
 
@@ -35,16 +49,28 @@ export interface Peers {
  * @param select undefined: all others
  * @throws ExpectedError when there are none
  */
-export function peersOf(fault: FaultSpec, select: PeersSelect | undefined, targets: readonly Target[], { inventory, rng }: PlanContext): Peers {
+export function peersOf(
+  fault: FaultSpec,
+  select: PeersSelect | undefined,
+  targets: readonly Target[],
+  { inventory, rng }: PlanContext,
+): Peers {
   const machines = machinesIn(inventory);
-  const { pick = 'all', ...rest }: Select = select ?? {};
+  const { pick = "all", ...rest }: Select = select ?? {};
   const targetIds = new Set(targets.map(({ id, machine = id }) => machine));
-  const found = pickFrom(matchMachines(machines, rest).filter(({ id }) => !targetIds.has(id)), pick, rng);
-  if (found.length === 0) throw new ExpectedError(`fault ${fault.id}: peers ${describeSelect(select)} matches no machine besides the selected ones; ${whatIsThere(select, inventory)}`);
+  const found = pickFrom(
+    matchMachines(machines, rest).filter(({ id }) => !targetIds.has(id)),
+    pick,
+    rng,
+  );
+  if (found.length === 0)
+    throw new ExpectedError(
+      `fault ${fault.id}: peers ${describeSelect(select)} matches no machine besides the selected ones; ${whatIsThere(select, inventory)}`,
+    );
   const names = found.map(({ name }) => shortName(name));
   return {
     hosts: [...new Set(found.flatMap(hostsOf))],
-    peerNames: names.length > 3 ? `${names.length} other machines` : names.join(', '),
+    peerNames: names.length > 3 ? `${names.length} other machines` : names.join(", "),
   };
 }
 
@@ -57,11 +83,15 @@ function hostsOf({ name, address = name, addresses = [] }: Instance): string[] {
 const tellsAddresses = `ip -o addr show up 2>/dev/null | sed -n '/ scope host/d; s/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address: \\1/p'`;
 
 /**
- * The addresses of peers, including those that no API reports: the environment file lists a machine by one address, so it is asked for the
- * rest. Addresses that the targets or other machines also have, such as that of a container bridge, are left out. A machine that doesn't
- * answer keeps only its listed address.
+ * The addresses of peers, including those that no API reports: the environment file lists a machine by one address, so
+ * it is asked for the rest. Addresses that the targets or other machines also have, such as that of a container bridge,
+ * are left out. A machine that doesn't answer keeps only its listed address.
  */
-export async function withOtherAddresses(hosts: readonly string[], targets: readonly Target[], { inventory, world }: PlanContext): Promise<string[]> {
+export async function withOtherAddresses(
+  hosts: readonly string[],
+  targets: readonly Target[],
+  { inventory, world }: PlanContext,
+): Promise<string[]> {
   const isPeer = (machine: Instance): boolean => hostsOf(machine).some((host) => hosts.includes(host));
   const asked = listedMachines(world.environment).filter(isPeer);
   if (asked.length === 0) return [...hosts];
@@ -79,7 +109,10 @@ export async function withOtherAddresses(hosts: readonly string[], targets: read
     return (await Promise.all(all)).flat();
   };
   const others = machinesIn(inventory).instances.filter((machine) => !isPeer(machine));
-  const [theirs, own] = await Promise.all([addressesOf(asked), addressesOf(others.filter(({ id }) => targets.some((target) => target.id === id)))]);
+  const [theirs, own] = await Promise.all([
+    addressesOf(asked),
+    addressesOf(others.filter(({ id }) => targets.some((target) => target.id === id))),
+  ]);
   const spared = new Set([...own, ...others.flatMap(hostsOf)]);
   return [...new Set([...hosts, ...theirs.filter((address) => !spared.has(address))])];
 }
@@ -87,7 +120,9 @@ export async function withOtherAddresses(hosts: readonly string[], targets: read
 /** The addresses of all machines but the targets, or their names. */
 export function othersThan(targets: readonly Target[], { inventory }: PlanContext): string[] {
   const ids = new Set(targets.map(({ id }) => id));
-  return machinesIn(inventory).instances.filter(({ id, state }) => state === 'running' && !ids.has(id)).flatMap(hostsOf);
+  return machinesIn(inventory)
+    .instances.filter(({ id, state }) => state === "running" && !ids.has(id))
+    .flatMap(hostsOf);
 }
 
 /**
@@ -98,6 +133,10 @@ export function othersThan(targets: readonly Target[], { inventory }: PlanContex
 export function neverOnNetwork(hosts: readonly string[] | undefined, places: readonly Looked[]): string[] {
   return places.flatMap(({ machine, also }) => {
     const meant = also.filter((other) => hosts === undefined || hostsOf(other).some((host) => hosts.includes(host)));
-    return meant.length === 0 ? [] : [`${shortName(machine.name)} is the same computer as ${machineNames(meant)}, so traffic between them never reaches a network; run the drill where they are separate computers`];
+    return meant.length === 0
+      ? []
+      : [
+          `${shortName(machine.name)} is the same computer as ${machineNames(meant)}, so traffic between them never reaches a network; run the drill where they are separate computers`,
+        ];
   });
 }

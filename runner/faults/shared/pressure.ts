@@ -1,8 +1,8 @@
-import { findsProcesses, processLibrary, type ProcessRef } from './processes.ts';
+import { findsProcesses, processLibrary, type ProcessRef } from "./processes.ts";
 
 /**
- * Shell functions for cgroup v2. `offer` enables a controller in a group, which requires enabling it in all ancestors, and `take_back` undoes
- * that. systemd only enables what its own units need.
+ * Shell functions for cgroup v2. `offer` enables a controller in a group, which requires enabling it in all ancestors,
+ * and `take_back` undoes that. systemd only enables what its own units need.
  */
 const groupLibrary = `
 groups=/sys/fs/cgroup
@@ -27,7 +27,7 @@ export const perMille = (ratio: number): number => Math.round(ratio * 1_000);
 
 export interface Lowered {
   readonly process: ProcessRef;
-  readonly controller: 'cpu' | 'memory';
+  readonly controller: "cpu" | "memory";
   /** The file of a group that holds its limit. */
   readonly limit: string;
   /** Shell: prints the new limit, from `$group` and the current value, `$was`. */
@@ -36,7 +36,9 @@ export interface Lowered {
   readonly heldBack: string;
 }
 
-/** Starves processes by lowering the limit of their cgroups: nothing is consumed, and other processes are unaffected. */
+/**
+ * Starves processes by lowering the limit of their cgroups: nothing is consumed, and other processes are unaffected.
+ */
 export const lowersLimit = ({ process, controller, limit, lower, heldBack }: Lowered) => ({
   check: `${findsProcesses(process)}${groupLibrary}
 if [ ! -e "$groups/cgroup.controllers" ] || ! grep -qw ${controller} "$groups/cgroup.controllers"; then
@@ -95,7 +97,7 @@ fi`,
 });
 
 export interface Load {
-  readonly controller: 'cpu' | 'memory';
+  readonly controller: "cpu" | "memory";
   /** Shell: sets `amount`, and fails if there is nothing to take. */
   readonly size: string;
   /** Shell: caps the load through the files of its cgroup, `$grouped`. */
@@ -110,14 +112,17 @@ export interface Load {
 const until = (condition: string): string => `tries=0
 until ${condition}; do
   tries=$((tries + 1))
-  [ "$tries" -lt 50 ] || { echo "timed out waiting for: ${condition.replaceAll('"', '')}"; exit 1; }
+  [ "$tries" -lt 50 ] || { echo "timed out waiting for: ${condition.replaceAll('"', "")}"; exit 1; }
   nap
 done`;
 
-/** Loads a machine with our own processes, in a cgroup that caps them. If the machine runs out of memory, the kernel kills them first. */
+/**
+ * Loads a machine with our own processes, in a cgroup that caps them. If the machine runs out of memory, the kernel
+ * kills them first.
+ */
 export const loadsMachine = (key: string, { controller, size, bounds, work, seen }: Load) => ({
   // An empty script in brackets is a syntax error.
-  check: ':',
+  check: ":",
 
   begin: `${groupLibrary}
 ${size}
@@ -137,7 +142,7 @@ echo $$ > load.new
 mv load.new load
 ${work}
 wait' < /dev/null > /dev/null 2>&1 &
-${until('[ -s load ]')}`,
+${until("[ -s load ]")}`,
 
   restore: `${groupLibrary}
 if [ -e load ]; then kill -KILL "-$(cat load)" 2>/dev/null; fi

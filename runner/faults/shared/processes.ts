@@ -1,18 +1,24 @@
-import { isIPv4, isIPv6 } from 'node:net';
-import { z } from 'zod';
-import { quoted } from '../../../scenarios/shell.ts';
+import { isIPv4, isIPv6 } from "node:net";
+import { z } from "zod";
+import { quoted } from "../../../scenarios/shell.ts";
 
 const processShape = {
-  port: z.int().min(1).max(65_535).optional().describe('The process that listens on this TCP port'),
-  unit: z.string().min(1).optional().describe('All processes of this systemd unit, such as `etcd.service`'),
-  name: z.string().min(1).optional().describe('All processes with this name, as `ps -o comm` shows it'),
-  container: z.string().min(1).optional().describe('All processes of this container, by its name or id in docker, podman or nerdctl'),
+  port: z.int().min(1).max(65_535).optional().describe("The process that listens on this TCP port"),
+  unit: z.string().min(1).optional().describe("All processes of this systemd unit, such as `etcd.service`"),
+  name: z.string().min(1).optional().describe("All processes with this name, as `ps -o comm` shows it"),
+  container: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("All processes of this container, by its name or id in docker, podman or nerdctl"),
 };
 
 /** How a drill selects processes on a machine. */
 export const processSchema = z
   .strictObject(processShape)
-  .refine((process) => Object.values(process).filter((value) => value !== undefined).length === 1, { error: 'give one of port, unit, name, container' });
+  .refine((process) => Object.values(process).filter((value) => value !== undefined).length === 1, {
+    error: "give one of port, unit, name, container",
+  });
 
 /** Processes on a specific machine. Several machines may be the same computer, each with its own address. */
 export const placedProcessSchema = z.strictObject({ ...processShape, address: z.string().optional() });
@@ -30,13 +36,24 @@ export function processWords({ port, unit, name, container }: ProcessRef): strin
 
 /** An address in the format of /proc/net: little-endian 32-bit words in hex. */
 function kernelAddress(address: string): string {
-  const [head = '', tail = ''] = address.split('::').map((part) => part.split(':').filter(Boolean).map((group) => group.padStart(4, '0')).join(''));
-  const hex = isIPv4(address) ? Buffer.from(address.split('.').map(Number)) : Buffer.from(isIPv6(address) ? head.padEnd(32 - tail.length, '0') + tail : '', 'hex');
-  return hex.swap32().toString('hex').toUpperCase();
+  const [head = "", tail = ""] = address.split("::").map((part) =>
+    part
+      .split(":")
+      .filter(Boolean)
+      .map((group) => group.padStart(4, "0"))
+      .join(""),
+  );
+  const hex = isIPv4(address)
+    ? Buffer.from(address.split(".").map(Number))
+    : Buffer.from(isIPv6(address) ? head.padEnd(32 - tail.length, "0") + tail : "", "hex");
+  return hex.swap32().toString("hex").toUpperCase();
 }
 
-/** The processes that listen at the machine's address. If there are none, as with NAT or a wildcard bind, whatever listens on the port. */
-const pidsByPort = (port: number, address = ''): string => `
+/**
+ * The processes that listen at the machine's address. If there are none, as with NAT or a wildcard bind, whatever
+ * listens on the port.
+ */
+const pidsByPort = (port: number, address = ""): string => `
   inodes=$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk -v port=":$(printf %04X ${port})" -v own='${kernelAddress(address)}' '
     $4 == "0A" && substr($2, length($2) - 4) == port { any = any " " $10; if (own != "" && substr($2, length($2) - 4 - length(own), length(own)) == own) here = here " " $10 }
     END { print (here == "" ? any : here) }')
@@ -73,8 +90,8 @@ function pidsOf({ port, address, unit, name, container }: ProcessRef): string {
 }
 
 /**
- * Shell functions for any process. `is_same` uses the start time (field 22 of /proc/<pid>/stat) to detect a reused PID. A zombie is still
- * listed but does not count as running.
+ * Shell functions for any process. `is_same` uses the start time (field 22 of /proc/<pid>/stat) to detect a reused PID.
+ * A zombie is still listed but does not count as running.
  */
 export const identityLibrary = `
 state_of() { read -r stat 2>/dev/null < "/proc/$1/stat" && stat=\${stat##*) } && echo "\${stat%% *}"; }
@@ -95,9 +112,13 @@ processes() {
 }`;
 
 /** Prints `is: <key> <pid>` for each process of each entry. */
-export const tellsProcesses = (all: ReadonlyMap<string, ProcessRef>): string => [...all].map(([key, process]) => `for pid in $(${pidsOf(process)}); do echo "is: ${key} $pid"; done`).join('\n');
+export const tellsProcesses = (all: ReadonlyMap<string, ProcessRef>): string =>
+  [...all].map(([key, process]) => `for pid in $(${pidsOf(process)}); do echo "is: ${key} $pid"; done`).join("\n");
 
-/** For planning: finds the processes and reports their systemd `services` as a fact. Refuses if there are none, we may not signal them, or we would cut ourselves off. */
+/**
+ * For planning: finds the processes and reports their systemd `services` as a fact. Refuses if there are none, we may
+ * not signal them, or we would cut ourselves off.
+ */
 export const findsProcesses = (process: ProcessRef): string => `${processLibrary(process)}
 found=$(processes)
 [ -n "$found" ] || echo ${quoted(`refused: cannot find ${processWords(process)}`)}

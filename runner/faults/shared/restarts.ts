@@ -1,6 +1,6 @@
 /**
- * Shell functions that find what restarts a killed process; they need `processLibrary`. `restarter <pid> <all>` prints what would, if known,
- * when all of these processes are killed at once.
+ * Shell functions that find what restarts a killed process; they need `processLibrary`. `restarter <pid> <all>` prints
+ * what would, if known, when all of these processes are killed at once.
  *
  * A unit or container is only restarted when its main process exits. Inits such as tini exit with their child.
  */
@@ -49,8 +49,12 @@ for pid in $all; do
   if is_among "$(parent_of "$pid")" "$all"; then continue; fi
   if one=$(restarter "$pid" "$all"); then
     case $restarters in *"$one"*) ;; *) restarters="$restarters\${restarters:+, }$one" ;; esac
-  ${refuses ? `else
+  ${
+    refuses
+      ? `else
     echo "refused: found nothing that would restart $(name_of "$pid") ($pid); if something does, name it with restartedBy"
-  ` : ''}fi
+  `
+      : ""
+  }fi
 done
 [ -z "$restarters" ] || echo "fact: restarter $restarters"`;

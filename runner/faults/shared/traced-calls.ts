@@ -1,21 +1,30 @@
-import { z } from 'zod';
-import { quoted } from '../../../scenarios/shell.ts';
-import type { ChangeScripts, ScriptPlace } from './machine-change.ts';
-import { findsProcesses, processLibrary } from './processes.ts';
+import { z } from "zod";
+import { quoted } from "../../../scenarios/shell.ts";
+import type { ChangeScripts, ScriptPlace } from "./machine-change.ts";
+import { findsProcesses, processLibrary } from "./processes.ts";
 
 /** The system calls behind each kind of disk access. Names that the kernel or strace doesn't know are skipped. */
 const systemCalls = {
-  fsync: ['fsync', 'fdatasync', 'sync_file_range'],
-  read: ['read', 'readv', 'pread64', 'preadv', 'preadv2'],
-  write: ['write', 'writev', 'pwrite64', 'pwritev', 'pwritev2'],
+  fsync: ["fsync", "fdatasync", "sync_file_range"],
+  read: ["read", "readv", "pread64", "preadv", "preadv2"],
+  write: ["write", "writev", "pwrite64", "pwritev", "pwritev2"],
 } as const;
 
 const kinds = Object.keys(systemCalls) as (keyof typeof systemCalls)[];
 
 /** The keys of a drill that say which calls are hit. */
 export const callsShape = {
-  calls: z.array(z.enum(kinds)).min(1).default(['fsync']).describe('Which calls to hit: `fsync` includes fdatasync; `read` and `write` only apply to files'),
-  oneIn: z.int().min(2).max(65_535).optional().describe('Only every nth call of each thread, such as `10`; defaults to every call'),
+  calls: z
+    .array(z.enum(kinds))
+    .min(1)
+    .default(["fsync"])
+    .describe("Which calls to hit: `fsync` includes fdatasync; `read` and `write` only apply to files"),
+  oneIn: z
+    .int()
+    .min(2)
+    .max(65_535)
+    .optional()
+    .describe("Only every nth call of each thread, such as `10`; defaults to every call"),
 };
 
 export interface HitCalls {
@@ -25,11 +34,11 @@ export interface HitCalls {
 
 /** `fsync and write`, `one in 10 calls of fsync` */
 export function callWords({ calls, oneIn }: HitCalls): string {
-  return `${oneIn === undefined ? '' : `one in ${oneIn} calls of `}${calls.join(' and ')}`;
+  return `${oneIn === undefined ? "" : `one in ${oneIn} calls of `}${calls.join(" and ")}`;
 }
 
 /** Files that a process opens briefly, such as one per request, are closed before strace learns about them. */
-export const missesSomeFiles = ({ calls }: HitCalls): boolean => calls.some((call) => call !== 'fsync');
+export const missesSomeFiles = ({ calls }: HitCalls): boolean => calls.some((call) => call !== "fsync");
 
 const tracerLibrary = `
 tracer_of() { cat /proc/"$1"/task/*/status 2>/dev/null | sed -n 's/^TracerPid:[[:space:]]*//p' | grep -v '^0$' | sort -u; }
@@ -49,25 +58,31 @@ open_files() {
 }`;
 
 /**
- * Scripts that make `strace` tamper with the disk calls of processes. No other process is affected, and however strace exits, the kernel lets
- * them continue as before. A process that replaces one that exited is hit too, as it would be by a real disk.
+ * Scripts that make `strace` tamper with the disk calls of processes. No other process is affected, and however strace
+ * exits, the kernel lets them continue as before. A process that replaces one that exited is hit too, as it would be by
+ * a real disk.
  *
  * @param does in strace syntax, such as `error=EIO`
  */
 export function tampersWith({ calls, oneIn }: HitCalls, does: string, { process }: ScriptPlace): ChangeScripts {
-  const names = calls.flatMap((call) => systemCalls[call].map((name) => `?${name}`)).join(',');
+  const names = calls.flatMap((call) => systemCalls[call].map((name) => `?${name}`)).join(",");
   const onFiles = missesSomeFiles({ calls });
   const library = `${processLibrary(process!)}${tracerLibrary}`;
   // A call that is still delayed has no result yet: the disk may hang for longer than we watch.
-  const hit = `grep -q -e DELAYED -e INJECTED${oneIn === undefined ? " -e '^[^=]*$'" : ''}`;
-  const injects = quoted(`inject=${names}:${does}${oneIn === undefined ? '' : `:when=${oneIn}+${oneIn}`}`);
-  // The log contains no data, since raw arguments are numbers. Its own path is included so that there is a path filter even if no file is open.
+  const hit = `grep -q -e DELAYED -e INJECTED${oneIn === undefined ? " -e '^[^=]*$'" : ""}`;
+  const injects = quoted(`inject=${names}:${does}${oneIn === undefined ? "" : `:when=${oneIn}+${oneIn}`}`);
+  // The log contains no data, since raw arguments are numbers. Its own path is included so that there is a path filter
+  // even if no file is open.
   const keeper = `${library}${openFiles}
 attach() {
   set --
-  ${onFiles ? `set -- -P "$d/calls"
+  ${
+    onFiles
+      ? `set -- -P "$d/calls"
   open_files > files
-  while IFS= read -r file; do set -- "$@" -P "$file"; done < files` : ''}
+  while IFS= read -r file; do set -- "$@" -P "$file"; done < files`
+      : ""
+  }
   while read -r pid since comm; do set -- "$@" -p "$pid"; done < processes
   strace -f -qq -A -o "$d/calls" -e raw=all -e ${quoted(`trace=${names}`)} -e ${injects} "$@" 2> trouble &
   strace=$!
@@ -82,7 +97,7 @@ has_changed() {
   done < processes
   # If someone killed strace, they want the fault to end.
   kill -0 "$strace" 2>/dev/null || exit
-  ${onFiles ? 'open_files > found; grep -qvxFf files found' : 'return 1'}
+  ${onFiles ? "open_files > found; grep -qvxFf files found" : "return 1"}
 }
 attach
 while sleep 1 && [ -e restore.sh ]; do
@@ -143,7 +158,7 @@ if [ ! -e "$d" ]; then
   done
   echo 'not it is not being traced'
 elif ! kill -0 "$(cat "$d/keeper")" 2>/dev/null; then echo 'not strace was killed'
-elif [ -e "$d/hit" ] || ${hit} "$d/calls" 2>/dev/null; then echo 'took calls were hit: ${does}${onFiles ? ', on files that it keeps open' : ''}'
+elif [ -e "$d/hit" ] || ${hit} "$d/calls" 2>/dev/null; then echo 'took calls were hit: ${does}${onFiles ? ", on files that it keeps open" : ""}'
 else echo 'idle no call was hit'; fi`,
   };
 }

@@ -1,20 +1,57 @@
-import type { Labels } from '../../core/index.ts';
+import type { Labels } from "../../core/index.ts";
 import {
-  amountOf, listAll, ownerOf, resources, whereToList,
-  type KubernetesConnection, type Resource, type V1DaemonSet, type V1Deployment, type V1EndpointSlice, type V1Node, type V1PersistentVolume, type V1PersistentVolumeClaim, type V1Pod, type V1PodDisruptionBudget,
-  type V1ReplicaSet, type V1Service, type V1StatefulSet,
-} from '../../platform/index.ts';
-import type { Part, SeenNode, SeenPod, Snapshot } from '../snapshot.ts';
-import { needsOf, termsOf } from './pod-needs.ts';
-import { workloadOf } from './workload.ts';
+  amountOf,
+  listAll,
+  ownerOf,
+  resources,
+  whereToList,
+  type KubernetesConnection,
+  type Resource,
+  type V1DaemonSet,
+  type V1Deployment,
+  type V1EndpointSlice,
+  type V1Node,
+  type V1PersistentVolume,
+  type V1PersistentVolumeClaim,
+  type V1Pod,
+  type V1PodDisruptionBudget,
+  type V1ReplicaSet,
+  type V1Service,
+  type V1StatefulSet,
+} from "../../platform/index.ts";
+import type { Part, SeenNode, SeenPod, Snapshot } from "../snapshot.ts";
+import { needsOf, termsOf } from "./pod-needs.ts";
+import { workloadOf } from "./workload.ts";
 
 /** Reads one part, retrying if that may help. On failure, records why and returns the fallback. */
 export type Attempt = <T>(part: Part, read: () => Promise<T>, otherwise: T, tries?: number) => Promise<T>;
 
-export type ClusterParts = Pick<Snapshot, 'nodes' | 'needs' | 'pods' | 'workloads' | 'services' | 'budgets' | 'volumes' | 'namespaces'>;
+export type ClusterParts = Pick<
+  Snapshot,
+  "nodes" | "needs" | "pods" | "workloads" | "services" | "budgets" | "volumes" | "namespaces"
+>;
 
 /** Only the fields that the scheduler uses are read: the others make up most of a pod. */
-const pods: Resource = { ...resources.pods, unread: ['env', 'envFrom', 'args', 'command', 'ports', 'volumeMounts', 'securityContext', 'lifecycle', 'readinessProbe', 'livenessProbe', 'startupProbe', 'topologySpreadConstraints', 'containerStatuses', 'sources', 'items'] };
+const pods: Resource = {
+  ...resources.pods,
+  unread: [
+    "env",
+    "envFrom",
+    "args",
+    "command",
+    "ports",
+    "volumeMounts",
+    "securityContext",
+    "lifecycle",
+    "readinessProbe",
+    "livenessProbe",
+    "startupProbe",
+    "topologySpreadConstraints",
+    "containerStatuses",
+    "sources",
+    "items",
+  ],
+};
 
 /** A busy API server may take this long per page; a forecast can wait longer than a drill. */
 const pageDeadlineMs = 30_000;
@@ -30,58 +67,120 @@ interface ClusterInput {
 }
 
 /** Reads what a forecast needs from a cluster, each kind of object independently. */
-export async function readCluster({ connection, allowed, attempt, podAt, signal }: ClusterInput): Promise<ClusterParts> {
-  const namespaces = allowed?.length ? await attempt('pods', () => whereToList(resources.pods, allowed, connection, { signal }), allowed) : undefined;
+export async function readCluster({
+  connection,
+  allowed,
+  attempt,
+  podAt,
+  signal,
+}: ClusterInput): Promise<ClusterParts> {
+  const namespaces = allowed?.length
+    ? await attempt("pods", () => whereToList(resources.pods, allowed, connection, { signal }), allowed)
+    : undefined;
   const scopes = namespaces?.map((namespace) => ({ namespace })) ?? [{}];
   const list = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<T[]> =>
-    (await Promise.all(scopes.map((scope) => listAll<Raw, T>(connection, resource, scope, keep, { signal, deadlineMs: pageDeadlineMs })))).flatMap(({ items }) => items);
-  const ofCluster = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<readonly T[]> => (await listAll<Raw, T>(connection, resource, {}, keep, { signal, deadlineMs: pageDeadlineMs })).items;
+    (
+      await Promise.all(
+        scopes.map((scope) =>
+          listAll<Raw, T>(connection, resource, scope, keep, { signal, deadlineMs: pageDeadlineMs }),
+        ),
+      )
+    ).flatMap(({ items }) => items);
+  const ofCluster = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<readonly T[]> =>
+    (await listAll<Raw, T>(connection, resource, {}, keep, { signal, deadlineMs: pageDeadlineMs })).items;
 
   const seen = podReader(podAt);
   const [nodes, found, workloads, services, slices, budgets, volumes] = await Promise.all([
-    attempt('nodes', async () => [...(await ofCluster<V1Node, SeenNode>(resources.nodes, nodeOf))], []),
-    attempt('pods', () => list<V1Pod, SeenPod>(pods, seen.read), []),
-    attempt('workloads', async () => (await Promise.all([
-      list<V1Deployment, Snapshot['workloads'][number]>(resources.deployments, (raw) => workloadOf('deployment', raw)),
-      list<V1StatefulSet, Snapshot['workloads'][number]>(resources.statefulsets, (raw) => workloadOf('statefulset', raw)),
-      list<V1DaemonSet, Snapshot['workloads'][number]>(resources.daemonsets, (raw) => workloadOf('daemonset', raw)),
-      list<V1ReplicaSet, Snapshot['workloads'][number]>(resources.replicasets, (raw) => (raw.metadata?.ownerReferences?.some(({ controller }) => controller) ? undefined : workloadOf('replicaset', raw))),
-    ])).flat(), []),
+    attempt("nodes", async () => [...(await ofCluster<V1Node, SeenNode>(resources.nodes, nodeOf))], []),
+    attempt("pods", () => list<V1Pod, SeenPod>(pods, seen.read), []),
+    attempt(
+      "workloads",
+      async () =>
+        (
+          await Promise.all([
+            list<V1Deployment, Snapshot["workloads"][number]>(resources.deployments, (raw) =>
+              workloadOf("deployment", raw),
+            ),
+            list<V1StatefulSet, Snapshot["workloads"][number]>(resources.statefulsets, (raw) =>
+              workloadOf("statefulset", raw),
+            ),
+            list<V1DaemonSet, Snapshot["workloads"][number]>(resources.daemonsets, (raw) =>
+              workloadOf("daemonset", raw),
+            ),
+            list<V1ReplicaSet, Snapshot["workloads"][number]>(resources.replicasets, (raw) =>
+              raw.metadata?.ownerReferences?.some(({ controller }) => controller)
+                ? undefined
+                : workloadOf("replicaset", raw),
+            ),
+          ])
+        ).flat(),
+      [],
+    ),
     // A Service without a selector has manually managed endpoints.
-    attempt('services', () => list<V1Service, { namespace: string; name: string }>(resources.services, ({ metadata, spec }) => (spec?.selector && spec.type !== 'ExternalName' ? { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' } : undefined)), []),
-    attempt('services', () => list<V1EndpointSlice, V1EndpointSlice>(resources.endpointslices, (raw) => raw), []),
-    attempt('budgets', () => list<V1PodDisruptionBudget, Snapshot['budgets'][number]>(resources.poddisruptionbudgets, budgetOf), []),
-    attempt('volumes', async () => volumesOf(
-      await list<V1PersistentVolumeClaim, V1PersistentVolumeClaim>(resources.persistentvolumeclaims, (raw) => raw),
-      await ofCluster<V1PersistentVolume, V1PersistentVolume>(resources.persistentvolumes, (raw) => raw),
-    ), []),
+    attempt(
+      "services",
+      () =>
+        list<V1Service, { namespace: string; name: string }>(resources.services, ({ metadata, spec }) =>
+          spec?.selector && spec.type !== "ExternalName"
+            ? { namespace: metadata?.namespace ?? "", name: metadata?.name ?? "" }
+            : undefined,
+        ),
+      [],
+    ),
+    attempt("services", () => list<V1EndpointSlice, V1EndpointSlice>(resources.endpointslices, (raw) => raw), []),
+    attempt(
+      "budgets",
+      () => list<V1PodDisruptionBudget, Snapshot["budgets"][number]>(resources.poddisruptionbudgets, budgetOf),
+      [],
+    ),
+    attempt(
+      "volumes",
+      async () =>
+        volumesOf(
+          await list<V1PersistentVolumeClaim, V1PersistentVolumeClaim>(resources.persistentvolumeclaims, (raw) => raw),
+          await ofCluster<V1PersistentVolume, V1PersistentVolume>(resources.persistentvolumes, (raw) => raw),
+        ),
+      [],
+    ),
   ]);
   const workloadOfPod = new Map(found.map(({ namespace, name, workload }) => [`${namespace}/${name}`, workload]));
-  return { nodes, needs: seen.needs, pods: found, workloads, services: servicesOf(services, slices, workloadOfPod), budgets, volumes, ...(namespaces === undefined ? {} : { namespaces: [...namespaces] }) };
+  return {
+    nodes,
+    needs: seen.needs,
+    pods: found,
+    workloads,
+    services: servicesOf(services, slices, workloadOfPod),
+    budgets,
+    volumes,
+    ...(namespaces === undefined ? {} : { namespaces: [...namespaces] }),
+  };
 }
 
 function nodeOf({ metadata, spec, status }: V1Node): SeenNode {
-  const machine = /\/(i-[0-9a-z]+)$/.exec(spec?.providerID ?? '')?.[1];
+  const machine = /\/(i-[0-9a-z]+)$/.exec(spec?.providerID ?? "")?.[1];
   const room = status?.allocatable ?? status?.capacity;
-  const address = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
+  const address = status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
   return {
-    name: metadata?.name ?? '',
-    zone: metadata?.labels?.['topology.kubernetes.io/zone'] ?? '',
-    ready: status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ?? false,
+    name: metadata?.name ?? "",
+    zone: metadata?.labels?.["topology.kubernetes.io/zone"] ?? "",
+    ready: status?.conditions?.some(({ type, status: is }) => type === "Ready" && is === "True") ?? false,
     cordoned: spec?.unschedulable ?? false,
     ...(address === undefined ? {} : { address }),
     ...(machine === undefined ? {} : { machine }),
     labels: metadata?.labels ?? {},
-    taints: (spec?.taints ?? []).map(({ key, value = '', effect }) => ({ key, value, effect })),
-    cpuMilli: Math.round(amountOf(room?.['cpu']) * 1_000),
-    memoryBytes: amountOf(room?.['memory']),
-    pods: amountOf(room?.['pods']),
+    taints: (spec?.taints ?? []).map(({ key, value = "", effect }) => ({ key, value, effect })),
+    cpuMilli: Math.round(amountOf(room?.["cpu"]) * 1_000),
+    memoryBytes: amountOf(room?.["memory"]),
+    pods: amountOf(room?.["pods"]),
   };
 }
 
 /** Keeps only what a forecast needs from each pod. Thousands have the same needs, which are stored once. */
-function podReader(podAt: Map<string, SeenPod> | undefined): { readonly needs: Snapshot['needs']; read(raw: V1Pod): SeenPod | undefined } {
-  const needs: Snapshot['needs'] = [];
+function podReader(podAt: Map<string, SeenPod> | undefined): {
+  readonly needs: Snapshot["needs"];
+  read(raw: V1Pod): SeenPod | undefined;
+} {
+  const needs: Snapshot["needs"] = [];
   const known = new Map<string, number>();
   const placeOf = (raw: V1Pod): number => {
     const own = needsOf(raw);
@@ -94,18 +193,23 @@ function podReader(podAt: Map<string, SeenPod> | undefined): { readonly needs: S
     needs,
     read(raw) {
       const { metadata, spec, status } = raw;
-      const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+      const isOver = status?.phase === "Succeeded" || status?.phase === "Failed";
       // A mirror pod belongs to its node.
-      const isMirror = metadata?.annotations?.['kubernetes.io/config.mirror'] !== undefined;
+      const isMirror = metadata?.annotations?.["kubernetes.io/config.mirror"] !== undefined;
       if (isOver) return undefined;
-      const claims = (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => persistentVolumeClaim?.claimName ?? (ephemeral ? `${metadata?.name}-${name}` : []));
-      const workload = isMirror ? 'node/static' : ownerOf(metadata);
+      const claims = (spec?.volumes ?? []).flatMap(
+        ({ name, persistentVolumeClaim, ephemeral }) =>
+          persistentVolumeClaim?.claimName ?? (ephemeral ? `${metadata?.name}-${name}` : []),
+      );
+      const workload = isMirror ? "node/static" : ownerOf(metadata);
       const pod: SeenPod = {
-        namespace: metadata?.namespace ?? '',
-        name: metadata?.name ?? '',
+        namespace: metadata?.namespace ?? "",
+        name: metadata?.name ?? "",
         ...(spec?.nodeName ? { node: spec.nodeName } : {}),
         ...(workload === undefined ? {} : { workload }),
-        ready: metadata?.deletionTimestamp === undefined && (status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ?? false),
+        ready:
+          metadata?.deletionTimestamp === undefined &&
+          (status?.conditions?.some(({ type, status: is }) => type === "Ready" && is === "True") ?? false),
         needs: placeOf(raw),
         ...(claims.length === 0 ? {} : { claims }),
       };
@@ -116,35 +220,67 @@ function podReader(podAt: Map<string, SeenPod> | undefined): { readonly needs: S
   };
 }
 
-function budgetOf({ metadata, spec, status }: V1PodDisruptionBudget): Snapshot['budgets'][number] {
-  const says = spec?.maxUnavailable === undefined ? `minAvailable: ${spec?.minAvailable ?? 1}` : `maxUnavailable: ${spec.maxUnavailable}`;
-  return { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '', says, pods: status?.expectedPods ?? 0, healthy: status?.currentHealthy ?? 0, allowed: status?.disruptionsAllowed ?? 0 };
+function budgetOf({ metadata, spec, status }: V1PodDisruptionBudget): Snapshot["budgets"][number] {
+  const says =
+    spec?.maxUnavailable === undefined
+      ? `minAvailable: ${spec?.minAvailable ?? 1}`
+      : `maxUnavailable: ${spec.maxUnavailable}`;
+  return {
+    namespace: metadata?.namespace ?? "",
+    name: metadata?.name ?? "",
+    says,
+    pods: status?.expectedPods ?? 0,
+    healthy: status?.currentHealthy ?? 0,
+    allowed: status?.disruptionsAllowed ?? 0,
+  };
 }
 
-function servicesOf(services: readonly { readonly namespace: string; readonly name: string }[], slices: readonly V1EndpointSlice[], workloadOfPod: ReadonlyMap<string, string | undefined>): Snapshot['services'] {
-  const byService = Map.groupBy(slices, ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.['kubernetes.io/service-name']}`);
+function servicesOf(
+  services: readonly { readonly namespace: string; readonly name: string }[],
+  slices: readonly V1EndpointSlice[],
+  workloadOfPod: ReadonlyMap<string, string | undefined>,
+): Snapshot["services"] {
+  const byService = Map.groupBy(
+    slices,
+    ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.["kubernetes.io/service-name"]}`,
+  );
   return services.map(({ namespace, name }) => {
     const ends = (byService.get(`${namespace}/${name}`) ?? []).flatMap(({ endpoints }) => endpoints ?? []);
-    const workloads = new Set(ends.flatMap(({ targetRef }) => workloadOfPod.get(`${namespace}/${targetRef?.name}`) ?? []));
+    const workloads = new Set(
+      ends.flatMap(({ targetRef }) => workloadOfPod.get(`${namespace}/${targetRef?.name}`) ?? []),
+    );
     // Undefined means ready.
-    const ready = new Set(ends.filter(({ conditions }) => conditions?.ready !== false).flatMap(({ addresses, targetRef }) => targetRef?.name ?? addresses));
+    const ready = new Set(
+      ends
+        .filter(({ conditions }) => conditions?.ready !== false)
+        .flatMap(({ addresses, targetRef }) => targetRef?.name ?? addresses),
+    );
     return { namespace, name, ready: ready.size, workloads: [...workloads] };
   });
 }
 
 /** Older volumes only have their zone as a label. */
-const zoneLabels = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone'];
+const zoneLabels = ["topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone"];
 
-function volumesOf(claims: readonly V1PersistentVolumeClaim[], volumes: readonly V1PersistentVolume[]): Snapshot['volumes'] {
+function volumesOf(
+  claims: readonly V1PersistentVolumeClaim[],
+  volumes: readonly V1PersistentVolume[],
+): Snapshot["volumes"] {
   const byName = new Map(volumes.map((volume) => [volume.metadata?.name, volume]));
   return claims.map(({ metadata, spec }) => {
     const volume = byName.get(spec?.volumeName);
     const terms = termsOf(volume?.spec?.nodeAffinity?.required) ?? termsOfLabels(volume?.metadata?.labels ?? {});
-    return { namespace: metadata?.namespace ?? '', claim: metadata?.name ?? '', ...(terms === undefined ? {} : { nodeTerms: terms }) };
+    return {
+      namespace: metadata?.namespace ?? "",
+      claim: metadata?.name ?? "",
+      ...(terms === undefined ? {} : { nodeTerms: terms }),
+    };
   });
 }
 
-function termsOfLabels(labels: Labels): Snapshot['volumes'][number]['nodeTerms'] {
+function termsOfLabels(labels: Labels): Snapshot["volumes"][number]["nodeTerms"] {
   const zone = zoneLabels.map((key) => labels[key]).find((value) => value !== undefined);
-  return zone === undefined ? undefined : [{ labels: [{ key: zoneLabels[0]!, operator: 'In', values: zone.split('__') }], fields: [] }];
+  return zone === undefined
+    ? undefined
+    : [{ labels: [{ key: zoneLabels[0]!, operator: "In", values: zone.split("__") }], fields: [] }];
 }

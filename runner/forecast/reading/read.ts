@@ -1,21 +1,30 @@
-import { exitCodes, ExpectedError, messageOf, type Clock, type Instance } from '../../core/index.ts';
-import { isHealthy } from '../../planning/index.ts';
-import { hostsOf, isAmong, isPassing, takeInventory, withInstances, pauseAfter, type World } from '../../platform/index.ts';
-import { emptySnapshot, type Part, type SeenNode, type SeenPod, type Snapshot } from '../snapshot.ts';
-import { placed, readBalancing } from './balancing.ts';
-import { readCertificates } from './certificates.ts';
-import { readCluster, type Attempt, type ClusterParts } from './cluster.ts';
-import { readMachines } from './machines.ts';
-import { readTopics, withBrokers } from './topics.ts';
-import { finderIn, withMachines } from './whereabouts.ts';
+import { exitCodes, ExpectedError, messageOf, type Clock, type Instance } from "../../core/index.ts";
+import { isHealthy } from "../../planning/index.ts";
+import {
+  hostsOf,
+  isAmong,
+  isPassing,
+  takeInventory,
+  withInstances,
+  pauseAfter,
+  type World,
+} from "../../platform/index.ts";
+import { emptySnapshot, type Part, type SeenNode, type SeenPod, type Snapshot } from "../snapshot.ts";
+import { placed, readBalancing } from "./balancing.ts";
+import { readCertificates } from "./certificates.ts";
+import { readCluster, type Attempt, type ClusterParts } from "./cluster.ts";
+import { readMachines } from "./machines.ts";
+import { readTopics, withBrokers } from "./topics.ts";
+import { finderIn, withMachines } from "./whereabouts.ts";
 
 /** How many times to read a platform that keeps changing, or a part that doesn't answer; and the pause in between. */
 const readings = 3;
 const pauseMs = 1_000;
 
 /**
- * Reads everything that a forecast needs, and changes nothing. Parts that these credentials may not read, or that don't answer, are noted with
- * the reason, and the rest is still read. If the result is inconsistent because something changed midway, it is read again.
+ * Reads everything that a forecast needs, and changes nothing. Parts that these credentials may not read, or that don't
+ * answer, are noted with the reason, and the rest is still read. If the result is inconsistent because something
+ * changed midway, it is read again.
  *
  * @throws ExpectedError when nothing at all could be read
  */
@@ -24,7 +33,8 @@ export async function readPlatform(world: World, clock: Clock, signal?: AbortSig
     const snapshot = await readOnce(world, clock, signal);
     const torn = whatDoesNotFit(snapshot);
     if (torn === undefined) return snapshot;
-    if (reading === readings) return { ...snapshot, unread: { ...snapshot.unread, nodes: snapshot.unread.nodes ?? torn } };
+    if (reading === readings)
+      return { ...snapshot, unread: { ...snapshot.unread, nodes: snapshot.unread.nodes ?? torn } };
     await clock.sleep(pauseMs, signal);
   }
 }
@@ -56,43 +66,105 @@ async function readOnce(world: World, clock: Clock, signal: AbortSignal | undefi
   const [machines, etcd, cluster, balancing, topics] = await Promise.all([
     readMachines(world, attempt, signal),
     // Independent of the rest of the platform, which may be the part that can't be read.
-    environment.etcd ? attempt('etcd', async () => takeInventory({ ...world, environment: { ...environment, aws: undefined, kubernetes: undefined, machines: undefined, reach: undefined } }, { kubernetes: false }, signal), undefined) : undefined,
-    environment.kubernetes ? readKubernetes(world, attempt, environment.aws || environment.events ? podAt : undefined, signal) : undefined,
+    environment.etcd
+      ? attempt(
+          "etcd",
+          async () =>
+            takeInventory(
+              {
+                ...world,
+                environment: {
+                  ...environment,
+                  aws: undefined,
+                  kubernetes: undefined,
+                  machines: undefined,
+                  reach: undefined,
+                },
+              },
+              { kubernetes: false },
+              signal,
+            ),
+          undefined,
+        )
+      : undefined,
+    environment.kubernetes
+      ? readKubernetes(world, attempt, environment.aws || environment.events ? podAt : undefined, signal)
+      : undefined,
     readBalancing(world, attempt, signal),
     readTopics(world, attempt),
   ]);
-  if (read === 0 && failures.length > 0) throw new ExpectedError(`nothing in ${environment.name} could be read: ${messageOf(failures[0])}`, failures[0]!.exitCode, { cause: failures[0] });
-  if (read === 0 && machines.machines.length === 0) throw new ExpectedError(`environment ${environment.name} has nothing to read; add an aws, etcd or kubernetes section`, exitCodes.badInput);
-  const members = etcd?.etcd && withInstances(etcd.etcd.members, machines.instances).map((member) => ({
-    id: member.id, name: member.name, learner: member.learner, healthy: isHealthy(member, etcd),
-    ...(member.silence === undefined ? {} : { silence: member.silence }),
-    on: member.instanceId ?? placeOf(hostsOf(member), member.name, cluster?.nodes ?? []),
-    ...(member.status ? { version: member.status.version, dbSizeBytes: member.status.dbSizeBytes } : {}),
-    alarms: (etcd.etcd?.members.flatMap(({ status }) => status?.alarms ?? []) ?? []).filter(({ memberId }) => memberId === member.id).map(({ name }) => name).filter((name, index, all) => all.indexOf(name) === index),
-  }));
+  if (read === 0 && failures.length > 0)
+    throw new ExpectedError(
+      `nothing in ${environment.name} could be read: ${messageOf(failures[0])}`,
+      failures[0]!.exitCode,
+      { cause: failures[0] },
+    );
+  if (read === 0 && machines.machines.length === 0)
+    throw new ExpectedError(
+      `environment ${environment.name} has nothing to read; add an aws, etcd or kubernetes section`,
+      exitCodes.badInput,
+    );
+  const members =
+    etcd?.etcd &&
+    withInstances(etcd.etcd.members, machines.instances).map((member) => ({
+      id: member.id,
+      name: member.name,
+      learner: member.learner,
+      healthy: isHealthy(member, etcd),
+      ...(member.silence === undefined ? {} : { silence: member.silence }),
+      on: member.instanceId ?? placeOf(hostsOf(member), member.name, cluster?.nodes ?? []),
+      ...(member.status ? { version: member.status.version, dbSizeBytes: member.status.dbSizeBytes } : {}),
+      alarms: (etcd.etcd?.members.flatMap(({ status }) => status?.alarms ?? []) ?? [])
+        .filter(({ memberId }) => memberId === member.id)
+        .map(({ name }) => name)
+        .filter((name, index, all) => all.indexOf(name) === index),
+    }));
   const { instances, ...ofMachines } = machines;
   const nodes = withMachines(cluster?.nodes ?? [], instances);
   const find = finderIn({ nodes, pods: cluster?.pods ?? [], instances, podAt });
   // Last, because certificates alone don't count as having read the platform.
   const certificates = await readCertificates(world, clock, attempt, signal);
-  return { ...emptySnapshot, environment: environment.name, seenAt, unread, ...ofMachines, ...(members ? { etcd: { members } } : {}), ...cluster, nodes, targetGroups: placed(balancing, find), ...withBrokers(topics, find), certificates };
+  return {
+    ...emptySnapshot,
+    environment: environment.name,
+    seenAt,
+    unread,
+    ...ofMachines,
+    ...(members ? { etcd: { members } } : {}),
+    ...cluster,
+    nodes,
+    targetGroups: placed(balancing, find),
+    ...withBrokers(topics, find),
+    certificates,
+  };
 }
 
-async function readKubernetes(world: World, attempt: Attempt, podAt: Map<string, SeenPod> | undefined, signal: AbortSignal | undefined): Promise<ClusterParts> {
+async function readKubernetes(
+  world: World,
+  attempt: Attempt,
+  podAt: Map<string, SeenPod> | undefined,
+  signal: AbortSignal | undefined,
+): Promise<ClusterParts> {
   const { connection } = await world.kubernetes();
   return readCluster({ connection, allowed: world.environment.kubernetes?.namespaces, attempt, podAt, signal });
 }
 
 /** The node that a member is on, or its host as etcd names it. */
 function placeOf(hosts: readonly string[], name: string, nodes: readonly SeenNode[]): string {
-  const isThere = ({ address }: Pick<Instance, 'address'>): boolean => isAmong(hosts, { address });
+  const isThere = ({ address }: Pick<Instance, "address">): boolean => isAmong(hosts, { address });
   return nodes.find((node) => isThere({ address: node.address }))?.name ?? hosts[0] ?? name;
 }
 
-/** Describes a reference to something missing from the snapshot, although both parts were read; undefined if it is consistent. */
+/**
+ * Describes a reference to something missing from the snapshot, although both parts were read; undefined if it is
+ * consistent.
+ */
 function whatDoesNotFit({ nodes, pods, unread }: Snapshot): string | undefined {
   if (unread.nodes !== undefined) return undefined;
   const names = new Set(nodes.map(({ name }) => name));
   const lost = pods.find(({ node }) => node !== undefined && !names.has(node));
-  return lost && `they changed while being read: pod ${lost.namespace}/${lost.name} is on node ${lost.node}, which was not listed`;
+  return (
+    lost &&
+    `they changed while being read: pod ${lost.namespace}/${lost.name} is on node ${lost.node}, which was not listed`
+  );
 }

@@ -1,4 +1,4 @@
-import type { Finding, Seen } from '../risk.ts';
+import type { Finding, Seen } from "../risk.ts";
 
 /** etcd's default database quota (--quota-backend-bytes). */
 const usualQuotaBytes = 2 * 1024 ** 3;
@@ -6,34 +6,82 @@ const nearQuota = 0.8;
 
 /** A majority that one zone can take down, and members that are already down. */
 export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
-  const found = forecasts.find(({ service }) => service.kind === 'etcd');
+  const found = forecasts.find(({ service }) => service.kind === "etcd");
   if (!found || found.forecast.unknown !== undefined) return [];
-  const { forecast: { zones, wants, needs, works, worst } } = found;
+  const {
+    forecast: { zones, wants, needs, works, worst },
+  } = found;
   const sick = snapshot.etcd!.members.filter(({ learner, healthy }) => !learner && !healthy);
-  const silent = sick.map(({ name, silence }) => ({ object: `etcd member ${name}`, field: 'status', value: silence ?? 'does not follow the leader' }));
-  const proof = { drill: 'etcd-quorum-loss', set: {} };
+  const silent = sick.map(({ name, silence }) => ({
+    object: `etcd member ${name}`,
+    field: "status",
+    value: silence ?? "does not follow the leader",
+  }));
+  const proof = { drill: "etcd-quorum-loss", set: {} };
   if (works < needs) {
-    return [{ id: 'etcd-down', kind: 'etcd-down', severity: 'high', takesDown: true, service: 'etcd', says: `etcd is down: ${works} of ${wants} members are healthy, and it needs ${needs}`, evidence: silent, leads: 'Nothing can be written, and Kubernetes on top of it cannot change anything.', fix: 'Bring the unhealthy members back.' }];
+    return [
+      {
+        id: "etcd-down",
+        kind: "etcd-down",
+        severity: "high",
+        takesDown: true,
+        service: "etcd",
+        says: `etcd is down: ${works} of ${wants} members are healthy, and it needs ${needs}`,
+        evidence: silent,
+        leads: "Nothing can be written, and Kubernetes on top of it cannot change anything.",
+        fix: "Bring the unhealthy members back.",
+      },
+    ];
   }
   const risks: Finding[] = [];
-  if (worst?.state === 'down') {
+  if (worst?.state === "down") {
     risks.push({
-      id: 'etcd-one-machine', kind: 'etcd-one-machine', severity: 'high', takesDown: true, service: 'etcd', says: `etcd goes down if ${worst.things[0]!.name} is lost`,
-      evidence: [{ object: 'etcd', field: 'healthy voters', value: `${works} of ${wants}` }, ...silent],
-      leads: 'Nothing can be written until it is back.', fix: wants < 3 ? 'Run three members, each on its own machine.' : `${sick.length > 0 ? 'Bring the unhealthy members back, and give' : 'Give'} each member its own machine.`, proof,
+      id: "etcd-one-machine",
+      kind: "etcd-one-machine",
+      severity: "high",
+      takesDown: true,
+      service: "etcd",
+      says: `etcd goes down if ${worst.things[0]!.name} is lost`,
+      evidence: [{ object: "etcd", field: "healthy voters", value: `${works} of ${wants}` }, ...silent],
+      leads: "Nothing can be written until it is back.",
+      fix:
+        wants < 3
+          ? "Run three members, each on its own machine."
+          : `${sick.length > 0 ? "Bring the unhealthy members back, and give" : "Give"} each member its own machine.`,
+      proof,
     });
   } else {
     for (const { state, things, left } of zones) {
-      if (state !== 'down') continue;
+      if (state !== "down") continue;
       const zone = things[0]!.name;
       risks.push({
-        id: `etcd-one-zone ${zone}`, kind: 'etcd-one-zone', severity: 'high', takesDown: true, service: 'etcd', says: `etcd goes down if ${zone} is lost`,
-        evidence: [{ object: 'etcd', field: `healthy voters in ${zone}`, value: `${works - left} of ${works}` }, ...silent],
-        leads: `${left} would be left, and quorum needs ${needs}: nothing can be written until the zone is back.`, fix: 'Spread the members evenly over three zones.', proof,
+        id: `etcd-one-zone ${zone}`,
+        kind: "etcd-one-zone",
+        severity: "high",
+        takesDown: true,
+        service: "etcd",
+        says: `etcd goes down if ${zone} is lost`,
+        evidence: [
+          { object: "etcd", field: `healthy voters in ${zone}`, value: `${works - left} of ${works}` },
+          ...silent,
+        ],
+        leads: `${left} would be left, and quorum needs ${needs}: nothing can be written until the zone is back.`,
+        fix: "Spread the members evenly over three zones.",
+        proof,
       });
     }
     if (sick.length > 0) {
-      risks.push({ id: 'etcd-member-down', kind: 'etcd-member-down', severity: 'medium', takesDown: false, says: `${sick.length} of ${wants} etcd members ${sick.length === 1 ? 'is' : 'are'} not healthy`, evidence: silent, leads: 'It takes fewer further failures to lose quorum.', fix: 'Bring them back, or replace them.', proof: { drill: 'etcd-member-loss', set: {} } });
+      risks.push({
+        id: "etcd-member-down",
+        kind: "etcd-member-down",
+        severity: "medium",
+        takesDown: false,
+        says: `${sick.length} of ${wants} etcd members ${sick.length === 1 ? "is" : "are"} not healthy`,
+        evidence: silent,
+        leads: "It takes fewer further failures to lose quorum.",
+        fix: "Bring them back, or replace them.",
+        proof: { drill: "etcd-member-loss", set: {} },
+      });
     }
   }
   return risks;
@@ -46,18 +94,61 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
   const full = members.filter(({ dbSizeBytes = 0 }) => dbSizeBytes >= nearQuota * usualQuotaBytes);
   const alarmed = members.filter(({ alarms }) => alarms.length > 0);
   const risks: Finding[] = [];
-  const add = (kind: string, severity: Finding['severity'], says: string, evidence: Finding['evidence'], leads: string, fix: string): void => void risks.push({ id: kind, kind, severity, takesDown: false, says, evidence, leads, fix });
+  const add = (
+    kind: string,
+    severity: Finding["severity"],
+    says: string,
+    evidence: Finding["evidence"],
+    leads: string,
+    fix: string,
+  ): void => void risks.push({ id: kind, kind, severity, takesDown: false, says, evidence, leads, fix });
   if (alarmed.length > 0) {
-    add('etcd-alarm', 'high', 'etcd has raised an alarm', alarmed.map(({ name, alarms }) => ({ object: `etcd member ${name}`, field: 'alarms', value: alarms.join(', ') })), 'It refuses writes, or has members whose data differs.', 'See etcdctl alarm list; compact and defragment, or replace the member, then disarm it.');
+    add(
+      "etcd-alarm",
+      "high",
+      "etcd has raised an alarm",
+      alarmed.map(({ name, alarms }) => ({ object: `etcd member ${name}`, field: "alarms", value: alarms.join(", ") })),
+      "It refuses writes, or has members whose data differs.",
+      "See etcdctl alarm list; compact and defragment, or replace the member, then disarm it.",
+    );
   }
   if (full.length > 0) {
-    add('etcd-space', 'medium', 'the etcd database is near the default quota', full.map(({ name, dbSizeBytes = 0 }) => ({ object: `etcd member ${name}`, field: 'dbSize', value: `${(dbSizeBytes / 1024 ** 3).toFixed(2)} GiB` })), 'At its quota (2 GiB, unless --quota-backend-bytes is higher) it refuses every write.', 'Compact and defragment it, or raise the quota.');
+    add(
+      "etcd-space",
+      "medium",
+      "the etcd database is near the default quota",
+      full.map(({ name, dbSizeBytes = 0 }) => ({
+        object: `etcd member ${name}`,
+        field: "dbSize",
+        value: `${(dbSizeBytes / 1024 ** 3).toFixed(2)} GiB`,
+      })),
+      "At its quota (2 GiB, unless --quota-backend-bytes is higher) it refuses every write.",
+      "Compact and defragment it, or raise the quota.",
+    );
   }
   if (versions.size > 1) {
-    add('etcd-versions', 'low', 'etcd members run different versions', members.map(({ name, version = 'not known' }) => ({ object: `etcd member ${name}`, field: 'version', value: version })), 'This should only last for the hours of an upgrade: the cluster has the features of the oldest version, and the mix is rarely tested for long.', 'Finish the upgrade.');
+    add(
+      "etcd-versions",
+      "low",
+      "etcd members run different versions",
+      members.map(({ name, version = "not known" }) => ({
+        object: `etcd member ${name}`,
+        field: "version",
+        value: version,
+      })),
+      "This should only last for the hours of an upgrade: the cluster has the features of the oldest version, and the mix is rarely tested for long.",
+      "Finish the upgrade.",
+    );
   }
   if (voters.length > 0 && voters.length % 2 === 0) {
-    add('etcd-even', 'low', `etcd has an even number of members: ${voters.length}`, [{ object: 'etcd', field: 'voters', value: String(voters.length) }], `It survives the loss of ${voters.length / 2 - 1}, no more than with one member fewer, and has one more that can fail.`, 'Run an odd number.');
+    add(
+      "etcd-even",
+      "low",
+      `etcd has an even number of members: ${voters.length}`,
+      [{ object: "etcd", field: "voters", value: String(voters.length) }],
+      `It survives the loss of ${voters.length / 2 - 1}, no more than with one member fewer, and has one more that can fail.`,
+      "Run an odd number.",
+    );
   }
   return risks;
 }

@@ -1,6 +1,6 @@
-import { hasShellCode, quoted } from '../../../scenarios/shell.ts';
-import { whyNoLaunch } from '../effect.ts';
-import type { Evidence, Finding, Seen } from '../risk.ts';
+import { hasShellCode, quoted } from "../../../scenarios/shell.ts";
+import { whyNoLaunch } from "../effect.ts";
+import type { Evidence, Finding, Seen } from "../risk.ts";
 
 /** Groups that would not launch a replacement. */
 export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): Finding[] {
@@ -9,16 +9,34 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
     const why = whyNoLaunch(group);
     if (why === undefined) return [];
     const { name, suspended, lostTemplate, machines } = group;
-    const resume = hasShellCode(name) ? "Resume the group's processes (no command is given, as its name contains shell characters)" : `aws autoscaling resume-processes --auto-scaling-group-name ${quoted(name)}`;
+    const resume = hasShellCode(name)
+      ? "Resume the group's processes (no command is given, as its name contains shell characters)"
+      : `aws autoscaling resume-processes --auto-scaling-group-name ${quoted(name)}`;
     const hasMember = machines.some((id) => members.has(id));
-    return [{
-      id: `group-no-launch ${name}`, kind: 'group-no-launch', severity: hasMember ? 'high' : 'medium', takesDown: false,
-      says: `group ${name} would not replace a lost machine`,
-      evidence: [lostTemplate === undefined ? { object: `Auto Scaling Group ${name}`, field: 'SuspendedProcesses', value: suspended.join(', ') } : { object: `Auto Scaling Group ${name}`, field: 'LaunchTemplate', value: `${lostTemplate}, which is gone` }],
-      leads: hasMember ? 'An etcd member on it stays down until someone steps in.' : 'Whatever ran on it has to fit on the other machines until someone notices.',
-      // Killing a machine that nothing replaces would prove it, but leave the platform short, so the drill is for after the fix.
-      fix: `${lostTemplate === undefined ? resume : 'Give the group a launch template that exists'}; then check that it works: firedrill run ${hasMember ? 'etcd-member-loss' : 'node-loss'}`,
-    }];
+    return [
+      {
+        id: `group-no-launch ${name}`,
+        kind: "group-no-launch",
+        severity: hasMember ? "high" : "medium",
+        takesDown: false,
+        says: `group ${name} would not replace a lost machine`,
+        evidence: [
+          lostTemplate === undefined
+            ? { object: `Auto Scaling Group ${name}`, field: "SuspendedProcesses", value: suspended.join(", ") }
+            : {
+                object: `Auto Scaling Group ${name}`,
+                field: "LaunchTemplate",
+                value: `${lostTemplate}, which is gone`,
+              },
+        ],
+        leads: hasMember
+          ? "An etcd member on it stays down until someone steps in."
+          : "Whatever ran on it has to fit on the other machines until someone notices.",
+        // Killing a machine that nothing replaces would prove it, but leave the platform short, so the drill is for
+        // after the fix.
+        fix: `${lostTemplate === undefined ? resume : "Give the group a launch template that exists"}; then check that it works: firedrill run ${hasMember ? "etcd-member-loss" : "node-loss"}`,
+      },
+    ];
   });
 }
 
@@ -28,13 +46,23 @@ export function disksThatDie({ snapshot: { machines, etcd } }: Seen): Finding[] 
   return machines.flatMap(({ id, name, diesWithIt }): Finding[] => {
     const member = memberOn.get(id);
     if (member === undefined || diesWithIt.length === 0) return [];
-    return [{
-      id: `etcd-disk-dies ${name}`, kind: 'etcd-disk-dies', severity: 'high', takesDown: false,
-      says: `the data of etcd member ${member} is deleted with its machine`,
-      evidence: diesWithIt.map((disk) => ({ object: `instance ${id}`, field: `BlockDeviceMappings ${disk} DeleteOnTermination`, value: 'true' })),
-      leads: 'Its replacement starts empty and does not rejoin by itself. If that happens to a majority, the data of the cluster is lost.',
-      fix: `aws ec2 modify-instance-attribute --instance-id ${quoted(id)} --block-device-mappings with DeleteOnTermination=false`,
-    }];
+    return [
+      {
+        id: `etcd-disk-dies ${name}`,
+        kind: "etcd-disk-dies",
+        severity: "high",
+        takesDown: false,
+        says: `the data of etcd member ${member} is deleted with its machine`,
+        evidence: diesWithIt.map((disk) => ({
+          object: `instance ${id}`,
+          field: `BlockDeviceMappings ${disk} DeleteOnTermination`,
+          value: "true",
+        })),
+        leads:
+          "Its replacement starts empty and does not rejoin by itself. If that happens to a majority, the data of the cluster is lost.",
+        fix: `aws ec2 modify-instance-attribute --instance-id ${quoted(id)} --block-device-mappings with DeleteOnTermination=false`,
+      },
+    ];
   });
 }
 
@@ -44,32 +72,67 @@ export function subnetsWithoutAddresses({ snapshot: { groups, subnets = [], mach
   const zoneOf = new Map(machines.map(({ id, zone }) => [id, zone]));
   return groups.flatMap(({ name, subnets: ids = [], machines: members }): Finding[] => {
     const own = subnets.filter(({ id }) => ids.includes(id));
-    const zones = [...Map.groupBy(members, (id) => zoneOf.get(id) ?? '')].filter(([zone]) => zone !== '');
+    const zones = [...Map.groupBy(members, (id) => zoneOf.get(id) ?? "")].filter(([zone]) => zone !== "");
     const full = own.filter(({ zone, freeAddresses }) => freeAddresses === 0 && zones.some(([one]) => one === zone));
     const short = zones.flatMap(([zone, lost]): { zone: string; seen: Evidence }[] => {
       const others = own.filter((subnet) => subnet.zone !== zone);
       const free = others.reduce((sum, { freeAddresses }) => sum + freeAddresses, 0);
-      return others.length === 0 || free >= lost.length ? [] : [{ zone, seen: { object: `subnets ${others.map(({ id }) => id).join(', ')}`, field: 'AvailableIpAddressCount', value: `${free}, and ${zone} has ${lost.length} machines of the group` } }];
+      return others.length === 0 || free >= lost.length
+        ? []
+        : [
+            {
+              zone,
+              seen: {
+                object: `subnets ${others.map(({ id }) => id).join(", ")}`,
+                field: "AvailableIpAddressCount",
+                value: `${free}, and ${zone} has ${lost.length} machines of the group`,
+              },
+            },
+          ];
     });
     if (full.length === 0 && short.length === 0) return [];
     const zone = short[0]?.zone ?? full[0]!.zone;
-    return [{
-      id: `subnet-full ${name}`, kind: 'subnet-full', severity: 'medium', takesDown: false, part: 'subnets',
-      says: `group ${name} has ${short.length > 0 ? `too few free addresses if ${zone} is lost` : `no free address in ${zone}`}`,
-      evidence: [...full.map(({ id, zone: at }) => ({ object: `subnet ${id} in ${at}`, field: 'AvailableIpAddressCount', value: '0' })), ...short.map(({ seen }) => seen)],
-      leads: short.length > 0 ? `If ${short.map((one) => one.zone).join(' or ')} is lost, not all of its machines are replaced elsewhere.` : 'A lost machine can only be replaced there once its own address is released.',
-      fix: 'Give the group a larger subnet in each zone, or release unused addresses.',
-      ...(members.some((id) => ofNodes.has(id)) ? { proof: { drill: 'zone-power-loss-workers', set: { zone } } } : {}),
-    }];
+    return [
+      {
+        id: `subnet-full ${name}`,
+        kind: "subnet-full",
+        severity: "medium",
+        takesDown: false,
+        part: "subnets",
+        says: `group ${name} has ${short.length > 0 ? `too few free addresses if ${zone} is lost` : `no free address in ${zone}`}`,
+        evidence: [
+          ...full.map(({ id, zone: at }) => ({
+            object: `subnet ${id} in ${at}`,
+            field: "AvailableIpAddressCount",
+            value: "0",
+          })),
+          ...short.map(({ seen }) => seen),
+        ],
+        leads:
+          short.length > 0
+            ? `If ${short.map((one) => one.zone).join(" or ")} is lost, not all of its machines are replaced elsewhere.`
+            : "A lost machine can only be replaced there once its own address is released.",
+        fix: "Give the group a larger subnet in each zone, or release unused addresses.",
+        ...(members.some((id) => ofNodes.has(id))
+          ? { proof: { drill: "zone-power-loss-workers", set: { zone } } }
+          : {}),
+      },
+    ];
   });
 }
 
 export function groupsThatCannotGrow({ snapshot: { groups, nodes } }: Seen): Finding[] {
   const ofNodes = new Set(nodes.flatMap(({ machine }) => machine ?? []));
-  return groups.filter(({ min, max, desired, machines }) => min < max && desired >= max && machines.some((id) => ofNodes.has(id))).map(({ name, max }) => ({
-    id: `group-at-maximum ${name}`, kind: 'group-at-maximum', severity: 'low', takesDown: false,
-    says: `group ${name} has reached its maximum of ${max}`,
-    evidence: [{ object: `Auto Scaling Group ${name}`, field: 'MaxSize', value: String(max) }],
-    leads: 'It cannot add a machine when pods are Pending.', fix: 'Raise the maximum.',
-  }));
+  return groups
+    .filter(({ min, max, desired, machines }) => min < max && desired >= max && machines.some((id) => ofNodes.has(id)))
+    .map(({ name, max }) => ({
+      id: `group-at-maximum ${name}`,
+      kind: "group-at-maximum",
+      severity: "low",
+      takesDown: false,
+      says: `group ${name} has reached its maximum of ${max}`,
+      evidence: [{ object: `Auto Scaling Group ${name}`, field: "MaxSize", value: String(max) }],
+      leads: "It cannot add a machine when pods are Pending.",
+      fix: "Raise the maximum.",
+    }));
 }

@@ -1,68 +1,149 @@
-import type { Finding, Seen } from '../risk.ts';
-import { objectOf } from './workloads.ts';
+import type { Finding, Seen } from "../risk.ts";
+import { objectOf } from "./workloads.ts";
 
 export function budgets({ snapshot }: Seen): Finding[] {
   return snapshot.budgets.flatMap(({ namespace, name, says, pods, healthy, allowed }): Finding[] => {
     const object = `PodDisruptionBudget ${namespace}/${name}`;
     if (pods === 0) {
-      return [{ id: `budget-empty ${namespace}/${name}`, kind: 'budget-empty', severity: 'low', takesDown: false, says: `the disruption budget ${namespace}/${name} protects nothing`, evidence: [{ object, field: 'status.expectedPods', value: '0' }], leads: 'Maintenance may evict all the pods it was meant to protect at once.', fix: 'Correct its selector, or delete it.' }];
+      return [
+        {
+          id: `budget-empty ${namespace}/${name}`,
+          kind: "budget-empty",
+          severity: "low",
+          takesDown: false,
+          says: `the disruption budget ${namespace}/${name} protects nothing`,
+          evidence: [{ object, field: "status.expectedPods", value: "0" }],
+          leads: "Maintenance may evict all the pods it was meant to protect at once.",
+          fix: "Correct its selector, or delete it.",
+        },
+      ];
     }
     if (allowed > 0 || healthy < pods) return [];
-    return [{
-      id: `budget-blocks ${namespace}/${name}`, kind: 'budget-blocks', severity: 'medium', takesDown: false, says: `the disruption budget ${namespace}/${name} blocks every drain`,
-      evidence: [{ object, field: says.startsWith('max') ? 'spec.maxUnavailable' : 'spec.minAvailable', value: says.slice(says.indexOf(':') + 1).trim() }, { object, field: 'status.disruptionsAllowed', value: `0, with all ${pods} pods healthy` }],
-      leads: 'Nodes with its pods can neither be drained nor upgraded.', fix: 'Allow one pod to be unavailable, and add a replica if you cannot spare one.', proof: { drill: 'node-drain', set: {} },
-    }];
+    return [
+      {
+        id: `budget-blocks ${namespace}/${name}`,
+        kind: "budget-blocks",
+        severity: "medium",
+        takesDown: false,
+        says: `the disruption budget ${namespace}/${name} blocks every drain`,
+        evidence: [
+          {
+            object,
+            field: says.startsWith("max") ? "spec.maxUnavailable" : "spec.minAvailable",
+            value: says.slice(says.indexOf(":") + 1).trim(),
+          },
+          { object, field: "status.disruptionsAllowed", value: `0, with all ${pods} pods healthy` },
+        ],
+        leads: "Nodes with its pods can neither be drained nor upgraded.",
+        fix: "Allow one pod to be unavailable, and add a replica if you cannot spare one.",
+        proof: { drill: "node-drain", set: {} },
+      },
+    ];
   });
 }
 
 /** Pods that get requests before they can answer them. */
 export function withoutReadinessCheck({ snapshot, forecasts }: Seen): Finding[] {
-  const served = new Set(snapshot.services.flatMap(({ namespace, workloads }) => workloads.map((ref) => `${namespace}/${ref}`)));
-  const unchecked = new Set(snapshot.workloads.flatMap(({ namespace, ref, checked }) => (checked ? [] : [`${namespace}/${ref}`])));
-  return forecasts.filter(({ service: { id } }) => served.has(id) && unchecked.has(id)).map(({ service }) => ({
-    id: `no-readiness ${service.id}`, kind: 'no-readiness', severity: 'medium', takesDown: false, says: `${service.name} has no readiness check`,
-    evidence: [{ object: objectOf(service), field: 'spec.template.spec.containers[].readinessProbe', value: 'none' }],
-    leads: 'Its pods get requests as soon as they start, and keep getting them when they hang.', fix: 'Give it a readinessProbe.',
-  }));
+  const served = new Set(
+    snapshot.services.flatMap(({ namespace, workloads }) => workloads.map((ref) => `${namespace}/${ref}`)),
+  );
+  const unchecked = new Set(
+    snapshot.workloads.flatMap(({ namespace, ref, checked }) => (checked ? [] : [`${namespace}/${ref}`])),
+  );
+  return forecasts
+    .filter(({ service: { id } }) => served.has(id) && unchecked.has(id))
+    .map(({ service }) => ({
+      id: `no-readiness ${service.id}`,
+      kind: "no-readiness",
+      severity: "medium",
+      takesDown: false,
+      says: `${service.name} has no readiness check`,
+      evidence: [{ object: objectOf(service), field: "spec.template.spec.containers[].readinessProbe", value: "none" }],
+      leads: "Its pods get requests as soon as they start, and keep getting them when they hang.",
+      fix: "Give it a readinessProbe.",
+    }));
 }
 
 export function servicesWithoutAddresses({ snapshot: { services } }: Seen): Finding[] {
-  return services.filter(({ ready }) => ready === 0).map(({ namespace, name }) => ({
-    id: `no-addresses ${namespace}/${name}`, kind: 'no-addresses', severity: 'low', takesDown: false, says: `the Service ${namespace}/${name} has no ready address`,
-    evidence: [{ object: `Service ${namespace}/${name}`, field: 'ready endpoints', value: '0' }],
-    leads: 'Its callers are refused; some proxies have failed to start because of a Service like this.', fix: 'Delete it, or run what it selects.',
-  }));
+  return services
+    .filter(({ ready }) => ready === 0)
+    .map(({ namespace, name }) => ({
+      id: `no-addresses ${namespace}/${name}`,
+      kind: "no-addresses",
+      severity: "low",
+      takesDown: false,
+      says: `the Service ${namespace}/${name} has no ready address`,
+      evidence: [{ object: `Service ${namespace}/${name}`, field: "ready endpoints", value: "0" }],
+      leads: "Its callers are refused; some proxies have failed to start because of a Service like this.",
+      fix: "Delete it, or run what it selects.",
+    }));
 }
 
 export function daemonsAllAtOnce({ snapshot: { workloads } }: Seen): Finding[] {
-  return workloads.filter(({ ref, wants, maxUnavailable = '1' }) => ref.startsWith('daemonset/') && wants > 1 && (maxUnavailable === '100%' || Number(maxUnavailable) >= wants)).map(({ namespace, ref, wants, maxUnavailable = '' }) => {
-    const name = `${namespace}/${ref.slice('daemonset/'.length)}`;
-    return {
-      id: `daemon-at-once ${name}`, kind: 'daemon-at-once', severity: 'medium', takesDown: false, says: `a rollout of the DaemonSet ${name} replaces it on all ${wants} nodes at once`,
-      evidence: [{ object: `DaemonSet ${name}`, field: 'spec.updateStrategy.rollingUpdate.maxUnavailable', value: maxUnavailable }],
-      leads: 'A version that does not start takes it down on every node.', fix: 'Set maxUnavailable to 1, or to a small percentage.',
-    };
-  });
+  return workloads
+    .filter(
+      ({ ref, wants, maxUnavailable = "1" }) =>
+        ref.startsWith("daemonset/") && wants > 1 && (maxUnavailable === "100%" || Number(maxUnavailable) >= wants),
+    )
+    .map(({ namespace, ref, wants, maxUnavailable = "" }) => {
+      const name = `${namespace}/${ref.slice("daemonset/".length)}`;
+      return {
+        id: `daemon-at-once ${name}`,
+        kind: "daemon-at-once",
+        severity: "medium",
+        takesDown: false,
+        says: `a rollout of the DaemonSet ${name} replaces it on all ${wants} nodes at once`,
+        evidence: [
+          {
+            object: `DaemonSet ${name}`,
+            field: "spec.updateStrategy.rollingUpdate.maxUnavailable",
+            value: maxUnavailable,
+          },
+        ],
+        leads: "A version that does not start takes it down on every node.",
+        fix: "Set maxUnavailable to 1, or to a small percentage.",
+      };
+    });
 }
 
 /** Pods that talk to a daemon on their own node: only a drill can show whether they can do without it. */
 export function daemonsThatOthersNeed({ snapshot: { workloads }, outlook: { mesh } }: Seen): Finding[] {
-  const isDaemon = ({ ref }: { readonly ref: string }): boolean => ref.startsWith('daemonset/');
+  const isDaemon = ({ ref }: { readonly ref: string }): boolean => ref.startsWith("daemonset/");
   const others = workloads.filter((workload) => workload.wants > 0 && !isDaemon(workload));
-  return workloads.filter((workload) => workload.hostPort && isDaemon(workload)).flatMap(({ namespace, ref }): Finding[] => {
-    const name = `${namespace}/${ref.slice('daemonset/'.length)}`;
-    const sending = mesh?.daemon === ref && mesh.namespace === namespace ? others.filter(({ proxyPort }) => proxyPort === mesh.port) : [];
-    const isSure = sending.length > 0;
-    // A workload that uses its node's address for a known proxy is assumed to need it for nothing else.
-    const needing = (isSure ? sending : others.filter(({ asksItsNode, proxyPort }) => asksItsNode && proxyPort === undefined)).map((one) => `${one.namespace}/${one.ref.slice(one.ref.indexOf('/') + 1)}`).sort();
-    if (needing.length === 0) return [];
-    const evidence = isSure ? { field: 'env http_proxy', value: `port ${mesh!.port} of its node` } : { field: 'env valueFrom status.hostIP', value: 'set' };
-    return [{
-      id: `node-daemon ${name}`, kind: 'node-daemon', severity: 'medium', takesDown: false,
-      says: `${needing.length} ${needing.length === 1 ? 'workload' : 'workloads'} ${isSure ? (needing.length === 1 ? 'sends through' : 'send through') : 'may need'} ${name} on their own node`,
-      evidence: [{ object: `DaemonSet ${name}`, field: 'spec.template.spec.containers[].ports[].hostPort', value: 'set' }, { object: needing.slice(0, 5).join(', '), ...evidence }],
-      leads: `On a node where it is down, their pods ${isSure ? 'are' : 'may be'} cut off from other services while still reporting ready.`, fix: 'Make them retry elsewhere, or fall back to a direct connection.', proof: { drill: 'linkerd-kill-one-node', set: { namespace, daemon: ref } },
-    }];
-  });
+  return workloads
+    .filter((workload) => workload.hostPort && isDaemon(workload))
+    .flatMap(({ namespace, ref }): Finding[] => {
+      const name = `${namespace}/${ref.slice("daemonset/".length)}`;
+      const sending =
+        mesh?.daemon === ref && mesh.namespace === namespace
+          ? others.filter(({ proxyPort }) => proxyPort === mesh.port)
+          : [];
+      const isSure = sending.length > 0;
+      // A workload that uses its node's address for a known proxy is assumed to need it for nothing else.
+      const needing = (
+        isSure ? sending : others.filter(({ asksItsNode, proxyPort }) => asksItsNode && proxyPort === undefined)
+      )
+        .map((one) => `${one.namespace}/${one.ref.slice(one.ref.indexOf("/") + 1)}`)
+        .sort();
+      if (needing.length === 0) return [];
+      const evidence = isSure
+        ? { field: "env http_proxy", value: `port ${mesh!.port} of its node` }
+        : { field: "env valueFrom status.hostIP", value: "set" };
+      return [
+        {
+          id: `node-daemon ${name}`,
+          kind: "node-daemon",
+          severity: "medium",
+          takesDown: false,
+          says: `${needing.length} ${needing.length === 1 ? "workload" : "workloads"} ${isSure ? (needing.length === 1 ? "sends through" : "send through") : "may need"} ${name} on their own node`,
+          evidence: [
+            { object: `DaemonSet ${name}`, field: "spec.template.spec.containers[].ports[].hostPort", value: "set" },
+            { object: needing.slice(0, 5).join(", "), ...evidence },
+          ],
+          leads: `On a node where it is down, their pods ${isSure ? "are" : "may be"} cut off from other services while still reporting ready.`,
+          fix: "Make them retry elsewhere, or fall back to a direct connection.",
+          proof: { drill: "linkerd-kill-one-node", set: { namespace, daemon: ref } },
+        },
+      ];
+    });
 }

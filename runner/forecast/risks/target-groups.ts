@@ -1,8 +1,8 @@
-import type { Evidence, Finding, Proof, Seen } from '../risk.ts';
-import type { Service } from '../services.ts';
-import type { SeenTargetGroup, Snapshot } from '../snapshot.ts';
-import { fallsOf } from './falls.ts';
-import { afterwards, proofOf } from './workloads.ts';
+import type { Evidence, Finding, Proof, Seen } from "../risk.ts";
+import type { Service } from "../services.ts";
+import type { SeenTargetGroup, Snapshot } from "../snapshot.ts";
+import { fallsOf } from "./falls.ts";
+import { afterwards, proofOf } from "./workloads.ts";
 
 /** Target groups that one failure takes down, or that are down. */
 export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Finding[] {
@@ -10,22 +10,36 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
     const group = groupOf(service, snapshot);
     if (!group) return [];
     const { id, name, works, wants } = forecast;
-    const base = { severity: 'high', takesDown: true, service: id, part: 'balancers' } as const;
-    const healthy = { object: name, field: 'healthy targets (TargetHealth)', value: `${works} of ${wants}` };
+    const base = { severity: "high", takesDown: true, service: id, part: "balancers" } as const;
+    const healthy = { object: name, field: "healthy targets (TargetHealth)", value: `${works} of ${wants}` };
     return fallsOf(forecast).map((fall): Finding => {
-      if (fall.kind === 'down') {
+      if (fall.kind === "down") {
         return {
-          ...base, id: `down ${id}`, kind: 'down', says: `${name} is down: none of its ${wants} targets is healthy`, evidence: [healthy],
-          leads: `${inFront(group, 'L')} may send requests to all of them, healthy or not.`, fix: 'aws elbv2 describe-target-health shows why.',
+          ...base,
+          id: `down ${id}`,
+          kind: "down",
+          says: `${name} is down: none of its ${wants} targets is healthy`,
+          evidence: [healthy],
+          leads: `${inFront(group, "L")} may send requests to all of them, healthy or not.`,
+          fix: "aws elbv2 describe-target-health shows why.",
         };
       }
-      const isMachine = fall.kind === 'one-machine';
+      const isMachine = fall.kind === "one-machine";
       const zone = isMachine ? outlook.places.all.find((place) => place.name === fall.name)?.zone : fall.name;
       return {
-        ...base, id: `${fall.kind} ${id}`, kind: fall.kind, says: `${name} goes down if ${fall.name} is lost`,
-        evidence: [healthy, { object: name, field: `${isMachine ? 'machine' : 'zone'} of all healthy targets`, value: fall.name }],
-        leads: `${inFront(group, 'L')} has no target to send requests to. ${afterwards(fall.cell)}`,
-        fix: wants === 1 ? 'Register at least two targets, on machines in different zones.' : `Register targets ${isMachine ? 'on several machines, in' : 'in'} different zones.`,
+        ...base,
+        id: `${fall.kind} ${id}`,
+        kind: fall.kind,
+        says: `${name} goes down if ${fall.name} is lost`,
+        evidence: [
+          healthy,
+          { object: name, field: `${isMachine ? "machine" : "zone"} of all healthy targets`, value: fall.name },
+        ],
+        leads: `${inFront(group, "L")} has no target to send requests to. ${afterwards(fall.cell)}`,
+        fix:
+          wants === 1
+            ? "Register at least two targets, on machines in different zones."
+            : `Register targets ${isMachine ? "on several machines, in" : "in"} different zones.`,
         ...shownBy(service, zone, snapshot),
       };
     });
@@ -33,39 +47,53 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
 }
 
 /**
- * Load balancers without cross-zone balancing that have at most one machine in some zone. When a zone loses its last target, AWS removes its
- * addresses from DNS, for all target groups.
+ * Load balancers without cross-zone balancing that have at most one machine in some zone. When a zone loses its last
+ * target, AWS removes its addresses from DNS, for all target groups.
  */
 export function zonesWithFewTargets({ snapshot, forecasts }: Seen): Finding[] {
   return forecasts.flatMap(({ service, forecast }): Finding[] => {
     const group = groupOf(service, snapshot);
-    if (!group || group.crossZone !== false || forecast.unknown !== undefined || fallsOf(forecast).length > 0) return [];
+    if (!group || group.crossZone !== false || forecast.unknown !== undefined || fallsOf(forecast).length > 0)
+      return [];
     const few = group.zones.flatMap((zone): Evidence[] => {
       const machines = new Set(service.replicas.filter((place) => place.zone === zone)).size;
-      return machines > 1 ? [] : [{ object: forecast.name, field: `machines with a healthy target in ${zone}`, value: String(machines) }];
+      return machines > 1
+        ? []
+        : [{ object: forecast.name, field: `machines with a healthy target in ${zone}`, value: String(machines) }];
     });
     if (few.length === 0) return [];
-    return [{
-      id: `few-in-zone ${forecast.id}`, kind: 'few-in-zone', severity: 'medium', takesDown: false, part: 'balancers',
-      says: `${forecast.name} has at most one machine in ${few.length === 1 ? 'a zone' : `each of ${few.length} zones`} of ${inFront(group, 'l')}`,
-      evidence: [{ object: forecast.name, field: 'load_balancing.cross_zone.enabled', value: 'false' }, ...few],
-      leads: 'Without a healthy target in a zone, the addresses there stop answering until DNS drops them.', fix: 'Keep at least two machines in each zone, or turn cross-zone load balancing on.',
-    }];
+    return [
+      {
+        id: `few-in-zone ${forecast.id}`,
+        kind: "few-in-zone",
+        severity: "medium",
+        takesDown: false,
+        part: "balancers",
+        says: `${forecast.name} has at most one machine in ${few.length === 1 ? "a zone" : `each of ${few.length} zones`} of ${inFront(group, "l")}`,
+        evidence: [{ object: forecast.name, field: "load_balancing.cross_zone.enabled", value: "false" }, ...few],
+        leads: "Without a healthy target in a zone, the addresses there stop answering until DNS drops them.",
+        fix: "Keep at least two machines in each zone, or turn cross-zone load balancing on.",
+      },
+    ];
   });
 }
 
 function groupOf({ kind, id }: Service, { targetGroups = [] }: Snapshot): SeenTargetGroup | undefined {
-  return kind === 'targets' ? targetGroups.find(({ name }) => id === `target-group/${name}`) : undefined;
+  return kind === "targets" ? targetGroups.find(({ name }) => id === `target-group/${name}`) : undefined;
 }
 
 /** @param l the first letter: lowercase within a sentence, uppercase at its start */
-function inFront({ balancers }: SeenTargetGroup, l: 'l' | 'L'): string {
-  return `${l}oad balancer ${balancers.join(', ') || '(name unknown)'}`;
+function inFront({ balancers }: SeenTargetGroup, l: "l" | "L"): string {
+  return `${l}oad balancer ${balancers.join(", ") || "(name unknown)"}`;
 }
 
-/** The drill that demonstrates it. It counts a Service's addresses, so it can't settle a claim about a load balancer. */
+/**
+ * The drill that demonstrates it. It counts a Service's addresses, so it can't settle a claim about a load balancer.
+ */
 function shownBy(service: Service, zone: string | undefined, snapshot: Snapshot): { proof?: Proof } {
   const { proof } = service.pod ? proofOf(service, zone, snapshot) : {};
   if (proof) return { proof: { drill: proof.drill, set: proof.set } };
-  return zone && service.replicas.every(({ kind }) => kind === 'node') ? { proof: { drill: 'zone-power-loss-workers', set: { zone } } } : {};
+  return zone && service.replicas.every(({ kind }) => kind === "node")
+    ? { proof: { drill: "zone-power-loss-workers", set: { zone } } }
+    : {};
 }

@@ -1,8 +1,8 @@
-import type { Finding, Proof, Seen } from '../risk.ts';
-import type { Service } from '../services.ts';
-import type { SeenTopic } from '../snapshot.ts';
-import { fallsOf, type Fall } from './falls.ts';
-import { afterwards } from './workloads.ts';
+import type { Finding, Proof, Seen } from "../risk.ts";
+import type { Service } from "../services.ts";
+import type { SeenTopic } from "../snapshot.ts";
+import { fallsOf, type Fall } from "./falls.ts";
+import { afterwards } from "./workloads.ts";
 
 /** Topics that can't be published to now, or after one failure. */
 export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, forecasts }: Seen): Finding[] {
@@ -13,35 +13,63 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
     return on === broker ? broker : `${broker} on ${on}`;
   };
   return forecasts.flatMap(({ service, forecast: { id, name, works, ...forecast } }): Finding[] => {
-    const topic = service.kind === 'topic' ? byId.get(id) : undefined;
+    const topic = service.kind === "topic" ? byId.get(id) : undefined;
     if (!topic) return [];
     const { kind, copies, needs, inSync } = topic;
-    const base = { severity: 'high', takesDown: true, service: id, part: 'topics' } as const;
+    const base = { severity: "high", takesDown: true, service: id, part: "topics" } as const;
     const least = inSync.toSorted((a, b) => a.length - b.length)[0] ?? [];
-    const wanted = kind === 'stream' ? { field: 'num_replicas', value: String(copies) } : { field: 'min.insync.replicas', value: `${needs}, of ${copies} copies` };
-    const evidence = [{ object: name, ...wanted }, { object: name, field: 'copies up to date', value: least.map(standingOn).join(', ') || 'none' }];
+    const wanted =
+      kind === "stream"
+        ? { field: "num_replicas", value: String(copies) }
+        : { field: "min.insync.replicas", value: `${needs}, of ${copies} copies` };
+    const evidence = [
+      { object: name, ...wanted },
+      { object: name, field: "copies up to date", value: least.map(standingOn).join(", ") || "none" },
+    ];
     return fallsOf({ id, name, works, ...forecast }).map((fall): Finding => {
-      if (fall.kind === 'down') {
+      if (fall.kind === "down") {
         const says = `${name} is down: ${works} of its ${copies} copies are up to date, and it needs ${needs}`;
-        return { ...base, id: `down ${id}`, kind: 'down', says, evidence, leads: 'Nothing can be published to it now.', fix: 'Bring its brokers back.' };
+        return {
+          ...base,
+          id: `down ${id}`,
+          kind: "down",
+          says,
+          evidence,
+          leads: "Nothing can be published to it now.",
+          fix: "Bring its brokers back.",
+        };
       }
       return {
-        ...base, id: `${fall.kind} ${id}`, kind: fall.kind, says: `${name} goes down if ${fall.name} is lost`, evidence,
-        leads: `Nothing could be published to it. ${afterwards(fall.cell)}`, fix: fixOf(topic), ...shownBy(topic, service, fall),
+        ...base,
+        id: `${fall.kind} ${id}`,
+        kind: fall.kind,
+        says: `${name} goes down if ${fall.name} is lost`,
+        evidence,
+        leads: `Nothing could be published to it. ${afterwards(fall.cell)}`,
+        fix: fixOf(topic),
+        ...shownBy(topic, service, fall),
       };
     });
   });
 }
 
 function fixOf({ kind, name, copies, needs }: SeenTopic): string {
-  if (copies >= 3 && needs < copies) return 'Put its brokers on nodes in different zones.';
-  return kind === 'stream' ? `nats stream edit ${name} --replicas 3, with servers in different zones.` : 'Keep three copies with min.insync.replicas=2, on brokers in different zones.';
+  if (copies >= 3 && needs < copies) return "Put its brokers on nodes in different zones.";
+  return kind === "stream"
+    ? `nats stream edit ${name} --replicas 3, with servers in different zones.`
+    : "Keep three copies with min.insync.replicas=2, on brokers in different zones.";
 }
 
 /** The drill that demonstrates it, for a topic that can be published to by name. */
-function shownBy({ subject }: SeenTopic, { pod }: Service, fall: Exclude<Fall, { readonly kind: 'down' }>): { proof?: Proof } {
+function shownBy(
+  { subject }: SeenTopic,
+  { pod }: Service,
+  fall: Exclude<Fall, { readonly kind: "down" }>,
+): { proof?: Proof } {
   if (subject === undefined || !pod) return {};
-  const set = { topic: subject, 'told-in': subject };
-  if (fall.kind === 'one-zone') return { proof: { drill: 'broker-zone-loss', set: { zone: fall.name, ...set } } };
-  return pod.workload === undefined ? {} : { proof: { drill: 'broker-loss', set: { namespace: pod.namespace, workload: pod.workload, ...set } } };
+  const set = { topic: subject, "told-in": subject };
+  if (fall.kind === "one-zone") return { proof: { drill: "broker-zone-loss", set: { zone: fall.name, ...set } } };
+  return pod.workload === undefined
+    ? {}
+    : { proof: { drill: "broker-loss", set: { namespace: pod.namespace, workload: pod.workload, ...set } } };
 }

@@ -1,21 +1,27 @@
-import { eachHeldUp, gistOf, type FindCause } from './trouble.ts';
+import { eachHeldUp, gistOf, type FindCause } from "./trouble.ts";
 
 /** A group could not launch a machine: its activity has EC2's reason. */
 export const launchRefused: FindCause = (trouble) => {
   const found = eachHeldUp(trouble, ({ target, news }) => {
-    const last = news.findLast(({ facet, state, detail }) => facet === 'group' && /^activity: (Failed|Cancelled)$/.test(state) && detail?.['message'] !== undefined);
+    const last = news.findLast(
+      ({ facet, state, detail }) =>
+        facet === "group" && /^activity: (Failed|Cancelled)$/.test(state) && detail?.["message"] !== undefined,
+    );
     if (!last) return undefined;
-    const launched = news.find(({ facet, state, detail, seen }) => facet === 'instance' && state === 'running' && detail?.['id'] !== target.id && seen >= last.seen);
-    return { what: gistOf(String(last.detail!['message'])), overMs: launched?.seen };
+    const launched = news.find(
+      ({ facet, state, detail, seen }) =>
+        facet === "instance" && state === "running" && detail?.["id"] !== target.id && seen >= last.seen,
+    );
+    return { what: gistOf(String(last.detail!["message"])), overMs: launched?.seen };
   });
-  return found && { code: 'launch-refused', ...found.who, why: found.what };
+  return found && { code: "launch-refused", ...found.who, why: found.what };
 };
 
 /** A machine is in a state in which nothing can run on it. */
 export const machineGone: FindCause = (trouble) => {
   const found = eachHeldUp(trouble, ({ news }) => {
-    const last = news.findLast(({ facet }) => facet === 'instance');
-    return last && last.state !== 'running' ? { what: last.state } : undefined;
+    const last = news.findLast(({ facet }) => facet === "instance");
+    return last && last.state !== "running" ? { what: last.state } : undefined;
   });
-  return found && { code: 'machine-gone', ...found.who, state: found.what };
+  return found && { code: "machine-gone", ...found.who, state: found.what };
 };

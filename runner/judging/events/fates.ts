@@ -1,7 +1,10 @@
-import type { EventHistory } from '../run-history.ts';
-import type { Window } from '../slo/finding.ts';
+import type { EventHistory } from "../run-history.ts";
+import type { Window } from "../slo/finding.ts";
 
-/** What became of the events that were on their way in a stretch of time: also of those that were sent before it and had not arrived. */
+/**
+ * What became of the events that were on their way in a stretch of time: also of those that were sent before it and had
+ * not arrived.
+ */
 export interface Fates {
   readonly acked: number;
   /** Of those, the ones that were read back. */
@@ -12,7 +15,9 @@ export interface Fates {
   readonly missing: readonly number[];
   /** How many times an event has arrived in that time after it had before. */
   readonly again: number;
-  /** How many arrivals had an earlier event of their key to follow, and those that came before one: by their numbers. */
+  /**
+   * How many arrivals had an earlier event of their key to follow, and those that came before one: by their numbers.
+   */
   readonly followed: number;
   readonly overtaken: readonly number[];
 }
@@ -25,7 +30,12 @@ export function firstArrivals({ arrivals }: EventHistory): (number | undefined)[
 }
 
 /** Whether an event was sent before a stretch of time was over, and had not arrived when it began. */
-export function isOnItsWay({ sentMs }: EventHistory, first: readonly (number | undefined)[], n: number, { fromMs, toMs }: Window): boolean {
+export function isOnItsWay(
+  { sentMs }: EventHistory,
+  first: readonly (number | undefined)[],
+  n: number,
+  { fromMs, toMs }: Window,
+): boolean {
   const sent = sentMs[n];
   return sent !== undefined && sent <= toMs && (first[n] ?? Infinity) >= fromMs;
 }
@@ -70,10 +80,13 @@ function newestArrived({ keys, sentMs, arrivals }: EventHistory): number[] {
 }
 
 /**
- * Only what was sent after an earlier event was acknowledged has to follow it: of two that were on their way together, either may be
- * the first. Counts when each arrives for the first time.
+ * Only what was sent after an earlier event was acknowledged has to follow it: of two that were on their way together,
+ * either may be the first. Counts when each arrives for the first time.
  */
-function orderOf({ keys, sentMs, ackedMs, arrivals }: EventHistory, isInside: (n: number) => boolean): Pick<Fates, 'followed' | 'overtaken'> {
+function orderOf(
+  { keys, sentMs, ackedMs, arrivals }: EventHistory,
+  isInside: (n: number) => boolean,
+): Pick<Fates, "followed" | "overtaken"> {
   const newest = Array.from({ length: keys }, () => -Infinity);
   const oldestAck = Array.from({ length: keys }, () => Infinity);
   const overtaken: number[] = [];

@@ -1,83 +1,118 @@
-import { z } from 'zod';
-import { fact, list, number, oneOf, targetSchema, text } from '../../core/index.ts';
-import { absenceSchema, endingSchema, runNotes } from '../../journal/index.ts';
-import { instant, recorded } from './fact.ts';
+import { z } from "zod";
+import { fact, list, number, oneOf, targetSchema, text } from "../../core/index.ts";
+import { absenceSchema, endingSchema, runNotes } from "../../journal/index.ts";
+import { instant, recorded } from "./fact.ts";
 
 export const sparedSchema = list(z.object({ target: targetSchema, why: recorded }));
 
-export const verdictBasisSchema = oneOf('verdictBasis', 'What decided the verdict of a run', [
-  fact('held', 'Every SLO held; everything had recovered `withinMs` after its fault, if that is known', { withinMs: number.optional() }),
-  fact('slo', 'This SLO decided; `others` more have the same verdict', { slo: text, others: number }),
-  fact('doubts', 'The run proves nothing, for the reasons in `doubts`'),
-  fact('unfinished', 'The journal stops before the run ended'),
-  fact('not-undone', 'Something may still be broken'),
-  fact('undone-later', "The run couldn't undo everything, but it has been undone since"),
-  fact('no-baseline', 'There was no steady baseline, so this never began', { of: z.enum(['faults', 'command', 'measurement']) }),
-  fact('ended-early', "The run was aborted or interrupted, or failed; `notBack` names the targets that hadn't come back", { wasUndone: z.boolean(), notBack: list(text), stillBad: list(text).optional().describe('The probes that were still failing') }),
-  fact('journal-gaps', 'Entries of the journal are missing', { gaps: number }),
-  fact('not-as-before', "Others changed something, so it couldn't be restored", { what: list(recorded) }),
-  fact('no-slo', 'There is no SLO that could be judged'),
+export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdict of a run", [
+  fact("held", "Every SLO held; everything had recovered `withinMs` after its fault, if that is known", {
+    withinMs: number.optional(),
+  }),
+  fact("slo", "This SLO decided; `others` more have the same verdict", { slo: text, others: number }),
+  fact("doubts", "The run proves nothing, for the reasons in `doubts`"),
+  fact("unfinished", "The journal stops before the run ended"),
+  fact("not-undone", "Something may still be broken"),
+  fact("undone-later", "The run couldn't undo everything, but it has been undone since"),
+  fact("no-baseline", "There was no steady baseline, so this never began", {
+    of: z.enum(["faults", "command", "measurement"]),
+  }),
+  fact(
+    "ended-early",
+    "The run was aborted or interrupted, or failed; `notBack` names the targets that hadn't come back",
+    {
+      wasUndone: z.boolean(),
+      notBack: list(text),
+      stillBad: list(text).optional().describe("The probes that were still failing"),
+    },
+  ),
+  fact("journal-gaps", "Entries of the journal are missing", { gaps: number }),
+  fact("not-as-before", "Others changed something, so it couldn't be restored", { what: list(recorded) }),
+  fact("no-slo", "There is no SLO that could be judged"),
 ]);
 
-export const doubtSchema = oneOf('doubt', 'Why a run proves less than its drill says', [
-  fact('no-effect', 'A fault hit nothing, or was not seen to take effect', { fault: text }),
-  fact('untried', 'All the pods that an SLO is about were spared', { slo: text, spared: sparedSchema }),
-  fact('ended-by-others', 'Somebody else ended a fault early', { fault: text }),
-  fact('unnoticed', "A fault's effect can't be seen directly, and no probe noticed it", { fault: text, why: recorded }),
-  fact('idle-responses', 'Responses had nothing to fix', { responses: list(text), probes: list(text) }),
-  fact('left-missing', 'When the run ended, something was missing, targets were not seen to come back, or streams were still bad or not yet steady', {
-    afterMs: number,
-    missing: list(recorded),
-    absent: list(absenceSchema).optional(),
-    notBack: list(text),
-    stillBad: list(z.object({ stream: text, why: recorded })),
-    unsteady: list(text).optional(),
-  }),
-  fact('return-unknown', "Nobody could check whether everything was back", { why: recorded }),
+export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill says", [
+  fact("no-effect", "A fault hit nothing, or was not seen to take effect", { fault: text }),
+  fact("untried", "All the pods that an SLO is about were spared", { slo: text, spared: sparedSchema }),
+  fact("ended-by-others", "Somebody else ended a fault early", { fault: text }),
+  fact("unnoticed", "A fault's effect can't be seen directly, and no probe noticed it", { fault: text, why: recorded }),
+  fact("idle-responses", "Responses had nothing to fix", { responses: list(text), probes: list(text) }),
+  fact(
+    "left-missing",
+    "When the run ended, something was missing, targets were not seen to come back, or streams were still bad or not yet steady",
+    {
+      afterMs: number,
+      missing: list(recorded),
+      absent: list(absenceSchema).optional(),
+      notBack: list(text),
+      stillBad: list(z.object({ stream: text, why: recorded })),
+      unsteady: list(text).optional(),
+    },
+  ),
+  fact("return-unknown", "Nobody could check whether everything was back", { why: recorded }),
 ]);
 
 export const breachSchema = z
-  .object({ says: recorded, atMs: instant, found: number.describe('How many attempts got through'), afterFault: z.boolean() })
-  .describe('The first connection between parts of the platform that must stay separated');
+  .object({
+    says: recorded,
+    atMs: instant,
+    found: number.describe("How many attempts got through"),
+    afterFault: z.boolean(),
+  })
+  .describe("The first connection between parts of the platform that must stay separated");
 
-export const noticeSchema = oneOf('notice', "Who noticed a fault that can't be seen directly", [
-  fact('outage', 'A stream had an outage meanwhile', { stream: text, why: recorded }),
-  fact('silence', 'Something that was being asked stopped answering', { target: text.optional() }),
-  fact('got-past', 'Consumers got past the event', { probe: text }),
+export const noticeSchema = oneOf("notice", "Who noticed a fault that can't be seen directly", [
+  fact("outage", "A stream had an outage meanwhile", { stream: text, why: recorded }),
+  fact("silence", "Something that was being asked stopped answering", { target: text.optional() }),
+  fact("got-past", "Consumers got past the event", { probe: text }),
 ]);
 
-export const remarkSchema = oneOf('remark', 'What there is to know about a step of a recovery', [
-  fact('not-seen', "It hadn't happened when the run ended; `detail` is the last reason given, or the SLO that wasn't met", { detail: recorded.optional() }),
-  fact('detail', "A name, or the platform's own words", { detail: recorded }),
-  fact('instance', 'The new instance', { id: text }),
-  fact('was-leader', 'The target was the leader'),
-  fact('always-a-leader', 'No moment without a leader was seen'),
-  fact('elected', 'The new leader', { leader: text, term: number.optional() }),
-  fact('writes-went-on', 'Writes had no outage'),
-  fact('unwatched', 'No probe watches single members, or it saw no change'),
-  fact('never-down', 'The member was not seen to be down'),
-  fact('never-unreachable', 'The member was not seen to be unreachable'),
-  fact('new-connections', 'Only new connections failed'),
-  fact('lost-peers', 'The member answered, but had lost its peers'),
-  fact('kept-peers', 'The member never lost its peers'),
-  fact('behind', 'How far the member was behind', { entries: number }),
-  fact('never-bad', 'No probe with an SLO went bad'),
-  fact('last-slo', 'The SLO that was met last', { slo: text }),
+export const remarkSchema = oneOf("remark", "What there is to know about a step of a recovery", [
+  fact(
+    "not-seen",
+    "It hadn't happened when the run ended; `detail` is the last reason given, or the SLO that wasn't met",
+    { detail: recorded.optional() },
+  ),
+  fact("detail", "A name, or the platform's own words", { detail: recorded }),
+  fact("instance", "The new instance", { id: text }),
+  fact("was-leader", "The target was the leader"),
+  fact("always-a-leader", "No moment without a leader was seen"),
+  fact("elected", "The new leader", { leader: text, term: number.optional() }),
+  fact("writes-went-on", "Writes had no outage"),
+  fact("unwatched", "No probe watches single members, or it saw no change"),
+  fact("never-down", "The member was not seen to be down"),
+  fact("never-unreachable", "The member was not seen to be unreachable"),
+  fact("new-connections", "Only new connections failed"),
+  fact("lost-peers", "The member answered, but had lost its peers"),
+  fact("kept-peers", "The member never lost its peers"),
+  fact("behind", "How far the member was behind", { entries: number }),
+  fact("never-bad", "No probe with an SLO went bad"),
+  fact("last-slo", "The SLO that was met last", { slo: text }),
 ]);
 
-export const noteSchema = oneOf('note', 'What the reader of a report should know', [
-  fact('recorded', 'A note that the run wrote', { text: recorded }),
+export const noteSchema = oneOf("note", "What the reader of a report should know", [
+  fact("recorded", "A note that the run wrote", { text: recorded }),
   ...runNotes,
-  fact('stop-condition', 'A stop condition was met', { reason: recorded, because: endingSchema.optional() }),
-  fact('undelivered', "A notification wasn't delivered", { to: text, about: text, why: recorded }),
-  fact('stalls', "firedrill itself stalled, and couldn't observe", { times: number, longestMs: number, totalMs: number }),
-  fact('calls', 'The calls to AWS were counted; they are in `calls`'),
-  fact('unsent', "firedrill couldn't keep up with a load", { load: text, endpoint: text, copiedTo: text.optional(), unsent: number, of: number }),
-  fact('gap', 'Entries are missing from the journal', { entry: number, after: number }),
-  fact('repeated', 'Entries are in the journal twice', { entries: number }),
-  fact('newer-format', 'A newer firedrill wrote the journal', { version: number, known: number }),
-  fact('unknown-type', 'Entries of an unknown type were left out', { type: text }),
-  fact('unfinished', 'The journal stops before the run ended'),
+  fact("stop-condition", "A stop condition was met", { reason: recorded, because: endingSchema.optional() }),
+  fact("undelivered", "A notification wasn't delivered", { to: text, about: text, why: recorded }),
+  fact("stalls", "firedrill itself stalled, and couldn't observe", {
+    times: number,
+    longestMs: number,
+    totalMs: number,
+  }),
+  fact("calls", "The calls to AWS were counted; they are in `calls`"),
+  fact("unsent", "firedrill couldn't keep up with a load", {
+    load: text,
+    endpoint: text,
+    copiedTo: text.optional(),
+    unsent: number,
+    of: number,
+  }),
+  fact("gap", "Entries are missing from the journal", { entry: number, after: number }),
+  fact("repeated", "Entries are in the journal twice", { entries: number }),
+  fact("newer-format", "A newer firedrill wrote the journal", { version: number, known: number }),
+  fact("unknown-type", "Entries of an unknown type were left out", { type: text }),
+  fact("unfinished", "The journal stops before the run ended"),
 ]);
 
 export type Spared = z.output<typeof sparedSchema>;

@@ -1,112 +1,196 @@
-import { z } from 'zod';
-import { blameSchema, findingBasisSchema, violationSchema } from '../../consistency/index.ts';
-import { fact, list, number, oneOf, text } from '../../core/index.ts';
-import { bar, endless, instant, recorded, stretch } from './fact.ts';
+import { z } from "zod";
+import { blameSchema, findingBasisSchema, violationSchema } from "../../consistency/index.ts";
+import { fact, list, number, oneOf, text } from "../../core/index.ts";
+import { bar, endless, instant, recorded, stretch } from "./fact.ts";
 
 const length = { length: bar, bestMs: endless };
 const outages = z.object({ certain: number, possible: number });
-/** `isLate`: questions were asked all along, and answered late. `stalledMs`: how much of it firedrill itself stalled, if that is most of it. */
+/**
+ * `isLate`: questions were asked all along, and answered late. `stalledMs`: how much of it firedrill itself stalled, if
+ * that is most of it.
+ */
 const gap = z.object({ stream: text, ...stretch, isLate: z.boolean().optional(), stalledMs: number.optional() });
 /** The stream is named if the probe has several. */
 const whose = text.optional();
 
-export const measureSchema = oneOf('measure', 'What an SLO measured', [
-  fact('nothing', 'Nothing could be measured'),
-  fact('answers', 'How many answers were the wrong kind: bad for `always`, good for `never`', { wrong: number, of: number }),
-  fact('attempts', 'How many attempts got through a wall', { wall: text, through: number, of: number }),
-  fact('share', 'The share of answers or requests that were good', { share: bar, counts: z.enum(['answers', 'requests']), failed: number, of: number, unknown: number }),
-  fact('outage', 'The longest outage', length),
-  fact('no-outage', 'No outage was seen; one shorter than `resolutionMs` may have been missed', { resolutionMs: number }),
-  fact('recovery', 'The time from the fault to a lasting recovery; zero if nothing went bad', length),
-  fact('no-recovery', 'It had not recovered when the run ended, `afterMs` after the fault', { afterMs: number, leastMs: number }),
-  fact('budget', 'How much of the error budget was spent, by outages, single bad answers or failed requests', {
+export const measureSchema = oneOf("measure", "What an SLO measured", [
+  fact("nothing", "Nothing could be measured"),
+  fact("answers", "How many answers were the wrong kind: bad for `always`, good for `never`", {
+    wrong: number,
+    of: number,
+  }),
+  fact("attempts", "How many attempts got through a wall", { wall: text, through: number, of: number }),
+  fact("share", "The share of answers or requests that were good", {
+    share: bar,
+    counts: z.enum(["answers", "requests"]),
+    failed: number,
+    of: number,
+    unknown: number,
+  }),
+  fact("outage", "The longest outage", length),
+  fact("no-outage", "No outage was seen; one shorter than `resolutionMs` may have been missed", {
+    resolutionMs: number,
+  }),
+  fact("recovery", "The time from the fault to a lasting recovery; zero if nothing went bad", length),
+  fact("no-recovery", "It had not recovered when the run ended, `afterMs` after the fault", {
+    afterMs: number,
+    leastMs: number,
+  }),
+  fact("budget", "How much of the error budget was spent, by outages, single bad answers or failed requests", {
     ...length,
     allowedMs: number,
     isSure: z.boolean(),
     by: z.union([z.object({ outages, singles: number }), z.object({ failed: number, of: number, unknown: number })]),
   }),
-  fact('latency', 'Each percentile that has a limit; `worst` decides', {
+  fact("latency", "Each percentile that has a limit; `worst` decides", {
     percentiles: list(z.object({ of: text, length: bar, limitMs: number })),
     worst: text,
-    counts: z.enum(['answers', 'requests', 'events']),
+    counts: z.enum(["answers", "requests", "events"]),
     of: number,
     unknown: number,
   }),
-  fact('operations', 'How many operations were checked without finding a violation', { of: number }),
-  fact('violation', 'The first consistency violation, and the other checks that failed', { found: findingBasisSchema, others: list(text) }),
-  fact('lost', 'Acknowledged events that never arrived', { events: number, of: number }),
-  fact('duplicates', 'Events that arrived again', { events: number, of: number }),
-  fact('out-of-order', 'Events that arrived after a later one with the same key', { events: number, of: number }),
+  fact("operations", "How many operations were checked without finding a violation", { of: number }),
+  fact("violation", "The first consistency violation, and the other checks that failed", {
+    found: findingBasisSchema,
+    others: list(text),
+  }),
+  fact("lost", "Acknowledged events that never arrived", { events: number, of: number }),
+  fact("duplicates", "Events that arrived again", { events: number, of: number }),
+  fact("out-of-order", "Events that arrived after a later one with the same key", { events: number, of: number }),
 ]);
 
-export const sloBasisSchema = oneOf('sloBasis', 'Why an SLO has its verdict', [
-  fact('measured', 'The measurement decides, or is too close to call'),
-  fact('no-fault', 'No fault was injected, or not the one that the SLO names', { fault: text.optional() }),
-  fact('no-time-after-fault', 'The SLO is about the time after the fault, and the run ended first'),
-  fact('down-before', 'It was already down when the measurement began', { stream: text, why: recorded }),
-  fact('unwatched', 'It was met as long as the run lasted, but the run was cut short or never ended', { hasEnded: z.boolean() }),
-  fact('no-data', 'There is no answer, good or bad, from a stream', { stream: text, why: recorded.optional() }),
-  fact('no-good-answer', 'There is no good answer to take a latency from', { stream: text }),
-  fact('gap', 'For a while nothing is known; `beside` counts the outages that were seen', { gap, beside: outages.optional() }),
-  fact('wrong-answer', 'The first answer of the wrong kind, and the outage it was part of', { stream: text, atMs: instant, why: recorded, outage: z.object(length).optional() }),
-  fact('got-through', 'The first connection that got through a wall', { atMs: instant, why: recorded }),
-  fact('wall-closed', 'Nothing got through; `unknown` more attempts had no result', { unknown: number, why: recorded }),
-  fact('wall-untested', "The wall couldn't be tested after the fault, or at the end", { atEnd: z.boolean(), why: recorded }),
-  fact('longest-outage', 'The outage that decides, of `certain` ones; a longer one may hide in `gap`', { stream: whose, isCertain: z.boolean(), certain: number, isOpen: z.boolean(), why: recorded, gap: gap.optional() }),
-  fact('steady', 'All answers were good', { everyMs: number }),
-  fact('too-coarse', "Outages shorter than `resolutionMs` can't be seen, which is more than the limit", { everyMs: number, resolutionMs: number }),
-  fact('partly-unseen', 'firedrill stalled during the outage, so it may have been two', { stream: text, unseenMs: number, why: recorded }),
-  fact('not-over', "An outage hadn't ended when the run did", { afterMs: number, why: recorded }),
-  fact('recovered', 'It recovered, and stayed good; `stalledMs` of the error bar are a stall of firedrill', { stream: whose, stableForMs: number, stalledMs: number.optional() }),
-  fact('never-bad', 'It was never seen to go bad', { gap: gap.optional() }),
-  fact('not-recovered', 'The last answer, unless it was good but too recent; `down` names the streams that were still bad, out of `of`', {
-    stream: whose,
-    last: z.object({ value: z.enum(['bad', 'unknown']), why: recorded }).optional(),
-    down: list(text),
-    of: number,
-    isLost: z.boolean(),
-    stableForMs: number,
+export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
+  fact("measured", "The measurement decides, or is too close to call"),
+  fact("no-fault", "No fault was injected, or not the one that the SLO names", { fault: text.optional() }),
+  fact("no-time-after-fault", "The SLO is about the time after the fault, and the run ended first"),
+  fact("down-before", "It was already down when the measurement began", { stream: text, why: recorded }),
+  fact("unwatched", "It was met as long as the run lasted, but the run was cut short or never ended", {
+    hasEnded: z.boolean(),
   }),
-  fact('slower-target', 'A target took longer to come back than the probe reports', { target: text, took: bar, reported: bar }),
-  fact('no-history', 'The probe recorded no complete history'),
-  fact('checked', 'What the consistency checks found', { found: list(findingBasisSchema) }),
-  fact('counterexample', 'What is impossible about the history', { violation: violationSchema }),
-  fact('unchecked', "A consistency check couldn't decide", { check: text, found: findingBasisSchema }),
-  fact('no-events', 'No event got as far as this', { stage: z.enum(['published', 'acknowledged', 'read']) }),
-  fact('event', 'The first event that was lost or overtaken, and who was hit closest to it', { n: number, sentMs: instant, hit: z.object({ targets: list(text), atMs: instant }).optional() }),
-  fact('arrived', 'How many acknowledged events arrived', { events: number, of: number }),
-  fact('still-due', "Acknowledged events that hadn't arrived when the run ended", { events: number }),
-  fact('no-pairs', 'No two events with the same key were published one after the other'),
-  fact('reading-cut', 'Reading events back was cut short'),
+  fact("no-data", "There is no answer, good or bad, from a stream", { stream: text, why: recorded.optional() }),
+  fact("no-good-answer", "There is no good answer to take a latency from", { stream: text }),
+  fact("gap", "For a while nothing is known; `beside` counts the outages that were seen", {
+    gap,
+    beside: outages.optional(),
+  }),
+  fact("wrong-answer", "The first answer of the wrong kind, and the outage it was part of", {
+    stream: text,
+    atMs: instant,
+    why: recorded,
+    outage: z.object(length).optional(),
+  }),
+  fact("got-through", "The first connection that got through a wall", { atMs: instant, why: recorded }),
+  fact("wall-closed", "Nothing got through; `unknown` more attempts had no result", { unknown: number, why: recorded }),
+  fact("wall-untested", "The wall couldn't be tested after the fault, or at the end", {
+    atEnd: z.boolean(),
+    why: recorded,
+  }),
+  fact("longest-outage", "The outage that decides, of `certain` ones; a longer one may hide in `gap`", {
+    stream: whose,
+    isCertain: z.boolean(),
+    certain: number,
+    isOpen: z.boolean(),
+    why: recorded,
+    gap: gap.optional(),
+  }),
+  fact("steady", "All answers were good", { everyMs: number }),
+  fact("too-coarse", "Outages shorter than `resolutionMs` can't be seen, which is more than the limit", {
+    everyMs: number,
+    resolutionMs: number,
+  }),
+  fact("partly-unseen", "firedrill stalled during the outage, so it may have been two", {
+    stream: text,
+    unseenMs: number,
+    why: recorded,
+  }),
+  fact("not-over", "An outage hadn't ended when the run did", { afterMs: number, why: recorded }),
+  fact("recovered", "It recovered, and stayed good; `stalledMs` of the error bar are a stall of firedrill", {
+    stream: whose,
+    stableForMs: number,
+    stalledMs: number.optional(),
+  }),
+  fact("never-bad", "It was never seen to go bad", { gap: gap.optional() }),
+  fact(
+    "not-recovered",
+    "The last answer, unless it was good but too recent; `down` names the streams that were still bad, out of `of`",
+    {
+      stream: whose,
+      last: z.object({ value: z.enum(["bad", "unknown"]), why: recorded }).optional(),
+      down: list(text),
+      of: number,
+      isLost: z.boolean(),
+      stableForMs: number,
+    },
+  ),
+  fact("slower-target", "A target took longer to come back than the probe reports", {
+    target: text,
+    took: bar,
+    reported: bar,
+  }),
+  fact("no-history", "The probe recorded no complete history"),
+  fact("checked", "What the consistency checks found", { found: list(findingBasisSchema) }),
+  fact("counterexample", "What is impossible about the history", { violation: violationSchema }),
+  fact("unchecked", "A consistency check couldn't decide", { check: text, found: findingBasisSchema }),
+  fact("no-events", "No event got as far as this", { stage: z.enum(["published", "acknowledged", "read"]) }),
+  fact("event", "The first event that was lost or overtaken, and who was hit closest to it", {
+    n: number,
+    sentMs: instant,
+    hit: z.object({ targets: list(text), atMs: instant }).optional(),
+  }),
+  fact("arrived", "How many acknowledged events arrived", { events: number, of: number }),
+  fact("still-due", "Acknowledged events that hadn't arrived when the run ended", { events: number }),
+  fact("no-pairs", "No two events with the same key were published one after the other"),
+  fact("reading-cut", "Reading events back was cut short"),
 ]);
 
 /** What else there is to know about a recovery. */
 export const recoveryDetails = {
-  relapse: z.object(stretch).optional().describe('When it had been good before, without that lasting, counted from its fault'),
-  worstOf: z.object({ faults: number, fault: text, took: list(text).optional() }).optional().describe('The fault that it took longest to recover from; for a later strike of one, whom that took'),
+  relapse: z
+    .object(stretch)
+    .optional()
+    .describe("When it had been good before, without that lasting, counted from its fault"),
+  worstOf: z
+    .object({ faults: number, fault: text, took: list(text).optional() })
+    .optional()
+    .describe("The fault that it took longest to recover from; for a later strike of one, whom that took"),
 };
 
 /** `others`: how many more targets were held up in the same way, for another reason. */
 const heldUp = { targets: list(text), others: number };
 
-export const causeSchema = oneOf('cause', 'What was behind a verdict', [
-  fact('wrong-member', 'An etcd member gave a stale answer', blameSchema.shape),
-  fact('etcd-alarm', 'etcd refused writes because of an alarm; `fault` raised it on purpose', { alarm: z.enum(['NOSPACE', 'CORRUPT']), message: recorded, fault: text.optional() }),
-  fact('pod-waits', "Pods couldn't start", { targets: list(text), why: recorded }),
-  fact('pod-kept', 'Pods that had ended were kept by finalizers', { targets: list(text), finalizers: list(text) }),
-  fact('launch-refused', "A group couldn't launch a machine", { ...heldUp, why: recorded }),
-  fact('machine-gone', 'Machines were not running', { ...heldUp, state: recorded }),
-  fact('volume-gone', 'Volumes were not attached', { ...heldUp, state: recorded }),
-  fact('still-cut-off', 'Targets, or a whole zone, stayed unreachable after the undo', { ...heldUp, fault: text, zone: text.optional() }),
-  fact('member-down', "etcd didn't come up on a running machine", { ...heldUp, why: recorded, keepsCrashing: z.boolean() }),
-  fact('stuck', 'A recovery stopped between two steps', { ...heldUp, after: text, before: text }),
-  fact('too-late', 'Everything came back, but too late', { limitMs: number, slowest: z.object({ step: text, target: text, tookMs: number }).optional() }),
+export const causeSchema = oneOf("cause", "What was behind a verdict", [
+  fact("wrong-member", "An etcd member gave a stale answer", blameSchema.shape),
+  fact("etcd-alarm", "etcd refused writes because of an alarm; `fault` raised it on purpose", {
+    alarm: z.enum(["NOSPACE", "CORRUPT"]),
+    message: recorded,
+    fault: text.optional(),
+  }),
+  fact("pod-waits", "Pods couldn't start", { targets: list(text), why: recorded }),
+  fact("pod-kept", "Pods that had ended were kept by finalizers", { targets: list(text), finalizers: list(text) }),
+  fact("launch-refused", "A group couldn't launch a machine", { ...heldUp, why: recorded }),
+  fact("machine-gone", "Machines were not running", { ...heldUp, state: recorded }),
+  fact("volume-gone", "Volumes were not attached", { ...heldUp, state: recorded }),
+  fact("still-cut-off", "Targets, or a whole zone, stayed unreachable after the undo", {
+    ...heldUp,
+    fault: text,
+    zone: text.optional(),
+  }),
+  fact("member-down", "etcd didn't come up on a running machine", {
+    ...heldUp,
+    why: recorded,
+    keepsCrashing: z.boolean(),
+  }),
+  fact("stuck", "A recovery stopped between two steps", { ...heldUp, after: text, before: text }),
+  fact("too-late", "Everything came back, but too late", {
+    limitMs: number,
+    slowest: z.object({ step: text, target: text, tookMs: number }).optional(),
+  }),
 ]);
 
-export const surpriseSchema = oneOf('surprise', 'How an SLO differed from what was expected', [
-  fact('verdict', 'It has another verdict'),
-  fact('longer', 'A time was longer', { of: text }),
-  fact('shorter', 'A time was shorter', { of: text }),
+export const surpriseSchema = oneOf("surprise", "How an SLO differed from what was expected", [
+  fact("verdict", "It has another verdict"),
+  fact("longer", "A time was longer", { of: text }),
+  fact("shorter", "A time was shorter", { of: text }),
 ]);
 
 export type Measure = z.output<typeof measureSchema>;

@@ -1,15 +1,15 @@
-import type { Slo } from '../../../scenarios/schema.ts';
-import type { JudgedConsistency } from '../../consistency/index.ts';
-import type { Bar } from '../../core/index.ts';
-import type { Gap, Measure, OutageCount, SloBasis } from '../facts/slo.ts';
-import type { SloFacts, MeasuredTime, Outage, VerdictValue } from '../judged-run.ts';
-import type { Observation, ObservationColumns } from '../observation-columns.ts';
-import { outagesBetween, type Silence } from '../outages.ts';
-import { stalledMs, type Stall } from '../presence.ts';
-import type { EventHistory, FaultHistory, History, ProbeHistory, StreamHistory } from '../run-history.ts';
+import type { Slo } from "../../../scenarios/schema.ts";
+import type { JudgedConsistency } from "../../consistency/index.ts";
+import type { Bar } from "../../core/index.ts";
+import type { Gap, Measure, OutageCount, SloBasis } from "../facts/slo.ts";
+import type { SloFacts, MeasuredTime, Outage, VerdictValue } from "../judged-run.ts";
+import type { Observation, ObservationColumns } from "../observation-columns.ts";
+import { outagesBetween, type Silence } from "../outages.ts";
+import { stalledMs, type Stall } from "../presence.ts";
+import type { EventHistory, FaultHistory, History, ProbeHistory, StreamHistory } from "../run-history.ts";
 
 /** What one form of SLO finds out; the judge adds whose it is. */
-export type Finding = Pick<SloFacts, 'verdict' | 'measure' | 'basis' | 'used' | 'times' | 'relapse' | 'worstOf'>;
+export type Finding = Pick<SloFacts, "verdict" | "measure" | "basis" | "used" | "times" | "relapse" | "worstOf">;
 
 /** All that an SLO is judged from. Times count from the first fault, in milliseconds. */
 export interface SloInput {
@@ -35,22 +35,22 @@ export interface Window {
 }
 
 /** From the first fault to the end of the recovery phase, or as far as the journal goes. */
-export function windowOf({ phases, endMs }: Pick<History, 'phases' | 'endMs'>): Window {
-  const over = phases.findLast(({ phase, fromMs }) => phase === 'recover' && fromMs >= 0)?.toMs;
-  const undone = phases.find(({ phase, fromMs }) => fromMs >= 0 && (phase === 'undo' || phase === 'done'))?.fromMs;
+export function windowOf({ phases, endMs }: Pick<History, "phases" | "endMs">): Window {
+  const over = phases.findLast(({ phase, fromMs }) => phase === "recover" && fromMs >= 0)?.toMs;
+  const undone = phases.find(({ phase, fromMs }) => fromMs >= 0 && (phase === "undo" || phase === "done"))?.fromMs;
   return { fromMs: 0, toMs: over ?? undone ?? endMs };
 }
 
 /** Held only if the whole bar meets the objective, broken only if the whole bar misses it. */
 export function atMost(measured: Bar, limit: number): VerdictValue {
-  if (measured.max <= limit) return 'held';
-  return measured.min > limit ? 'broken' : 'inconclusive';
+  if (measured.max <= limit) return "held";
+  return measured.min > limit ? "broken" : "inconclusive";
 }
 
 /** As {@link atMost}, the other way round. */
 export function atLeast(measured: Bar, limit: number): VerdictValue {
-  if (measured.min >= limit) return 'held';
-  return measured.max < limit ? 'broken' : 'inconclusive';
+  if (measured.min >= limit) return "held";
+  return measured.max < limit ? "broken" : "inconclusive";
 }
 
 /** How much of a limit was used; anything at all exceeds a limit of zero. */
@@ -69,21 +69,25 @@ export function inWindow(stream: StreamHistory, window: Window): Observation[] {
 }
 
 /** The same, one by one: a long drill has millions. */
-export function eachInWindow({ observations }: StreamHistory, { fromMs, toMs }: Window, visit: Parameters<ObservationColumns['each']>[0]): void {
+export function eachInWindow(
+  { observations }: StreamHistory,
+  { fromMs, toMs }: Window,
+  visit: Parameters<ObservationColumns["each"]>[0],
+): void {
   observations.each((start, end, value, why) => {
-    if (start >= fromMs && start <= toMs && !(value === 'unknown' && end >= toMs)) visit(start, end, value, why);
+    if (start >= fromMs && start <= toMs && !(value === "unknown" && end >= toMs)) visit(start, end, value, why);
   });
 }
 
 /**
- * Questions that were asked before the first fault and failed after it had begun: a kill takes the requests in flight with it, and may
- * take no others. None for a window that begins later.
+ * Questions that were asked before the first fault and failed after it had begun: a kill takes the requests in flight
+ * with it, and may take no others. None for a window that begins later.
  */
 export function failedInFlight({ observations }: StreamHistory, { fromMs }: Window): Observation[] {
   const found: Observation[] = [];
   if (fromMs > 0) return found;
   observations.each((start, end, value, why) => {
-    if (start < fromMs && end > fromMs && value === 'bad') found.push({ start, end, value, why });
+    if (start < fromMs && end > fromMs && value === "bad") found.push({ start, end, value, why });
   });
   return found;
 }
@@ -101,13 +105,15 @@ export function gapIn(stream: string, gap: Stall, blind: readonly Stall[]): Gap 
 /** Whether anything at all is known of a stream in the window: without one answer, good or bad, no SLO is held. */
 export function isKnown(stream: StreamHistory, window: Window): boolean {
   let known = false;
-  eachInWindow(stream, window, (_start, _end, value) => (known ||= value !== 'unknown'));
+  eachInWindow(stream, window, (_start, _end, value) => (known ||= value !== "unknown"));
   return known;
 }
 
 /** Streams of which nothing is known, by name; all that there is of a probe when it has none. */
 export function unheardOf(probe: ProbeHistory, window: Window): string[] {
-  return probe.streams.length === 0 ? [probe.name] : probe.streams.filter((stream) => !isKnown(stream, window)).map(({ name }) => name);
+  return probe.streams.length === 0
+    ? [probe.name]
+    : probe.streams.filter((stream) => !isKnown(stream, window)).map(({ name }) => name);
 }
 
 /**
@@ -116,23 +122,30 @@ export function unheardOf(probe: ProbeHistory, window: Window): string[] {
  *
  * @param limitMs of the SLO, where it has one: what lasts longer may hide all that breaks it
  */
-export function toleratedMs({ everyMs, timeoutMs }: Pick<ProbeHistory, 'everyMs' | 'timeoutMs'>, limitMs = Infinity): number {
+export function toleratedMs(
+  { everyMs, timeoutMs }: Pick<ProbeHistory, "everyMs" | "timeoutMs">,
+  limitMs = Infinity,
+): number {
   return Math.max(2.5 * everyMs, Math.min(timeoutMs, limitMs));
 }
 
 /**
- * The longest stretch without an answer that breaks no streak of good ones, though it may be an outage by itself: answers
- * may be late within their deadline, and are, on a busy machine. Beyond this, waiting something out is not being good.
+ * The longest stretch without an answer that breaks no streak of good ones, though it may be an outage by itself:
+ * answers may be late within their deadline, and are, on a busy machine. Beyond this, waiting something out is not
+ * being good.
  */
-export function longestLateMs({ everyMs, timeoutMs }: Pick<ProbeHistory, 'everyMs' | 'timeoutMs'>): number {
+export function longestLateMs({ everyMs, timeoutMs }: Pick<ProbeHistory, "everyMs" | "timeoutMs">): number {
   return Math.max(2 * everyMs, timeoutMs / 2);
 }
 
-/** Whether nothing was known any more when the window ended, nor later; a question may have been under way for its whole deadline. */
+/**
+ * Whether nothing was known any more when the window ended, nor later; a question may have been under way for its whole
+ * deadline.
+ */
 export function endsUnknown({ observations }: StreamHistory, probe: ProbeHistory, { toMs }: Window): boolean {
   let lastMs = -Infinity;
   observations.each((start, _end, value) => {
-    if (value !== 'unknown') lastMs = start;
+    if (value !== "unknown") lastMs = start;
   });
   return toMs - lastMs > toleratedMs(probe) + probe.everyMs;
 }
@@ -148,15 +161,15 @@ export function uncovered(stream: StreamHistory, probe: ProbeHistory, window: Wi
     from = to;
   };
   eachInWindow(stream, window, (start, _end, value) => {
-    if (value !== 'unknown') knownAt(start);
+    if (value !== "unknown") knownAt(start);
   });
   knownAt(Math.max(window.fromMs, window.toMs - tolerated));
   return found;
 }
 
 /**
- * Stretches of the window that firedrill itself did not see, as it stalled. A question that waits may still tell of an outage, and
- * one that was never asked can't: less of this is tolerated than of late answers.
+ * Stretches of the window that firedrill itself did not see, as it stalled. A question that waits may still tell of an
+ * outage, and one that was never asked can't: less of this is tolerated than of late answers.
  */
 export function unseenIn(stream: StreamHistory, probe: ProbeHistory, window: Window, blind: readonly Stall[]): Stall[] {
   const lateMs = longestLateMs(probe);
@@ -184,9 +197,10 @@ export function outagesIn(stream: StreamHistory, { fromMs, toMs }: Window): Outa
 }
 
 /**
- * Stretches of the window without a good answer that are no outages, as far as is known: an outage could hide in each of
- * them. The one before the first good answer and the one after the last count when they are longer than two intervals.
- * Only an outage that spans a stretch accounts for it: those beside it, with one good answer between, overlap with it.
+ * Stretches of the window without a good answer that are no outages, as far as is known: an outage could hide in each
+ * of them. The one before the first good answer and the one after the last count when they are longer than two
+ * intervals. Only an outage that spans a stretch accounts for it: those beside it, with one good answer between,
+ * overlap with it.
  */
 export function silencesIn(stream: StreamHistory, { everyMs }: ProbeHistory, window: Window): Silence[] {
   const { fromMs, toMs } = window;
@@ -197,10 +211,15 @@ export function silencesIn(stream: StreamHistory, { everyMs }: ProbeHistory, win
     firstGood = Math.min(firstGood, first);
     lastGood = Math.max(lastGood, last);
   });
-  const edges = [{ from: fromMs, to: firstGood }, { from: lastGood, to: toMs }].filter(({ from, to }) => to - from > 2 * everyMs);
+  const edges = [
+    { from: fromMs, to: firstGood },
+    { from: lastGood, to: toMs },
+  ].filter(({ from, to }) => to - from > 2 * everyMs);
   // An outage that may have begun only after the window is none of its outages: what it spans stays unknown.
   const spanned = ({ from, to }: Silence, lateMs: number): boolean =>
-    outagesBetween(stream.outages, from, to).some(({ start, end }) => start.max <= toMs && start.min <= from + lateMs && to <= (end?.max ?? Infinity));
+    outagesBetween(stream.outages, from, to).some(
+      ({ start, end }) => start.max <= toMs && start.min <= from + lateMs && to <= (end?.max ?? Infinity),
+    );
   return [
     ...stream.silences.filter((one) => one.from <= toMs && one.to > fromMs && !spanned(one, 0)),
     // An outage that was there from the first question on began with it, as far as is known.
@@ -209,13 +228,16 @@ export function silencesIn(stream: StreamHistory, { everyMs }: ProbeHistory, win
 }
 
 /** When each good answer was asked for and came; of windows of requests, the first and the last good one in each. */
-function eachGood({ observations, requests }: StreamHistory, visit: (asked: number, first: number, last: number) => void): void {
+function eachGood(
+  { observations, requests }: StreamHistory,
+  visit: (asked: number, first: number, last: number) => void,
+): void {
   if (requests) {
     for (const { good } of requests.windows) if (good) visit(good.firstMs, good.answeredMs, good.lastMs);
     return;
   }
   observations.each((start, end, value) => {
-    if (value === 'good') visit(start, end, end);
+    if (value === "good") visit(start, end, end);
   });
 }
 
@@ -240,13 +262,13 @@ export const rank: Readonly<Record<VerdictValue, number>> = { broken: 2, inconcl
 
 /** An SLO that can't be judged by what was measured, and why. */
 export function undecided(measure: Measure, basis: SloBasis): Finding {
-  return { verdict: 'inconclusive', measure, basis, used: null };
+  return { verdict: "inconclusive", measure, basis, used: null };
 }
 
 export function notMeasured(basis: SloBasis): Finding {
-  return undecided({ code: 'nothing' }, basis);
+  return undecided({ code: "nothing" }, basis);
 }
 
 export function noData(stream: string): Finding {
-  return notMeasured({ code: 'no-data', stream });
+  return notMeasured({ code: "no-data", stream });
 }

@@ -1,35 +1,62 @@
-import type { Bar } from '../../core/index.ts';
-import { stalledMs } from '../presence.ts';
-import { deliveries } from '../events/deliveries.ts';
-import type { ProbeHistory } from '../run-history.ts';
-import { Latencies } from '../traffic/latencies.ts';
-import { atMost, eachInWindow, notAsked, notMeasured, rank, timeOf, uncovered, usedOf, type Finding, type SloInput, type Window } from './finding.ts';
-import { quantileOf, type Told } from './quantiles.ts';
-import { countsRequests, inFlightAt, requestsIn, windowsIn } from './requests.ts';
+import type { Bar } from "../../core/index.ts";
+import { stalledMs } from "../presence.ts";
+import { deliveries } from "../events/deliveries.ts";
+import type { ProbeHistory } from "../run-history.ts";
+import { Latencies } from "../traffic/latencies.ts";
+import {
+  atMost,
+  eachInWindow,
+  notAsked,
+  notMeasured,
+  rank,
+  timeOf,
+  uncovered,
+  usedOf,
+  type Finding,
+  type SloInput,
+  type Window,
+} from "./finding.ts";
+import { quantileOf, type Told } from "./quantiles.ts";
+import { countsRequests, inFlightAt, requestsIn, windowsIn } from "./requests.ts";
 
-const parts = ['p50', 'p99', 'p99.9', 'max'] as const;
-const quantiles = { p50: 0.5, p99: 0.99, 'p99.9': 0.999, max: 1 } as const;
+const parts = ["p50", "p99", "p99.9", "max"] as const;
+const quantiles = { p50: 0.5, p99: 0.99, "p99.9": 0.999, max: 1 } as const;
 
 /**
- * `latency`: of the good answers in the window. Unknown answers, and those to questions that were not asked for longer than the
- * objective, may have had any latency, and an answer that came while the harness stalled may have waited unread: all widen the error bar.
+ * `latency`: of the good answers in the window. Unknown answers, and those to questions that were not asked for longer
+ * than the objective, may have had any latency, and an answer that came while the harness stalled may have waited
+ * unread: all widen the error bar.
  */
 export function judgeLatency(input: SloInput): Finding {
   const { slo, probe, window } = input;
   const limits = slo.latency!;
   const asked = parts.filter((part) => limits[part] !== undefined);
-  const told = input.events ? deliveries(input.events, input) : countsRequests(probe) ? ofRequests(probe, window) : ofAnswers(input);
-  if (!told) return notMeasured(input.events ? { code: 'no-events', stage: 'read' } : { code: 'no-good-answer', stream: probe.name });
+  const told = input.events
+    ? deliveries(input.events, input)
+    : countsRequests(probe)
+      ? ofRequests(probe, window)
+      : ofAnswers(input);
+  if (!told)
+    return notMeasured(
+      input.events ? { code: "no-events", stage: "read" } : { code: "no-good-answer", stream: probe.name },
+    );
   const found = asked.map((part) => {
     const limit = limits[part]!;
     const length = told.quantile(quantiles[part], limit);
     return { part, limit, length, verdict: atMost(length, limit) };
   });
-  const worst = found.reduce((a, b) => (rank[b.verdict] > rank[a.verdict] || (b.verdict === a.verdict && share(b) > share(a)) ? b : a));
+  const worst = found.reduce((a, b) =>
+    rank[b.verdict] > rank[a.verdict] || (b.verdict === a.verdict && share(b) > share(a)) ? b : a,
+  );
   return {
     verdict: worst.verdict,
-    measure: { code: 'latency', percentiles: found.map(({ part, length, limit }) => ({ of: part, length, limitMs: limit })), worst: worst.part, ...told.among(worst.limit) },
-    basis: { code: 'measured' },
+    measure: {
+      code: "latency",
+      percentiles: found.map(({ part, length, limit }) => ({ of: part, length, limitMs: limit })),
+      worst: worst.part,
+      ...told.among(worst.limit),
+    },
+    basis: { code: "measured" },
     used: share(worst),
     times: found.map((one) => timeOf(one.part, one.length)),
   };
@@ -44,18 +71,25 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
   const fastest = blind.length === 0 ? slowest : new Float64Array(most);
   for (const stream of probe.streams) {
     eachInWindow(stream, window, (start, end, value) => {
-      if (value === 'unknown') notTold += 1;
-      if (value !== 'good') return;
+      if (value === "unknown") notTold += 1;
+      if (value !== "good") return;
       slowest[good] = end - start;
       if (fastest !== slowest) fastest[good] = end - start - stalledMs(blind, start, end);
       good += 1;
     });
   }
   if (good === 0) return undefined;
-  const [slow, fast] = [slowest.subarray(0, good).sort(), fastest === slowest ? slowest.subarray(0, good) : fastest.subarray(0, good).sort()];
+  const [slow, fast] = [
+    slowest.subarray(0, good).sort(),
+    fastest === slowest ? slowest.subarray(0, good) : fastest.subarray(0, good).sort(),
+  ];
   const unknownFor = (limitMs: number): number =>
     probe.streams
-      .flatMap((stream) => uncovered(stream, probe, window, limitMs).map(({ from, to }) => notAsked(stream, probe.everyMs, { fromMs: from, toMs: to })))
+      .flatMap((stream) =>
+        uncovered(stream, probe, window, limitMs).map(({ from, to }) =>
+          notAsked(stream, probe.everyMs, { fromMs: from, toMs: to }),
+        ),
+      )
       .reduce((sum, missing) => sum + missing, notTold);
   return {
     // Those that are unknown are slower than all, or faster.
@@ -63,13 +97,13 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
       const unknown = unknownFor(limitMs);
       return { min: quantileOf(fast, unknown, 0, q), max: quantileOf(slow, 0, unknown, q) };
     },
-    among: (limitMs) => ({ counts: 'answers', of: good, unknown: unknownFor(limitMs) }),
+    among: (limitMs) => ({ counts: "answers", of: good, unknown: unknownFor(limitMs) }),
   };
 }
 
 /**
- * Of a probe that counts requests: from when each was due. By as much as the harness was late with sending, the service may
- * have been quicker; requests with an unknown outcome may have had any latency.
+ * Of a probe that counts requests: from when each was due. By as much as the harness was late with sending, the service
+ * may have been quicker; requests with an unknown outcome may have had any latency.
  */
 function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
   const latencies = new Latencies();
@@ -95,7 +129,7 @@ function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
       const fastest = q * all > unknown ? latencies.quantile((q * all - unknown) / good).min : 0;
       return { min: Math.max(0, fastest - lateMs), max: widest > limitMs ? Math.max(slowest, widest) : slowest };
     },
-    among: () => ({ counts: 'requests', of: good, unknown }),
+    among: () => ({ counts: "requests", of: good, unknown }),
   };
 }
 

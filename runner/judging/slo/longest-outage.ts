@@ -1,15 +1,32 @@
-import type { Bar } from '../../core/index.ts';
-import type { Gap, Measure, SloBasis } from '../facts/slo.ts';
-import type { Outage, VerdictValue } from '../judged-run.ts';
-import type { Silence } from '../outages.ts';
-import { stalledMs } from '../presence.ts';
-import type { ProbeHistory, StreamHistory } from '../run-history.ts';
-import { atMost, countOutages, eachInWindow, endsUnknown, gapIn, isCertain, isKnown, noData, notMeasured, outagesIn, rank, silencesIn, timeOf, usedOf, type Finding, type SloInput } from './finding.ts';
+import type { Bar } from "../../core/index.ts";
+import type { Gap, Measure, SloBasis } from "../facts/slo.ts";
+import type { Outage, VerdictValue } from "../judged-run.ts";
+import type { Silence } from "../outages.ts";
+import { stalledMs } from "../presence.ts";
+import type { ProbeHistory, StreamHistory } from "../run-history.ts";
+import {
+  atMost,
+  countOutages,
+  eachInWindow,
+  endsUnknown,
+  gapIn,
+  isCertain,
+  isKnown,
+  noData,
+  notMeasured,
+  outagesIn,
+  rank,
+  silencesIn,
+  timeOf,
+  usedOf,
+  type Finding,
+  type SloInput,
+} from "./finding.ts";
 
 /**
  * `longestOutage`: the longest outage that overlaps the window; with several streams, of the worst one. It can't have
- * been longer than the longest stretch without a good answer, whatever the reason for that: this is the upper end of the
- * error bar, so a gap in the data never counts as uptime. The report shows the same bar that decides.
+ * been longer than the longest stretch without a good answer, whatever the reason for that: this is the upper end of
+ * the error bar, so a gap in the data never counts as uptime. The report shows the same bar that decides.
  */
 export function judgeLongestOutage({ slo, probe, window, blind }: SloInput): Finding {
   const limit = slo.longestOutage!;
@@ -19,26 +36,44 @@ export function judgeLongestOutage({ slo, probe, window, blind }: SloInput): Fin
 
   const { outage, length, bestMs, verdict, stream, gap } = worst;
   const all = countOutages(measured.flatMap(({ outages }) => outages));
-  const measure: Measure = { code: 'outage', length, bestMs };
-  const base = { verdict, measure, used: usedOf(bestMs, limit), times: [timeOf('longest outage', length, bestMs)] };
-  if (outage && verdict !== 'inconclusive') {
+  const measure: Measure = { code: "outage", length, bestMs };
+  const base = { verdict, measure, used: usedOf(bestMs, limit), times: [timeOf("longest outage", length, bestMs)] };
+  if (outage && verdict !== "inconclusive") {
     const whose = probe.streams.length > 1 && { stream: stream.name };
-    return { ...base, basis: { code: 'longest-outage', ...whose, isCertain: isCertain(outage), certain: all.certain, isOpen: outage.end === null, why: outage.why, ...(gap && { gap }) } };
+    return {
+      ...base,
+      basis: {
+        code: "longest-outage",
+        ...whose,
+        isCertain: isCertain(outage),
+        certain: all.certain,
+        isOpen: outage.end === null,
+        why: outage.why,
+        ...(gap && { gap }),
+      },
+    };
   }
-  if (verdict === 'held') {
-    if (gap) return { ...base, basis: { code: 'gap', gap, beside: all } };
-    return { ...base, measure: { code: 'no-outage', resolutionMs: length.max }, basis: { code: 'steady', everyMs: intervalMs(stream, probe) }, used: 0 };
+  if (verdict === "held") {
+    if (gap) return { ...base, basis: { code: "gap", gap, beside: all } };
+    return {
+      ...base,
+      measure: { code: "no-outage", resolutionMs: length.max },
+      basis: { code: "steady", everyMs: intervalMs(stream, probe) },
+      used: 0,
+    };
   }
   const basis = whyOpen(worst, probe, limit, blind);
   if (!outage && length.max === Infinity) return notMeasured(basis);
-  return { ...base, measure: outage || gap ? measure : { code: 'nothing' }, basis, used: outage ? base.used : null };
+  return { ...base, measure: outage || gap ? measure : { code: "nothing" }, basis, used: outage ? base.used : null };
 }
 
 interface Measured {
   readonly stream: StreamHistory;
   readonly isKnown: boolean;
   readonly outages: readonly Outage[];
-  /** The one that decides: the longest for certain, or the one that may have been longest. None where a silence does. */
+  /**
+   * The one that decides: the longest for certain, or the one that may have been longest. None where a silence does.
+   */
   readonly outage: Outage | undefined;
   readonly length: Bar;
   readonly bestMs: number;
@@ -47,12 +82,24 @@ interface Measured {
   readonly gap?: Gap | undefined;
 }
 
-function measureOf({ stream, probe, window, limit, blind }: Pick<SloInput, 'probe' | 'window' | 'blind'> & { readonly stream: StreamHistory; readonly limit: number }): Measured {
+function measureOf({
+  stream,
+  probe,
+  window,
+  limit,
+  blind,
+}: Pick<SloInput, "probe" | "window" | "blind"> & {
+  readonly stream: StreamHistory;
+  readonly limit: number;
+}): Measured {
   const outages = outagesIn(stream, window);
   const longest = outages.reduce<Outage | undefined>((a, b) => (a && a.length.min >= b.length.min ? a : b), undefined);
   const widest = outages.reduce<Outage | undefined>((a, b) => (a && a.length.max >= b.length.max ? a : b), undefined);
   const silences = silencesIn(stream, probe, window);
-  const silence = silences.reduce<Silence | undefined>((a, b) => (a && a.to - a.from >= b.to - b.from ? a : b), undefined);
+  const silence = silences.reduce<Silence | undefined>(
+    (a, b) => (a && a.to - a.from >= b.to - b.from ? a : b),
+    undefined,
+  );
   const silentMs = silence ? silence.to - silence.from : 0;
   const certainMs = longest?.length.min ?? 0;
   // If it was still silent when the run ended, the outage's length is unknown.
@@ -61,19 +108,33 @@ function measureOf({ stream, probe, window, limit, blind }: Pick<SloInput, 'prob
   const known = isKnown(stream, window);
   // Between two refusals with a gap in the data, the service may have been back.
   const seenMs = longest ? Math.min(certainMs, wholeMs(longest) - unseenOf(longest, blind)) : 0;
-  const verdict = known ? atMost({ min: seenMs, max: Math.max(widest?.length.max ?? 0, unseenMs) }, limit) : 'inconclusive';
+  const verdict = known
+    ? atMost({ min: seenMs, max: Math.max(widest?.length.max ?? 0, unseenMs) }, limit)
+    : "inconclusive";
   const base = { stream, isKnown: known, outages, verdict };
   // Of two that are about as long either may have been the longest.
   const length = { min: certainMs, max: widest?.length.max ?? 0 };
   const bestMs = Math.max(0, ...outages.map(({ lengthMs }) => lengthMs));
-  if (verdict === 'broken') {
+  if (verdict === "broken") {
     // A longer one may have fallen into a stretch of which nothing is known.
     const hiddenMs = isOpen ? Infinity : silentMs;
     if (hiddenMs <= length.max) return { ...base, outage: longest, length, bestMs };
-    return { ...base, outage: longest, length: { ...length, max: hiddenMs }, bestMs, gap: silence && gapOf(silence, stream, blind) };
+    return {
+      ...base,
+      outage: longest,
+      length: { ...length, max: hiddenMs },
+      bestMs,
+      gap: silence && gapOf(silence, stream, blind),
+    };
   }
   if (widest && widest.length.max >= unseenMs) return { ...base, outage: widest, length, bestMs };
-  return { ...base, outage: undefined, length: { min: 0, max: unseenMs }, bestMs: unseenMs / 2, gap: silence && (isOpen || silentMs >= unseenMs) ? gapOf(silence, stream, blind) : undefined };
+  return {
+    ...base,
+    outage: undefined,
+    length: { min: 0, max: unseenMs },
+    bestMs: unseenMs / 2,
+    gap: silence && (isOpen || silentMs >= unseenMs) ? gapOf(silence, stream, blind) : undefined,
+  };
 }
 
 /** From the first refusal to the last, whatever nobody has seen in between. */
@@ -82,7 +143,7 @@ function wholeMs({ start, end, length }: Outage): number {
 }
 
 /** How much of the certain part of an outage fell into stalls of the harness. */
-function unseenOf(outage: Outage | undefined, blind: SloInput['blind']): number {
+function unseenOf(outage: Outage | undefined, blind: SloInput["blind"]): number {
   return outage ? stalledMs(blind, outage.start.max, outage.end?.min ?? outage.start.max + outage.length.min) : 0;
 }
 
@@ -92,15 +153,27 @@ function intervalMs({ requests }: StreamHistory, { everyMs }: ProbeHistory): num
 }
 
 /** Where questions were asked all the while, their answers were late; else nothing is known. */
-function gapOf({ from, to }: Silence, stream: StreamHistory, blind: SloInput['blind']): Gap {
+function gapOf({ from, to }: Silence, stream: StreamHistory, blind: SloInput["blind"]): Gap {
   let isLate = false;
-  eachInWindow(stream, { fromMs: from, toMs: to }, (start, end, value) => (isLate ||= value === 'good' && start > from && end > to));
+  eachInWindow(
+    stream,
+    { fromMs: from, toMs: to },
+    (start, end, value) => (isLate ||= value === "good" && start > from && end > to),
+  );
   return { ...gapIn(stream.name, { from, to }, blind), isLate };
 }
 
-function whyOpen({ outage, length, gap, stream }: Measured, probe: ProbeHistory, limit: number, blind: SloInput['blind']): SloBasis {
-  if (outage && length.min > limit) return { code: 'partly-unseen', stream: stream.name, unseenMs: unseenOf(outage, blind), why: outage.why };
-  if (outage?.end === null) return { code: 'not-over', afterMs: outage.length.min, why: outage.why };
-  if (outage) return { code: 'measured' };
-  return gap ? { code: 'gap', gap } : { code: 'too-coarse', everyMs: intervalMs(stream, probe), resolutionMs: length.max };
+function whyOpen(
+  { outage, length, gap, stream }: Measured,
+  probe: ProbeHistory,
+  limit: number,
+  blind: SloInput["blind"],
+): SloBasis {
+  if (outage && length.min > limit)
+    return { code: "partly-unseen", stream: stream.name, unseenMs: unseenOf(outage, blind), why: outage.why };
+  if (outage?.end === null) return { code: "not-over", afterMs: outage.length.min, why: outage.why };
+  if (outage) return { code: "measured" };
+  return gap
+    ? { code: "gap", gap }
+    : { code: "too-coarse", everyMs: intervalMs(stream, probe), resolutionMs: length.max };
 }

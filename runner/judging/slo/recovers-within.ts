@@ -1,30 +1,57 @@
-import type { Bar } from '../../core/index.ts';
-import { faultBar, partsOf } from '../history.ts';
-import type { Stall } from '../presence.ts';
-import type { FaultHistory } from '../run-history.ts';
-import { atMost, gapIn, mostlyStalled, noData, notMeasured, rank, timeOf, unseenIn, usedOf, type Finding, type SloInput, type Window } from './finding.ts';
-import { recoveryFrom, recoveryOf } from './recovery.ts';
-import { strikesOf } from './strikes.ts';
+import type { Bar } from "../../core/index.ts";
+import { faultBar, partsOf } from "../history.ts";
+import type { Stall } from "../presence.ts";
+import type { FaultHistory } from "../run-history.ts";
+import {
+  atMost,
+  gapIn,
+  mostlyStalled,
+  noData,
+  notMeasured,
+  rank,
+  timeOf,
+  unseenIn,
+  usedOf,
+  type Finding,
+  type SloInput,
+  type Window,
+} from "./finding.ts";
+import { recoveryFrom, recoveryOf } from "./recovery.ts";
+import { strikesOf } from "./strikes.ts";
 
 /**
- * `recoversWithin`: from a fault to the return that lasted. A probe that never was wrong recovers at 0; of several streams,
- * the last one to recover counts. Each fault has as much time, each part of a rolling one and each of its strikes too, and the worst
- * counts. An SLO that
+ * `recoversWithin`: from a fault to the return that lasted. A probe that never was wrong recovers at 0; of several
+ * streams, the last one to recover counts. Each fault has as much time, each part of a rolling one and each of its
+ * strikes too, and the worst counts. An SLO that
  * names a fault is about that one alone; but whatever is bad as the run ends has not recovered.
  */
 export function judgeRecovery(given: SloInput): Finding {
   const input = { ...given, faults: strikesOf(given.faults, given.stableForMs) };
   const { slo, faults } = input;
   const meant = meantBy(input).filter(wasHit);
-  if (meant.length === 0) return notMeasured({ code: 'no-fault', fault: slo.from ?? faults[0]?.id ?? '' });
+  if (meant.length === 0) return notMeasured({ code: "no-fault", fault: slo.from ?? faults[0]?.id ?? "" });
   const own = meant.map((part) => ({ part, ...judgeFrom(part, input) }));
-  const left = own.every(({ length }) => length.max !== Infinity) ? leftBadBy(faults.filter((fault) => !meant.includes(fault)), input) : undefined;
+  const left = own.every(({ length }) => length.max !== Infinity)
+    ? leftBadBy(
+        faults.filter((fault) => !meant.includes(fault)),
+        input,
+      )
+    : undefined;
   const found = left ? [...own, { part: left, ...judgeFrom(left, input) }] : own;
-  const worst = found.reduce((a, b) => (rank[b.finding.verdict] - rank[a.finding.verdict] || b.length.max - a.length.max) > 0 ? b : a);
+  const worst = found.reduce((a, b) =>
+    (rank[b.finding.verdict] - rank[a.finding.verdict] || b.length.max - a.length.max) > 0 ? b : a,
+  );
   const { finding, part } = worst;
-  const isFirst = slo.from === undefined && part === faults[0] && !part.id.includes('/');
+  const isFirst = slo.from === undefined && part === faults[0] && !part.id.includes("/");
   if (found.length === 1 || isFirst) return finding;
-  return { ...finding, worstOf: { faults: found.length, fault: part.id, ...(!given.faults.includes(part) && { took: part.targets.map(({ name }) => name) }) } };
+  return {
+    ...finding,
+    worstOf: {
+      faults: found.length,
+      fault: part.id,
+      ...(!given.faults.includes(part) && { took: part.targets.map(({ name }) => name) }),
+    },
+  };
 }
 
 /** Of what was allowed: what is broken has used up more than all. */
@@ -34,44 +61,73 @@ function wasHit({ injectedMs, failedMs }: FaultHistory): boolean {
   return injectedMs !== null || failedMs !== null;
 }
 
-/** The faults that an SLO is about: the one that it names, or all but those that another SLO gives a time of their own. */
+/**
+ * The faults that an SLO is about: the one that it names, or all but those that another SLO gives a time of their own.
+ */
 function meantBy({ slo, faults, apart }: SloInput): FaultHistory[] {
   if (slo.from !== undefined) return partsOf(slo.from, faults);
-  const wholeOf = ({ id }: FaultHistory): string => id.split('/')[0]!;
+  const wholeOf = ({ id }: FaultHistory): string => id.split("/")[0]!;
   return faults.filter((fault) => !apart?.has(wholeOf(fault)) || wholeOf(fault) === wholeOf(faults[0]!));
 }
 
 /** The last fault after which the probe was bad until the run ended. */
-function leftBadBy(others: readonly FaultHistory[], { probe, window, stableForMs }: SloInput): FaultHistory | undefined {
-  return others.filter(wasHit).findLast((fault) => recoveryOf(probe, { fromMs: faultBar(fault).min, toMs: window.toMs }, stableForMs)?.endsBad);
+function leftBadBy(
+  others: readonly FaultHistory[],
+  { probe, window, stableForMs }: SloInput,
+): FaultHistory | undefined {
+  return others
+    .filter(wasHit)
+    .findLast((fault) => recoveryOf(probe, { fromMs: faultBar(fault).min, toMs: window.toMs }, stableForMs)?.endsBad);
 }
 
 function judgeFrom(fault: FaultHistory, input: SloInput): { finding: Finding; length: Bar } {
   const { slo, probe, stableForMs } = input;
   const limit = slo.recoversWithin!;
   const begun = faultBar(fault);
-  const { recovery, toMs } = recoveryFrom(fault, input.faults, { probe, endMs: input.window.toMs, stableForMs, limitMs: limit });
+  const { recovery, toMs } = recoveryFrom(fault, input.faults, {
+    probe,
+    endMs: input.window.toMs,
+    stableForMs,
+    limitMs: limit,
+  });
   if (!recovery) return { finding: noData(probe.name), length: { min: 0, max: Infinity } };
 
   const { at, wasBad, endsBad, isLost = false, passing, last, down } = recovery;
   const unseen = wasBad ? undefined : unseenUntil(begun.min + limit, { fromMs: begun.min, toMs }, input);
-  const whole = wasBad ? { min: Math.max(0, at.min - begun.max), max: Math.max(0, at.max - begun.min) } : { min: 0, max: unseen ? unseen.to - begun.min : 0 };
+  const whole = wasBad
+    ? { min: Math.max(0, at.min - begun.max), max: Math.max(0, at.max - begun.min) }
+    : { min: 0, max: unseen ? unseen.to - begun.min : 0 };
   const whose = probe.streams.length > 1 && { stream: recovery.stream };
-  // A run gives up when the time is over, which may be the very time that was allowed: the last answer came a little before.
-  const verdict = isLost || (endsBad && toMs - (probe.delayMs ?? 0) - begun.max >= limit) ? 'broken' : atMost(whole, limit);
+  // A run gives up when the time is over, which may be the very time that was allowed: the last answer came a little
+  // before.
+  const verdict =
+    isLost || (endsBad && toMs - (probe.delayMs ?? 0) - begun.max >= limit) ? "broken" : atMost(whole, limit);
   const relapse = passing && { relapse: { fromMs: passing.fromMs - begun.min, toMs: passing.toMs - begun.min } };
-  const found = (finding: Omit<Finding, 'verdict'>): { finding: Finding; length: Bar } => ({ finding: { verdict, ...finding, ...relapse, times: [timeOf('recovery', whole)] }, length: whole });
+  const found = (finding: Omit<Finding, "verdict">): { finding: Finding; length: Bar } => ({
+    finding: { verdict, ...finding, ...relapse, times: [timeOf("recovery", whole)] },
+    length: whole,
+  });
   if (whole.max === Infinity) {
     return found({
-      measure: { code: 'no-recovery', afterMs: Math.max(0, toMs - begun.min), leastMs: whole.min },
-      basis: { code: 'not-recovered', ...whose, ...(last && { last }), down, of: probe.streams.length, isLost, stableForMs },
-      used: verdict === 'broken' ? Math.max(justMore, usedOf(whole.min, limit)) : null,
+      measure: { code: "no-recovery", afterMs: Math.max(0, toMs - begun.min), leastMs: whole.min },
+      basis: {
+        code: "not-recovered",
+        ...whose,
+        ...(last && { last }),
+        down,
+        of: probe.streams.length,
+        isLost,
+        stableForMs,
+      },
+      used: verdict === "broken" ? Math.max(justMore, usedOf(whole.min, limit)) : null,
     });
   }
   const bestMs = (whole.min + whole.max) / 2;
   return found({
-    measure: { code: 'recovery', length: whole, bestMs },
-    basis: wasBad ? { code: 'recovered', ...whose, stableForMs, ...mostlyStalled(input.blind, { from: at.min, to: at.max }) } : { code: 'never-bad', ...(unseen && { gap: gapIn(probe.name, unseen, input.blind) }) },
+    measure: { code: "recovery", length: whole, bestMs },
+    basis: wasBad
+      ? { code: "recovered", ...whose, stableForMs, ...mostlyStalled(input.blind, { from: at.min, to: at.max }) }
+      : { code: "never-bad", ...(unseen && { gap: gapIn(probe.name, unseen, input.blind) }) },
     used: usedOf(bestMs, limit),
   });
 }

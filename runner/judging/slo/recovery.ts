@@ -1,14 +1,17 @@
-import type { Bar } from '../../core/index.ts';
-import { faultBar, recoveryEndMs } from '../history.ts';
-import type { Observation } from '../observation-columns.ts';
-import { outagesBetween } from '../outages.ts';
-import type { Stall } from '../presence.ts';
-import type { FaultHistory, ProbeHistory, StreamHistory } from '../run-history.ts';
-import { inWindow, longestLateMs, toleratedMs, type Window } from './finding.ts';
+import type { Bar } from "../../core/index.ts";
+import { faultBar, recoveryEndMs } from "../history.ts";
+import type { Observation } from "../observation-columns.ts";
+import { outagesBetween } from "../outages.ts";
+import type { Stall } from "../presence.ts";
+import type { FaultHistory, ProbeHistory, StreamHistory } from "../run-history.ts";
+import { inWindow, longestLateMs, toleratedMs, type Window } from "./finding.ts";
 
 /** When something that had been wrong was good again, for good. */
 export interface Recovered {
-  /** When, on the run's time; `max` is infinite when it had not by the end. Where nothing was wrong, the window's beginning. */
+  /**
+   * When, on the run's time; `max` is infinite when it had not by the end. Where nothing was wrong, the window's
+   * beginning.
+   */
   readonly at: Bar;
   readonly wasBad: boolean;
   /** The last possible answer was bad. */
@@ -16,7 +19,7 @@ export interface Recovered {
   /** And it can't become good again, however long one waits. */
   readonly isLost?: boolean;
   /** The last answer, if it was wrong. */
-  readonly last?: { readonly value: 'bad' | 'unknown'; readonly why: string } | undefined;
+  readonly last?: { readonly value: "bad" | "unknown"; readonly why: string } | undefined;
   /** From when to when it had been good before, for long enough to be taken for back, had it lasted. */
   readonly passing?: Window;
 }
@@ -33,15 +36,25 @@ export interface Since extends Window {
 }
 
 /**
- * When a probe had recovered from a fault. What comes after the next fault is that one's, where the probe had been bad and was
- * back by then; the next part of a rolling fault is taken only when all is good.
+ * When a probe had recovered from a fault. What comes after the next fault is that one's, where the probe had been bad
+ * and was back by then; the next part of a rolling fault is taken only when all is good.
  *
  * @returns with where it was looked for; the recovery is null when nothing is known
  */
 export function recoveryFrom(
   fault: FaultHistory,
   faults: readonly FaultHistory[],
-  { probe, endMs, stableForMs, limitMs }: { readonly probe: ProbeHistory; readonly endMs: number; readonly stableForMs: number; readonly limitMs?: number | undefined },
+  {
+    probe,
+    endMs,
+    stableForMs,
+    limitMs,
+  }: {
+    readonly probe: ProbeHistory;
+    readonly endMs: number;
+    readonly stableForMs: number;
+    readonly limitMs?: number | undefined;
+  },
 ): { readonly recovery: ProbeRecovered | null; readonly toMs: number } {
   const fromMs = faultBar(fault).min;
   const cutMs = recoveryEndMs(fault, faults, endMs);
@@ -49,7 +62,10 @@ export function recoveryFrom(
   const toMs = probe.delayMs && cutMs - fromMs < probe.delayMs + stableForMs ? endMs : cutMs;
   const whole = { recovery: recoveryOf(probe, { fromMs, toMs, isCut: toMs !== endMs, limitMs }, stableForMs), toMs };
   if (!whole.recovery?.wasBad) return whole;
-  for (const nextMs of faults.map((one) => faultBar(one).min).filter((ms) => ms > fromMs && ms < toMs).sort((a, b) => a - b)) {
+  for (const nextMs of faults
+    .map((one) => faultBar(one).min)
+    .filter((ms) => ms > fromMs && ms < toMs)
+    .sort((a, b) => a - b)) {
     const recovery = recoveryOf(probe, { fromMs, toMs: nextMs, isCut: true, limitMs }, stableForMs);
     if (recovery?.wasBad && recovery.at.max !== Infinity) return { recovery, toMs: nextMs };
   }
@@ -57,8 +73,8 @@ export function recoveryFrom(
 }
 
 /**
- * When all streams of a probe were good again and stayed so: the beginning of the streak of good answers that lasted until the
- * end of the window, and for `stableForMs` at least.
+ * When all streams of a probe were good again and stayed so: the beginning of the streak of good answers that lasted
+ * until the end of the window, and for `stableForMs` at least.
  *
  * @param since from the beginning of what may have made it bad
  * @returns null when nothing is known of any
@@ -67,7 +83,12 @@ export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: numbe
   const found = probe.streams.map((stream) => measure(stream, probe, since, stableForMs));
   if (found.every((one) => one === null)) return null;
   // What a stream did that was never asked is not known: it may never have recovered.
-  const noData: Recovered = { at: { min: since.fromMs, max: Infinity }, wasBad: true, endsBad: false, last: { value: 'unknown', why: '' } };
+  const noData: Recovered = {
+    at: { min: since.fromMs, max: Infinity },
+    wasBad: true,
+    endsBad: false,
+    last: { value: "unknown", why: "" },
+  };
   const recoveries = found.map((one) => one ?? noData);
   const at = {
     min: Math.max(...recoveries.map((one) => one.at.min)),
@@ -92,21 +113,34 @@ export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: numbe
 /** What is not known may have been good or bad: both are worked out, and make the error bar. */
 function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stableForMs: number): Recovered | null {
   const asked = inWindow(stream, window).filter(({ end }) => !window.isCut || end < window.toMs);
-  if (asked.every(({ value }) => value === 'unknown')) return null;
+  if (asked.every(({ value }) => value === "unknown")) return null;
   const unknown = stretchesUnknown(asked, probe, window);
   const caught = badAsItBegan(stream, window);
-  const answers = [...caught, ...asked, ...unknown.map(({ from, to }): Observation => ({ start: from, end: to, value: 'unknown', why: '' }))].sort((a, b) => a.start - b.start);
+  const answers = [
+    ...caught,
+    ...asked,
+    ...unknown.map(({ from, to }): Observation => ({ start: from, end: to, value: "unknown", why: "" })),
+  ].sort((a, b) => a.start - b.start);
   const lateMs = longestLateMs(probe);
   const { delayMs = 0 } = probe;
-  const input = { answers, stream, window, stableForMs: stableForMs + delayMs, isLong: (one: Observation) => unknown.some(({ from, to }) => one.start >= from && one.start < to) };
-  const isWrong = (one: Observation): boolean => one.value === 'bad' || waitedOut(one, stream, lateMs);
-  const known = [...caught, ...asked.filter(({ value }) => value !== 'unknown')];
+  const input = {
+    answers,
+    stream,
+    window,
+    stableForMs: stableForMs + delayMs,
+    isLong: (one: Observation) => unknown.some(({ from, to }) => one.start >= from && one.start < to),
+  };
+  const isWrong = (one: Observation): boolean => one.value === "bad" || waitedOut(one, stream, lateMs);
+  const known = [...caught, ...asked.filter(({ value }) => value !== "unknown")];
   const best = lastReturn({ ...input, answers: known, isWrong });
-  const worst = lastReturn({ ...input, isWrong: (one) => one.value === 'unknown' || isWrong(one) });
+  const worst = lastReturn({ ...input, isWrong: (one) => one.value === "unknown" || isWrong(one) });
   const earliestMs = Math.min(best.at.min, worst.at.min);
   return {
     ...worst,
-    at: { min: delayMs > 0 ? Math.max(window.fromMs, earliestMs - delayMs) : earliestMs, max: Math.max(best.at.max, worst.at.max) },
+    at: {
+      min: delayMs > 0 ? Math.max(window.fromMs, earliestMs - delayMs) : earliestMs,
+      max: Math.max(best.at.max, worst.at.max),
+    },
     wasBad: best.wasBad || worst.wasBad,
     endsBad: best.endsBad && isNearEnd(known.at(-1)!, probe, window),
     isLost: best.endsBad && stream.isLost === true && !window.isCut,
@@ -117,20 +151,30 @@ function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stab
 function badAsItBegan({ observations }: StreamHistory, { fromMs }: Window): Observation[] {
   const found: Observation[] = [];
   observations.each((start, end, value, why) => {
-    if (start < fromMs && end > fromMs && value === 'bad') found.push({ start, end, value, why });
+    if (start < fromMs && end > fromMs && value === "bad") found.push({ start, end, value, why });
   });
   return found;
 }
 
-/** Whether an answer is one of the last that there could be. What was read late, after a stall, says nothing of the time in between. */
+/**
+ * Whether an answer is one of the last that there could be. What was read late, after a stall, says nothing of the time
+ * in between.
+ */
 function isNearEnd({ start, end }: Observation, { everyMs, timeoutMs }: ProbeHistory, { toMs }: Window): boolean {
   return toMs - start <= 2.5 * everyMs + 2 * Math.min(end - start, timeoutMs);
 }
 
-/** Stretches without anything known, longer than tolerated. At the end a question may have been under way for its whole deadline. */
-function stretchesUnknown(asked: readonly Observation[], probe: ProbeHistory, { fromMs, toMs, limitMs }: Since): Stall[] {
+/**
+ * Stretches without anything known, longer than tolerated. At the end a question may have been under way for its whole
+ * deadline.
+ */
+function stretchesUnknown(
+  asked: readonly Observation[],
+  probe: ProbeHistory,
+  { fromMs, toMs, limitMs }: Since,
+): Stall[] {
   const tolerated = toleratedMs(probe, limitMs);
-  const known = asked.filter(({ value }) => value !== 'unknown').map(({ start }) => start);
+  const known = asked.filter(({ value }) => value !== "unknown").map(({ start }) => start);
   const edges = [fromMs, ...known];
   const found = known.flatMap((to, index) => (to - edges[index]! > tolerated ? [{ from: edges[index]!, to }] : []));
   const last = edges.at(-1)!;
@@ -152,8 +196,8 @@ interface Streaks {
 }
 
 /**
- * The last return to good answers. A single wrong answer between two streaks that lasted is no outage, and ends no return; what
- * comes more often, or lasts, does.
+ * The last return to good answers. A single wrong answer between two streaks that lasted is no outage, and ends no
+ * return; what comes more often, or lasts, does.
  */
 function lastReturn({ answers, stream, window, stableForMs, isWrong, isLong }: Streaks): Recovered {
   const { fromMs } = window;
@@ -181,33 +225,47 @@ function lastReturn({ answers, stream, window, stableForMs, isWrong, isLong }: S
   }
   const last = answers.at(-1)!;
   // It was back until the next fault began; one missing answer just before that doesn't matter.
-  if (before && window.isCut && last === lastWrong && last.value === 'unknown') {
+  if (before && window.isCut && last === lastWrong && last.value === "unknown") {
     ({ lastWrong, arrival, passing } = before);
     lasted = true;
   }
   const wasBad = lastWrong !== undefined;
   const told = passing ? { passing } : {};
-  if (lasted && lastWrong) return { at: { min: Math.min(turnedBy(lastWrong, stream), arrival!), max: arrival! }, wasBad, endsBad: false, ...told };
+  if (lasted && lastWrong)
+    return {
+      at: { min: Math.min(turnedBy(lastWrong, stream), arrival!), max: arrival! },
+      wasBad,
+      endsBad: false,
+      ...told,
+    };
   if (lasted) return { at: { min: fromMs, max: fromMs }, wasBad, endsBad: false };
-  const endsBad = arrival === undefined && last.value === 'bad' && before === undefined;
-  const wrong = arrival === undefined && last.value !== 'good' ? { value: last.value, why: last.why } : undefined;
+  const endsBad = arrival === undefined && last.value === "bad" && before === undefined;
+  const wrong = arrival === undefined && last.value !== "good" ? { value: last.value, why: last.why } : undefined;
   const sinceMs = before ? (before.lastWrong?.start ?? fromMs) : (lastWrong?.start ?? fromMs);
   return { at: { min: sinceMs, max: Infinity }, wasBad, endsBad, last: wrong, ...told };
 }
 
 /**
- * Good in the end, but asked while there were no answers for longer than `lateMs`: it shows the outage, not the recovery.
+ * Good in the end, but asked while there were no answers for longer than `lateMs`: it shows the outage, not the
+ * recovery.
  */
 function waitedOut(one: Observation, stream: StreamHistory, lateMs: number): boolean {
   return outagesBetween(stream.outages, one.start, one.start).some(
-    ({ start, end, length }) => end !== null && length.max > lateMs && one.start > start.min && one.start <= end.min && one.end >= end.max,
+    ({ start, end, length }) =>
+      end !== null && length.max > lateMs && one.start > start.min && one.start <= end.min && one.end >= end.max,
   );
 }
 
-/** Since when it may have been good again: what is watched may have turned before a wrong answer, and told of it only afterwards. */
+/**
+ * Since when it may have been good again: what is watched may have turned before a wrong answer, and told of it only
+ * afterwards.
+ */
 function turnedBy(wrong: Observation, { outages, indirect }: StreamHistory): number {
   if (!indirect) return wrong.start;
-  return Math.min(wrong.start, ...outagesBetween(outages, wrong.start, wrong.start).map(({ end }) => end?.min ?? Infinity));
+  return Math.min(
+    wrong.start,
+    ...outagesBetween(outages, wrong.start, wrong.start).map(({ end }) => end?.min ?? Infinity),
+  );
 }
 
 /** The arrival of the first good answer after the outage that a question fell into. */

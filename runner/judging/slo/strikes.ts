@@ -1,8 +1,8 @@
-import type { FaultHistory } from '../run-history.ts';
+import type { FaultHistory } from "../run-history.ts";
 
 /**
- * Faults that take their targets one by one, as a drain does, strike several times: after each there is as much time. Strikes
- * between which nothing could have come back for `stableForMs` are one.
+ * Faults that take their targets one by one, as a drain does, strike several times: after each there is as much time.
+ * Strikes between which nothing could have come back for `stableForMs` are one.
  *
  * @returns faults by time; the first strike of each is the fault as it was given
  */
@@ -18,7 +18,12 @@ export function strikesOf(faults: readonly FaultHistory[], stableForMs: number):
     }
     const later = strikes.slice(1).map((strike): FaultHistory => {
       const own = new Map(strike);
-      return { ...fault, targets: fault.targets.filter(({ id }) => own.has(id)), hits: own, intentMs: strike[0]![1].min };
+      return {
+        ...fault,
+        targets: fault.targets.filter(({ id }) => own.has(id)),
+        hits: own,
+        intentMs: strike[0]![1].min,
+      };
     });
     return [fault, ...later];
   });

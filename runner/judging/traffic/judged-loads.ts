@@ -1,12 +1,15 @@
-import { failuresOf, spacingOf, type Compared } from '../../platform/index.ts';
-import type { JudgedLoad } from '../judged-run.ts';
-import type { History, LoadHistory } from '../run-history.ts';
-import { requestsOverTime } from './slices.ts';
+import { failuresOf, spacingOf, type Compared } from "../../platform/index.ts";
+import type { JudgedLoad } from "../judged-run.ts";
+import type { History, LoadHistory } from "../run-history.ts";
+import { requestsOverTime } from "./slices.ts";
 
 /** What came of a load's requests, over the whole run. */
-export function judgedLoad({ load, endpoint, shadow, windows }: LoadHistory, { started, comparisons }: Pick<History, 'started' | 'comparisons'>): JudgedLoad {
+export function judgedLoad(
+  { load, endpoint, shadow, windows }: LoadHistory,
+  { started, comparisons }: Pick<History, "started" | "comparisons">,
+): JudgedLoad {
   const inOrder = windows.toSorted((a, b) => a.fromMs - b.fromMs);
-  const to = started.scenario.load?.[load]?.shadow?.to ?? '';
+  const to = started.scenario.load?.[load]?.shadow?.to ?? "";
   const own = comparisons.filter((one) => one.load === load && one.endpoint === endpoint);
   return {
     load,

@@ -1,8 +1,14 @@
-import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type JsHistogram } from 'hdr-histogram-js';
-import { ExpectedError, messageOf, type Bar, type LatencySummary } from '../../core/index.ts';
+import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type JsHistogram } from "hdr-histogram-js";
+import { ExpectedError, messageOf, type Bar, type LatencySummary } from "../../core/index.ts";
 
 /** The resolution: one part in a thousand, from a microsecond to an hour. */
-const shape = { lowestDiscernibleValue: 1, highestTrackableValue: 3_600_000_000, numberOfSignificantValueDigits: 3, bitBucketSize: 32, useWebAssembly: false } as const;
+const shape = {
+  lowestDiscernibleValue: 1,
+  highestTrackableValue: 3_600_000_000,
+  numberOfSignificantValueDigits: 3,
+  bitBucketSize: 32,
+  useWebAssembly: false,
+} as const;
 const usPerMs = 1_000;
 
 /** Writes latencies down as HdrHistograms, one after another with the same memory. */
@@ -63,10 +69,13 @@ export class Latencies {
   summary(): LatencySummary | null {
     if (this.count === 0) return null;
     const at = (q: number): number => Math.round(this.quantile(q).max * 100) / 100;
-    return { p50: at(0.5), p99: at(0.99), 'p99.9': at(0.999), max: at(1) };
+    return { p50: at(0.5), p99: at(0.99), "p99.9": at(0.999), max: at(1) };
   }
 
-  /** How many there are up to each bound, in milliseconds to three digits, and above the one below it, which is 10^0.1 times less. */
+  /**
+   * How many there are up to each bound, in milliseconds to three digits, and above the one below it, which is 10^0.1
+   * times less.
+   */
   buckets(): Record<string, number> {
     const counts: Record<string, number> = {};
     const { recordedValuesIterator: recorded } = this.#histogram;
@@ -91,7 +100,10 @@ export class Latencies {
    */
   quantile(q: number): Bar {
     const value = this.#histogram.getValueAtPercentile(q * 100);
-    return { min: this.#histogram.lowestEquivalentValue(value) / usPerMs, max: this.#histogram.highestEquivalentValue(value) / usPerMs };
+    return {
+      min: this.#histogram.lowestEquivalentValue(value) / usPerMs,
+      max: this.#histogram.highestEquivalentValue(value) / usPerMs,
+    };
   }
 }
 
@@ -100,7 +112,11 @@ function decoded(encoded: string): JsHistogram {
   try {
     return decodeFromCompressedBase64(encoded, 32, false) as JsHistogram;
   } catch (error) {
-    throw new ExpectedError(`the journal is damaged: the latencies "${encoded.slice(0, 40)}" can't be unpacked (${messageOf(error)})`, undefined, { cause: error });
+    throw new ExpectedError(
+      `the journal is damaged: the latencies "${encoded.slice(0, 40)}" can't be unpacked (${messageOf(error)})`,
+      undefined,
+      { cause: error },
+    );
   }
 }
 

@@ -1,5 +1,5 @@
-import type { RawHole, RawRequests } from '../../journal/index.ts';
-import type { Hole, RequestWindow } from '../../platform/index.ts';
+import type { RawHole, RawRequests } from "../../journal/index.ts";
+import type { Hole, RequestWindow } from "../../platform/index.ts";
 
 /**
  * A window as the journal has it: all that it says, so that every figure can be worked out again.
@@ -31,20 +31,41 @@ export function readWindow(start: number, end: number, raw: RawRequests, at: (ms
     unknown,
     lateMs: late,
     ...(hdr === undefined ? {} : { latencies: hdr }),
-    ...(good && { good: { firstMs: at(good[0]), lastMs: at(good[1]), answeredMs: at(good[2]), ...readSent(good[3], at) } }),
+    ...(good && {
+      good: { firstMs: at(good[0]), lastMs: at(good[1]), answeredMs: at(good[2]), ...readSent(good[3], at) },
+    }),
     ...(bad && { bad: readHole(bad, at) }),
     ...(unsure && { unsure: readHole(unsure, at) }),
   };
 }
 
-function rawHole({ firstMs, lastMs, settledMs, beforeMs, afterMs, answeredMs, sentMs }: Hole, at: (ms: number) => number): RawHole {
+function rawHole(
+  { firstMs, lastMs, settledMs, beforeMs, afterMs, answeredMs, sentMs }: Hole,
+  at: (ms: number) => number,
+): RawHole {
   const orNull = (ms: number | null): number | null => (ms === null ? null : at(ms));
-  return [at(firstMs), at(lastMs), at(settledMs), orNull(beforeMs), orNull(afterMs), orNull(answeredMs), ...rawSent({ sentMs }, at)];
+  return [
+    at(firstMs),
+    at(lastMs),
+    at(settledMs),
+    orNull(beforeMs),
+    orNull(afterMs),
+    orNull(answeredMs),
+    ...rawSent({ sentMs }, at),
+  ];
 }
 
 function readHole([first, last, settled, before, after, answered, sent]: RawHole, at: (ms: number) => number): Hole {
   const orNull = (ms: number | null): number | null => (ms === null ? null : at(ms));
-  return { firstMs: at(first), lastMs: at(last), settledMs: at(settled), beforeMs: orNull(before), afterMs: orNull(after), answeredMs: orNull(answered), ...readSent(sent, at) };
+  return {
+    firstMs: at(first),
+    lastMs: at(last),
+    settledMs: at(settled),
+    beforeMs: orNull(before),
+    afterMs: orNull(after),
+    answeredMs: orNull(answered),
+    ...readSent(sent, at),
+  };
 }
 
 function rawSent({ sentMs }: { readonly sentMs?: number | undefined }, at: (ms: number) => number): [sent?: number] {

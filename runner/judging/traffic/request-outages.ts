@@ -1,8 +1,8 @@
-import type { Bar, Value } from '../../core/index.ts';
-import { failuresOf, mostFailed, type RequestWindow } from '../../platform/index.ts';
-import type { Outage } from '../judged-run.ts';
-import { shortestIntervals, type Outages, type Silence } from '../outages.ts';
-import { latenciesIn } from './latencies.ts';
+import type { Bar, Value } from "../../core/index.ts";
+import { failuresOf, mostFailed, type RequestWindow } from "../../platform/index.ts";
+import type { Outage } from "../judged-run.ts";
+import { shortestIntervals, type Outages, type Silence } from "../outages.ts";
+import { latenciesIn } from "./latencies.ts";
 
 /** A window, and what it says as one answer. */
 export interface ValuedWindow {
@@ -17,12 +17,12 @@ const slackMs = 1.5;
 
 /**
  * Finds the outages in windows of requests. An outage is a run of bad windows whose failures are not further apart than
- * one window is long; it is measured between requests, from the last good one that was due before the first failed one to
- * the first good one after the last.
+ * one window is long; it is measured between requests, from the last good one that was due before the first failed one
+ * to the first good one after the last.
  *
- * Its bounds. It began after the last good request was due. It began before it was settled that the first failed one had
- * failed, and before that one should have been answered at the latest. It ended after the last failed one was due, and
- * before the first good answer came.
+ * Its bounds. It began after the last good request was due. It began before it was settled that the first failed one
+ * had failed, and before that one should have been answered at the latest. It ended after the last failed one was due,
+ * and before the first good answer came.
  *
  * @param windows by time
  * @param spacingMs how far apart requests are due
@@ -30,7 +30,7 @@ const slackMs = 1.5;
 export function findRequestOutages(windows: readonly ValuedWindow[], spacingMs: number): Outages {
   const outages: Outage[] = [];
   for (let index = 0; index < windows.length; index++) {
-    if (windows[index]!.value !== 'bad') continue;
+    if (windows[index]!.value !== "bad") continue;
     const last = lastOfRun(windows, index);
     const outage = outageOf(windows, index, last, spacingMs);
     if (outage) outages.push(outage);
@@ -44,8 +44,8 @@ function lastOfRun(windows: readonly ValuedWindow[], first: number): number {
   let last = first;
   for (let next = first + 1; next < windows.length; next++) {
     const { window, value } = windows[next]!;
-    if (value === 'good') break;
-    if (value === 'unknown') continue;
+    if (value === "good") break;
+    if (value === "unknown") continue;
     const before = windows[last]!.window;
     if (window.bad!.firstMs - before.bad!.lastMs > window.toMs - window.fromMs && window.bad!.beforeMs !== null) break;
     last = next;
@@ -53,24 +53,39 @@ function lastOfRun(windows: readonly ValuedWindow[], first: number): number {
   return last;
 }
 
-function outageOf(windows: readonly ValuedWindow[], first: number, last: number, spacingMs: number): Outage | undefined {
+function outageOf(
+  windows: readonly ValuedWindow[],
+  first: number,
+  last: number,
+  spacingMs: number,
+): Outage | undefined {
   const begins = windows[first]!.window.bad!;
   const ends = windows[last]!.window.bad!;
   const goodBefore = windows.slice(0, first).findLast(({ window }) => window.good)?.window.good?.lastMs;
   const beforeMs = begins.beforeMs ?? goodBefore;
   const next = windows.slice(last + 1).find(({ window }) => window.good)?.window.good;
-  const due = ends.afterMs !== null ? { dueMs: ends.afterMs, answeredMs: ends.answeredMs!, sentMs: ends.sentMs } : next && { ...next, dueMs: next.firstMs };
+  const due =
+    ends.afterMs !== null
+      ? { dueMs: ends.afterMs, answeredMs: ends.answeredMs!, sentMs: ends.sentMs }
+      : next && { ...next, dueMs: next.firstMs };
 
   const usual = usualBefore(windows, first);
-  const silence = due?.sentMs === undefined ? undefined : silenceBefore(due, windows.slice(last), usual.sureMs + spacingMs);
+  const silence =
+    due?.sentMs === undefined ? undefined : silenceBefore(due, windows.slice(last), usual.sureMs + spacingMs);
   const after = silence?.first ?? due;
   // It may have been sent late, and only then have run into the failure.
   const answeredByMs = begins.firstMs + windows[first]!.window.lateMs + usual.sureMs;
   const from = beforeMs ?? begins.firstMs;
-  const start: Bar = { min: from, max: Math.max(from, Math.min(begins.settledMs, answeredByMs, after?.answeredMs ?? Infinity)) };
-  const end: Bar | null = after ? { min: Math.max(ends.lastMs, start.min, silence?.untilMs ?? -Infinity), max: after.answeredMs } : null;
+  const start: Bar = {
+    min: from,
+    max: Math.max(from, Math.min(begins.settledMs, answeredByMs, after?.answeredMs ?? Infinity)),
+  };
+  const end: Bar | null = after
+    ? { min: Math.max(ends.lastMs, start.min, silence?.untilMs ?? -Infinity), max: after.answeredMs }
+    : null;
   const bestStart = beforeMs === undefined ? begins.firstMs : (beforeMs + begins.firstMs) / 2;
-  // What waited was answered as the service came back; else it came back between the last failure and the request after.
+  // What waited was answered as the service came back; else it came back between the last failure and the request
+  // after.
   const waited = after !== undefined && after.answeredMs - after.dueMs > usual.sureMs;
   const back = after && (waited ? after.answeredMs - usual.medianMs / 2 : (ends.lastMs + after.dueMs) / 2);
   const bestEnd = back === undefined ? ends.lastMs : Math.max(bestStart, back);
@@ -78,9 +93,12 @@ function outageOf(windows: readonly ValuedWindow[], first: number, last: number,
   return {
     start,
     end,
-    length: { min: Math.max(0, (end?.min ?? ends.lastMs) - start.max), max: end ? end.max - start.min : Number.POSITIVE_INFINITY },
+    length: {
+      min: Math.max(0, (end?.min ?? ends.lastMs) - start.max),
+      max: end ? end.max - start.min : Number.POSITIVE_INFINITY,
+    },
     lengthMs: bestEnd - bestStart,
-    why: mostFailed(failuresOf(windows.slice(first, last + 1).map(({ window }) => window))) ?? '',
+    why: mostFailed(failuresOf(windows.slice(first, last + 1).map(({ window }) => window))) ?? "",
   };
 }
 
@@ -91,28 +109,38 @@ interface Answered {
 }
 
 /**
- * What a service has kept waiting tells when it was back: with the first answer to all that were due after the last failure. Until
- * when it was surely silent, too, as others were sent all the while.
+ * What a service has kept waiting tells when it was back: with the first answer to all that were due after the last
+ * failure. Until when it was surely silent, too, as others were sent all the while.
  *
  * @param due the first of them
  * @param windows from that of the last failure on
  * @param sureMs a service that is back has answered the next request by then
  */
-function silenceBefore(due: Answered, windows: readonly ValuedWindow[], sureMs: number): { readonly first: Answered; readonly untilMs: number } {
+function silenceBefore(
+  due: Answered,
+  windows: readonly ValuedWindow[],
+  sureMs: number,
+): { readonly first: Answered; readonly untilMs: number } {
   let first = due;
   let lateMs = 0;
   for (const [index, { window }] of windows.entries()) {
     if (window.fromMs >= first.answeredMs) break;
-    if (index > 0 && window.good && window.good.answeredMs < first.answeredMs) first = { ...window.good, dueMs: window.good.firstMs };
+    if (index > 0 && window.good && window.good.answeredMs < first.answeredMs)
+      first = { ...window.good, dueMs: window.good.firstMs };
     // What was not sent can't have been answered.
     lateMs = window.unsure ? Infinity : Math.max(lateMs, window.lateMs);
   }
   return { first, untilMs: (first.sentMs ?? first.dueMs) - sureMs - lateMs };
 }
 
-/** What good answers took in the windows before; a request that is unanswered for longer than `sureMs` is not being answered. */
+/**
+ * What good answers took in the windows before; a request that is unanswered for longer than `sureMs` is not being
+ * answered.
+ */
 function usualBefore(windows: readonly ValuedWindow[], index: number): { medianMs: number; sureMs: number } {
-  const goods = windows.slice(0, index).filter(({ value, window }) => value === 'good' && window.latencies !== undefined);
+  const goods = windows
+    .slice(0, index)
+    .filter(({ value, window }) => value === "good" && window.latencies !== undefined);
   const latencies = latenciesIn(goods.slice(-usualFrom).map(({ window }) => window));
   if (latencies.count === 0) return { medianMs: 0, sureMs: Number.POSITIVE_INFINITY };
   return { medianMs: latencies.quantile(0.5).max, sureMs: 2 * latencies.maxMs + slackMs };

@@ -1,8 +1,8 @@
-import type { LatencySummary } from '../../core/index.ts';
-import { failuresOf, type RequestWindow } from '../../platform/index.ts';
-import type { LatencySlice, RequestSlice } from '../judged-run.ts';
-import type { RequestHistory } from '../run-history.ts';
-import { Latencies } from './latencies.ts';
+import type { LatencySummary } from "../../core/index.ts";
+import { failuresOf, type RequestWindow } from "../../platform/index.ts";
+import type { LatencySlice, RequestSlice } from "../judged-run.ts";
+import type { RequestHistory } from "../run-history.ts";
+import { Latencies } from "./latencies.ts";
 
 /** Requests over time, for a picture of them. */
 export interface RequestsOverTime {
@@ -29,7 +29,10 @@ export function requestsOverTime({ windows, spacingMs }: RequestHistory): Reques
   const coarse = new Map<number, Latencies>();
   const coarseMs = multipleOf(shortestLatencyMs, wholeMs / most.latencies);
   const own = new Latencies();
-  const slices = slicesOf(windows, multipleOf(windowMs, Math.max(wholeMs / most.slices, fewestRequests * spacingMs))).map((part): RequestSlice => {
+  const slices = slicesOf(
+    windows,
+    multipleOf(windowMs, Math.max(wholeMs / most.slices, fewestRequests * spacingMs)),
+  ).map((part): RequestSlice => {
     own.reset();
     for (const { latencies } of part) if (latencies !== undefined) own.add(latencies);
     whole.addAll(own);

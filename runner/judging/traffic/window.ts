@@ -1,5 +1,5 @@
-import type { GoodEdges, Hole, Outcome, RequestWindow } from '../../platform/index.ts';
-import type { LatencyEncoder } from './latencies.ts';
+import type { GoodEdges, Hole, Outcome, RequestWindow } from "../../platform/index.ts";
+import type { LatencyEncoder } from "./latencies.ts";
 
 /** An answer that waited for less is just late. */
 const shortestWaitMs = 10;
@@ -52,14 +52,14 @@ export class OpenWindow {
     let endMs = this.toMs;
     for (const [index, outcome] of this.#outcomes.entries()) {
       endMs = Math.max(endMs, this.#endMs[index]!);
-      if (outcome === 'ok') latencies.push(Math.max(0, this.#endMs[index]! - dueMs[index]!));
-      else if (outcome === 'unknown' || outcome === undefined) unknown += 1;
+      if (outcome === "ok") latencies.push(Math.max(0, this.#endMs[index]! - dueMs[index]!));
+      else if (outcome === "unknown" || outcome === undefined) unknown += 1;
       else failed[outcome] = (failed[outcome] ?? 0) + 1;
     }
     const encoded = encoder.encode(latencies);
     const good = this.#good();
-    const bad = this.#hole((outcome) => outcome !== 'ok' && outcome !== 'unknown');
-    const unsure = this.#hole((outcome) => outcome === 'unknown');
+    const bad = this.#hole((outcome) => outcome !== "ok" && outcome !== "unknown");
+    const unsure = this.#hole((outcome) => outcome === "unknown");
     return {
       fromMs: this.fromMs,
       toMs: this.toMs,
@@ -76,9 +76,9 @@ export class OpenWindow {
   }
 
   #good(): GoodEdges | undefined {
-    const first = this.#outcomes.indexOf('ok');
+    const first = this.#outcomes.indexOf("ok");
     if (first < 0) return undefined;
-    const last = this.#outcomes.lastIndexOf('ok');
+    const last = this.#outcomes.lastIndexOf("ok");
     return { firstMs: this.#dueMs[first]!, lastMs: this.#dueMs[last]!, ...this.#firstAnswer(first) };
   }
 
@@ -86,8 +86,8 @@ export class OpenWindow {
     const first = this.#outcomes.findIndex(isIn);
     if (first < 0) return undefined;
     const last = this.#outcomes.findLastIndex(isIn);
-    const before = first === 0 ? -1 : this.#outcomes.lastIndexOf('ok', first - 1);
-    const after = this.#outcomes.indexOf('ok', last + 1);
+    const before = first === 0 ? -1 : this.#outcomes.lastIndexOf("ok", first - 1);
+    const after = this.#outcomes.indexOf("ok", last + 1);
     return {
       firstMs: this.#dueMs[first]!,
       lastMs: this.#dueMs[last]!,
@@ -99,10 +99,10 @@ export class OpenWindow {
   }
 
   /** The first good answer that came to any request from the n-th on. */
-  #firstAnswer(from: number): Pick<GoodEdges, 'answeredMs' | 'sentMs'> {
+  #firstAnswer(from: number): Pick<GoodEdges, "answeredMs" | "sentMs"> {
     let first = from;
     for (let index = from; index < this.#endMs.length; index += 1) {
-      if (this.#outcomes[index] === 'ok' && this.#endMs[index]! < this.#endMs[first]!) first = index;
+      if (this.#outcomes[index] === "ok" && this.#endMs[index]! < this.#endMs[first]!) first = index;
     }
     const [answeredMs, sentMs] = [this.#endMs[first]!, this.#sentMs[first]!];
     return { answeredMs, ...(sentMs - this.#dueMs[from]! >= shortestWaitMs ? { sentMs } : {}) };

@@ -1,11 +1,11 @@
-import { shortName, type Bar, type Target } from '../../core/index.ts';
-import type { Milestone } from '../../journal/index.ts';
-import type { Remark } from '../facts/run.ts';
-import type { RecoveryFacts, StepFacts } from '../judged-run.ts';
-import type { History } from '../run-history.ts';
+import { shortName, type Bar, type Target } from "../../core/index.ts";
+import type { Milestone } from "../../journal/index.ts";
+import type { Remark } from "../facts/run.ts";
+import type { RecoveryFacts, StepFacts } from "../judged-run.ts";
+import type { History } from "../run-history.ts";
 
 /** A step before it is sorted and given its duration. */
-export type Step = Omit<StepFacts, 'tookMs'>;
+export type Step = Omit<StepFacts, "tookMs">;
 
 /** How a target came back, or why it needn't. */
 export interface WayBack {
@@ -13,46 +13,54 @@ export interface WayBack {
   /** The name of the last step that must come. */
   readonly last: string;
   /** Why nothing has to come in its place, where that is so. */
-  readonly notReplaced?: RecoveryFacts['notReplaced'];
+  readonly notReplaced?: RecoveryFacts["notReplaced"];
 }
 
 /** The data that steps are derived from. */
-export type WaterfallInput = Pick<History, 'started' | 'faults' | 'milestones' | 'probes' | 'phases' | 'endMs' | 'changes'>;
+export type WaterfallInput = Pick<
+  History,
+  "started" | "faults" | "milestones" | "probes" | "phases" | "endMs" | "changes"
+>;
 
-export const notSeen: Remark = { code: 'not-seen' };
+export const notSeen: Remark = { code: "not-seen" };
 
 /** A name or the platform's own words as a remark, if there are any. */
 export function detailOf(detail: unknown): Remark | undefined {
-  return typeof detail === 'string' && detail !== '' ? { code: 'detail', detail } : undefined;
+  return typeof detail === "string" && detail !== "" ? { code: "detail", detail } : undefined;
 }
 
-/** Whether a milestone's subject is that target. Names are short ones; an etcd member's may be written out, or be its id, or its address and port. */
+/**
+ * Whether a milestone's subject is that target. Names are short ones; an etcd member's may be written out, or be its
+ * id, or its address and port.
+ */
 export function isOf(subject: string, { name, etcdMember, etcdHost }: Target): boolean {
   if (etcdHost !== undefined && (subject === shortName(etcdHost) || subject.startsWith(`${etcdHost}:`))) return true;
   return subject === name || shortName(subject) === name || (etcdMember !== undefined && subject === etcdMember);
 }
 
 export function isOfDaemonSet({ workload }: Target): boolean {
-  return workload?.startsWith('daemonset/') ?? false;
+  return workload?.startsWith("daemonset/") ?? false;
 }
 
 /**
- * Whether it is about that target, or about what came in its place: machines of its group, whatever they are called, and
- * what else has its name. Older journals tell of no group, and are taken by the name.
+ * Whether it is about that target, or about what came in its place: machines of its group, whatever they are called,
+ * and what else has its name. Older journals tell of no group, and are taken by the name.
  */
 export function isNamesake({ facet, subject, detail }: Milestone, target: Target): boolean {
-  const group = detail?.['group'];
-  if ((facet === 'instance' || facet === 'group') && group !== undefined) return group === target.group;
+  const group = detail?.["group"];
+  if ((facet === "instance" || facet === "group") && group !== undefined) return group === target.group;
   if (!isOf(subject, target)) return false;
-  return facet !== 'dns' || target.host === undefined || detail?.['name'] === target.host;
+  return facet !== "dns" || target.host === undefined || detail?.["name"] === target.host;
 }
 
 /** What is about a target, its disks, or what came in its place. */
 export function newsOf(target: Target, milestones: readonly Milestone[]): Milestone[] {
-  const volumes = milestones.filter(({ facet }) => facet === 'volume');
-  const held = volumes.filter(({ detail }) => detail?.['instance'] === target.id);
-  const disks = new Set((held.length > 0 ? held : volumes.filter((one) => isNamesake(one, target))).map(({ detail }) => detail?.['id']));
-  return milestones.filter((one) => (one.facet === 'volume' ? disks.has(one.detail?.['id']) : isNamesake(one, target)));
+  const volumes = milestones.filter(({ facet }) => facet === "volume");
+  const held = volumes.filter(({ detail }) => detail?.["instance"] === target.id);
+  const disks = new Set(
+    (held.length > 0 ? held : volumes.filter((one) => isNamesake(one, target))).map(({ detail }) => detail?.["id"]),
+  );
+  return milestones.filter((one) => (one.facet === "volume" ? disks.has(one.detail?.["id"]) : isNamesake(one, target)));
 }
 
 /** When a change of state happened: after it was last seen not to have, and after the fault that caused it. */
@@ -60,7 +68,13 @@ export function barOf({ notYet, seen }: Milestone, begun: Bar): Bar {
   return { min: Math.min(seen, Math.max(notYet ?? begun.min, begun.min)), max: seen };
 }
 
-export function stepOf(step: string, milestone: Milestone | undefined, begun: Bar, source: string, remark?: Remark): Step {
+export function stepOf(
+  step: string,
+  milestone: Milestone | undefined,
+  begun: Bar,
+  source: string,
+  remark?: Remark,
+): Step {
   if (!milestone) return { step, at: null, source, remark: notSeen };
   return { step, at: barOf(milestone, begun), source: milestone.source, ...(remark && { remark }) };
 }

@@ -1,6 +1,6 @@
-import { messageOf, whyNotMaskable, type Mask } from '../../core/index.ts';
-import type { Environment } from '../../environment/index.ts';
-import type { JudgedRun } from '../../judging/index.ts';
+import { messageOf, whyNotMaskable, type Mask } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { JudgedRun } from "../../judging/index.ts";
 
 export interface ExportOptions {
   /** Those of this process: the standard ones say where to, and with which headers. */
@@ -14,33 +14,59 @@ export interface ExportOptions {
 const timeoutMs = 5_000;
 
 /** Any of these says where to; the SDK reads them, and those that belong to them. */
-const endpointVariables = ['OTEL_EXPORTER_OTLP_ENDPOINT', 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT', 'OTEL_EXPORTER_OTLP_METRICS_ENDPOINT'];
-const headerVariables = ['OTEL_EXPORTER_OTLP_HEADERS', 'OTEL_EXPORTER_OTLP_TRACES_HEADERS', 'OTEL_EXPORTER_OTLP_METRICS_HEADERS'];
+const endpointVariables = [
+  "OTEL_EXPORTER_OTLP_ENDPOINT",
+  "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT",
+  "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT",
+];
+const headerVariables = [
+  "OTEL_EXPORTER_OTLP_HEADERS",
+  "OTEL_EXPORTER_OTLP_TRACES_HEADERS",
+  "OTEL_EXPORTER_OTLP_METRICS_HEADERS",
+];
 
 /**
- * Sends a judged run as a trace and metrics where the environment file or the standard variables say so, in a few seconds at most.
- * The SDK is loaded only then.
+ * Sends a judged run as a trace and metrics where the environment file or the standard variables say so, in a few
+ * seconds at most. The SDK is loaded only then.
  *
  * @returns `delivered`, or why not; undefined where nobody wants them
  */
-export async function exportTelemetry({ name, opentelemetry }: Environment, run: JudgedRun, { variables, mask, version }: ExportOptions): Promise<string | undefined> {
+export async function exportTelemetry(
+  { name, opentelemetry }: Environment,
+  run: JudgedRun,
+  { variables, mask, version }: ExportOptions,
+): Promise<string | undefined> {
   const wanted = opentelemetry !== undefined || endpointVariables.some((variable) => variables[variable]);
-  if (!wanted || variables['OTEL_SDK_DISABLED'] === 'true') return undefined;
+  if (!wanted || variables["OTEL_SDK_DISABLED"] === "true") return undefined;
   try {
     hideHeaders(variables, mask);
-    const [{ sendOtlp }, { traceOf }, { figuresOf }] = await Promise.all([import('./otlp.ts'), import('./trace.ts'), import('./figures.ts')]);
+    const [{ sendOtlp }, { traceOf }, { figuresOf }] = await Promise.all([
+      import("./otlp.ts"),
+      import("./trace.ts"),
+      import("./figures.ts"),
+    ]);
     const safe = mask.data(run);
-    await sendOtlp({ trace: traceOf(safe), figures: figuresOf(safe), receiver: { settings: opentelemetry, variables, timeoutMs }, version, environment: name });
-    return 'delivered';
+    await sendOtlp({
+      trace: traceOf(safe),
+      figures: figuresOf(safe),
+      receiver: { settings: opentelemetry, variables, timeoutMs },
+      version,
+      environment: name,
+    });
+    return "delivered";
   } catch (error) {
     return messageOf(error);
   }
 }
 
-/** `name=value,name=value`, percent-encoded; the values are often tokens. One that is too short to mask doesn't count as a secret. */
+/**
+ * `name=value,name=value`, percent-encoded; the values are often tokens. One that is too short to mask doesn't count as
+ * a secret.
+ */
 function hideHeaders(variables: NodeJS.ProcessEnv, mask: Mask): void {
   for (const variable of headerVariables) {
-    const values = (variables[variable] ?? '').split(',').map((pair) => pair.slice(pair.indexOf('=') + 1).trim());
-    for (const value of values.flatMap((one) => [one, decodeURIComponent(one)])) if (whyNotMaskable(value) === undefined) mask.add(value, { of: `the variable ${variable}` });
+    const values = (variables[variable] ?? "").split(",").map((pair) => pair.slice(pair.indexOf("=") + 1).trim());
+    for (const value of values.flatMap((one) => [one, decodeURIComponent(one)]))
+      if (whyNotMaskable(value) === undefined) mask.add(value, { of: `the variable ${variable}` });
   }
 }

@@ -1,9 +1,14 @@
-import { context, SpanStatusCode, trace, type HrTime, type Tracer } from '@opentelemetry/api';
-import { detectResources, resourceAttributesEnvDetector, resourceFromAttributes, serviceNameEnvDetector } from '@opentelemetry/resources';
-import { MeterProvider, MetricReader } from '@opentelemetry/sdk-metrics';
-import { TracerProvider, type ReadableSpan, type SpanProcessor } from '@opentelemetry/sdk-trace';
-import { sendMetrics, sendSpans, type OtlpReceiver } from './otlp-send.ts';
-import type { Figure, SpanOf } from './telemetry-data.ts';
+import { context, SpanStatusCode, trace, type HrTime, type Tracer } from "@opentelemetry/api";
+import {
+  detectResources,
+  resourceAttributesEnvDetector,
+  resourceFromAttributes,
+  serviceNameEnvDetector,
+} from "@opentelemetry/resources";
+import { MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
+import { TracerProvider, type ReadableSpan, type SpanProcessor } from "@opentelemetry/sdk-trace";
+import { sendMetrics, sendSpans, type OtlpReceiver } from "./otlp-send.ts";
+import type { Figure, SpanOf } from "./telemetry-data.ts";
 
 export interface OtlpInput {
   readonly trace: SpanOf;
@@ -15,23 +20,28 @@ export interface OtlpInput {
 }
 
 /**
- * Sends a trace and metrics, whose resource is what the standard variables add to our own. Nothing of the SDK is registered, and
- * nothing is left running.
+ * Sends a trace and metrics, whose resource is what the standard variables add to our own. Nothing of the SDK is
+ * registered, and nothing is left running.
  *
  * @throws the first error when one of the two was not taken
  */
 export async function sendOtlp({ trace: root, figures, receiver, version, environment }: OtlpInput): Promise<void> {
-  const own = resourceFromAttributes({ 'service.name': 'firedrill', 'service.version': version, 'deployment.environment.name': environment });
+  const own = resourceFromAttributes({
+    "service.name": "firedrill",
+    "service.version": version,
+    "deployment.environment.name": environment,
+  });
   const resource = own.merge(detectResources({ detectors: [resourceAttributesEnvDetector, serviceNameEnvDetector] }));
   const kept = new KeptSpans();
-  const tracer = new TracerProvider({ resource, spanProcessors: [kept] }).getTracer('firedrill', version);
+  const tracer = new TracerProvider({ resource, spanProcessors: [kept] }).getTracer("firedrill", version);
   record(tracer, root);
 
   const reader = new OnceRead();
-  const meter = new MeterProvider({ resource, readers: [reader] }).getMeter('firedrill', version);
+  const meter = new MeterProvider({ resource, readers: [reader] }).getMeter("firedrill", version);
   for (const { name, of, unit, kind, points } of figures) {
     const options = { description: of, unit };
-    if (kind === 'counter') points.forEach(({ value, attributes }) => meter.createCounter(name, options).add(value, attributes));
+    if (kind === "counter")
+      points.forEach(({ value, attributes }) => meter.createCounter(name, options).add(value, attributes));
     else points.forEach(({ value, attributes }) => meter.createGauge(name, options).record(value, attributes));
   }
   const { resourceMetrics } = await reader.collect();
@@ -40,7 +50,11 @@ export async function sendOtlp({ trace: root, figures, receiver, version, enviro
 }
 
 /** Builds the spans, each under its parent. */
-function record(tracer: Tracer, { name, fromMs, toMs, attributes, events, failed, children }: SpanOf, parent = context.active()): void {
+function record(
+  tracer: Tracer,
+  { name, fromMs, toMs, attributes, events, failed, children }: SpanOf,
+  parent = context.active(),
+): void {
   const span = tracer.startSpan(name, { startTime: hrTime(fromMs), attributes }, parent);
   for (const event of events) span.addEvent(event.name, event.attributes, hrTime(event.atMs));
   if (failed !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: failed });

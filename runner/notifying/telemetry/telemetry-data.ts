@@ -18,6 +18,6 @@ export interface Figure {
   /** In UCUM: `s`, `1`, `{answer}`. */
   readonly unit: string;
   /** Whether it is a counter or a gauge. */
-  readonly kind: 'counter' | 'gauge';
+  readonly kind: "counter" | "gauge";
   readonly points: readonly { readonly value: number; readonly attributes: Attributes }[];
 }

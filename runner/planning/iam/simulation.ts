@@ -1,29 +1,38 @@
-import { messageOf } from '../../core/index.ts';
-import type { Environment } from '../../environment/index.ts';
-import { codeOf, isDenied, type SimulatedCalls, type SimulatedRight, type World } from '../../platform/index.ts';
-import { ownershipTagKeys } from '../../recovery/index.ts';
-import { actions, taggingActions, type ResourceType, type Whose } from './actions.ts';
-import { arnsOf, narrowedArns, partitionOf, viaEc2 } from './arns.ts';
-import type { Examples } from './examples.ts';
+import { messageOf } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import { codeOf, isDenied, type SimulatedCalls, type SimulatedRight, type World } from "../../platform/index.ts";
+import { ownershipTagKeys } from "../../recovery/index.ts";
+import { actions, taggingActions, type ResourceType, type Whose } from "./actions.ts";
+import { arnsOf, narrowedArns, partitionOf, viaEc2 } from "./arns.ts";
+import type { Examples } from "./examples.ts";
 
 export interface Simulated {
-  readonly answer: 'allowed' | 'denied' | 'unknown';
+  readonly answer: "allowed" | "denied" | "unknown";
   /** For a denial: on what, and what may allow it anyway. Otherwise why it isn't known. */
   readonly says: string;
 }
 
 /**
- * Asks AWS's policy simulator about actions that have no dry run. Its answer isn't final: it knows neither the policies of a session
- * nor those of a resource.
+ * Asks AWS's policy simulator about actions that have no dry run. Its answer isn't final: it knows neither the policies
+ * of a session nor those of a resource.
  *
  * @returns an answer for each; never rejects because of a missing permission or answer
  */
-export async function simulate(asked: readonly string[], examples: Examples, world: World): Promise<ReadonlyMap<string, Simulated>> {
-  const answers = new Map<string, Simulated>(asked.map((action) => [action, { answer: 'unknown', says: 'nothing was found to ask about' }]));
+export async function simulate(
+  asked: readonly string[],
+  examples: Examples,
+  world: World,
+): Promise<ReadonlyMap<string, Simulated>> {
+  const answers = new Map<string, Simulated>(
+    asked.map((action) => [action, { answer: "unknown", says: "nothing was found to ask about" }]),
+  );
   const questions = asked.flatMap((action) => questionOn(action, examples, world.environment.aws!) ?? []);
-  const unknown = (says: string) => new Map(asked.map((action) => [action, { answer: 'unknown', says: `there is no dry run for these${says}` } as const]));
+  const unknown = (says: string) =>
+    new Map(
+      asked.map((action) => [action, { answer: "unknown", says: `there is no dry run for these${says}` } as const]),
+    );
   if (questions.length === 0) return answers;
-  let role = '';
+  let role = "";
   try {
     const principal = await principalOf(world);
     if (principal === undefined) return unknown(", and AWS's policy simulator knows only users and roles");
@@ -33,22 +42,33 @@ export async function simulate(asked: readonly string[], examples: Examples, wor
     await Promise.all(
       [...alike.values()].map(async (some) => {
         const { calls, on } = some[0]!;
-        for (const right of await iam.simulate(principal, { ...calls, actions: some.map(({ action }) => action) })) answers.set(right.action, verdictOn(right, on));
+        for (const right of await iam.simulate(principal, { ...calls, actions: some.map(({ action }) => action) }))
+          answers.set(right.action, verdictOn(right, on));
       }),
     );
     return answers;
   } catch (error) {
-    const wanted = isDenied(error) ? 'iam:SimulatePrincipalPolicy' : codeOf(error) === 'NoSuchEntity' ? 'iam:GetRole' : undefined;
-    return unknown(wanted === undefined ? `, and AWS's policy simulator can't be asked: ${messageOf(error)}` : `; the optional right ${wanted} on ${role} would let doctor ask AWS's policy simulator`);
+    const wanted = isDenied(error)
+      ? "iam:SimulatePrincipalPolicy"
+      : codeOf(error) === "NoSuchEntity"
+        ? "iam:GetRole"
+        : undefined;
+    return unknown(
+      wanted === undefined
+        ? `, and AWS's policy simulator can't be asked: ${messageOf(error)}`
+        : `; the optional right ${wanted} on ${role} would let doctor ask AWS's policy simulator`,
+    );
   }
 }
 
-/** The user or role whose policies count for these credentials; undefined for an account's root and for federated users. */
+/**
+ * The user or role whose policies count for these credentials; undefined for an account's root and for federated users.
+ */
 async function principalOf(world: World): Promise<string | undefined> {
   const sts = await world.sts();
   await sts.accountId();
-  const arn = sts.callerArn() ?? '';
-  if (arn.includes(':user/')) return arn;
+  const arn = sts.callerArn() ?? "";
+  if (arn.includes(":user/")) return arn;
   const [, account, name] = /:(\d+):assumed-role\/([^/]+)/.exec(arn) ?? [];
   if (name === undefined) return undefined;
   try {
@@ -62,55 +82,107 @@ async function principalOf(world: World): Promise<string | undefined> {
 
 interface Question {
   readonly action: string;
-  readonly calls: Omit<SimulatedCalls, 'actions'>;
+  readonly calls: Omit<SimulatedCalls, "actions">;
   /** The rest of a denial's message. */
   readonly on: string;
 }
 
 /** The simulator has to be told what a call would be about, tags included. Undefined where there is no such thing. */
-function questionOn(action: string, { instanceFor, groupFor, keysFor, named }: Examples, aws: NonNullable<Environment['aws']>): Question | undefined {
+function questionOn(
+  action: string,
+  { instanceFor, groupFor, keysFor, named }: Examples,
+  aws: NonNullable<Environment["aws"]>,
+): Question | undefined {
   const { region, accountId } = aws;
   const about = Object.entries(actions[action] ?? {}) as [ResourceType, Whose][];
-  const vpc: Record<string, string> = aws.policy?.vpcs && action.startsWith('ec2:') ? { 'ec2:Vpc': narrowedArns('vpc', aws)[0]! } : {};
-  const context = { 'aws:RequestedRegion': region, ...vpc, ...(taggingActions.includes(action) || about.some(([, whose]) => whose === 'new') ? requestTags : {}) };
-  if (about.length === 0) return action === 'ec2:RunInstances' ? undefined : { action, calls: { resources: ['*'], context }, on: '' };
-  // What a fault makes, with its ownership tags, it will also change and delete. Experiments of FIS are alike, and so are web ACLs.
-  if (about.every(([, whose]) => whose === 'ours') || /^(fis|wafv2|arc-zonal-shift):/.test(action)) {
-    return { action, calls: { resources: about.map(([type, whose]) => (whose === 'named' ? named(type) : arnsOf(type, aws)).replace(/\*$/, 'firedrill')), context: { ...context, ...resourceTags('ec2', ownTags) } }, on: '' };
+  const vpc: Record<string, string> =
+    aws.policy?.vpcs && action.startsWith("ec2:") ? { "ec2:Vpc": narrowedArns("vpc", aws)[0]! } : {};
+  const context = {
+    "aws:RequestedRegion": region,
+    ...vpc,
+    ...(taggingActions.includes(action) || about.some(([, whose]) => whose === "new") ? requestTags : {}),
+  };
+  if (about.length === 0)
+    return action === "ec2:RunInstances" ? undefined : { action, calls: { resources: ["*"], context }, on: "" };
+  // What a fault makes, with its ownership tags, it will also change and delete. Experiments of FIS are alike, and so
+  // are web ACLs.
+  if (about.every(([, whose]) => whose === "ours") || /^(fis|wafv2|arc-zonal-shift):/.test(action)) {
+    return {
+      action,
+      calls: {
+        resources: about.map(([type, whose]) =>
+          (whose === "named" ? named(type) : arnsOf(type, aws)).replace(/\*$/, "firedrill"),
+        ),
+        context: { ...context, ...resourceTags("ec2", ownTags) },
+      },
+      on: "",
+    };
   }
   const [[type] = []] = about;
-  const instance = action === 'ssm:SendCommand' ? instanceFor(action) : undefined;
+  const instance = action === "ssm:SendCommand" ? instanceFor(action) : undefined;
   if (instance) {
-    const resources = about.map(([one]) => (one === 'instance' ? arnsOf(one, aws).replace(/\*$/, instance.id) : arnsOf(one, aws)));
-    return { action, calls: { resources, context: { ...context, ...resourceTags('ssm', instance.tags) } }, on: ` on ${instance.name}` };
+    const resources = about.map(([one]) =>
+      one === "instance" ? arnsOf(one, aws).replace(/\*$/, instance.id) : arnsOf(one, aws),
+    );
+    return {
+      action,
+      calls: { resources, context: { ...context, ...resourceTags("ssm", instance.tags) } },
+      on: ` on ${instance.name}`,
+    };
   }
-  const group = type === 'autoScalingGroup' ? groupFor(action) : undefined;
-  if (group?.arn !== undefined) return { action, calls: { resources: [group.arn], context: { ...context, ...resourceTags('autoscaling', group.tags) } }, on: ` on group ${group.name}` };
-  const keys = type === 'key' ? keysFor(action) : [];
+  const group = type === "autoScalingGroup" ? groupFor(action) : undefined;
+  if (group?.arn !== undefined)
+    return {
+      action,
+      calls: { resources: [group.arn], context: { ...context, ...resourceTags("autoscaling", group.tags) } },
+      on: ` on group ${group.name}`,
+    };
+  const keys = type === "key" ? keysFor(action) : [];
   if (keys.length === 0) return undefined;
-  const byEc2 = { 'kms:ViaService': viaEc2(region), 'kms:CallerAccount': accountId, 'kms:GrantIsForAWSResource': true };
-  return { action, calls: { resources: keys, context: { ...context, ...byEc2 } }, on: ` on ${keys.join(', ')}, unless the key's own policy allows it, as that of AWS's own key does` };
+  const byEc2 = { "kms:ViaService": viaEc2(region), "kms:CallerAccount": accountId, "kms:GrantIsForAWSResource": true };
+  return {
+    action,
+    calls: { resources: keys, context: { ...context, ...byEc2 } },
+    on: ` on ${keys.join(", ")}, unless the key's own policy allows it, as that of AWS's own key does`,
+  };
 }
 
-const ownTags = Object.fromEntries(Object.values(ownershipTagKeys).map((key) => [key, 'doctor']));
-const requestTags = { 'aws:TagKeys': Object.keys(ownTags), ...Object.fromEntries(Object.entries(ownTags).map(([key, value]) => [`aws:RequestTag/${key}`, value])) };
+const ownTags = Object.fromEntries(Object.values(ownershipTagKeys).map((key) => [key, "doctor"]));
+const requestTags = {
+  "aws:TagKeys": Object.keys(ownTags),
+  ...Object.fromEntries(Object.entries(ownTags).map(([key, value]) => [`aws:RequestTag/${key}`, value])),
+};
 
 /** Services have a name of their own for the same. */
 function resourceTags(service: string, tags: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(Object.entries(tags).flatMap(([key, value]) => [[`aws:ResourceTag/${key}`, value], [`${service}:ResourceTag/${key}`, value]]));
+  return Object.fromEntries(
+    Object.entries(tags).flatMap(([key, value]) => [
+      [`aws:ResourceTag/${key}`, value],
+      [`${service}:ResourceTag/${key}`, value],
+    ]),
+  );
 }
 
 function verdictOn({ action, isAllowed, deniedBy, missing }: SimulatedRight, on: string): Simulated {
-  if (isAllowed) return { answer: 'allowed', says: '' };
+  if (isAllowed) return { answer: "allowed", says: "" };
   const open = missing.filter((key) => isOnlyInCalls(key, action));
-  if (open.length > 0) return { answer: 'unknown', says: `policies ask for ${open.join(', ')}, which only a real call has` };
+  if (open.length > 0)
+    return { answer: "unknown", says: `policies ask for ${open.join(", ")}, which only a real call has` };
   // The simulator doesn't tell what those ask for.
-  if (deniedBy === 'organization') return { answer: 'unknown', says: "AWS's policy simulator says that the organization denies these, without knowing all that its policies ask for" };
-  return { answer: 'denied', says: `${on}${deniedBy === 'boundary' ? ', as the permissions boundary does not allow it' : ''}` };
+  if (deniedBy === "organization")
+    return {
+      answer: "unknown",
+      says: "AWS's policy simulator says that the organization denies these, without knowing all that its policies ask for",
+    };
+  return {
+    answer: "denied",
+    says: `${on}${deniedBy === "boundary" ? ", as the permissions boundary does not allow it" : ""}`,
+  };
 }
 
 /** Tags that weren't passed don't exist. Keys that policies need for other services' calls are listed as well. */
 function isOnlyInCalls(key: string, action: string): boolean {
-  if (/^(\w+:(Resource|Request)Tag\/|aws:TagKeys$|ec2:(Attribute|CreateAction|LaunchTemplate)$)/.test(key)) return false;
-  return ['aws', action.split(':')[0]].includes(key.split(':')[0]);
+  if (/^(\w+:(Resource|Request)Tag\/|aws:TagKeys$|ec2:(Attribute|CreateAction|LaunchTemplate)$)/.test(key))
+    return false;
+  return ["aws", action.split(":")[0]].includes(key.split(":")[0]);
 }

@@ -1,22 +1,33 @@
-import { actsOf } from '../../../scenarios/acts.ts';
-import type { Scenario } from '../../../scenarios/schema.ts';
-import type { TagPatterns } from '../../core/index.ts';
-import type { Environment } from '../../environment/index.ts';
-import type { Kinds } from '../../kinds/index.ts';
+import { actsOf } from "../../../scenarios/acts.ts";
+import type { Scenario } from "../../../scenarios/schema.ts";
+import type { TagPatterns } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { Kinds } from "../../kinds/index.ts";
 
 /** By condition keys such as `aws:ResourceTag/role`: what the tag has to be, one of these. All of them have to hold. */
 export type TagCondition = Readonly<Record<string, string | readonly string[]>>;
 
 /**
- * The tags of what drills may hit by an action: those of `optIn.tags`, and of the roles that the drills select. Any one of them is
- * enough. Without such tags in the environment there is one that asks for nothing.
+ * The tags of what drills may hit by an action: those of `optIn.tags`, and of the roles that the drills select. Any one
+ * of them is enough. Without such tags in the environment there is one that asks for nothing.
  */
-export function targetPatterns(action: string, scenarios: readonly Scenario[], kinds: Kinds, { optIn, roles }: Pick<Environment, 'optIn' | 'roles'>): TagPatterns[] {
+export function targetPatterns(
+  action: string,
+  scenarios: readonly Scenario[],
+  kinds: Kinds,
+  { optIn, roles }: Pick<Environment, "optIn" | "roles">,
+): TagPatterns[] {
   const faults = scenarios.flatMap(actsOf).filter(({ kind }) => kinds.faults[kind]?.permissions.iam.includes(action));
-  const alternatives = faults.map(({ select }): TagPatterns => ({ ...(select?.role === undefined ? {} : roles[select.role]), ...optIn?.tags }));
+  const alternatives = faults.map(({ select }): TagPatterns => ({
+    ...(select?.role === undefined ? {} : roles[select.role]),
+    ...optIn?.tags,
+  }));
   const unique = [...new Map(alternatives.map((one) => [JSON.stringify(one), one])).values()];
   // Leave out what another one already allows.
-  const widest = unique.filter((one) => !unique.some((other) => other !== one && Object.entries(other).every(([key, value]) => one[key] === value)));
+  const widest = unique.filter(
+    (one) =>
+      !unique.some((other) => other !== one && Object.entries(other).every(([key, value]) => one[key] === value)),
+  );
   return widest.length === 0 ? [optIn?.tags ?? {}] : widest;
 }
 
@@ -27,7 +38,9 @@ export function targetTags(...about: Parameters<typeof targetPatterns>): TagCond
 
 export function conditionOn(tags: TagPatterns): TagPatterns {
   // In IAM, a dollar sign begins a variable.
-  return Object.fromEntries(Object.entries(tags).map(([key, pattern]) => [`aws:ResourceTag/${key}`, pattern.replaceAll('$', '${$}')]));
+  return Object.fromEntries(
+    Object.entries(tags).map(([key, pattern]) => [`aws:ResourceTag/${key}`, pattern.replaceAll("$", "${$}")]),
+  );
 }
 
 /** Conditions on the same tags that differ in one are one condition with several values. */

@@ -1,10 +1,10 @@
-import type { Scenario } from '../../../scenarios/schema.ts';
-import type { Kinds, TrafficDemand } from '../../kinds/index.ts';
-import { hostsOfRequest } from '../../platform/index.ts';
-import { partsOf } from './load-parts.ts';
+import type { Scenario } from "../../../scenarios/schema.ts";
+import type { Kinds, TrafficDemand } from "../../kinds/index.ts";
+import { hostsOfRequest } from "../../platform/index.ts";
+import { partsOf } from "./load-parts.ts";
 
 /** Everything a drill would send, listed per probe and per load. */
-export function demandsOf({ probes, load = {} }: Pick<Scenario, 'probes' | 'load'>, kinds: Kinds): TrafficDemand[] {
+export function demandsOf({ probes, load = {} }: Pick<Scenario, "probes" | "load">, kinds: Kinds): TrafficDemand[] {
   const ofProbes = Object.entries(probes).flatMap(([name, spec]) => {
     const traffic = kinds.probes[spec.kind]?.traffic?.(spec);
     return traffic ? [{ who: `probe ${name}`, ...traffic }] : [];
@@ -13,7 +13,12 @@ export function demandsOf({ probes, load = {} }: Pick<Scenario, 'probes' | 'load
     const parts = partsOf(name, one);
     return {
       who: `load ${name}`,
-      hosts: [...new Set([...parts.flatMap(({ spec }) => hostsOfRequest(spec)), ...parts.flatMap(({ copy }) => (copy ? hostsOfRequest(copy) : []))])],
+      hosts: [
+        ...new Set([
+          ...parts.flatMap(({ spec }) => hostsOfRequest(spec)),
+          ...parts.flatMap(({ copy }) => (copy ? hostsOfRequest(copy) : [])),
+        ]),
+      ],
       perSecond: one.rate + parts.reduce((sum, { copy, perSecond }) => sum + (copy ? perSecond : 0), 0),
     };
   });

@@ -1,5 +1,5 @@
-import type { Load } from '../../../scenarios/traffic.ts';
-import type { RequestSpec } from '../../platform/index.ts';
+import type { Load } from "../../../scenarios/traffic.ts";
+import type { RequestSpec } from "../../platform/index.ts";
 
 /** One endpoint of a load: its requests, and how many of them. */
 export interface LoadPart {
@@ -33,6 +33,6 @@ export function partsOf(load: string, { rate, ramp = 0, timeout, endpoints, shad
 /** The same request to another address, without the original's Host header and TLS server name. */
 function copyOf({ serverName: _, ...spec }: RequestSpec, to: string): RequestSpec {
   const { pathname, search } = new URL(spec.url);
-  const headers = Object.fromEntries(Object.entries(spec.headers).filter(([name]) => name.toLowerCase() !== 'host'));
-  return { ...spec, url: `${to.replace(/\/$/, '')}${pathname}${search}`, headers };
+  const headers = Object.fromEntries(Object.entries(spec.headers).filter(([name]) => name.toLowerCase() !== "host"));
+  return { ...spec, url: `${to.replace(/\/$/, "")}${pathname}${search}`, headers };
 }

@@ -1,42 +1,62 @@
-import { FileRefused, readText } from '../../../scenarios/read-file.ts';
+import { FileRefused, readText } from "../../../scenarios/read-file.ts";
 
 /** A section's settings, by lower-case key; nested ones, such as `ec2` in `services`, as `ec2.endpoint_url`. */
 export type Settings = Readonly<Record<string, string | undefined>>;
 
 /** The AWS config and credentials files, merged; the credentials file takes precedence. */
-export type AwsFiles = Readonly<Record<'profile' | 'sso-session' | 'services', ReadonlyMap<string, Settings>>>;
+export type AwsFiles = Readonly<Record<"profile" | "sso-session" | "services", ReadonlyMap<string, Settings>>>;
 
 const limitBytes = 4 * 1024 * 1024;
 
 /**
- * Reads them the way the AWS CLI does, and makes the SDK see the same: its own parser drops names with spaces, upper-case keys and keys with a colon.
- * Call this before creating an SDK client.
+ * Reads them the way the AWS CLI does, and makes the SDK see the same: its own parser drops names with spaces,
+ * upper-case keys and keys with a colon. Call this before creating an SDK client.
  */
 export async function readAwsFiles(): Promise<AwsFiles> {
-  const { externalDataInterceptor, getHomeDir, loadConfig } = await import('@smithy/core/config');
+  const { externalDataInterceptor, getHomeDir, loadConfig } = await import("@smithy/core/config");
   /** Where the SDK looks, too. */
-  const placeOf = (variable: string, usual: string) => loadConfig({ environmentVariableSelector: (variables) => variables[variable] || usual, configFileSelector: () => undefined, default: usual })();
-  const [configPath, credentialsPath] = await Promise.all([placeOf('AWS_CONFIG_FILE', '~/.aws/config'), placeOf('AWS_SHARED_CREDENTIALS_FILE', '~/.aws/credentials')]);
+  const placeOf = (variable: string, usual: string) =>
+    loadConfig({
+      environmentVariableSelector: (variables) => variables[variable] || usual,
+      configFileSelector: () => undefined,
+      default: usual,
+    })();
+  const [configPath, credentialsPath] = await Promise.all([
+    placeOf("AWS_CONFIG_FILE", "~/.aws/config"),
+    placeOf("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials"),
+  ]);
   const inFull = (path: string): string => path.replace(/^~(?=\/)/, getHomeDir());
-  const [config, credentials] = await Promise.all([configPath, credentialsPath].map(async (path) => textIn(inFull(path))));
-  const files = { profile: new Map<string, Settings>(), 'sso-session': new Map<string, Settings>(), services: new Map<string, Settings>() };
-  const add = (kind: keyof AwsFiles, name: string, settings: Settings): void => void files[kind].set(name, { ...files[kind].get(name), ...settings });
+  const [config, credentials] = await Promise.all(
+    [configPath, credentialsPath].map(async (path) => textIn(inFull(path))),
+  );
+  const files = {
+    profile: new Map<string, Settings>(),
+    "sso-session": new Map<string, Settings>(),
+    services: new Map<string, Settings>(),
+  };
+  const add = (kind: keyof AwsFiles, name: string, settings: Settings): void =>
+    void files[kind].set(name, { ...files[kind].get(name), ...settings });
   for (const { header, settings } of sectionsIn(config!)) {
-    const [kind = '', name, ...more] = wordsOf(header);
-    if (header === 'default') add('profile', header, settings);
-    else if (Object.hasOwn(files, kind) && name !== undefined && more.length === 0) add(kind as keyof AwsFiles, name, settings);
+    const [kind = "", name, ...more] = wordsOf(header);
+    if (header === "default") add("profile", header, settings);
+    else if (Object.hasOwn(files, kind) && name !== undefined && more.length === 0)
+      add(kind as keyof AwsFiles, name, settings);
   }
-  for (const { header, settings } of sectionsIn(credentials!)) add('profile', header, settings);
+  for (const { header, settings } of sectionsIn(credentials!)) add("profile", header, settings);
   for (const path of [credentialsPath, configPath]) {
-    for (const one of [path, inFull(path)]) externalDataInterceptor.interceptFile(one, path === configPath ? forSdk(files) : '');
+    for (const one of [path, inFull(path)])
+      externalDataInterceptor.interceptFile(one, path === configPath ? forSdk(files) : "");
   }
   return files;
 }
 
 /** A profile, followed by the chain of its source profiles. */
-export function* sourcesOf({ profile: profiles }: AwsFiles, first: string): Generator<{ readonly name: string; readonly settings: Settings | undefined }> {
+export function* sourcesOf(
+  { profile: profiles }: AwsFiles,
+  first: string,
+): Generator<{ readonly name: string; readonly settings: Settings | undefined }> {
   const seen = new Set<string>();
-  for (let name: string | undefined = first; name && !seen.has(name); name = profiles.get(name)?.['source_profile']) {
+  for (let name: string | undefined = first; name && !seen.has(name); name = profiles.get(name)?.["source_profile"]) {
     seen.add(name);
     yield { name, settings: profiles.get(name) };
   }
@@ -47,7 +67,7 @@ async function textIn(path: string): Promise<string> {
   try {
     return await readText(path, limitBytes);
   } catch (error) {
-    if (error instanceof FileRefused) return '';
+    if (error instanceof FileRefused) return "";
     throw error;
   }
 }
@@ -63,21 +83,21 @@ export function sectionsIn(text: string): readonly Section[] {
   let key: string | undefined;
   let indent = 0;
   for (const line of text.split(/\r?\n/)) {
-    const words = line.replace(/(^|\s)[#;].*/, '').trim();
-    if (words === '') continue;
+    const words = line.replace(/(^|\s)[#;].*/, "").trim();
+    if (words === "") continue;
     const depth = line.search(/\S/);
     const settings = sections.at(-1)?.settings;
-    const [, name = '', value = ''] = /^([^=:]*?)\s*[=:]\s*(.*)$/.exec(words) ?? [];
+    const [, name = "", value = ""] = /^([^=:]*?)\s*[=:]\s*(.*)$/.exec(words) ?? [];
     if (key !== undefined && settings && depth > indent) {
       if (settings[key]) settings[key] += ` ${words}`;
-      else if (name !== '') settings[`${key}.${name}`] = value;
+      else if (name !== "") settings[`${key}.${name}`] = value;
       continue;
     }
     indent = depth;
     key = undefined;
-    const header = /^\[(.+)\]/.exec(words.startsWith('[') && !words.includes(']') ? line.trim() : words)?.[1];
-    if (header !== undefined) sections.push({ header, settings: Object.create(null) as Section['settings'] });
-    else if (settings && name !== '') settings[(key = name.toLowerCase())] = value;
+    const header = /^\[(.+)\]/.exec(words.startsWith("[") && !words.includes("]") ? line.trim() : words)?.[1];
+    if (header !== undefined) sections.push({ header, settings: Object.create(null) as Section["settings"] });
+    else if (settings && name !== "") settings[(key = name.toLowerCase())] = value;
   }
   return sections;
 }
@@ -85,13 +105,29 @@ export function sectionsIn(text: string): readonly Section[] {
 /** Splits like a shell: `profile "my team"` is two words. */
 function wordsOf(header: string): string[] {
   const words = header.match(/(?:\\.|"(?:\\.|[^"\\])*"|'[^']*'|[^\s"'\\])+/g) ?? [];
-  return words.map((word) => word.replaceAll(/\\(.)|"((?:\\.|[^"\\])*)"|'([^']*)'/g, (_all, plain?: string, double?: string, single?: string) => plain ?? double?.replaceAll(/\\(["\\])/g, '$1') ?? single ?? ''));
+  return words.map((word) =>
+    word.replaceAll(
+      /\\(.)|"((?:\\.|[^"\\])*)"|'([^']*)'/g,
+      (_all, plain?: string, double?: string, single?: string) =>
+        plain ?? double?.replaceAll(/\\(["\\])/g, "$1") ?? single ?? "",
+    ),
+  );
 }
 
-/** The SDK's parser accepts any name after a dot, except JavaScript's built-in object keys and names that look like a comment. */
+/**
+ * The SDK's parser accepts any name after a dot, except JavaScript's built-in object keys and names that look like a
+ * comment.
+ */
 function forSdk(files: AwsFiles): string {
   const lines = Object.entries(files).flatMap(([kind, sections]) =>
-    [...sections].flatMap(([name, settings]) => (name in {} || /\s[#;]/.test(name) ? [] : [`[${kind}.${name}]`, ...Object.entries(settings).flatMap(([key, value]) => (value ? [`${key}=${value}`] : []))])),
+    [...sections].flatMap(([name, settings]) =>
+      name in {} || /\s[#;]/.test(name)
+        ? []
+        : [
+            `[${kind}.${name}]`,
+            ...Object.entries(settings).flatMap(([key, value]) => (value ? [`${key}=${value}`] : [])),
+          ],
+    ),
   );
-  return lines.join('\n');
+  return lines.join("\n");
 }

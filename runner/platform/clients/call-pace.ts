@@ -1,5 +1,5 @@
-import type { Clock } from '../../core/index.ts';
-import { isLook } from './aws-codes.ts';
+import type { Clock } from "../../core/index.ts";
+import { isLook } from "./aws-codes.ts";
 
 /** API calls by action, and their peak rate. */
 export interface CallCounts {
@@ -16,12 +16,17 @@ export interface CallPace extends CallCounts {
 const secondMs = 1_000;
 /** One less than the most that a report may show: timers fire slightly late and push calls into the next second. */
 const mostInASecond = 9;
-/** Actions with a lower limit: two lookups a second per account and region, shared with others. The window is a little over a second, since timers fire late. */
-const scarce: Readonly<Record<string, { readonly most: number; readonly withinMs: number } | undefined>> = { LookupEvents: { most: 2, withinMs: 1_100 } };
+/**
+ * Actions with a lower limit: two lookups a second per account and region, shared with others. The window is a little
+ * over a second, since timers fire late.
+ */
+const scarce: Readonly<Record<string, { readonly most: number; readonly withinMs: number } | undefined>> = {
+  LookupEvents: { most: 2, withinMs: 1_100 },
+};
 
 /**
- * Paces a run's calls, including retries: never more than nine in any second, since the services throttle accounts, not callers. Mutating calls go
- * before read-only ones.
+ * Paces a run's calls, including retries: never more than nine in any second, since the services throttle accounts, not
+ * callers. Mutating calls go before read-only ones.
  */
 export function callPace(clock: Clock): CallPace {
   const byAction = new Map<string, number>();
@@ -78,7 +83,11 @@ export function callPace(clock: Clock): CallPace {
     async turn(action) {
       const nowMs = clock.now();
       forget(nowMs);
-      if (waiting.every((one) => allowedFromMs(one.action) > nowMs) && made.length < mostInASecond && allowedFromMs(action) <= nowMs) {
+      if (
+        waiting.every((one) => allowedFromMs(one.action) > nowMs) &&
+        made.length < mostInASecond &&
+        allowedFromMs(action) <= nowMs
+      ) {
         make(action, nowMs);
         return;
       }

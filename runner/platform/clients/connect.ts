@@ -1,14 +1,14 @@
-import { ExpectedError, type Clock, type Mask } from '../../core/index.ts';
-import type { Environment, EnvironmentPart } from '../../environment/index.ts';
-import { changeFeed } from '../changes.ts';
-import type { OwnPlace } from '../own-place.ts';
-import type { AwsLink } from './aws-link.ts';
-import type { AwsHooks } from './aws.ts';
-import { callPace, type CallCounts } from './call-pace.ts';
-import { lookupBy } from './http-lookup.ts';
-import type { LoadedKubeconfig } from './kubernetes-config.ts';
-import type { KubernetesConnection, KubernetesOptions } from './kubernetes-connection.ts';
-import type { Variables } from './proxy.ts';
+import { ExpectedError, type Clock, type Mask } from "../../core/index.ts";
+import type { Environment, EnvironmentPart } from "../../environment/index.ts";
+import { changeFeed } from "../changes.ts";
+import type { OwnPlace } from "../own-place.ts";
+import type { AwsLink } from "./aws-link.ts";
+import type { AwsHooks } from "./aws.ts";
+import { callPace, type CallCounts } from "./call-pace.ts";
+import { lookupBy } from "./http-lookup.ts";
+import type { LoadedKubeconfig } from "./kubernetes-config.ts";
+import type { KubernetesConnection, KubernetesOptions } from "./kubernetes-connection.ts";
+import type { Variables } from "./proxy.ts";
 
 export interface ConnectOptions {
   /** The run's id, for the user agent that audit logs show; left out by commands that belong to no run. */
@@ -21,7 +21,10 @@ export interface ConnectOptions {
   readonly ownPlace?: OwnPlace | undefined;
   /** This process's variables: proxy and certificate settings are honoured the way the platforms' own tools do. */
   readonly variables?: Variables;
-  /** Overrides how AWS and Kubernetes are reached, ignoring this machine's variables and files, so that requests needn't go to sockets. */
+  /**
+   * Overrides how AWS and Kubernetes are reached, ignoring this machine's variables and files, so that requests needn't
+   * go to sockets.
+   */
   readonly links?: { aws?(): Promise<AwsLink>; kubernetes?(): Promise<LoadedKubeconfig> } | undefined;
 }
 
@@ -32,10 +35,16 @@ const throttledEveryMs = 5000;
  *
  * To add a client, add its file and a line here.
  */
-export function connect(environment: Environment, { run, version, clock, mask, ownPlace, variables = {}, links = {} }: ConnectOptions) {
+export function connect(
+  environment: Environment,
+  { run, version, clock, mask, ownPlace, variables = {}, links = {} }: ConnectOptions,
+) {
   const pace = callPace(clock);
-  const agent: [string, string][] = [['firedrill', version], ...(run === undefined ? [] : [['run', run] as [string, string]])];
-  const userAgent = agent.map((words) => words.join('/')).join(' ');
+  const agent: [string, string][] = [
+    ["firedrill", version],
+    ...(run === undefined ? [] : [["run", run] as [string, string]]),
+  ];
+  const userAgent = agent.map((words) => words.join("/")).join(" ");
   const notes = notesFor(clock);
   const changes = changeFeed();
   const part = <Name extends EnvironmentPart>(name: Name): NonNullable<Environment[Name]> => {
@@ -50,7 +59,7 @@ export function connect(environment: Environment, { run, version, clock, mask, o
   const client = <T extends object>(make: () => Promise<T>, among = closers): (() => Promise<T>) =>
     once(async () => {
       const made = await make();
-      if ('close' in made) among.push(async () => (made as { close(): unknown }).close());
+      if ("close" in made) among.push(async () => (made as { close(): unknown }).close());
       return made;
     });
   const hooks: AwsHooks = {
@@ -61,12 +70,21 @@ export function connect(environment: Environment, { run, version, clock, mask, o
     changed: changes.tell,
     clock,
     variables,
-    link: once(links.aws ?? (async () => (await import('./aws-link.ts')).linkToAws(part('aws'), { variables, mask }))),
+    link: once(links.aws ?? (async () => (await import("./aws-link.ts")).linkToAws(part("aws"), { variables, mask }))),
   };
-  const dns = client(async () => (await import('./dns.ts')).connectDns(environment.dns?.server));
-  const ssm = client(async () => (await import('./ssm.ts')).connectSsm(part('aws'), hooks));
-  const kubernetes = client(async () => (await import('./kubernetes.ts')).connectKubernetes(part('kubernetes'), { userAgent, clock, mask, changed: changes.tell, variables, load: links.kubernetes }));
-  const patterns = client(async () => (await import('./patterns.ts')).openPatterns({ clock, note: notes.tell }));
+  const dns = client(async () => (await import("./dns.ts")).connectDns(environment.dns?.server));
+  const ssm = client(async () => (await import("./ssm.ts")).connectSsm(part("aws"), hooks));
+  const kubernetes = client(async () =>
+    (await import("./kubernetes.ts")).connectKubernetes(part("kubernetes"), {
+      userAgent,
+      clock,
+      mask,
+      changed: changes.tell,
+      variables,
+      load: links.kubernetes,
+    }),
+  );
+  const patterns = client(async () => (await import("./patterns.ts")).openPatterns({ clock, note: notes.tell }));
   return {
     environment,
     /** Removes this platform's secrets from everything that is recorded. */
@@ -76,44 +94,82 @@ export function connect(environment: Environment, { run, version, clock, mask, o
     variables,
 
     // Each throws an ExpectedError when the environment file has no such part.
-    ec2: client(async () => (await import('./ec2.ts')).connectEc2(part('aws'), hooks)),
-    autoScaling: client(async () => (await import('./auto-scaling.ts')).connectAutoScaling(part('aws'), hooks)),
-    loadBalancing: client(async () => (await import('./load-balancing.ts')).connectLoadBalancing(part('aws'), hooks)),
-    waf: client(async () => (await import('./waf.ts')).connectWaf(part('aws'), hooks)),
-    zonalShift: client(async () => (await import('./zonal-shift.ts')).connectZonalShift(part('aws'), hooks)),
-    cloudTrail: client(async () => (await import('./cloudtrail.ts')).connectCloudTrail(part('aws'), hooks)),
-    cloudWatch: client(async () => (await import('./cloudwatch.ts')).connectCloudWatch(part('aws'), hooks)),
-    fis: client(async () => (await import('./fis.ts')).connectFis(part('aws'), hooks)),
-    iam: client(async () => (await import('./iam.ts')).connectIam(part('aws'), hooks)),
-    s3: client(async () => (await import('./s3.ts')).connectS3(part('aws'), hooks)),
-    sts: client(async () => (await import('./sts.ts')).connectSts(part('aws'), hooks, variables)),
+    ec2: client(async () => (await import("./ec2.ts")).connectEc2(part("aws"), hooks)),
+    autoScaling: client(async () => (await import("./auto-scaling.ts")).connectAutoScaling(part("aws"), hooks)),
+    loadBalancing: client(async () => (await import("./load-balancing.ts")).connectLoadBalancing(part("aws"), hooks)),
+    waf: client(async () => (await import("./waf.ts")).connectWaf(part("aws"), hooks)),
+    zonalShift: client(async () => (await import("./zonal-shift.ts")).connectZonalShift(part("aws"), hooks)),
+    cloudTrail: client(async () => (await import("./cloudtrail.ts")).connectCloudTrail(part("aws"), hooks)),
+    cloudWatch: client(async () => (await import("./cloudwatch.ts")).connectCloudWatch(part("aws"), hooks)),
+    fis: client(async () => (await import("./fis.ts")).connectFis(part("aws"), hooks)),
+    iam: client(async () => (await import("./iam.ts")).connectIam(part("aws"), hooks)),
+    s3: client(async () => (await import("./s3.ts")).connectS3(part("aws"), hooks)),
+    sts: client(async () => (await import("./sts.ts")).connectSts(part("aws"), hooks, variables)),
     /** Credentials stored in files, if they state their expiry. */
     written: {
-      kubernetes: async () => (await import('./written-credentials.ts')).kubeconfigCredential(part('kubernetes')),
-      etcd: async () => (await import('./written-credentials.ts')).etcdCredential(part('etcd')),
+      kubernetes: async () => (await import("./written-credentials.ts")).kubeconfigCredential(part("kubernetes")),
+      etcd: async () => (await import("./written-credentials.ts")).etcdCredential(part("etcd")),
     },
-    etcd: client(async () => (await import('./etcd.ts')).connectEtcd(part('etcd'), { dns: await dns(), clock, userAgent, mask })),
+    etcd: client(async () =>
+      (await import("./etcd.ts")).connectEtcd(part("etcd"), { dns: await dns(), clock, userAgent, mask }),
+    ),
     kubernetes,
     /** For asking whether they answer. */
-    pods: client(async () => (await import('./pods.ts')).connectPods({ kubernetes, userAgent, clock })),
-    machines: client(async () => (await import('./machines.ts')).connectMachines(part('reach'), { variables, clock, connectSsm: ssm, connectKubernetes: kubernetes }), firstClosers),
+    pods: client(async () => (await import("./pods.ts")).connectPods({ kubernetes, userAgent, clock })),
+    machines: client(
+      async () =>
+        (await import("./machines.ts")).connectMachines(part("reach"), {
+          variables,
+          clock,
+          connectSsm: ssm,
+          connectKubernetes: kubernetes,
+        }),
+      firstClosers,
+    ),
     commands: client(async () => {
-      part('commands');
-      return (await import('./commands.ts')).connectCommands({ variables, clock });
+      part("commands");
+      return (await import("./commands.ts")).connectCommands({ variables, clock });
     }),
     dns,
     /** For the regular expressions of the drill. */
     patterns,
-    http: client(async () => (await import('./http.ts')).connectHttp(part('traffic'), { dns: await dns(), clock, userAgent, patterns: await patterns() })),
-    events: client(async () => (await import('./events.ts')).connectEvents(part('events'), { name: userAgent, mask, clock, aws: async () => ({ region: part('aws').region, credentials: (await hooks.link()).credentials }) })),
-    prometheus: client(async () => (await import('./prometheus.ts')).connectPrometheus(part('prometheus'), { lookup: lookupBy(await dns(), clock), userAgent })),
-    datadog: client(async () => (await import('./datadog.ts')).connectDatadog(part('datadog'), { clock, userAgent, variables })),
+    http: client(async () =>
+      (await import("./http.ts")).connectHttp(part("traffic"), {
+        dns: await dns(),
+        clock,
+        userAgent,
+        patterns: await patterns(),
+      }),
+    ),
+    events: client(async () =>
+      (await import("./events.ts")).connectEvents(part("events"), {
+        name: userAgent,
+        mask,
+        clock,
+        aws: async () => ({ region: part("aws").region, credentials: (await hooks.link()).credentials }),
+      }),
+    ),
+    prometheus: client(async () =>
+      (await import("./prometheus.ts")).connectPrometheus(part("prometheus"), {
+        lookup: lookupBy(await dns(), clock),
+        userAgent,
+      }),
+    ),
+    datadog: client(async () =>
+      (await import("./datadog.ts")).connectDatadog(part("datadog"), { clock, userAgent, variables }),
+    ),
 
     /** How many requests were made so far, retries included, by AWS action: `DescribeInstances`. */
     calls: pace as CallCounts,
-    /** Reports problems between us and the platform, such as throttling, as sentences for the journal. Replaces the previous listener. */
+    /**
+     * Reports problems between us and the platform, such as throttling, as sentences for the journal. Replaces the
+     * previous listener.
+     */
     onNote: notes.listen,
-    /** Reports each mutating call once its outcome is known, starting with those made so far. Replaces the previous listener. */
+    /**
+     * Reports each mutating call once its outcome is known, starting with those made so far. Replaces the previous
+     * listener.
+     */
     onChange: changes.listen,
     async close(): Promise<void> {
       for (const some of [firstClosers, closers]) await Promise.all(some.splice(0).map((close) => close()));
@@ -141,7 +197,7 @@ function notesFor(clock: Clock) {
 
 /** The API server of the cluster in which this process runs as a pod, using its service account. */
 export async function connectInCluster(options: KubernetesOptions): Promise<KubernetesConnection> {
-  return (await import('./kubernetes-connection.ts')).openInCluster(options);
+  return (await import("./kubernetes-connection.ts")).openInCluster(options);
 }
 
 function once<T>(make: () => Promise<T>): () => Promise<T> {

@@ -1,5 +1,5 @@
-import type { IpPermission, Route } from '@aws-sdk/client-ec2';
-import { onceEach, pagesOf, type Ec2Connection, type FilterMap } from './ec2-connection.ts';
+import type { IpPermission, Route } from "@aws-sdk/client-ec2";
+import { onceEach, pagesOf, type Ec2Connection, type FilterMap } from "./ec2-connection.ts";
 
 /** A security group with its rules. */
 export interface GroupRules {
@@ -30,22 +30,36 @@ const pageSize = { groups: 1000, tables: 100 };
 export function policyCalls({ sdk, client, call }: Ec2Connection): Ec2Policies {
   return {
     groupRules: (filters, signal) =>
-      call('DescribeSecurityGroups', signal, async (options) => {
+      call("DescribeSecurityGroups", signal, async (options) => {
         const found: GroupRules[] = [];
-        for await (const page of pagesOf(filters, (input) => sdk.paginateDescribeSecurityGroups({ client, pageSize: pageSize.groups }, input, options))) {
-          for (const { GroupId = '', GroupName = '', IpPermissions = [], IpPermissionsEgress = [] } of page.SecurityGroups ?? []) {
-            const rules = [...IpPermissions.flatMap((one) => textsOf(one, 'in', 'from')), ...IpPermissionsEgress.flatMap((one) => textsOf(one, 'out', 'to'))];
+        for await (const page of pagesOf(filters, (input) =>
+          sdk.paginateDescribeSecurityGroups({ client, pageSize: pageSize.groups }, input, options),
+        )) {
+          for (const {
+            GroupId = "",
+            GroupName = "",
+            IpPermissions = [],
+            IpPermissionsEgress = [],
+          } of page.SecurityGroups ?? []) {
+            const rules = [
+              ...IpPermissions.flatMap((one) => textsOf(one, "in", "from")),
+              ...IpPermissionsEgress.flatMap((one) => textsOf(one, "out", "to")),
+            ];
             found.push({ id: GroupId, name: GroupName, rules: rules.sort() });
           }
         }
         return onceEach(found);
       }),
     routeTables: (filters, signal) =>
-      call('DescribeRouteTables', signal, async (options) => {
+      call("DescribeRouteTables", signal, async (options) => {
         const found: RouteTable[] = [];
-        for await (const page of pagesOf(filters, (input) => sdk.paginateDescribeRouteTables({ client, pageSize: pageSize.tables }, input, options))) {
-          for (const { RouteTableId = '', VpcId = '', Associations = [], Routes = [] } of page.RouteTables ?? []) {
-            const tied = Associations.filter(({ AssociationState }) => !AssociationState?.State?.startsWith('disassociat'));
+        for await (const page of pagesOf(filters, (input) =>
+          sdk.paginateDescribeRouteTables({ client, pageSize: pageSize.tables }, input, options),
+        )) {
+          for (const { RouteTableId = "", VpcId = "", Associations = [], Routes = [] } of page.RouteTables ?? []) {
+            const tied = Associations.filter(
+              ({ AssociationState }) => !AssociationState?.State?.startsWith("disassociat"),
+            );
             found.push({
               id: RouteTableId,
               vpc: VpcId,
@@ -61,17 +75,43 @@ export function policyCalls({ sdk, client, call }: Ec2Connection): Ec2Policies {
 }
 
 /** EC2 merges rules that differ only in their peers; splitting them makes them comparable. */
-function textsOf({ IpProtocol = '-1', FromPort, ToPort, IpRanges = [], Ipv6Ranges = [], UserIdGroupPairs = [], PrefixListIds = [] }: IpPermission, way: 'in' | 'out', side: 'from' | 'to'): string[] {
-  const peers = [...IpRanges.map(({ CidrIp }) => CidrIp), ...Ipv6Ranges.map(({ CidrIpv6 }) => CidrIpv6), ...UserIdGroupPairs.map(({ GroupId }) => GroupId), ...PrefixListIds.map(({ PrefixListId }) => PrefixListId)];
-  const ports = FromPort === undefined || FromPort === -1 ? '' : ` ${FromPort === ToPort ? FromPort : `${FromPort}-${ToPort}`}`;
-  return peers.map((peer) => `${way} ${IpProtocol === '-1' ? 'all' : IpProtocol}${ports} ${side} ${peer ?? ''}`);
+function textsOf(
+  {
+    IpProtocol = "-1",
+    FromPort,
+    ToPort,
+    IpRanges = [],
+    Ipv6Ranges = [],
+    UserIdGroupPairs = [],
+    PrefixListIds = [],
+  }: IpPermission,
+  way: "in" | "out",
+  side: "from" | "to",
+): string[] {
+  const peers = [
+    ...IpRanges.map(({ CidrIp }) => CidrIp),
+    ...Ipv6Ranges.map(({ CidrIpv6 }) => CidrIpv6),
+    ...UserIdGroupPairs.map(({ GroupId }) => GroupId),
+    ...PrefixListIds.map(({ PrefixListId }) => PrefixListId),
+  ];
+  const ports =
+    FromPort === undefined || FromPort === -1 ? "" : ` ${FromPort === ToPort ? FromPort : `${FromPort}-${ToPort}`}`;
+  return peers.map((peer) => `${way} ${IpProtocol === "-1" ? "all" : IpProtocol}${ports} ${side} ${peer ?? ""}`);
 }
 
 const destinationOf = ({ DestinationCidrBlock, DestinationIpv6CidrBlock, DestinationPrefixListId }: Route): string =>
-  DestinationCidrBlock ?? DestinationIpv6CidrBlock ?? DestinationPrefixListId ?? '';
+  DestinationCidrBlock ?? DestinationIpv6CidrBlock ?? DestinationPrefixListId ?? "";
 
 /** A route whose target is gone is reported as `blackhole`. */
-function targetOf({ State, DestinationCidrBlock: _4, DestinationIpv6CidrBlock: _6, DestinationPrefixListId: _list, Origin: _origin, InstanceOwnerId: _owner, ...target }: Route): string {
-  const [id = ''] = [target.InstanceId, ...Object.values(target)].filter((one) => one !== undefined);
-  return State === 'blackhole' ? `${id} (blackhole)` : id;
+function targetOf({
+  State,
+  DestinationCidrBlock: _4,
+  DestinationIpv6CidrBlock: _6,
+  DestinationPrefixListId: _list,
+  Origin: _origin,
+  InstanceOwnerId: _owner,
+  ...target
+}: Route): string {
+  const [id = ""] = [target.InstanceId, ...Object.values(target)].filter((one) => one !== undefined);
+  return State === "blackhole" ? `${id} (blackhole)` : id;
 }

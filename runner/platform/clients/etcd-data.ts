@@ -1,26 +1,32 @@
-import type { EtcdStatus } from '../../core/index.ts';
+import type { EtcdStatus } from "../../core/index.ts";
 
-/** What a key held: its value, mod_revision, create_revision and version; 0 if not reported; the lease's id where it has one. */
+/**
+ * What a key held: its value, mod_revision, create_revision and version; 0 if not reported; the lease's id where it has
+ * one.
+ */
 export type Kv = readonly [value: string, mod: number, create: number, version: number, lease?: string];
 export type Row = readonly [key: string, ...Kv];
 
-export type Target = 'value' | 'version' | 'create' | 'mod' | 'lease';
-export type Relation = '=' | '!=' | '<' | '>';
+export type Target = "value" | "version" | "create" | "mod" | "lease";
+export type Relation = "=" | "!=" | "<" | ">";
 /** A comparison in a transaction. Values and leases are strings; the rest are numbers. */
 export type Compare = readonly [key: string, target: Target, relation: Relation, operand: string | number];
 
-/** A request within a transaction. `end` as in etcd's API: the exclusive end of the range, or `\0` for all from `key` on. */
+/**
+ * A request within a transaction. `end` as in etcd's API: the exclusive end of the range, or `\0` for all from `key`
+ * on.
+ */
 export type Step =
-  | readonly ['put', key: string, value: string, lease?: string]
-  | readonly ['get', key: string]
-  | readonly ['range', key: string, end: string]
-  | readonly ['delete', key: string, end?: string];
+  | readonly ["put", key: string, value: string, lease?: string]
+  | readonly ["get", key: string]
+  | readonly ["range", key: string, end: string]
+  | readonly ["delete", key: string, end?: string];
 
 /** The answer to a step: a key or none, keys, the number of deleted keys; null for a put. */
 export type StepAnswer = Kv | readonly Row[] | number | null;
 
 /** A change to a key, as seen by a watch; numbers as in {@link Kv}, and only the revision for a deletion. */
-export type WatchEvent = readonly ['put', ...Row] | readonly ['delete', key: string, mod: number];
+export type WatchEvent = readonly ["put", ...Row] | readonly ["delete", key: string, mod: number];
 
 /** What a member reports about itself. */
 export type EtcdSelf = EtcdStatus & {
@@ -31,15 +37,16 @@ export type EtcdSelf = EtcdStatus & {
 };
 
 /** The placeholder in an environment file that doesn't know the cluster id yet. */
-export const anyCluster = '0';
+export const anyCluster = "0";
 
 /**
- * Whether the id in an environment file matches this cluster. An all-digit id could be hexadecimal or decimal, so both are tried.
+ * Whether the id in an environment file matches this cluster. An all-digit id could be hexadecimal or decimal, so both
+ * are tried.
  *
  * @param told in hexadecimal
  */
 export function isCluster(named: string, told: string | undefined): boolean {
-  if (told === undefined || told === '') return false;
+  if (told === undefined || told === "") return false;
   const id = BigInt(`0x${told}`);
   return BigInt(`0x${named}`) === id || (/^\d+$/.test(named) && BigInt(named) === id);
 }

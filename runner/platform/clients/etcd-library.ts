@@ -1,27 +1,27 @@
-import { checkServerIdentity } from 'node:tls';
-import type { ChannelCredentials } from '@grpc/grpc-js';
-import type { Etcd3, IOptions } from 'etcd3';
-import type { Clock } from '../../core/index.ts';
-import { portOf } from './etcd-address.ts';
-import { failureOf } from './etcd-failure.ts';
-import { nameOf, type TlsFiles } from './grpc-session.ts';
+import { checkServerIdentity } from "node:tls";
+import type { ChannelCredentials } from "@grpc/grpc-js";
+import type { Etcd3, IOptions } from "etcd3";
+import type { Clock } from "../../core/index.ts";
+import { portOf } from "./etcd-address.ts";
+import { failureOf } from "./etcd-failure.ts";
+import { nameOf, type TlsFiles } from "./grpc-session.ts";
 
-type CallOptions = NonNullable<Parameters<Etcd3['kv']['put']>[1]>;
-type Interceptor = NonNullable<CallOptions['interceptors']>[number];
+type CallOptions = NonNullable<Parameters<Etcd3["kv"]["put"]>[1]>;
+type Interceptor = NonNullable<CallOptions["interceptors"]>[number];
 
 /** A call on the library's client; it must pass the options on. */
 export type EtcdCall<T> = (client: Etcd3, options: CallOptions) => Promise<T>;
 
 const channelOptions = {
   // Retries hide failures, and a call costs a third less without them.
-  'grpc.enable_retries': 0,
+  "grpc.enable_retries": 0,
   // etcd doesn't page or limit an answer; gRPC would refuse one of more than 4 MiB.
-  'grpc.max_receive_message_length': -1,
-  'grpc.enable_channelz': 0,
-  'grpc.service_config_disable_resolution': 1,
-  'grpc.enable_http_proxy': 0,
-  'grpc.initial_reconnect_backoff_ms': 100,
-  'grpc.max_reconnect_backoff_ms': 100,
+  "grpc.max_receive_message_length": -1,
+  "grpc.enable_channelz": 0,
+  "grpc.service_config_disable_resolution": 1,
+  "grpc.enable_http_proxy": 0,
+  "grpc.initial_reconnect_backoff_ms": 100,
+  "grpc.max_reconnect_backoff_ms": 100,
 } as const;
 
 /** A failed call, handed over as if it were its result. */
@@ -50,8 +50,8 @@ const passThrough = {
 };
 
 /**
- * The library closes its channel after most failed calls, including timeouts: during an election it would redial every member fifty times a second. A
- * policy that returns failures as values keeps it from noticing.
+ * The library closes its channel after most failed calls, including timeouts: during an election it would redial every
+ * member fifty times a second. A policy that returns failures as values keeps it from noticing.
  */
 const handOver = {
   ...passThrough,
@@ -72,12 +72,19 @@ export interface Library {
 let dials = 0;
 
 /** TLS sends the expected server name, which can't be an IP address. */
-const noName = 'etcd';
+const noName = "etcd";
 
 /** The library has no option to check a certificate against an IP address, which is needed if the endpoint is one. */
-function expectAddress(client: Etcd3, credentials: Modules['credentials'], address: string, tls: TlsFiles | undefined): void {
+function expectAddress(
+  client: Etcd3,
+  credentials: Modules["credentials"],
+  address: string,
+  tls: TlsFiles | undefined,
+): void {
   const { pool } = client as unknown as { pool: { hosts: { channelCredentials: ChannelCredentials }[] } };
-  const checked = credentials.createSsl(tls?.ca, tls?.key, tls?.cert, { checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate) });
+  const checked = credentials.createSsl(tls?.ca, tls?.key, tls?.cert, {
+    checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate),
+  });
   for (const host of pool.hosts) host.channelCredentials = checked;
 }
 
@@ -89,21 +96,24 @@ interface LibraryInput {
   readonly userAgent: string;
 }
 
-type Modules = Pick<typeof import('etcd3'), 'Etcd3'> & Pick<typeof import('@grpc/grpc-js'), 'credentials'>;
+type Modules = Pick<typeof import("etcd3"), "Etcd3"> & Pick<typeof import("@grpc/grpc-js"), "credentials">;
 
 /** Loads the library, which takes half a second. */
 export async function loadLibrary(): Promise<(input: LibraryInput) => Library> {
-  const [{ Etcd3 }, { credentials }] = await Promise.all([import('etcd3'), import('@grpc/grpc-js')]);
+  const [{ Etcd3 }, { credentials }] = await Promise.all([import("etcd3"), import("@grpc/grpc-js")]);
   return (input) => libraryAt({ Etcd3, credentials }, input);
 }
 
 /** The library's client, made when it is first needed. */
-function libraryAt({ Etcd3: Client, credentials }: Modules, { endpoint, address, tls, clock, userAgent }: LibraryInput): Library {
+function libraryAt(
+  { Etcd3: Client, credentials }: Modules,
+  { endpoint, address, tls, clock, userAgent }: LibraryInput,
+): Library {
   let made: Etcd3 | undefined;
   const name = nameOf(endpoint);
-  const isSecure = endpoint.protocol === 'https:';
+  const isSecure = endpoint.protocol === "https:";
   const make = (): Etcd3 => {
-    const host = address.includes(':') ? `[${address}]` : address;
+    const host = address.includes(":") ? `[${address}]` : address;
     const client = new Client({
       hosts: `${endpoint.protocol}//${host}:${portOf(endpoint)}`,
       ...(tls && isSecure ? { credentials: credentialsOf(tls) } : {}),
@@ -111,11 +121,11 @@ function libraryAt({ Etcd3: Client, credentials }: Modules, { endpoint, address,
       grpcOptions: {
         ...channelOptions,
         // The name that the member's certificate must have, since we dial an IP address.
-        'grpc.ssl_target_name_override': name ?? noName,
-        'grpc.default_authority': endpoint.host,
-        'grpc.primary_user_agent': userAgent,
+        "grpc.ssl_target_name_override": name ?? noName,
+        "grpc.default_authority": endpoint.host,
+        "grpc.primary_user_agent": userAgent,
         // Connections are shared between channels of equal options: a new dial must not get the old, hung connection.
-        'firedrill.dial': (dials += 1),
+        "firedrill.dial": (dials += 1),
       },
     });
     if (name === undefined && isSecure) expectAddress(client, credentials, address, tls);
@@ -141,7 +151,7 @@ export function withToken(token: string): CallOptions {
     const call = nextCall(options) as ReturnType<Interceptor>;
     const start = call.start.bind(call);
     call.start = (metadata, listener) => {
-      metadata.set('token', token);
+      metadata.set("token", token);
       start(metadata, listener);
     };
     return call;
@@ -149,7 +159,7 @@ export function withToken(token: string): CallOptions {
   return { interceptors: [addToken] };
 }
 
-function credentialsOf({ ca, cert, key }: TlsFiles): NonNullable<IOptions['credentials']> {
+function credentialsOf({ ca, cert, key }: TlsFiles): NonNullable<IOptions["credentials"]> {
   return {
     // Without a custom CA the system's are used, which the library's types don't allow for.
     rootCertificate: ca as Buffer,

@@ -1,11 +1,11 @@
-import { scheduleOnceRead, withDeadline, type Clock } from '../../core/index.ts';
-import type { DnsClient } from './dns.ts';
-import { hostOf, portOf } from './etcd-address.ts';
-import type { EtcdConnection, EtcdDialler } from './etcd-connection.ts';
-import type { EtcdSelf } from './etcd-data.ts';
-import { EtcdFailure, failureOf, TlsFailure } from './etcd-failure.ts';
-import type { EtcdCall } from './etcd-library.ts';
-import { knock } from './knock.ts';
+import { scheduleOnceRead, withDeadline, type Clock } from "../../core/index.ts";
+import type { DnsClient } from "./dns.ts";
+import { hostOf, portOf } from "./etcd-address.ts";
+import type { EtcdConnection, EtcdDialler } from "./etcd-connection.ts";
+import type { EtcdSelf } from "./etcd-data.ts";
+import { EtcdFailure, failureOf, TlsFailure } from "./etcd-failure.ts";
+import type { EtcdCall } from "./etcd-library.ts";
+import { knock } from "./knock.ts";
 
 export interface EtcdLinkInput {
   readonly endpoint: URL;
@@ -15,8 +15,8 @@ export interface EtcdLinkInput {
 }
 
 /**
- * The results of probing a member's port since it fell silent, in milliseconds on the clock. An etcd member opens its port when its process starts,
- * and answers once it has found a majority.
+ * The results of probing a member's port since it fell silent, in milliseconds on the clock. An etcd member opens its
+ * port when its process starts, and answers once it has found a majority.
  */
 export interface Knocks {
   /** The start of the latest attempt that found the port closed; undefined if none has. */
@@ -35,9 +35,9 @@ const firstAnswerTimeoutMs = 2000;
 const graceMs = 60;
 
 /**
- * The link to one member. When a machine dies, its connection just goes silent, and the member comes back at another address. So a link in doubt
- * keeps resolving the name and probing the port, until the old connection answers after all or a new one does and replaces it. Requests are never
- * retried.
+ * The link to one member. When a machine dies, its connection just goes silent, and the member comes back at another
+ * address. So a link in doubt keeps resolving the name and probing the port, until the old connection answers after all
+ * or a new one does and replaces it. Requests are never retried.
  *
  * HTTP/2's own pings can't do this: etcd ends connections that ping more often than every 5 s.
  */
@@ -89,7 +89,12 @@ export class EtcdLink {
       leftMs -= this.#input.clock.now() - startMs;
     }
     const connection = this.#connection;
-    if (!connection) throw new EtcdFailure(this.#why?.kind ?? 'silent', this.#why?.message ?? 'no answer', { unsent: true, clusterId: this.#why?.clusterId, cause: this.#why });
+    if (!connection)
+      throw new EtcdFailure(this.#why?.kind ?? "silent", this.#why?.message ?? "no answer", {
+        unsent: true,
+        clusterId: this.#why?.clusterId,
+        cause: this.#why,
+      });
     if (this.#open === 0) this.#silentSinceMs = startMs;
     else if (startMs - this.#silentSinceMs > doubtAfterMs) this.#pursue();
     this.#open += 1;
@@ -99,10 +104,10 @@ export class EtcdLink {
       return answer;
     } catch (error) {
       const failure = failureOf(error);
-      if (failure.kind === 'answered') this.#heard(connection);
+      if (failure.kind === "answered") this.#heard(connection);
       else if (connection === this.#connection) this.#pursue();
       // A broken connection doesn't know the cause, but the port probe does.
-      throw failure.kind === 'lost' ? (this.#why ?? failure) : failure;
+      throw failure.kind === "lost" ? (this.#why ?? failure) : failure;
     } finally {
       this.#open -= 1;
     }
@@ -134,7 +139,7 @@ export class EtcdLink {
   }
 
   close(): void {
-    this.#closed.abort(new EtcdFailure('lost', 'closed'));
+    this.#closed.abort(new EtcdFailure("lost", "closed"));
     this.#connection?.close();
     this.#tried.resolve();
   }
@@ -225,10 +230,10 @@ export class EtcdLink {
   async isOpen(timeoutMs: number): Promise<boolean> {
     const { dns, clock } = this.#input;
     const untilMs = clock.now() + timeoutMs;
-    const [address] = await withDeadline(clock, timeoutMs, 'DNS', (signal) => dns.addresses(this.host, signal));
-    if (address === undefined) throw new EtcdFailure('refused', `${this.host} has no address`);
+    const [address] = await withDeadline(clock, timeoutMs, "DNS", (signal) => dns.addresses(this.host, signal));
+    if (address === undefined) throw new EtcdFailure("refused", `${this.host} has no address`);
     const late = new AbortController();
-    const takeBack = scheduleOnceRead(clock, untilMs, () => late.abort(new Error('silent')));
+    const takeBack = scheduleOnceRead(clock, untilMs, () => late.abort(new Error("silent")));
     try {
       await knock(address, this.port, late.signal);
       return true;
@@ -245,10 +250,10 @@ export class EtcdLink {
     const { dns, clock } = this.#input;
     const beganMs = clock.now();
     try {
-      const addresses = await withDeadline(clock, knockTimeoutMs, 'DNS', (signal) => dns.addresses(this.host, signal));
-      if (addresses.length === 0) throw new EtcdFailure('refused', `${this.host} has no address`);
+      const addresses = await withDeadline(clock, knockTimeoutMs, "DNS", (signal) => dns.addresses(this.host, signal));
+      if (addresses.length === 0) throw new EtcdFailure("refused", `${this.host} has no address`);
       const address = addresses[attempt % addresses.length]!;
-      await withDeadline(clock, knockTimeoutMs, 'knock', (signal) => knock(address, this.port, signal));
+      await withDeadline(clock, knockTimeoutMs, "knock", (signal) => knock(address, this.port, signal));
       this.#knocks = { ...this.#knocks, openMs: this.#knocks.openMs ?? clock.now() };
       return address;
     } catch (error) {

@@ -1,5 +1,5 @@
-import type { EtcdAlarm } from '../../core/index.ts';
-import type { EtcdSelf } from './etcd-data.ts';
+import type { EtcdAlarm } from "../../core/index.ts";
+import type { EtcdSelf } from "./etcd-data.ts";
 
 /** The two most frequent messages, encoded as protocol buffers according to etcd's `rpc.proto`. */
 
@@ -26,9 +26,9 @@ function varint(number: number): Buffer {
 }
 
 /**
- * `StatusResponse { ResponseHeader header = 1; string version = 2; int64 dbSize = 3; uint64 leader = 4; uint64 raftIndex = 5;
- * uint64 raftTerm = 6; … repeated string errors = 8; … }` with `ResponseHeader { uint64 cluster_id = 1; uint64 member_id = 2; int64 revision = 3; … }`.
- * Numbers that are 0 are not sent.
+ * `StatusResponse { ResponseHeader header = 1; string version = 2; int64 dbSize = 3; uint64 leader = 4; uint64
+ * raftIndex = 5; uint64 raftTerm = 6; … repeated string errors = 8; … }` with `ResponseHeader { uint64 cluster_id = 1;
+ * uint64 member_id = 2; int64 revision = 3; … }`. Numbers that are 0 are not sent.
  *
  * @throws if the message is not valid protobuf
  */
@@ -63,7 +63,7 @@ type Fields = ReadonlyMap<number, bigint | Buffer>;
 
 function numberOf(fields: Fields, field: number): bigint {
   const value = fields.get(field);
-  return typeof value === 'bigint' ? value : 0n;
+  return typeof value === "bigint" ? value : 0n;
 }
 
 function bytesOf(fields: Fields, field: number): Buffer {
@@ -77,7 +77,7 @@ function fieldsOf(message: Buffer, each?: (field: number, value: Buffer) => void
   let at = 0;
   const take = (length: number): Buffer => {
     const bytes = message.subarray(at, at + length);
-    if (bytes.length < length) throw new Error('a message from etcd is truncated');
+    if (bytes.length < length) throw new Error("a message from etcd is truncated");
     at += length;
     return bytes;
   };
@@ -98,8 +98,7 @@ function fieldsOf(message: Buffer, each?: (field: number, value: Buffer) => void
       const value = take(Number(number()));
       fields.set(field, value);
       each?.(field, value);
-    }
-    else if (kind === kindFixed64) take(8);
+    } else if (kind === kindFixed64) take(8);
     else if (kind === kindFixed32) take(4);
     else throw new Error(`a message from etcd has a field of wire type ${kind}`);
   }

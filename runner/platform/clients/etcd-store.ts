@@ -1,9 +1,9 @@
-import type { Etcd3, IEvent, IKeyValue, IRangeResponse, IRequestOp, IResponseOp, IWatchResponse } from 'etcd3';
-import type { Clock } from '../../core/index.ts';
-import type { Compare, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from './etcd-data.ts';
-import { EtcdFailure, failureOf } from './etcd-failure.ts';
-import { taken } from './etcd-library.ts';
-import type { EtcdLink } from './etcd-link.ts';
+import type { Etcd3, IEvent, IKeyValue, IRangeResponse, IRequestOp, IResponseOp, IWatchResponse } from "etcd3";
+import type { Clock } from "../../core/index.ts";
+import type { Compare, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./etcd-data.ts";
+import { EtcdFailure, failureOf } from "./etcd-failure.ts";
+import { taken } from "./etcd-library.ts";
+import type { EtcdLink } from "./etcd-link.ts";
 
 /** Read options: from this member alone, or at an older revision. */
 export interface ReadOptions {
@@ -22,16 +22,26 @@ export interface TxnAnswer extends Answered {
 }
 
 /**
- * The keys under a prefix on one member, in the format of a history's records; keys are passed and returned without the prefix. No retries: each
- * request is sent once, with its own deadline, `timeoutMs` from now. All throw EtcdFailure.
+ * The keys under a prefix on one member, in the format of a history's records; keys are passed and returned without the
+ * prefix. No retries: each request is sent once, with its own deadline, `timeoutMs` from now. All throw EtcdFailure.
  */
 export interface EtcdStore {
   put(k: string, v: string, lease: string | undefined, timeoutMs: number): Promise<Answered>;
   get(k: string, options: ReadOptions, timeoutMs: number): Promise<Answered & { readonly kv: Kv | null }>;
   /** From `k` up to, but not including, `end`. */
-  range(k: string, end: string, options: ReadOptions, timeoutMs: number): Promise<Answered & { readonly rows: readonly Row[] }>;
+  range(
+    k: string,
+    end: string,
+    options: ReadOptions,
+    timeoutMs: number,
+  ): Promise<Answered & { readonly rows: readonly Row[] }>;
   delete(k: string, timeoutMs: number): Promise<Answered & { readonly deleted: number }>;
-  txn(compare: readonly Compare[], success: readonly Step[], failure: readonly Step[], timeoutMs: number): Promise<TxnAnswer>;
+  txn(
+    compare: readonly Compare[],
+    success: readonly Step[],
+    failure: readonly Step[],
+    timeoutMs: number,
+  ): Promise<TxnAnswer>;
   /** @param ttl in seconds; the answer's is the one that was granted */
   grant(lease: string, ttl: number, timeoutMs: number): Promise<Answered & { readonly ttl: number }>;
   revoke(lease: string, timeoutMs: number): Promise<Answered>;
@@ -45,22 +55,35 @@ export interface EtcdStore {
 }
 
 export interface WatchListener {
-  /** One response, with its fragments joined. `compacted`: everything before this revision is gone, and the watch ends. */
-  told(answer: Answered & { readonly events: readonly WatchEvent[]; readonly compacted?: number; readonly opened: boolean }): void;
+  /**
+   * One response, with its fragments joined. `compacted`: everything before this revision is gone, and the watch ends.
+   */
+  told(
+    answer: Answered & {
+      readonly events: readonly WatchEvent[];
+      readonly compacted?: number;
+      readonly opened: boolean;
+    },
+  ): void;
   ended(why: string): void;
 }
 
 export interface StoreInput {
   /** What the keys begin with. */
   readonly prefix: string;
-  readonly link: Pick<EtcdLink, 'ask'>;
+  readonly link: Pick<EtcdLink, "ask">;
   readonly clock: Clock;
 }
 
 export function storeBelow(input: StoreInput): EtcdStore {
   const { prefix, link } = input;
   const at = (key: string): Buffer => Buffer.from(prefix + key);
-  const read = async (key: Buffer, end: Buffer | undefined, { serializable = false, at: revision = 0 }: ReadOptions, timeoutMs: number): Promise<IRangeResponse> => {
+  const read = async (
+    key: Buffer,
+    end: Buffer | undefined,
+    { serializable = false, at: revision = 0 }: ReadOptions,
+    timeoutMs: number,
+  ): Promise<IRangeResponse> => {
     const request = { key, ...(end ? { range_end: end } : {}), serializable, revision };
     return link.ask(timeoutMs, (client, options) => client.kv.range(request, options));
   };
@@ -81,21 +104,37 @@ export function storeBelow(input: StoreInput): EtcdStore {
       return { r: Number(header.revision), rows: kvs.map(rowOf) };
     },
     async delete(k, timeoutMs) {
-      const { header, deleted } = await link.ask(timeoutMs, (client, options) => client.kv.deleteRange({ key: at(k) }, options));
+      const { header, deleted } = await link.ask(timeoutMs, (client, options) =>
+        client.kv.deleteRange({ key: at(k) }, options),
+      );
       return { r: Number(header.revision), deleted: Number(deleted) };
     },
     async txn(compare, success, failure, timeoutMs) {
-      const request = { compare: compare.map((one) => comparisonOf(one, at)), success: success.map(stepOf), failure: failure.map(stepOf) };
-      const { header, succeeded, responses } = await link.ask(timeoutMs, (client, options) => client.kv.txn(request, options));
+      const request = {
+        compare: compare.map((one) => comparisonOf(one, at)),
+        success: success.map(stepOf),
+        failure: failure.map(stepOf),
+      };
+      const { header, succeeded, responses } = await link.ask(timeoutMs, (client, options) =>
+        client.kv.txn(request, options),
+      );
       const taken = succeeded ? success : failure;
-      return { r: Number(header.revision), succeeded, responses: responses.map((one, index) => answerOf(taken[index]!, one, rowOf)) };
+      return {
+        r: Number(header.revision),
+        succeeded,
+        responses: responses.map((one, index) => answerOf(taken[index]!, one, rowOf)),
+      };
     },
     async grant(lease, ttl, timeoutMs) {
-      const { header, TTL } = await link.ask(timeoutMs, (client, options) => client.leaseClient.leaseGrant({ ID: lease, TTL: ttl }, options));
+      const { header, TTL } = await link.ask(timeoutMs, (client, options) =>
+        client.leaseClient.leaseGrant({ ID: lease, TTL: ttl }, options),
+      );
       return { r: Number(header.revision), ttl: Number(TTL) };
     },
     async revoke(lease, timeoutMs) {
-      const { header } = await link.ask(timeoutMs, (client, options) => client.leaseClient.leaseRevoke({ ID: lease }, options));
+      const { header } = await link.ask(timeoutMs, (client, options) =>
+        client.leaseClient.leaseRevoke({ ID: lease }, options),
+      );
       return { r: Number(header.revision) };
     },
     watch: (from, listener, timeoutMs) => watchBelow(input, from, listener, timeoutMs),
@@ -104,43 +143,70 @@ export function storeBelow(input: StoreInput): EtcdStore {
 
 function kvOf({ value, mod_revision, create_revision, version, lease }: IKeyValue): Kv {
   const kv = [value.toString(), Number(mod_revision), Number(create_revision), Number(version)] as const;
-  return lease === '0' ? kv : [...kv, lease];
+  return lease === "0" ? kv : [...kv, lease];
 }
 
 function requestOf(step: Step, at: (key: string) => Buffer): IRequestOp {
   const [kind, key, third, lease] = step;
-  if (kind === 'put') return { request_put: { key: at(key), value: Buffer.from(third), ...(lease === undefined ? {} : { lease }) } };
+  if (kind === "put")
+    return { request_put: { key: at(key), value: Buffer.from(third), ...(lease === undefined ? {} : { lease }) } };
   const range = third === undefined ? {} : { range_end: at(third) };
-  return kind === 'delete' ? { request_delete_range: { key: at(key), ...range } } : { request_range: { key: at(key), ...range } };
+  return kind === "delete"
+    ? { request_delete_range: { key: at(key), ...range } }
+    : { request_range: { key: at(key), ...range } };
 }
 
-function answerOf([kind]: Step, { response_range, response_delete_range }: IResponseOp, rowOf: (pair: IKeyValue) => Row): StepAnswer {
-  if (kind === 'put') return null;
-  if (kind === 'delete') return Number(response_delete_range.deleted);
-  if (kind === 'range') return response_range.kvs.map(rowOf);
+function answerOf(
+  [kind]: Step,
+  { response_range, response_delete_range }: IResponseOp,
+  rowOf: (pair: IKeyValue) => Row,
+): StepAnswer {
+  if (kind === "put") return null;
+  if (kind === "delete") return Number(response_delete_range.deleted);
+  if (kind === "range") return response_range.kvs.map(rowOf);
   return response_range.kvs[0] ? kvOf(response_range.kvs[0]) : null;
 }
 
-const relationNames = { '=': 'Equal', '!=': 'NotEqual', '<': 'Less', '>': 'Greater' } as const satisfies Record<Relation, string>;
-const targetNames = { value: 'Value', version: 'Version', create: 'Create', mod: 'Mod', lease: 'Lease' } as const satisfies Record<Target, string>;
-const operandNames = { value: 'value', version: 'version', create: 'create_revision', mod: 'mod_revision', lease: 'lease' } as const satisfies Record<Target, string>;
+const relationNames = { "=": "Equal", "!=": "NotEqual", "<": "Less", ">": "Greater" } as const satisfies Record<
+  Relation,
+  string
+>;
+const targetNames = {
+  value: "Value",
+  version: "Version",
+  create: "Create",
+  mod: "Mod",
+  lease: "Lease",
+} as const satisfies Record<Target, string>;
+const operandNames = {
+  value: "value",
+  version: "version",
+  create: "create_revision",
+  mod: "mod_revision",
+  lease: "lease",
+} as const satisfies Record<Target, string>;
 
 function comparisonOf([key, target, relation, operand]: Compare, at: (key: string) => Buffer) {
-  const value = target === 'value' ? Buffer.from(String(operand)) : operand;
+  const value = target === "value" ? Buffer.from(String(operand)) : operand;
   return { key: at(key), target: targetNames[target], result: relationNames[relation], [operandNames[target]]: value };
 }
 
 /** The gRPC call object that the library hands out. */
 interface WatchCall {
-  on(event: 'data', listener: (answer: IWatchResponse) => void): void;
-  on(event: 'error', listener: (error: Error) => void): void;
-  on(event: 'end', listener: () => void): void;
+  on(event: "data", listener: (answer: IWatchResponse) => void): void;
+  on(event: "error", listener: (error: Error) => void): void;
+  on(event: "end", listener: () => void): void;
   write(request: object): void;
   cancel(): void;
 }
 
 /** Waits for the first response: opening a stream proves nothing about the member. */
-function watchBelow({ prefix, link, clock }: StoreInput, from: number, { told, ended }: WatchListener, timeoutMs: number): Promise<() => void> {
+function watchBelow(
+  { prefix, link, clock }: StoreInput,
+  from: number,
+  { told, ended }: WatchListener,
+  timeoutMs: number,
+): Promise<() => void> {
   const key = Buffer.from(prefix);
   return link.ask(timeoutMs, async (client, { deadline: _deadline, ...options }) => {
     const call = await openWatch(client, options);
@@ -156,10 +222,10 @@ function watchBelow({ prefix, link, clock }: StoreInput, from: number, { told, e
       if (isOpen) ended(why.message);
       else reject(why);
     };
-    const takeBack = clock.schedule(clock.now() + timeoutMs, () => end(new EtcdFailure('silent', 'no answer')));
-    call.on('error', (error) => end(failureOf(error)));
-    call.on('end', () => end(new EtcdFailure('lost', 'the member ended it')));
-    call.on('data', ({ header, created, canceled, compact_revision, fragment, events, cancel_reason }) => {
+    const takeBack = clock.schedule(clock.now() + timeoutMs, () => end(new EtcdFailure("silent", "no answer")));
+    call.on("error", (error) => end(failureOf(error)));
+    call.on("end", () => end(new EtcdFailure("lost", "the member ended it")));
+    call.on("data", ({ header, created, canceled, compact_revision, fragment, events, cancel_reason }) => {
       if (over) return;
       pending.push(...events.map((event) => eventOf(event, prefix)));
       if (fragment) return;
@@ -169,7 +235,7 @@ function watchBelow({ prefix, link, clock }: StoreInput, from: number, { told, e
       takeBack();
       isOpen = true;
       resolve();
-      if (canceled) end(new EtcdFailure('answered', cancel_reason || 'the member cancelled it'));
+      if (canceled) end(new EtcdFailure("answered", cancel_reason || "the member cancelled it"));
     });
     call.write({ create_request: { key, range_end: endOfPrefix(key), start_revision: from, fragment: true } });
     await opened;
@@ -180,18 +246,29 @@ function watchBelow({ prefix, link, clock }: StoreInput, from: number, { told, e
   });
 }
 
-function eventOf({ type, kv: { key, value, mod_revision, create_revision, version } }: IEvent, prefix: string): WatchEvent {
+function eventOf(
+  { type, kv: { key, value, mod_revision, create_revision, version } }: IEvent,
+  prefix: string,
+): WatchEvent {
   const name = key.toString().slice(prefix.length);
-  if (String(type) === 'Delete') return ['delete', name, Number(mod_revision)];
-  return ['put', name, value.toString(), Number(mod_revision), Number(create_revision), Number(version)];
+  if (String(type) === "Delete") return ["delete", name, Number(mod_revision)];
+  return ["put", name, value.toString(), Number(mod_revision), Number(create_revision), Number(version)];
 }
 
-/** The library's own watchers resume by themselves, and when one fails it closes the connection that all other calls use. */
+/**
+ * The library's own watchers resume by themselves, and when one fails it closes the connection that all other calls
+ * use.
+ */
 async function openWatch(client: Etcd3, options: object): Promise<WatchCall> {
-  type Connected = (resources: { client: { watch(metadata: unknown, options: object): WatchCall }; metadata: unknown }) => WatchCall;
-  const { client: pool } = client.watchClient as unknown as { client: { withConnection(service: string, use: Connected): Promise<WatchCall> } };
+  type Connected = (resources: {
+    client: { watch(metadata: unknown, options: object): WatchCall };
+    metadata: unknown;
+  }) => WatchCall;
+  const { client: pool } = client.watchClient as unknown as {
+    client: { withConnection(service: string, use: Connected): Promise<WatchCall> };
+  };
   // On a closed connection, the result is a wrapped failure instead of the call.
-  return taken(await pool.withConnection('Watch', ({ client: service, metadata }) => service.watch(metadata, options)));
+  return taken(await pool.withConnection("Watch", ({ client: service, metadata }) => service.watch(metadata, options)));
 }
 
 /** The first key after all keys with this prefix: increments the last byte that can be incremented. */

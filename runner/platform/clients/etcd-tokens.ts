@@ -1,11 +1,11 @@
-import { messageOf, type Clock } from '../../core/index.ts';
+import { messageOf, type Clock } from "../../core/index.ts";
 
 /** @param token undefined if there is none, or none is needed */
 type Question<T> = (timeoutMs: number, token: string | undefined) => Promise<T>;
 
 /**
- * Sends requests with the token that etcd requires from password users. If a member rejects it, it is renewed and the request is sent once more, as
- * etcd's own client does.
+ * Sends requests with the token that etcd requires from password users. If a member rejects it, it is renewed and the
+ * request is sent once more, as etcd's own client does.
  */
 export interface Tokens {
   always<T>(timeoutMs: number, question: Question<T>): Promise<T>;
@@ -21,7 +21,10 @@ export interface Login {
   asked?: Promise<string> | undefined;
 }
 
-/** Checking a password costs etcd a tenth of a second of CPU time, so the other connections wait this long for the first to log in. */
+/**
+ * Checking a password costs etcd a tenth of a second of CPU time, so the other connections wait this long for the first
+ * to log in.
+ */
 const turnMs = 300;
 
 /** A request that fails like this was refused before it had any effect. */
@@ -33,7 +36,12 @@ const wantsNewToken = /invalid auth token|revision of auth store is old|user nam
  * @param username undefined: no token is ever asked for
  * @param authenticate asks for a new one
  */
-export function tokensOf(username: string | undefined, clock: Clock, login: Login, authenticate: (timeoutMs: number) => Promise<string>): Tokens {
+export function tokensOf(
+  username: string | undefined,
+  clock: Clock,
+  login: Login,
+  authenticate: (timeoutMs: number) => Promise<string>,
+): Tokens {
   if (username === undefined) {
     const bare = <T>(timeoutMs: number, question: Question<T>): Promise<T> => question(timeoutMs, undefined);
     return { always: bare, whereWanted: bare };
@@ -47,7 +55,10 @@ export function tokensOf(username: string | undefined, clock: Clock, login: Logi
     const untilMs = clock.now() + timeoutMs;
     if (asked === undefined && login.asked !== undefined) {
       // The other connection may be waiting for a dead member.
-      const theirs = await Promise.race([login.asked.catch(() => undefined), clock.sleep(Math.min(turnMs, timeoutMs / 2))]);
+      const theirs = await Promise.race([
+        login.asked.catch(() => undefined),
+        clock.sleep(Math.min(turnMs, timeoutMs / 2)),
+      ]);
       if (theirs !== undefined) return theirs;
     }
     const mine = (asked ??= authenticate(untilMs - clock.now()));

@@ -1,13 +1,13 @@
-import type { CallOptions } from '@grpc/grpc-js';
-import type { Etcd3, IHashKVResponse } from 'etcd3';
-import { ExpectedError, shortName, type Clock, type EtcdAlarm, type Mask } from '../../core/index.ts';
-import type { Environment } from '../../environment/index.ts';
-import type { DnsClient } from './dns.ts';
-import { etcdDialler } from './etcd-connection.ts';
-import type { EtcdSelf } from './etcd-data.ts';
-import { EtcdFailure, failureOf } from './etcd-failure.ts';
-import { EtcdLink, type Knocks } from './etcd-link.ts';
-import { endOfPrefix, storeBelow, type EtcdStore } from './etcd-store.ts';
+import type { CallOptions } from "@grpc/grpc-js";
+import type { Etcd3, IHashKVResponse } from "etcd3";
+import { ExpectedError, shortName, type Clock, type EtcdAlarm, type Mask } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { DnsClient } from "./dns.ts";
+import { etcdDialler } from "./etcd-connection.ts";
+import type { EtcdSelf } from "./etcd-data.ts";
+import { EtcdFailure, failureOf } from "./etcd-failure.ts";
+import { EtcdLink, type Knocks } from "./etcd-link.ts";
+import { endOfPrefix, storeBelow, type EtcdStore } from "./etcd-store.ts";
 
 /** How often to check which members have gone silent while waiting for them, in milliseconds. */
 const lookEveryMs = 25;
@@ -29,8 +29,8 @@ export interface EtcdHash {
 }
 
 /**
- * One member, asked alone: no failover, no retries, no back-off, no circuit breaker. Each question has its own deadline,
- * `timeoutMs` from now. All throw {@link EtcdFailure}.
+ * One member, asked alone: no failover, no retries, no back-off, no circuit breaker. Each question has its own
+ * deadline, `timeoutMs` from now. All throw {@link EtcdFailure}.
  */
 export interface EtcdMemberClient {
   /** The endpoint's host name. */
@@ -76,8 +76,8 @@ export interface EtcdFleet {
    */
   warm(timeoutMs: number): Promise<void>;
   /**
-   * Every member's status or failure, in member order. Waits at most `timeoutMs`, and stops waiting for members that have left all requests
-   * (including other callers') unanswered for `silenceMs`.
+   * Every member's status or failure, in member order. Waits at most `timeoutMs`, and stops waiting for members that
+   * have left all requests (including other callers') unanswered for `silenceMs`.
    */
   statuses(timeoutMs: number, silenceMs: number): Promise<(EtcdSelf | EtcdFailure)[]>;
   close(): Promise<void>;
@@ -89,8 +89,13 @@ export interface EtcdFleet {
  * @throws ExpectedError when a TLS file can't be read
  */
 export async function connectEtcd(
-  etcd: NonNullable<Environment['etcd']>,
-  { dns, clock, userAgent, mask }: { readonly dns: DnsClient; readonly clock: Clock; readonly userAgent: string; readonly mask: Mask },
+  etcd: NonNullable<Environment["etcd"]>,
+  {
+    dns,
+    clock,
+    userAgent,
+    mask,
+  }: { readonly dns: DnsClient; readonly clock: Clock; readonly userAgent: string; readonly mask: Mask },
 ): Promise<EtcdFleet> {
   const dial = await etcdDialler(etcd, { clock, userAgent, mask });
   const links = etcd.endpoints.map((endpoint) => new EtcdLink({ endpoint: new URL(endpoint), dial, dns, clock }));
@@ -114,13 +119,15 @@ export async function connectEtcd(
         const late = clock.now() - nextMs > lookEveryMs;
         if (!late && links.every((link, index) => answers[index] !== undefined || link.silentMs() >= silenceMs)) break;
       }
-      return answers.map((answer) => answer ?? new EtcdFailure('silent', 'no answer'));
+      return answers.map((answer) => answer ?? new EtcdFailure("silent", "no answer"));
     },
     async warm(timeoutMs) {
       await Promise.all(links.map((link) => link.warm(timeoutMs)));
       const failures = links.map((link) => link.tlsFailure()?.message);
       if (failures.includes(undefined)) return;
-      throw new ExpectedError(`etcd can't be reached at ${links.map(({ host, port }) => `${host}:${port}`).join(', ')}: ${[...new Set(failures)].join('; ')}`);
+      throw new ExpectedError(
+        `etcd can't be reached at ${links.map(({ host, port }) => `${host}:${port}`).join(", ")}: ${[...new Set(failures)].join("; ")}`,
+      );
     },
     async close() {
       for (const link of links) link.close();
@@ -157,14 +164,25 @@ function memberOf(link: EtcdLink, clock: Clock): EtcdMemberClient {
     },
     async deletePrefix(prefix, timeoutMs) {
       const key = Buffer.from(prefix);
-      await link.ask(timeoutMs, (client, options) => client.kv.deleteRange({ key, range_end: endOfPrefix(key) }, options));
+      await link.ask(timeoutMs, (client, options) =>
+        client.kv.deleteRange({ key, range_end: endOfPrefix(key) }, options),
+      );
     },
     async alarms(timeoutMs) {
-      const { alarms } = await link.ask(timeoutMs, (client, options) => client.maintenance.alarm({ action: 'Get' }, options));
-      return alarms.map(({ alarm, memberID }) => ({ name: String(alarm).toUpperCase(), memberId: hexadecimal(memberID) }));
+      const { alarms } = await link.ask(timeoutMs, (client, options) =>
+        client.maintenance.alarm({ action: "Get" }, options),
+      );
+      return alarms.map(({ alarm, memberID }) => ({
+        name: String(alarm).toUpperCase(),
+        memberId: hexadecimal(memberID),
+      }));
     },
     async setNoSpace(id, isRaised, timeoutMs) {
-      const request = { action: isRaised ? 'Activate' : 'Deactivate', memberID: BigInt(`0x${id}`).toString(), alarm: 'Nospace' } as const;
+      const request = {
+        action: isRaised ? "Activate" : "Deactivate",
+        memberID: BigInt(`0x${id}`).toString(),
+        alarm: "Nospace",
+      } as const;
       await link.ask(timeoutMs, (client, options) => client.maintenance.alarm(request, options));
     },
     takesConnections: (timeoutMs) => link.isOpen(timeoutMs),
@@ -174,8 +192,10 @@ function memberOf(link: EtcdLink, clock: Clock): EtcdMemberClient {
 
 /** The library's own `hashKV` asks for a method that its gRPC client doesn't have under that name. */
 function hashKv(client: Etcd3, revision: number, options: CallOptions): Promise<IHashKVResponse> {
-  const { client: pool } = client.maintenance as unknown as { client: { exec(...args: unknown[]): Promise<IHashKVResponse> } };
-  return pool.exec('Maintenance', 'HashKV', { revision }, options);
+  const { client: pool } = client.maintenance as unknown as {
+    client: { exec(...args: unknown[]): Promise<IHashKVResponse> };
+  };
+  return pool.exec("Maintenance", "HashKV", { revision }, options);
 }
 
 /** The same few strings come up again and again. */

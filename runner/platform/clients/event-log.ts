@@ -1,4 +1,4 @@
-import type { FailureKind } from './request-outcome.ts';
+import type { FailureKind } from "./request-outcome.ts";
 
 export interface PublishedEvent {
   readonly topic: string;
@@ -9,7 +9,7 @@ export interface PublishedEvent {
 
 /** A Kafka topic or NATS stream, as its brokers store it. */
 export interface KeptTopic {
-  readonly kind: 'topic' | 'stream';
+  readonly kind: "topic" | "stream";
   readonly name: string;
   /** How many brokers should have a copy. */
   readonly copies: number;
@@ -42,12 +42,13 @@ export interface EventLog {
   /**
    * Sends an event once, without buffering or retries.
    *
-   * @param done called once: without an argument if the event was acknowledged, otherwise with the reason; after `reset` it may still have been
-   * stored. Not called while there is no response
+   * @param done called once: without an argument if the event was acknowledged, otherwise with the reason; after
+   *   `reset` it may still have been stored. Not called while there is no response
    */
   publish(event: PublishedEvent, done: (why?: FailureKind) => void): void;
   /**
-   * Reads what is published to a topic from now on, in log order, each event once: after an outage it resumes where it left off.
+   * Reads what is published to a topic from now on, in log order, each event once: after an outage it resumes where it
+   * left off.
    *
    * @returns a function that stops reading
    * @throws ExpectedError when there is no such topic
@@ -60,8 +61,8 @@ export interface EventLog {
    */
   backlog(topic: string, group: string): Promise<number>;
   /**
-   * How many events consumers have received but not yet processed, over all topics and groups: each may still be delivered after later ones. Zero if
-   * the events of a key are only handed out one at a time.
+   * How many events consumers have received but not yet processed, over all topics and groups: each may still be
+   * delivered after later ones. Zero if the events of a key are only handed out one at a time.
    */
   inHand(): Promise<number>;
   /**

@@ -1,7 +1,7 @@
-import type { Clock, Mask } from '../../core/index.ts';
-import type { EventSettings } from '../../environment/index.ts';
-import type { AwsLink } from './aws-link.ts';
-import type { EventLog } from './event-log.ts';
+import type { Clock, Mask } from "../../core/index.ts";
+import type { EventSettings } from "../../environment/index.ts";
+import type { AwsLink } from "./aws-link.ts";
+import type { EventLog } from "./event-log.ts";
 
 export interface EventsOptions {
   /** The client name shown in the brokers' logs. */
@@ -9,7 +9,7 @@ export interface EventsOptions {
   readonly mask: Mask;
   readonly clock: Clock;
   /** The AWS region and credentials; only for MSK. */
-  readonly aws: () => Promise<{ readonly region: string } & Pick<AwsLink, 'credentials'>>;
+  readonly aws: () => Promise<{ readonly region: string } & Pick<AwsLink, "credentials">>;
 }
 
 /**
@@ -17,8 +17,12 @@ export interface EventsOptions {
  *
  * @throws ExpectedError when it can't be reached
  */
-export async function connectEvents({ nats, kafka }: EventSettings, { name, mask, clock, aws }: EventsOptions): Promise<EventLog> {
-  if (nats) return (await import('./nats.ts')).connectNats(nats, { name, mask, clock });
-  const token = async (): Promise<string> => (await import('./msk-token.ts')).mskToken({ ...(await aws()), userAgent: name });
-  return (await import('./kafka.ts')).connectKafka(kafka!, { name, clock, token });
+export async function connectEvents(
+  { nats, kafka }: EventSettings,
+  { name, mask, clock, aws }: EventsOptions,
+): Promise<EventLog> {
+  if (nats) return (await import("./nats.ts")).connectNats(nats, { name, mask, clock });
+  const token = async (): Promise<string> =>
+    (await import("./msk-token.ts")).mskToken({ ...(await aws()), userAgent: name });
+  return (await import("./kafka.ts")).connectKafka(kafka!, { name, clock, token });
 }

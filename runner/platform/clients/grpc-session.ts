@@ -1,9 +1,9 @@
-import { connect as connectHttp2, constants, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
-import { connect as connectTcp, isIP } from 'node:net';
-import { connect as connectTls } from 'node:tls';
-import type { Clock } from '../../core/index.ts';
-import { hostOf } from './etcd-address.ts';
-import { EtcdFailure, failureOf } from './etcd-failure.ts';
+import { connect as connectHttp2, constants, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
+import { connect as connectTcp, isIP } from "node:net";
+import { connect as connectTls } from "node:tls";
+import type { Clock } from "../../core/index.ts";
+import { hostOf } from "./etcd-address.ts";
+import { EtcdFailure, failureOf } from "./etcd-failure.ts";
 
 export interface TlsFiles {
   readonly ca: Buffer | undefined;
@@ -41,9 +41,16 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
   let session: ClientHttp2Session | undefined = connectHttp2(endpoint, {
     createConnection: () => {
       const to = { host: address, port, noDelay: true };
-      if (endpoint.protocol !== 'https:') return connectTcp(to);
+      if (endpoint.protocol !== "https:") return connectTcp(to);
       const servername = nameOf(endpoint);
-      return connectTls({ ...to, ...(servername === undefined ? {} : { servername }), ALPNProtocols: ['h2'], ca: tls?.ca, cert: tls?.cert, key: tls?.key });
+      return connectTls({
+        ...to,
+        ...(servername === undefined ? {} : { servername }),
+        ALPNProtocols: ["h2"],
+        ca: tls?.ca,
+        cert: tls?.cert,
+        key: tls?.key,
+      });
     },
   });
   let broken: EtcdFailure | undefined;
@@ -51,9 +58,9 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
     broken ??= why;
     session = undefined;
   };
-  session.on('error', (error) => lose(failureOf(error)));
-  session.on('goaway', () => lose(new EtcdFailure('lost', 'connection lost')));
-  session.on('close', () => lose(new EtcdFailure('lost', 'connection lost')));
+  session.on("error", (error) => lose(failureOf(error)));
+  session.on("goaway", () => lose(new EtcdFailure("lost", "connection lost")));
+  session.on("close", () => lose(new EtcdFailure("lost", "connection lost")));
   // The timers of pending calls keep the process alive; an idle or hung connection must not.
   session.unref();
 
@@ -61,13 +68,18 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
     ask(path, message, timeoutMs, token) {
       const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
       if (!session) {
-        reject(broken ?? new EtcdFailure('lost', 'closed'));
+        reject(broken ?? new EtcdFailure("lost", "closed"));
         return promise;
       }
-      const headers = { ...commonHeaders, 'user-agent': userAgent, ':path': path, 'grpc-timeout': `${Math.max(1, Math.ceil(timeoutMs))}m` };
+      const headers = {
+        ...commonHeaders,
+        "user-agent": userAgent,
+        ":path": path,
+        "grpc-timeout": `${Math.max(1, Math.ceil(timeoutMs))}m`,
+      };
       const stream = session.request(token === undefined ? headers : { ...headers, token });
       const takeBack = clock.schedule(clock.now() + timeoutMs, () => {
-        reject(new EtcdFailure('silent', 'no answer'));
+        reject(new EtcdFailure("silent", "no answer"));
         stream.close(constants.NGHTTP2_CANCEL);
       });
       let body: Buffer | undefined;
@@ -77,21 +89,21 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
         if (failure) reject(failure);
         else resolve(body?.subarray(prefixBytes) ?? Buffer.alloc(0));
       };
-      stream.on('response', (fields) => {
+      stream.on("response", (fields) => {
         // An error may come alone, in the first and only headers.
-        if (fields['grpc-status'] !== undefined || fields[':status'] !== 200) finish(fields);
+        if (fields["grpc-status"] !== undefined || fields[":status"] !== 200) finish(fields);
       });
-      stream.on('data', (chunk: Buffer) => {
+      stream.on("data", (chunk: Buffer) => {
         body = body ? Buffer.concat([body, chunk]) : chunk;
       });
-      stream.on('trailers', finish);
-      stream.on('error', (error) => {
+      stream.on("trailers", finish);
+      stream.on("error", (error) => {
         takeBack();
         reject(failureOf(error));
       });
-      stream.on('close', () => {
+      stream.on("close", () => {
         takeBack();
-        reject(broken ?? new EtcdFailure('lost', 'connection lost'));
+        reject(broken ?? new EtcdFailure("lost", "connection lost"));
       });
       stream.end(framed(message));
       return promise;
@@ -104,12 +116,15 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
   };
 }
 
-/** The name that the member's certificate must have; undefined if the endpoint is an IP address, which can't be a TLS server name. */
+/**
+ * The name that the member's certificate must have; undefined if the endpoint is an IP address, which can't be a TLS
+ * server name.
+ */
 export function nameOf(endpoint: URL): string | undefined {
   return isIP(hostOf(endpoint)) === 0 ? endpoint.hostname : undefined;
 }
 
-const commonHeaders = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' } as const;
+const commonHeaders = { ":method": "POST", "content-type": "application/grpc", te: "trailers" } as const;
 
 /** gRPC puts a flag, not compressed, and the length before each message. */
 const prefixBytes = 5;
@@ -123,18 +138,20 @@ function framed(message: Buffer): Buffer {
 
 /** The failure in a response's trailers; undefined if there is none. */
 function failureIn(fields: IncomingHttpHeaders): EtcdFailure | undefined {
-  const status = fields['grpc-status'];
-  if (status === '0') return undefined;
-  if (status === undefined) return new EtcdFailure('answered', `HTTP ${String(fields[':status'])} in place of gRPC`);
-  const message = unescape(String(fields['grpc-message'] ?? ''));
+  const status = fields["grpc-status"];
+  if (status === "0") return undefined;
+  if (status === undefined) return new EtcdFailure("answered", `HTTP ${String(fields[":status"])} in place of gRPC`);
+  const message = unescape(String(fields["grpc-message"] ?? ""));
   // The deadline expired on the server: it is up, but still gave no answer.
-  if (String(status) === deadlineExceeded) return new EtcdFailure('answered', 'no answer');
-  return new EtcdFailure('answered', message || `gRPC status ${String(status)}`);
+  if (String(status) === deadlineExceeded) return new EtcdFailure("answered", "no answer");
+  return new EtcdFailure("answered", message || `gRPC status ${String(status)}`);
 }
 
-const deadlineExceeded = '4';
+const deadlineExceeded = "4";
 
 /** gRPC percent-encodes messages; anything that isn't encoded is taken as is. */
 function unescape(text: string): string {
-  return text.replaceAll(/(?:%[0-9a-f]{2})+/gi, (escaped) => Buffer.from(escaped.replaceAll('%', ''), 'hex').toString());
+  return text.replaceAll(/(?:%[0-9a-f]{2})+/gi, (escaped) =>
+    Buffer.from(escaped.replaceAll("%", ""), "hex").toString(),
+  );
 }

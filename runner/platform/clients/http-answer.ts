@@ -12,16 +12,16 @@ export interface HttpAnswer {
 interface Head {
   readonly status: number;
   /** How many bytes the body has; Infinity where it ends with the connection. */
-  readonly body: number | 'chunked';
+  readonly body: number | "chunked";
   readonly reusableMs: number;
 }
 
 /** The limit for a head, a chunk size line or a trailer; the same as in Node's own client. */
 const mostTextBytes = 16_384;
 
-const statusLine = 'HTTP/1\\.([01]) ([1-9]\\d\\d)(?: [^\\r\\n]*)?';
+const statusLine = "HTTP/1\\.([01]) ([1-9]\\d\\d)(?: [^\\r\\n]*)?";
 const name = "[!#$%&'*+.^`|~\\w-]+";
-const value = '[\\t\\x20-\\x7e\\x80-\\xff]*';
+const value = "[\\t\\x20-\\x7e\\x80-\\xff]*";
 const fields = `(?:${name}:${value}\\r\\n)*`;
 const wholeHead = new RegExp(`^${statusLine}\\r\\n${fields}$`);
 const wholeTrailer = new RegExp(`^\\r\\n${fields}$`);
@@ -31,7 +31,7 @@ const beginsField = new RegExp(`^(?:${name}(?::${value}\\r?)?|\\r)?$`);
 const beginsSize = new RegExp(`^(?:\\r|\\r\\n|\\r\\n[\\da-fA-F]+(?:;${value})?\\r?)?$`);
 
 /** Used to complete a partial status line that is shorter than this. */
-const model = 'HTTP/1.1 200 ';
+const model = "HTTP/1.1 200 ";
 
 /** The fields that say where an answer ends, and whether another may follow. */
 const framing = /^(content-length|transfer-encoding|connection|keep-alive):[\t ]*(.*)$/gim;
@@ -43,12 +43,12 @@ const saysKeepAlive = /(?:^|,)[\t ]*keep-alive[\t ]*(?:,|$)/i;
 const reuseMarginMs = 1_000;
 
 /**
- * Parses the responses on one connection, one per request, however their bytes are split. As strict as Node's own client, except that Node also
- * accepts HTTP/0.9 and 2.0.
+ * Parses the responses on one connection, one per request, however their bytes are split. As strict as Node's own
+ * client, except that Node also accepts HTTP/0.9 and 2.0.
  */
 export class AnswerReader {
   readonly #mostBodyBytes: number;
-  #next: 'head' | 'body' | 'size' | 'trailer' = 'head';
+  #next: "head" | "body" | "size" | "trailer" = "head";
   /** The part of the next head, size line or trailer received so far. */
   #begun: Buffer | undefined;
   #head: Head | undefined;
@@ -56,7 +56,7 @@ export class AnswerReader {
   #last: { readonly text: string; readonly head: Head } | undefined;
   /** The bytes still to come of the body, or of its current chunk. */
   #leftBytes = 0;
-  #body = '';
+  #body = "";
 
   /** @param mostBodyBytes once this many bytes of a body are kept, the rest is discarded */
   constructor(mostBodyBytes: number) {
@@ -74,49 +74,49 @@ export class AnswerReader {
     let at = 0;
     while (true) {
       switch (this.#next) {
-        case 'head': {
+        case "head": {
           at = afterBreaks(all, at);
-          const end = endOf(all, at, '\r\n\r\n');
+          const end = endOf(all, at, "\r\n\r\n");
           if (end < 0) return this.#wait(all, at, beginsHead);
-          this.#head = this.#headOf(all.toString('latin1', at, end + 2));
+          this.#head = this.#headOf(all.toString("latin1", at, end + 2));
           at = end + 4;
           // Interim responses, such as 100 and 103, come before the final one.
           if (this.#head.status < 200 && this.#head.status !== 101) {
             if (this.#head.reusableMs === 0) throw new NoHttp();
             break;
           }
-          if (this.#head.body === 'chunked') {
+          if (this.#head.body === "chunked") {
             // Each size line is parsed together with the line break before it.
             at -= 2;
-            this.#next = 'size';
+            this.#next = "size";
           } else {
             this.#leftBytes = this.#head.body;
-            this.#next = 'body';
+            this.#next = "body";
           }
           break;
         }
-        case 'size': {
-          const end = endOf(all, at + 2, '\r\n');
+        case "size": {
+          const end = endOf(all, at + 2, "\r\n");
           if (end < 0) return this.#wait(all, at, (text) => beginsSize.test(text));
-          this.#leftBytes = sizeOf(all.toString('latin1', at, end));
-          this.#next = this.#leftBytes === 0 ? 'trailer' : 'body';
+          this.#leftBytes = sizeOf(all.toString("latin1", at, end));
+          this.#next = this.#leftBytes === 0 ? "trailer" : "body";
           at = this.#leftBytes === 0 ? end : end + 2;
           break;
         }
-        case 'body': {
+        case "body": {
           const end = Math.min(all.length, at + this.#leftBytes);
-          if (this.#body.length < this.#mostBodyBytes) this.#body += all.toString('latin1', at, end);
+          if (this.#body.length < this.#mostBodyBytes) this.#body += all.toString("latin1", at, end);
           this.#leftBytes -= end - at;
           at = end;
           if (this.#leftBytes > 0) return undefined;
-          if (this.#head!.body !== 'chunked') return this.#whole(all, at);
-          this.#next = 'size';
+          if (this.#head!.body !== "chunked") return this.#whole(all, at);
+          this.#next = "size";
           break;
         }
-        case 'trailer': {
-          const end = endOf(all, at, '\r\n\r\n');
+        case "trailer": {
+          const end = endOf(all, at, "\r\n\r\n");
           if (end < 0) return this.#wait(all, at, beginsTrailer);
-          if (!wholeTrailer.test(all.toString('latin1', at, end + 2))) throw new NoHttp();
+          if (!wholeTrailer.test(all.toString("latin1", at, end + 2))) throw new NoHttp();
           return this.#whole(all, end + 4);
         }
       }
@@ -133,9 +133,12 @@ export class AnswerReader {
     return this.#last.head;
   }
 
-  /** @param canBegin whether this could be the start of valid input: a server speaking another protocol may never end its line */
+  /**
+   * @param canBegin whether this could be the start of valid input: a server speaking another protocol may never end
+   *   its line
+   */
   #wait(all: Buffer, at: number, canBegin: (text: string) => boolean): undefined {
-    if (!canBegin(all.toString('latin1', at))) throw new NoHttp();
+    if (!canBegin(all.toString("latin1", at))) throw new NoHttp();
     this.#begun = Buffer.from(all.subarray(at));
   }
 
@@ -143,14 +146,14 @@ export class AnswerReader {
   #whole(all: Buffer, at: number): HttpAnswer {
     const { status, reusableMs } = this.#head!;
     const answer = { status, body: this.#body, reusableMs };
-    this.#next = 'head';
+    this.#next = "head";
     this.#head = undefined;
     this.#leftBytes = 0;
-    this.#body = '';
+    this.#body = "";
     const next = afterBreaks(all, at);
     if (next === all.length) return answer;
     // Nothing more was requested. If the extra bytes aren't a response either, this one had the wrong length.
-    if (reusableMs === 0 || !beginsHead(all.toString('latin1', next, next + model.length))) throw new NoHttp();
+    if (reusableMs === 0 || !beginsHead(all.toString("latin1", next, next + model.length))) throw new NoHttp();
     return { ...answer, reusableMs: 0 };
   }
 }
@@ -163,7 +166,7 @@ function afterBreaks(bytes: Buffer, at: number): number {
 
 /** @throws NoHttp when it is over the size limit */
 function endOf(bytes: Buffer, from: number, ending: string): number {
-  const end = bytes.indexOf(ending, from, 'latin1');
+  const end = bytes.indexOf(ending, from, "latin1");
   if ((end < 0 ? bytes.length : end) - from > mostTextBytes) throw new NoHttp();
   return end;
 }
@@ -173,53 +176,53 @@ function headOf(text: string): Head {
   if (status === undefined) throw new NoHttp();
   let length: string | undefined;
   let encoding: string | undefined;
-  let connection = '';
+  let connection = "";
   let idleMs = Infinity;
   for (const [, field, said] of text.matchAll(framing) as Iterable<[string, string, string]>) {
     switch (field.toLowerCase()) {
-      case 'content-length':
+      case "content-length":
         // Two lengths, or a length together with chunks: a proxy in between may have used the other one.
         if (length !== undefined || !isLength.test(said) || !Number.isSafeInteger(Number(said))) throw new NoHttp();
         length = said;
         break;
-      case 'transfer-encoding':
+      case "transfer-encoding":
         encoding = said;
         break;
-      case 'connection':
+      case "connection":
         connection += `,${said}`;
         break;
       default:
         idleMs = Number(/^timeout=(\d+)/.exec(said)?.[1] ?? Infinity) * 1_000 - reuseMarginMs;
     }
   }
-  if (encoding === '' || (length !== undefined && encoding !== undefined)) throw new NoHttp();
-  const keeps = (minor === '1' || saysKeepAlive.test(connection)) && !saysClose.test(connection);
+  if (encoding === "" || (length !== undefined && encoding !== undefined)) throw new NoHttp();
+  const keeps = (minor === "1" || saysKeepAlive.test(connection)) && !saysClose.test(connection);
   const body = bodyOf(Number(status), length, encoding);
   return { status: Number(status), body, reusableMs: keeps && body !== Infinity ? Math.max(0, idleMs) : 0 };
 }
 
-function bodyOf(status: number, length: string | undefined, encoding: string | undefined): Head['body'] {
+function bodyOf(status: number, length: string | undefined, encoding: string | undefined): Head["body"] {
   if (status < 200 || status === 204 || status === 304) return 0;
-  if (encoding !== undefined) return endsChunked.test(encoding) ? 'chunked' : Infinity;
+  if (encoding !== undefined) return endsChunked.test(encoding) ? "chunked" : Infinity;
   return length === undefined ? Infinity : Number(length);
 }
 
 function sizeOf(text: string): number {
   const digits = wholeSize.exec(text)?.[1];
-  const size = parseInt(digits ?? '', 16);
+  const size = parseInt(digits ?? "", 16);
   if (!Number.isSafeInteger(size)) throw new NoHttp();
   return size;
 }
 
 /** @throws NoHttp also when a field in it makes no sense */
 function beginsHead(text: string): boolean {
-  const lineAt = text.lastIndexOf('\r\n') + 2;
+  const lineAt = text.lastIndexOf("\r\n") + 2;
   if (lineAt === 1) return beginsStatusLine.test(text + model.slice(text.length));
   headOf(text.slice(0, lineAt));
   return beginsField.test(text.slice(lineAt));
 }
 
 function beginsTrailer(text: string): boolean {
-  const lineAt = text.lastIndexOf('\r\n') + 2;
+  const lineAt = text.lastIndexOf("\r\n") + 2;
   return lineAt === 1 || (wholeTrailer.test(text.slice(0, lineAt)) && beginsField.test(text.slice(lineAt)));
 }

@@ -1,8 +1,8 @@
-import type { OnReadOpts, Socket } from 'node:net';
-import type { Clock } from '../../core/index.ts';
-import { AnswerReader, NoHttp, type HttpAnswer } from './http-answer.ts';
-import { outcomeOfError } from './http-failure.ts';
-import type { Outcome } from './request-outcome.ts';
+import type { OnReadOpts, Socket } from "node:net";
+import type { Clock } from "../../core/index.ts";
+import { AnswerReader, NoHttp, type HttpAnswer } from "./http-answer.ts";
+import { outcomeOfError } from "./http-failure.ts";
+import type { Outcome } from "./request-outcome.ts";
 
 export interface ConnectionsOptions {
   /** Opens a connection that hands over what it reads. */
@@ -43,7 +43,13 @@ export interface Connections {
 const mostIdle = 1_024;
 
 /** Connections to one server, for requests that are all alike. */
-export function openConnections({ connect, request, keepAlive, mostBodyBytes, clock }: ConnectionsOptions): Connections {
+export function openConnections({
+  connect,
+  request,
+  keepAlive,
+  mostBodyBytes,
+  clock,
+}: ConnectionsOptions): Connections {
   const open = new Set<Connection>();
   // The most recently used one is taken first, so that surplus ones age and are closed by the server.
   const idle: Connection[] = [];
@@ -58,24 +64,29 @@ export function openConnections({ connect, request, keepAlive, mostBodyBytes, cl
         return true;
       },
     };
-    const connection: Connection = { socket: connect(onread), reader: new AnswerReader(mostBodyBytes), tell: undefined, reusableUntilMs: 0 };
+    const connection: Connection = {
+      socket: connect(onread),
+      reader: new AnswerReader(mostBodyBytes),
+      tell: undefined,
+      reusableUntilMs: 0,
+    };
     connection.socket
-      .on('error', (error) => end(connection, outcomeOfError(error)))
-      .on('end', () => end(connection, connection.reader.ended() ?? 'reset'))
-      .on('close', () => end(connection, 'reset'));
+      .on("error", (error) => end(connection, outcomeOfError(error)))
+      .on("end", () => end(connection, connection.reader.ended() ?? "reset"))
+      .on("close", () => end(connection, "reset"));
     open.add(connection);
     return connection;
   }
 
   function onRead(connection: Connection, bytes: Buffer): void {
     // Data that arrives without a request must not be mistaken for the next response.
-    if (!connection.tell) return end(connection, 'reset');
+    if (!connection.tell) return end(connection, "reset");
     let answer: HttpAnswer | undefined;
     try {
       answer = connection.reader.read(bytes);
     } catch (error) {
       if (!(error instanceof NoHttp)) throw error;
-      return end(connection, 'wrong answer');
+      return end(connection, "wrong answer");
     }
     if (!answer) return;
     // A response may arrive before its request is fully sent, and the server may never read the rest.
@@ -105,7 +116,7 @@ export function openConnections({ connect, request, keepAlive, mostBodyBytes, cl
   function takeIdle(): Connection | undefined {
     for (let connection = idle.pop(); connection; connection = idle.pop()) {
       if (connection.reusableUntilMs === Infinity || clock.now() < connection.reusableUntilMs) return connection;
-      end(connection, 'reset');
+      end(connection, "reset");
     }
     return undefined;
   }
@@ -114,17 +125,17 @@ export function openConnections({ connect, request, keepAlive, mostBodyBytes, cl
     ask(tell) {
       const connection = takeIdle() ?? start();
       connection.tell = tell;
-      connection.socket.write(request, 'latin1');
+      connection.socket.write(request, "latin1");
       return () => {
         if (connection.tell !== tell) return;
         connection.tell = undefined;
-        end(connection, 'reset');
+        end(connection, "reset");
       };
     },
     close() {
       for (const connection of open) {
         connection.tell = undefined;
-        end(connection, 'reset');
+        end(connection, "reset");
       }
     },
   };

@@ -1,12 +1,12 @@
-import { FileRefused, readText } from '../../../scenarios/read-file.ts';
-import { ExpectedError, type Clock } from '../../core/index.ts';
-import type { Environment } from '../../environment/index.ts';
-import type { DnsClient } from './dns.ts';
-import { lookupBy } from './http-lookup.ts';
-import type { RequestSpec } from './http-request.ts';
-import { httpSender } from './http-sender.ts';
-import type { Patterns } from './patterns.ts';
-import type { Sender } from './request-outcome.ts';
+import { FileRefused, readText } from "../../../scenarios/read-file.ts";
+import { ExpectedError, type Clock } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { DnsClient } from "./dns.ts";
+import { lookupBy } from "./http-lookup.ts";
+import type { RequestSpec } from "./http-request.ts";
+import { httpSender } from "./http-sender.ts";
+import type { Patterns } from "./patterns.ts";
+import type { Sender } from "./request-outcome.ts";
 
 /** A bundle of every CA is a few hundred kilobytes. */
 const certificatesLimitBytes = 4 * 1024 * 1024;
@@ -32,10 +32,15 @@ export interface HttpClientOptions {
  *
  * @throws ExpectedError when the certificates can't be read
  */
-export async function connectHttp({ ca }: NonNullable<Environment['traffic']>, { dns, clock, userAgent, patterns }: HttpClientOptions): Promise<HttpClient> {
+export async function connectHttp(
+  { ca }: NonNullable<Environment["traffic"]>,
+  { dns, clock, userAgent, patterns }: HttpClientOptions,
+): Promise<HttpClient> {
   const trusted = ca === undefined ? undefined : await readCertificates(ca);
   const lookup = lookupBy(dns, clock);
-  return { sender: (spec, hears = false) => httpSender(spec, { lookup, userAgent, patterns, clock, ca: trusted, hears }) };
+  return {
+    sender: (spec, hears = false) => httpSender(spec, { lookup, userAgent, patterns, clock, ca: trusted, hears }),
+  };
 }
 
 async function readCertificates(file: string): Promise<string> {

@@ -1,9 +1,9 @@
-import type { Client } from '@smithy/core/client';
-import { codeOf } from './aws-codes.ts';
-import type { AwsEnvironment } from './aws-link.ts';
-import { awsConfig, calling, hookInto, type AwsHooks } from './aws.ts';
-import { allPages } from './described-service.ts';
-import { iamCommands, iamConfig } from './iam-protocol.ts';
+import type { Client } from "@smithy/core/client";
+import { codeOf } from "./aws-codes.ts";
+import type { AwsEnvironment } from "./aws-link.ts";
+import { awsConfig, calling, hookInto, type AwsHooks } from "./aws.ts";
+import { allPages } from "./described-service.ts";
+import { iamCommands, iamConfig } from "./iam-protocol.ts";
 
 /** What the policy simulator is asked. */
 export interface SimulatedCalls {
@@ -19,7 +19,7 @@ export interface SimulatedRight {
   readonly action: string;
   readonly isAllowed: boolean;
   /** What denies it, if the cause isn't simply that no policy allows it. */
-  readonly deniedBy?: 'organization' | 'boundary';
+  readonly deniedBy?: "organization" | "boundary";
   /** Condition keys that a policy uses and that the request didn't supply. */
   readonly missing: readonly string[];
 }
@@ -46,7 +46,8 @@ export interface IamClient {
   /** The ARN of a role, which names its path. */
   roleArn(name: string, signal?: AbortSignal): Promise<string>;
   /**
-   * Asks AWS's policy simulator. It considers identity policies, boundaries and organization policies, but not session or resource policies.
+   * Asks AWS's policy simulator. It considers identity policies, boundaries and organization policies, but not session
+   * or resource policies.
    *
    * @param principal the ARN of a user or role
    */
@@ -55,7 +56,7 @@ export interface IamClient {
 }
 
 /** IAM returns policies URL-encoded. */
-function parsed(document = ''): unknown {
+function parsed(document = ""): unknown {
   return JSON.parse(decodeURIComponent(document));
 }
 
@@ -64,18 +65,27 @@ const maxAttempts = 2;
 
 /** Loads the SDK: only when IAM is asked. */
 export async function connectIam(aws: AwsEnvironment, hooks: AwsHooks): Promise<IamClient> {
-  const [{ STSClient }, { makeBuilder }, { getEndpointPlugin }] = await Promise.all([import('@aws-sdk/client-sts'), import('@smithy/core/client'), import('@smithy/core/endpoints')]);
+  const [{ STSClient }, { makeBuilder }, { getEndpointPlugin }] = await Promise.all([
+    import("@aws-sdk/client-sts"),
+    import("@smithy/core/client"),
+    import("@smithy/core/endpoints"),
+  ]);
   const { GetRoleCommand, SimulatePrincipalPolicyCommand, ...ofRoles } = iamCommands(makeBuilder, getEndpointPlugin);
-  const sts = new STSClient({ ...(await awsConfig(aws, hooks, 'IAM')), ...iamConfig(aws.region), maxAttempts });
-  hookInto(sts, hooks, 'iam');
+  const sts = new STSClient({ ...(await awsConfig(aws, hooks, "IAM")), ...iamConfig(aws.region), maxAttempts });
+  hookInto(sts, hooks, "iam");
   const client = sts as unknown as Client<object, object, { $metadata: object }, typeof sts.config>;
   return {
     async machineRole(profile, signal) {
       const options = { abortSignal: signal };
-      const role = await calling(aws, 'GetInstanceProfile', signal, client.send(new ofRoles.GetInstanceProfileCommand({ InstanceProfileName: profile }), options)).then(
+      const role = await calling(
+        aws,
+        "GetInstanceProfile",
+        signal,
+        client.send(new ofRoles.GetInstanceProfileCommand({ InstanceProfileName: profile }), options),
+      ).then(
         ({ InstanceProfile }) => InstanceProfile?.Roles?.[0],
         (error: unknown) => {
-          if (codeOf(error) === 'NoSuchEntity') return undefined;
+          if (codeOf(error) === "NoSuchEntity") return undefined;
           throw error;
         },
       );
@@ -83,42 +93,104 @@ export async function connectIam(aws: AwsEnvironment, hooks: AwsHooks): Promise<
       const { RoleName } = role;
       // IAM throttles quickly, so make one call at a time. It may truncate any page early.
       const PolicyNames = await allPages(async (Marker) => {
-        const page = await calling(aws, 'ListRolePolicies', signal, client.send(new ofRoles.ListRolePoliciesCommand({ RoleName, Marker }), options));
+        const page = await calling(
+          aws,
+          "ListRolePolicies",
+          signal,
+          client.send(new ofRoles.ListRolePoliciesCommand({ RoleName, Marker }), options),
+        );
         return { found: page.PolicyNames ?? [], next: page.Marker };
       });
       const inline: Record<string, unknown> = {};
       for (const PolicyName of PolicyNames) {
-        inline[PolicyName] = parsed((await calling(aws, 'GetRolePolicy', signal, client.send(new ofRoles.GetRolePolicyCommand({ RoleName, PolicyName }), options))).PolicyDocument);
+        inline[PolicyName] = parsed(
+          (
+            await calling(
+              aws,
+              "GetRolePolicy",
+              signal,
+              client.send(new ofRoles.GetRolePolicyCommand({ RoleName, PolicyName }), options),
+            )
+          ).PolicyDocument,
+        );
       }
       const AttachedPolicies = await allPages(async (Marker) => {
-        const page = await calling(aws, 'ListAttachedRolePolicies', signal, client.send(new ofRoles.ListAttachedRolePoliciesCommand({ RoleName, Marker }), options));
+        const page = await calling(
+          aws,
+          "ListAttachedRolePolicies",
+          signal,
+          client.send(new ofRoles.ListAttachedRolePoliciesCommand({ RoleName, Marker }), options),
+        );
         return { found: page.AttachedPolicies ?? [], next: page.Marker };
       });
       const attached: Record<string, string> = {};
       for (const { PolicyArn } of AttachedPolicies) {
-        attached[PolicyArn] = (await calling(aws, 'GetPolicy', signal, client.send(new ofRoles.GetPolicyCommand({ PolicyArn }), options))).Policy?.DefaultVersionId ?? '';
+        attached[PolicyArn] =
+          (await calling(aws, "GetPolicy", signal, client.send(new ofRoles.GetPolicyCommand({ PolicyArn }), options)))
+            .Policy?.DefaultVersionId ?? "";
       }
       return { name: RoleName, trust: parsed(role.AssumeRolePolicyDocument), inline, attached };
     },
     async roleArn(name, signal) {
-      const { Role } = await calling(aws, 'GetRole', signal, client.send(new GetRoleCommand({ RoleName: name }), { abortSignal: signal }));
-      return Role?.Arn ?? '';
+      const { Role } = await calling(
+        aws,
+        "GetRole",
+        signal,
+        client.send(new GetRoleCommand({ RoleName: name }), { abortSignal: signal }),
+      );
+      return Role?.Arn ?? "";
     },
     async simulate(principal, { actions, resources, context }, signal) {
       const ContextEntries = Object.entries(context).map(([ContextKeyName, value]) => ({
         ContextKeyName,
         ContextKeyValues: [value].flat().map(String),
-        ContextKeyType: typeof value === 'string' ? ('string' as const) : typeof value === 'boolean' ? ('boolean' as const) : ('stringList' as const),
+        ContextKeyType:
+          typeof value === "string"
+            ? ("string" as const)
+            : typeof value === "boolean"
+              ? ("boolean" as const)
+              : ("stringList" as const),
       }));
       const found: SimulatedRight[] = [];
       let Marker: string | undefined;
       do {
-        const command = new SimulatePrincipalPolicyCommand({ PolicySourceArn: principal, ActionNames: actions, ResourceArns: resources, ContextEntries, Marker });
-        const page = await calling(aws, 'SimulatePrincipalPolicy', signal, client.send(command, { abortSignal: signal }));
-        for (const { EvalActionName = '', EvalDecision, OrganizationsDecisionDetail, PermissionsBoundaryDecisionDetail, MissingContextValues = [], ResourceSpecificResults = [] } of page.EvaluationResults ?? []) {
-          const deniedBy = OrganizationsDecisionDetail?.AllowedByOrganizations === false ? 'organization' : PermissionsBoundaryDecisionDetail?.AllowedByPermissionsBoundary === false ? 'boundary' : undefined;
-          const missing = [...MissingContextValues, ...ResourceSpecificResults.flatMap((one) => one.MissingContextValues ?? [])];
-          found.push({ action: EvalActionName, isAllowed: EvalDecision === 'allowed', ...(deniedBy && { deniedBy }), missing: [...new Set(missing)] });
+        const command = new SimulatePrincipalPolicyCommand({
+          PolicySourceArn: principal,
+          ActionNames: actions,
+          ResourceArns: resources,
+          ContextEntries,
+          Marker,
+        });
+        const page = await calling(
+          aws,
+          "SimulatePrincipalPolicy",
+          signal,
+          client.send(command, { abortSignal: signal }),
+        );
+        for (const {
+          EvalActionName = "",
+          EvalDecision,
+          OrganizationsDecisionDetail,
+          PermissionsBoundaryDecisionDetail,
+          MissingContextValues = [],
+          ResourceSpecificResults = [],
+        } of page.EvaluationResults ?? []) {
+          const deniedBy =
+            OrganizationsDecisionDetail?.AllowedByOrganizations === false
+              ? "organization"
+              : PermissionsBoundaryDecisionDetail?.AllowedByPermissionsBoundary === false
+                ? "boundary"
+                : undefined;
+          const missing = [
+            ...MissingContextValues,
+            ...ResourceSpecificResults.flatMap((one) => one.MissingContextValues ?? []),
+          ];
+          found.push({
+            action: EvalActionName,
+            isAllowed: EvalDecision === "allowed",
+            ...(deniedBy && { deniedBy }),
+            missing: [...new Set(missing)],
+          });
         }
         Marker = page.Marker;
       } while (Marker);

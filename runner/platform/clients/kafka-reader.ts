@@ -1,5 +1,5 @@
-import { findErrorBy, ListOffsetTimestamps, type Consumer } from '@platformatic/kafka';
-import type { Clock } from '../../core/index.ts';
+import { findErrorBy, ListOffsetTimestamps, type Consumer } from "@platformatic/kafka";
+import type { Clock } from "../../core/index.ts";
 
 export interface FollowInput {
   /** Joins no group: its offsets are tracked here. */
@@ -11,7 +11,9 @@ export interface FollowInput {
   readonly clock: Clock;
 }
 
-type Batches = NonNullable<Awaited<ReturnType<FollowInput['consumer']['fetch']>>['responses'][number]['partitions'][number]['records']>;
+type Batches = NonNullable<
+  Awaited<ReturnType<FollowInput["consumer"]["fetch"]>>["responses"][number]["partitions"][number]["records"]
+>;
 
 /** A broker answers as soon as there is something, or after this long. */
 const waitMs = 500;
@@ -21,8 +23,8 @@ const mostBytes = 4 * 1024 * 1024;
 const control = 0b10_0000;
 
 /**
- * Reads a topic from its partition leaders, with one request at a time per broker, since a broker answers a connection's requests in order. Resumes
- * where it left off when the leader changes.
+ * Reads a topic from its partition leaders, with one request at a time per broker, since a broker answers a
+ * connection's requests in order. Resumes where it left off when the leader changes.
  *
  * @returns a function that stops reading
  */
@@ -63,9 +65,22 @@ export function followTopic({ consumer, topic, from, arrived, clock }: FollowInp
     const own = led.get(node)!;
     try {
       while (!closed) {
-        const asked = [...own].map((partition) => ({ partition, fetchOffset: next.get(partition)!, currentLeaderEpoch: -1, lastFetchedEpoch: -1, partitionMaxBytes: mostBytes }));
-        const { responses } = await consumer.fetch({ node, topics: [{ topicId, partitions: asked }], minBytes: 1, maxBytes: mostBytes, maxWaitTime: waitMs });
-        for (const { partitionIndex, records } of responses.flatMap(({ partitions }) => partitions)) take(partitionIndex, records ?? []);
+        const asked = [...own].map((partition) => ({
+          partition,
+          fetchOffset: next.get(partition)!,
+          currentLeaderEpoch: -1,
+          lastFetchedEpoch: -1,
+          partitionMaxBytes: mostBytes,
+        }));
+        const { responses } = await consumer.fetch({
+          node,
+          topics: [{ topicId, partitions: asked }],
+          minBytes: 1,
+          maxBytes: mostBytes,
+          maxWaitTime: waitMs,
+        });
+        for (const { partitionIndex, records } of responses.flatMap(({ partitions }) => partitions))
+          take(partitionIndex, records ?? []);
       }
     } catch (error) {
       if (!(error instanceof Error)) throw error;
@@ -73,7 +88,7 @@ export function followTopic({ consumer, topic, from, arrived, clock }: FollowInp
       if (closed) return;
       consumer.clearMetadata();
       await clock.sleep(againMs);
-      if (findErrorBy(error, 'apiId', 'OFFSET_OUT_OF_RANGE')) await backIntoLog();
+      if (findErrorBy(error, "apiId", "OFFSET_OUT_OF_RANGE")) await backIntoLog();
       await keepReading([...own]);
     }
   }
@@ -92,7 +107,11 @@ export function followTopic({ consumer, topic, from, arrived, clock }: FollowInp
 
   /** What was read may since have been truncated by a leader that lacked it, or deleted by retention. */
   async function backIntoLog(): Promise<void> {
-    const [first, end] = await Promise.all([ListOffsetTimestamps.EARLIEST, ListOffsetTimestamps.LATEST].map((timestamp) => consumer.listOffsets({ topics: [topic], timestamp })));
+    const [first, end] = await Promise.all(
+      [ListOffsetTimestamps.EARLIEST, ListOffsetTimestamps.LATEST].map((timestamp) =>
+        consumer.listOffsets({ topics: [topic], timestamp }),
+      ),
+    );
     for (const [partition, position] of next) {
       const [least, most] = [first!.get(topic)![partition]!, end!.get(topic)![partition]!];
       if (position < least) next.set(partition, least);

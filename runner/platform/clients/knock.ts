@@ -1,4 +1,4 @@
-import { connect } from 'node:net';
+import { connect } from "node:net";
 
 /**
  * Opens a TCP connection and closes it again: a very cheap check that something is listening.
@@ -8,13 +8,13 @@ import { connect } from 'node:net';
 export async function knock(address: string, port: number, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const socket = connect({ host: address, port }, resolve).on('error', reject);
+  const socket = connect({ host: address, port }, resolve).on("error", reject);
   const abort = (): void => reject(signal.reason as Error);
-  signal.addEventListener('abort', abort, { once: true });
+  signal.addEventListener("abort", abort, { once: true });
   try {
     await promise;
   } finally {
-    signal.removeEventListener('abort', abort);
+    signal.removeEventListener("abort", abort);
     socket.destroy();
   }
 }

@@ -1,10 +1,10 @@
-import { randomUUID } from 'node:crypto';
-import type { Clock } from '../../core/index.ts';
-import { done, presentAct, type Change } from '../changes.ts';
-import { inFewWords, KubernetesFailure, type KubernetesCall } from './kubernetes-failure.ts';
+import { randomUUID } from "node:crypto";
+import type { Clock } from "../../core/index.ts";
+import { done, presentAct, type Change } from "../changes.ts";
+import { inFewWords, KubernetesFailure, type KubernetesCall } from "./kubernetes-failure.ts";
 
 /** The header that carries a call's audit log id, in both directions. */
-export const auditHeader = 'Audit-ID';
+export const auditHeader = "Audit-ID";
 
 /** A call's id in the audit log: ours, which the API server adopts unless something in between replaced it. */
 export interface AuditId {
@@ -19,8 +19,8 @@ interface MaybeChange extends KubernetesCall {
 }
 
 /** Reviews are queries with a body, and dry runs store nothing. */
-export function isChange({ method = 'GET', resource, query, isProbing }: MaybeChange): boolean {
-  return method !== 'GET' && !/^selfsubject\w*reviews$/.test(resource) && query?.['dryRun'] === undefined && !isProbing;
+export function isChange({ method = "GET", resource, query, isProbing }: MaybeChange): boolean {
+  return method !== "GET" && !/^selfsubject\w*reviews$/.test(resource) && query?.["dryRun"] === undefined && !isProbing;
 }
 
 /**
@@ -36,8 +36,17 @@ export async function toldOf<T>(
   const audit: AuditId = { id: randomUUID() };
   const sentMs = clock.now();
   const tell = (outcome: string): void => {
-    const target = [namespace, name].filter((part) => part !== undefined).join('/');
-    changed({ service: 'kubernetes', action: `${verb} ${resource}`, target, requestId: audit.id, outcome, sentMs, endedMs: clock.now(), act: presentAct() });
+    const target = [namespace, name].filter((part) => part !== undefined).join("/");
+    changed({
+      service: "kubernetes",
+      action: `${verb} ${resource}`,
+      target,
+      requestId: audit.id,
+      outcome,
+      sentMs,
+      endedMs: clock.now(),
+      act: presentAct(),
+    });
   };
   try {
     const answer = await make(audit);
@@ -45,7 +54,7 @@ export async function toldOf<T>(
     return answer;
   } catch (error) {
     const wasAnswered = error instanceof KubernetesFailure && error.status > 0;
-    tell(wasAnswered ? inFewWords(error) : 'no answer');
+    tell(wasAnswered ? inFewWords(error) : "no answer");
     throw error;
   }
 }

@@ -1,6 +1,6 @@
-import type { WatchScope } from '../../core/index.ts';
-import type { CallOptions, KubernetesConnection } from './kubernetes-connection.ts';
-import { listAll, pathOf, queryOf, resources } from './kubernetes-list.ts';
+import type { WatchScope } from "../../core/index.ts";
+import type { CallOptions, KubernetesConnection } from "./kubernetes-connection.ts";
+import { listAll, pathOf, queryOf, resources } from "./kubernetes-list.ts";
 
 /** One version of one object. */
 export interface ObjectVersion {
@@ -18,7 +18,7 @@ export interface Snapshot {
 }
 
 /** A check needs only names and versions. Servers that don't support this format send whole objects. */
-const metadataOnly = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json';
+const metadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
 interface RawObject {
   readonly metadata: { readonly uid: string; readonly resourceVersion: string };
@@ -30,27 +30,45 @@ interface RawList {
   readonly items: readonly RawObject[] | null;
 }
 
-const versionOf = ({ metadata }: RawObject): ObjectVersion => ({ uid: metadata.uid, version: metadata.resourceVersion });
+const versionOf = ({ metadata }: RawObject): ObjectVersion => ({
+  uid: metadata.uid,
+  version: metadata.resourceVersion,
+});
 
 /**
  * Lists the versions of a collection's first objects, or of all.
  *
  * @throws KubernetesFailure
  */
-export async function snapshotOf(api: Pick<KubernetesConnection, 'request'>, scope: WatchScope, limit: number | 'all', options: CallOptions): Promise<Snapshot> {
+export async function snapshotOf(
+  api: Pick<KubernetesConnection, "request">,
+  scope: WatchScope,
+  limit: number | "all",
+  options: CallOptions,
+): Promise<Snapshot> {
   const { collection: resource, namespace } = scope;
-  const request: KubernetesConnection['request'] = (asked, how) => api.request({ ...asked, accept: metadataOnly }, how);
-  if (limit === 'all') {
+  const request: KubernetesConnection["request"] = (asked, how) => api.request({ ...asked, accept: metadataOnly }, how);
+  if (limit === "all") {
     const { items, resourceVersion } = await listAll({ request }, resources[resource], scope, versionOf, options);
     return { version: resourceVersion, objects: items, complete: true };
   }
-  const { metadata, items } = await request<RawList>({ verb: 'list', resource, namespace, path: pathOf(resources[resource], namespace), query: { ...queryOf(scope), limit } }, options);
+  const { metadata, items } = await request<RawList>(
+    {
+      verb: "list",
+      resource,
+      namespace,
+      path: pathOf(resources[resource], namespace),
+      query: { ...queryOf(scope), limit },
+    },
+    options,
+  );
   return { version: metadata.resourceVersion, objects: (items ?? []).map(versionOf), complete: !metadata.continue };
 }
 
 /**
- * Whether a watch has delivered everything that a list shows. A watch delivers in order, so once it has delivered something newer than the list, it
- * has delivered everything before that too. It may be ahead of the list, never behind.
+ * Whether a watch has delivered everything that a list shows. A watch delivers in order, so once it has delivered
+ * something newer than the list, it has delivered everything before that too. It may be ahead of the list, never
+ * behind.
  *
  * @param heard the newest resourceVersion that the watch has delivered, bookmarks included
  */
@@ -71,8 +89,8 @@ export function isAsNewAs(snapshot: Snapshot, items: ReadonlyMap<string, ObjectV
 }
 
 /**
- * Whether one resourceVersion is later than another. Within a collection they compare as numbers, since they are etcd revisions. If they aren't
- * numbers, any different one counts as newer, so that nothing is trusted too early.
+ * Whether one resourceVersion is later than another. Within a collection they compare as numbers, since they are etcd
+ * revisions. If they aren't numbers, any different one counts as newer, so that nothing is trusted too early.
  */
 export function isNewer(version: string, than: string): boolean {
   const [a, b] = [Number(version), Number(than)];

@@ -1,5 +1,5 @@
-import { readText } from '../../../scenarios/read-file.ts';
-import { ExpectedError, messageOf, type Clock } from '../../core/index.ts';
+import { readText } from "../../../scenarios/read-file.ts";
+import { ExpectedError, messageOf, type Clock } from "../../core/index.ts";
 
 /** What a user presents to the API server. */
 export interface Credentials {
@@ -29,12 +29,20 @@ export interface CredentialSource {
   refused(generation: number): boolean;
 }
 
-/** New credentials are fetched this long before the old ones expire: on a broken platform, that may take several attempts. */
+/**
+ * New credentials are fetched this long before the old ones expire: on a broken platform, that may take several
+ * attempts.
+ */
 const aheadMs = 60_000;
-/** The minimum interval between fetches, if the source fails or its credentials expire at once or keep being refused. */
+/**
+ * The minimum interval between fetches, if the source fails or its credentials expire at once or keep being refused.
+ */
 const againMs = 5_000;
 
-/** Calls `fetch` if there are no credentials, before they expire, and after the server refuses them; concurrent callers share one fetch. */
+/**
+ * Calls `fetch` if there are no credentials, before they expire, and after the server refuses them; concurrent callers
+ * share one fetch.
+ */
 export function renewed(fetch: () => Promise<Given>, clock: Clock): CredentialSource {
   let held: Given | undefined;
   let generation = 0;
@@ -96,9 +104,10 @@ export async function tokenIn(file: string, instead: string | undefined, clock: 
   let token: string;
   try {
     token = (await readText(file, tokenLimitBytes)).trim();
-    if (token === '') throw new Error('is empty');
+    if (token === "") throw new Error("is empty");
   } catch (error) {
-    if (instead === undefined) throw new ExpectedError(`tokenFile ${file} ${messageOf(error)}`, undefined, { cause: error });
+    if (instead === undefined)
+      throw new ExpectedError(`tokenFile ${file} ${messageOf(error)}`, undefined, { cause: error });
     token = instead;
   }
   return { credentials: { token }, expiresMs: clock.wall() + tokenFileLastsMs };

@@ -1,4 +1,7 @@
-const [quote, backslash, comma, colon, openBrace, closeBrace, openBracket, closeBracket] = Array.from(String.raw`"\,:{}[]`, (letter) => letter.charCodeAt(0));
+const [quote, backslash, comma, colon, openBrace, closeBrace, openBracket, closeBracket] = Array.from(
+  String.raw`"\,:{}[]`,
+  (letter) => letter.charCodeAt(0),
+);
 const itemsBegin = /"items"\s*:\s*\[$/;
 /** Including the whitespace around the colon. */
 const longestKey = 40;
@@ -7,22 +10,26 @@ export interface ItemsOptions {
   /** Gets the fields before the items as soon as the items begin; not called if there are none. */
   readonly head?: ((head: unknown) => void) | undefined;
   /**
-   * Lists and objects with these names, at any depth of an item, may be left empty: most of a pod's JSON is in fields that we never read. Strings are
-   * kept, since a label may have such a name too.
+   * Lists and objects with these names, at any depth of an item, may be left empty: most of a pod's JSON is in fields
+   * that we never read. Strings are kept, since a label may have such a name too.
    */
   readonly unread?: readonly string[] | undefined;
 }
 
 /**
- * Parses a list's JSON as it arrives and yields its items one at a time, so that a page of hundreds of large objects is never in memory at once:
- * parsed in one go, a page becomes garbage that lives long enough to bloat the process.
+ * Parses a list's JSON as it arrives and yields its items one at a time, so that a page of hundreds of large objects is
+ * never in memory at once: parsed in one go, a page becomes garbage that lives long enough to bloat the process.
  *
  * @param bytes the answer, split anywhere
  * @param eachItem gets each object or list in the top level's `items`
  * @returns the rest of the response, with `items` emptied
  * @throws SyntaxError when it is not JSON
  */
-export async function readItems(bytes: AsyncIterable<Uint8Array>, eachItem: (item: unknown) => void, options: ItemsOptions = {}): Promise<unknown> {
+export async function readItems(
+  bytes: AsyncIterable<Uint8Array>,
+  eachItem: (item: unknown) => void,
+  options: ItemsOptions = {},
+): Promise<unknown> {
   const reader = new ItemsReader(eachItem, options);
   for await (const chunk of bytes) reader.read(chunk);
   return JSON.parse(reader.rest());
@@ -53,7 +60,13 @@ class ItemsReader {
     let from = 0;
     const last = chunk.length - 1;
     // Megabytes go through here byte by byte: local variables are worth it.
-    let [depth, leftOut, inString, escaped, inItems] = [this.#depth, this.#leftOut, this.#inString, this.#escaped, this.#inItems];
+    let [depth, leftOut, inString, escaped, inItems] = [
+      this.#depth,
+      this.#leftOut,
+      this.#inString,
+      this.#escaped,
+      this.#inItems,
+    ];
     for (let at = 0; at < chunk.length; at += 1) {
       let byte = chunk[at];
       if (inString) {
@@ -97,7 +110,13 @@ class ItemsReader {
         from = at + 1;
       }
     }
-    [this.#depth, this.#leftOut, this.#inString, this.#escaped, this.#inItems] = [depth, leftOut, inString, escaped, inItems];
+    [this.#depth, this.#leftOut, this.#inString, this.#escaped, this.#inItems] = [
+      depth,
+      leftOut,
+      inString,
+      escaped,
+      inItems,
+    ];
     if (leftOut > 0) return;
     (inItems && depth > 2 ? this.#item : this.#rest).add(chunk, from, chunk.length);
   }
@@ -135,7 +154,7 @@ class Text {
   }
 
   text(): string {
-    return this.#bytes.toString('utf8', 0, this.#length);
+    return this.#bytes.toString("utf8", 0, this.#length);
   }
 
   take(): string {

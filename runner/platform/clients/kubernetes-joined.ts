@@ -1,5 +1,5 @@
-import type { WatchedObject } from '../../core/index.ts';
-import type { OpenCollection } from './kubernetes-watch.ts';
+import type { WatchedObject } from "../../core/index.ts";
+import type { OpenCollection } from "./kubernetes-watch.ts";
 
 /** Collections of several namespaces as one. It must be joined before anybody listens to its parts. */
 export function joined<T extends WatchedObject>(parts: readonly OpenCollection<T>[]): OpenCollection<T> {

@@ -1,8 +1,8 @@
 const newline = 0x0a;
 
 /**
- * The lines of a byte stream, as they arrive; an incomplete last line is dropped. Reads more only when the previous line has been consumed, so that a
- * faster server has to wait.
+ * The lines of a byte stream, as they arrive; an incomplete last line is dropped. Reads more only when the previous
+ * line has been consumed, so that a faster server has to wait.
  */
 export async function* linesOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   // The pieces of an unfinished line: an object may be long, and arrive in many chunks.
@@ -13,7 +13,7 @@ export async function* linesOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
       const line = Buffer.concat([...begun, chunk.subarray(from, end)]).toString();
       begun = [];
       from = end + 1;
-      if (line.trim() !== '') yield line;
+      if (line.trim() !== "") yield line;
     }
     if (from < chunk.length) begun.push(chunk.subarray(from));
   }

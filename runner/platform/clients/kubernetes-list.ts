@@ -1,5 +1,5 @@
-import type { CallOptions, KubernetesConnection } from './kubernetes-connection.ts';
-import { KubernetesFailure } from './kubernetes-failure.ts';
+import type { CallOptions, KubernetesConnection } from "./kubernetes-connection.ts";
+import { KubernetesFailure } from "./kubernetes-failure.ts";
 
 /** A kind of object, by where the API keeps it. */
 export interface Resource {
@@ -7,36 +7,38 @@ export interface Resource {
   readonly base: string;
   /** Plural, as in URLs: `pods`. */
   readonly name: string;
-  /** Nested lists and objects that we never read and that `listAll` may return empty, in addition to `managedFields`. */
+  /**
+   * Nested lists and objects that we never read and that `listAll` may return empty, in addition to `managedFields`.
+   */
   readonly unread?: readonly string[];
 }
 
 /** The containers' inputs, their probes other than readiness, and the pod's placement. */
 const podParts = [
-  ...['env', 'envFrom', 'args', 'command', 'resources', 'volumeMounts', 'volumes', 'securityContext', 'lifecycle'],
-  ...['livenessProbe', 'startupProbe', 'tolerations', 'affinity', 'topologySpreadConstraints'],
+  ...["env", "envFrom", "args", "command", "resources", "volumeMounts", "volumes", "securityContext", "lifecycle"],
+  ...["livenessProbe", "startupProbe", "tolerations", "affinity", "topologySpreadConstraints"],
 ];
 
 export const resources = {
-  namespaces: { base: '/api/v1', name: 'namespaces' },
-  nodes: { base: '/api/v1', name: 'nodes' },
-  pods: { base: '/api/v1', name: 'pods', unread: podParts },
-  services: { base: '/api/v1', name: 'services' },
-  deployments: { base: '/apis/apps/v1', name: 'deployments' },
-  statefulsets: { base: '/apis/apps/v1', name: 'statefulsets' },
-  daemonsets: { base: '/apis/apps/v1', name: 'daemonsets' },
-  replicasets: { base: '/apis/apps/v1', name: 'replicasets' },
-  endpointslices: { base: '/apis/discovery.k8s.io/v1', name: 'endpointslices' },
-  leases: { base: '/apis/coordination.k8s.io/v1', name: 'leases' },
-  poddisruptionbudgets: { base: '/apis/policy/v1', name: 'poddisruptionbudgets' },
-  persistentvolumeclaims: { base: '/api/v1', name: 'persistentvolumeclaims' },
-  persistentvolumes: { base: '/api/v1', name: 'persistentvolumes' },
-  networkpolicies: { base: '/apis/networking.k8s.io/v1', name: 'networkpolicies' },
+  namespaces: { base: "/api/v1", name: "namespaces" },
+  nodes: { base: "/api/v1", name: "nodes" },
+  pods: { base: "/api/v1", name: "pods", unread: podParts },
+  services: { base: "/api/v1", name: "services" },
+  deployments: { base: "/apis/apps/v1", name: "deployments" },
+  statefulsets: { base: "/apis/apps/v1", name: "statefulsets" },
+  daemonsets: { base: "/apis/apps/v1", name: "daemonsets" },
+  replicasets: { base: "/apis/apps/v1", name: "replicasets" },
+  endpointslices: { base: "/apis/discovery.k8s.io/v1", name: "endpointslices" },
+  leases: { base: "/apis/coordination.k8s.io/v1", name: "leases" },
+  poddisruptionbudgets: { base: "/apis/policy/v1", name: "poddisruptionbudgets" },
+  persistentvolumeclaims: { base: "/api/v1", name: "persistentvolumeclaims" },
+  persistentvolumes: { base: "/api/v1", name: "persistentvolumes" },
+  networkpolicies: { base: "/apis/networking.k8s.io/v1", name: "networkpolicies" },
 } as const satisfies Record<string, Resource>;
 
 /** The API group of a kind: `/apis/apps/v1` is `apps`, `/api/v1` the core group, which is `''`. */
-export function groupOf({ base }: Pick<Resource, 'base'>): string {
-  return /^\/apis\/([^/]+)\//.exec(base)?.[1] ?? '';
+export function groupOf({ base }: Pick<Resource, "base">): string {
+  return /^\/apis\/([^/]+)\//.exec(base)?.[1] ?? "";
 }
 
 /** Which objects of a kind: all of the cluster by default. */
@@ -59,14 +61,17 @@ const beginnings = 3;
 
 /** The path of a collection, or of one object in it. */
 export function pathOf({ base, name }: Resource, namespace?: string, object?: string, subresource?: string): string {
-  const within = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
-  const of = object === undefined ? '' : `/${encodeURIComponent(object)}`;
-  return `${base}${within}/${name}${of}${subresource === undefined ? '' : `/${subresource}`}`;
+  const within = namespace === undefined ? "" : `/namespaces/${encodeURIComponent(namespace)}`;
+  const of = object === undefined ? "" : `/${encodeURIComponent(object)}`;
+  return `${base}${within}/${name}${of}${subresource === undefined ? "" : `/${subresource}`}`;
 }
 
 /** The query of a scope, for lists and watches. */
 export function queryOf({ labelSelector, fieldSelector }: Scope): Record<string, string> {
-  return { ...(labelSelector === undefined ? {} : { labelSelector }), ...(fieldSelector === undefined ? {} : { fieldSelector }) };
+  return {
+    ...(labelSelector === undefined ? {} : { labelSelector }),
+    ...(fieldSelector === undefined ? {} : { fieldSelector }),
+  };
 }
 
 interface Page {
@@ -84,13 +89,14 @@ interface Asked<T> {
 }
 
 /**
- * Lists page by page, mapping each object with `keep` (undefined drops it). Fields that we never read may be empty, so these objects must not be
- * written back. Starts again if the server no longer has the state that the pages belong to (410).
+ * Lists page by page, mapping each object with `keep` (undefined drops it). Fields that we never read may be empty, so
+ * these objects must not be written back. Starts again if the server no longer has the state that the pages belong to
+ * (410).
  *
  * @throws KubernetesFailure
  */
 export async function listAll<Raw, T>(
-  connection: Pick<KubernetesConnection, 'request'>,
+  connection: Pick<KubernetesConnection, "request">,
   resource: Resource,
   scope: Scope,
   keep: (raw: Raw) => T | undefined,
@@ -107,7 +113,7 @@ export async function listAll<Raw, T>(
 
 /** The pages in order. The next is requested while one is still arriving, since its token comes before the items. */
 async function listOnce<Raw, T>(
-  connection: Pick<KubernetesConnection, 'request'>,
+  connection: Pick<KubernetesConnection, "request">,
   resource: Resource,
   scope: Scope,
   keep: (raw: Raw) => T | undefined,
@@ -115,35 +121,43 @@ async function listOnce<Raw, T>(
 ): Promise<Listed<T>> {
   const giveUp = new AbortController();
   const signal = AbortSignal.any([giveUp.signal, ...(options.signal ? [options.signal] : [])]);
-  const unread = ['managedFields', ...(resource.unread ?? [])];
+  const unread = ["managedFields", ...(resource.unread ?? [])];
   const ask = (token?: string): Asked<T> => {
     const query = { ...queryOf(scope), limit: pageSize, ...(token === undefined ? {} : { continue: token }) };
-    const request = { verb: 'list', resource: resource.name, namespace: scope.namespace, path: pathOf(resource, scope.namespace), query };
+    const request = {
+      verb: "list",
+      resource: resource.name,
+      namespace: scope.namespace,
+      path: pathOf(resource, scope.namespace),
+      query,
+    };
     const items: T[] = [];
     const eachItem = (raw: unknown): void => {
       const kept = keep(raw as Raw);
       if (kept !== undefined) items.push(kept);
     };
     const head = Promise.withResolvers<Page>();
-    const whole = connection.request<Page>(request, { ...options, signal, eachItem, unread, head: (seen) => head.resolve(seen as Page) }).then((page) => {
-      page.items?.forEach(eachItem);
-      return page;
-    });
+    const whole = connection
+      .request<Page>(request, { ...options, signal, eachItem, unread, head: (seen) => head.resolve(seen as Page) })
+      .then((page) => {
+        page.items?.forEach(eachItem);
+        return page;
+      });
     // Its error is raised when its turn comes, and not at all if the previous page failed.
     whole.then(head.resolve, () => head.resolve({}));
     return { head: head.promise, whole, items };
   };
   const items: T[] = [];
   try {
-    for (let page: Asked<T> | undefined = ask(); ; ) {
-      const metadata: Page['metadata'] = (await page.head).metadata ?? (await page.whole).metadata;
+    for (let page: Asked<T> | undefined = ask(); ;) {
+      const metadata: Page["metadata"] = (await page.head).metadata ?? (await page.whole).metadata;
       const next: Asked<T> | undefined = metadata?.continue ? ask(metadata.continue) : undefined;
       await page.whole;
       items.push(...page.items);
-      if (!next) return { items, resourceVersion: metadata?.resourceVersion ?? '' };
+      if (!next) return { items, resourceVersion: metadata?.resourceVersion ?? "" };
       page = next;
     }
   } finally {
-    giveUp.abort(new Error('the list was given up'));
+    giveUp.abort(new Error("the list was given up"));
   }
 }

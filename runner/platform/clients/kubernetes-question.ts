@@ -1,5 +1,5 @@
-import type { V1Container, V1PodSpec, V1Probe } from '@kubernetes/client-node';
-import type { PodQuestion } from '../../core/index.ts';
+import type { V1Container, V1PodSpec, V1Probe } from "@kubernetes/client-node";
+import type { PodQuestion } from "../../core/index.ts";
 
 /** The minimum timeout, in milliseconds. */
 const leastMs = 1_000;
@@ -11,7 +11,7 @@ const known = new Map<string, PodQuestion>();
 export function questionOf(spec: V1PodSpec | undefined): PodQuestion | undefined {
   const containers = spec?.containers ?? [];
   const [checked] = containers.flatMap((container) => checkOf(container) ?? []);
-  const open = containers.flatMap(({ ports = [] }) => ports).find(({ protocol = 'TCP' }) => protocol === 'TCP');
+  const open = containers.flatMap(({ ports = [] }) => ports).find(({ protocol = "TCP" }) => protocol === "TCP");
   const question = checked ?? (open && { port: open.containerPort, timeoutMs: leastMs });
   if (!question) return undefined;
   const key = JSON.stringify(question);
@@ -28,13 +28,23 @@ function checkOf({ readinessProbe, ports = [] }: V1Container): PodQuestion | und
   if (!Number.isInteger(port)) return undefined;
   const timeoutMs = Math.max(leastMs, timeoutSeconds * 1_000);
   if (!httpGet) return { port, timeoutMs };
-  const host = httpGet.httpHeaders?.find(({ name }) => name.toLowerCase() === 'host')?.value;
-  return { port, http: { isTls: httpGet.scheme === 'HTTPS', path: httpGet.path || '/', ...(host === undefined ? {} : { host }) }, timeoutMs };
+  const host = httpGet.httpHeaders?.find(({ name }) => name.toLowerCase() === "host")?.value;
+  return {
+    port,
+    http: { isTls: httpGet.scheme === "HTTPS", path: httpGet.path || "/", ...(host === undefined ? {} : { host }) },
+    timeoutMs,
+  };
 }
 
-/** How long a pod may fail its readiness check before its kubelet says that it isn't ready, in milliseconds; 0 without one. */
+/**
+ * How long a pod may fail its readiness check before its kubelet says that it isn't ready, in milliseconds; 0 without
+ * one.
+ */
 export function noticedMs(spec: V1PodSpec | undefined): number {
-  return Math.max(0, ...(spec?.containers ?? []).flatMap(({ readinessProbe }) => (readinessProbe ? [timeOf(readinessProbe)] : [])));
+  return Math.max(
+    0,
+    ...(spec?.containers ?? []).flatMap(({ readinessProbe }) => (readinessProbe ? [timeOf(readinessProbe)] : [])),
+  );
 }
 
 function timeOf({ failureThreshold = 3, periodSeconds = 10, timeoutSeconds = 1 }: V1Probe): number {

@@ -1,6 +1,6 @@
-import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from '@kubernetes/client-node';
-import type { CallOptions, KubernetesConnection } from './kubernetes-connection.ts';
-import { groupOf, type Resource } from './kubernetes-list.ts';
+import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from "@kubernetes/client-node";
+import type { CallOptions, KubernetesConnection } from "./kubernetes-connection.ts";
+import { groupOf, type Resource } from "./kubernetes-list.ts";
 
 export interface Access {
   readonly apiGroup: string;
@@ -12,8 +12,12 @@ export interface Access {
 }
 
 /** Whether these credentials may do it, according to the API server. Any authenticated user may ask that. */
-export async function mayWe({ apiGroup, resource, verb, namespace }: Access, connection: Pick<KubernetesConnection, 'request'>, options?: CallOptions): Promise<boolean> {
-  const [name, subresource] = resource.split('/');
+export async function mayWe(
+  { apiGroup, resource, verb, namespace }: Access,
+  connection: Pick<KubernetesConnection, "request">,
+  options?: CallOptions,
+): Promise<boolean> {
+  const [name, subresource] = resource.split("/");
   const resourceAttributes = {
     group: apiGroup,
     resource: name,
@@ -23,11 +27,11 @@ export async function mayWe({ apiGroup, resource, verb, namespace }: Access, con
   };
   const { status } = await connection.request<V1SelfSubjectAccessReview>(
     {
-      verb: 'create',
-      resource: 'selfsubjectaccessreviews',
-      method: 'POST',
-      path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-      body: { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } },
+      verb: "create",
+      resource: "selfsubjectaccessreviews",
+      method: "POST",
+      path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+      body: { apiVersion: "authorization.k8s.io/v1", kind: "SelfSubjectAccessReview", spec: { resourceAttributes } },
     },
     options,
   );
@@ -36,7 +40,10 @@ export async function mayWe({ apiGroup, resource, verb, namespace }: Access, con
 
 /** The API server's version, with its build: two builds may have the same version. */
 export async function versionOf(connection: KubernetesConnection, options?: CallOptions): Promise<string | undefined> {
-  const { gitVersion, gitCommit = '' } = await connection.request<{ gitVersion?: string; gitCommit?: string }>({ verb: 'get', resource: '', path: '/version' }, options);
+  const { gitVersion, gitCommit = "" } = await connection.request<{ gitVersion?: string; gitCommit?: string }>(
+    { verb: "get", resource: "", path: "/version" },
+    options,
+  );
   return gitVersion && `${gitVersion} (${gitCommit.slice(0, 7)})`;
 }
 
@@ -44,11 +51,11 @@ export async function versionOf(connection: KubernetesConnection, options?: Call
 export async function whoAreWe(connection: KubernetesConnection, options?: CallOptions): Promise<string | undefined> {
   const { status } = await connection.request<V1SelfSubjectReview>(
     {
-      verb: 'create',
-      resource: 'selfsubjectreviews',
-      method: 'POST',
-      path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',
-      body: { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' },
+      verb: "create",
+      resource: "selfsubjectreviews",
+      method: "POST",
+      path: "/apis/authentication.k8s.io/v1/selfsubjectreviews",
+      body: { apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" },
     },
     options,
   );
@@ -61,9 +68,18 @@ export async function whoAreWe(connection: KubernetesConnection, options?: CallO
  * @param allowed the namespaces that the environment allows
  * @returns undefined for the whole cluster; the allowed namespaces if these credentials can't list cluster-wide
  */
-export async function whereToList(resource: Resource, allowed: readonly string[] | undefined, connection: Pick<KubernetesConnection, 'request'>, options?: CallOptions): Promise<readonly string[] | undefined> {
+export async function whereToList(
+  resource: Resource,
+  allowed: readonly string[] | undefined,
+  connection: Pick<KubernetesConnection, "request">,
+  options?: CallOptions,
+): Promise<readonly string[] | undefined> {
   if (!allowed || allowed.length === 0) return undefined;
   // Ask instead of trying: a refusal would look like an attack in the audit log.
-  const everywhere = await mayWe({ apiGroup: groupOf(resource), resource: resource.name, verb: 'list', namespace: undefined }, connection, options);
+  const everywhere = await mayWe(
+    { apiGroup: groupOf(resource), resource: resource.name, verb: "list", namespace: undefined },
+    connection,
+    options,
+  );
   return everywhere ? undefined : allowed;
 }

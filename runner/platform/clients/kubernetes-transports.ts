@@ -1,8 +1,8 @@
 /**
- * The transports for the Kubernetes library: its own undici, of which two files are enough without a proxy, and its proxy support, loaded only if
- * needed. Loading all of it would take a fifth of a command's start-up time.
+ * The transports for the Kubernetes library: its own undici, of which two files are enough without a proxy, and its
+ * proxy support, loaded only if needed. Loading all of it would take a fifth of a command's start-up time.
  */
-import { createRequire } from 'node:module';
+import { createRequire } from "node:module";
 
 type Constructor = new (...args: readonly unknown[]) => object;
 
@@ -10,38 +10,43 @@ interface Options {
   readonly requestTls?: object;
 }
 
-const require = createRequire(createRequire(import.meta.url).resolve('@kubernetes/client-node'));
+const require = createRequire(createRequire(import.meta.url).resolve("@kubernetes/client-node"));
 
 /**
- * No HTTP/2, which API servers would choose. undici resets a stream whose body is still in flight without telling the server (`abort` in its
- * client-h2.js); when that stream's turn comes, Node writes empty frames for it forever, in one native call that takes all memory. Also, all requests
- * would share one connection, so an undo could be stuck with a hung watch.
+ * No HTTP/2, which API servers would choose. undici resets a stream whose body is still in flight without telling the
+ * server (`abort` in its client-h2.js); when that stream's turn comes, Node writes empty frames for it forever, in one
+ * native call that takes all memory. Also, all requests would share one connection, so an undo could be stuck with a
+ * hung watch.
  */
 const http1 = { allowH2: false } as const;
 
-const PlainAgent = require('undici/lib/dispatcher/agent.js') as Constructor;
+const PlainAgent = require("undici/lib/dispatcher/agent.js") as Constructor;
 export const Agent: unknown = class extends PlainAgent {
   constructor(options: Options) {
     super({ ...options, ...http1 });
   }
 };
-export const fetch: unknown = (require('undici/lib/web/fetch/index.js') as { readonly fetch: unknown }).fetch;
+export const fetch: unknown = (require("undici/lib/web/fetch/index.js") as { readonly fetch: unknown }).fetch;
 
 export const ProxyAgent = later(() => {
-  const Proxy = require('undici/lib/dispatcher/proxy-agent.js') as Constructor;
+  const Proxy = require("undici/lib/dispatcher/proxy-agent.js") as Constructor;
   // As undici's own index does, which would load everything else too: an agent calls the proxy with `connect`.
-  const { prototype } = require('undici/lib/dispatcher/dispatcher.js') as Constructor & { readonly prototype: object };
-  Object.assign(prototype, require('undici/lib/api/index.js'));
+  const { prototype } = require("undici/lib/dispatcher/dispatcher.js") as Constructor & { readonly prototype: object };
+  Object.assign(prototype, require("undici/lib/api/index.js"));
   return class extends Proxy {
     constructor(options: Options) {
       super({ ...options, ...http1, requestTls: { ...options.requestTls, ...http1 } });
     }
   };
 });
-export const SocksProxyAgent = later(() => (require('socks-proxy-agent') as { readonly SocksProxyAgent: Constructor }).SocksProxyAgent);
+export const SocksProxyAgent = later(
+  () => (require("socks-proxy-agent") as { readonly SocksProxyAgent: Constructor }).SocksProxyAgent,
+);
 export const SocksClient = {
   createConnection(...args: readonly unknown[]): unknown {
-    const { SocksClient: Client } = require('socks') as { readonly SocksClient: { createConnection(...args: readonly unknown[]): unknown } };
+    const { SocksClient: Client } = require("socks") as {
+      readonly SocksClient: { createConnection(...args: readonly unknown[]): unknown };
+    };
     return Client.createConnection(...args);
   },
 };

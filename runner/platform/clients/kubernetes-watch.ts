@@ -1,12 +1,19 @@
-import { messageOf, type Change, type Clock, type WatchedCollection, type WatchedObject, type WatchScope } from '../../core/index.ts';
-import { isAsNewAs, isNewer, snapshotOf, type Snapshot } from './kubernetes-check.ts';
-import type { KubernetesConnection, KubernetesRequest } from './kubernetes-connection.ts';
-import { inFewWords, KubernetesFailure, pauseAfter } from './kubernetes-failure.ts';
-import { linesOf } from './kubernetes-lines.ts';
-import { listAll, pathOf, queryOf, resources } from './kubernetes-list.ts';
+import {
+  messageOf,
+  type Change,
+  type Clock,
+  type WatchedCollection,
+  type WatchedObject,
+  type WatchScope,
+} from "../../core/index.ts";
+import { isAsNewAs, isNewer, snapshotOf, type Snapshot } from "./kubernetes-check.ts";
+import type { KubernetesConnection, KubernetesRequest } from "./kubernetes-connection.ts";
+import { inFewWords, KubernetesFailure, pauseAfter } from "./kubernetes-failure.ts";
+import { linesOf } from "./kubernetes-lines.ts";
+import { listAll, pathOf, queryOf, resources } from "./kubernetes-list.ts";
 
 /** The part of the API server that a watch needs. */
-export type KubernetesApi = Pick<KubernetesConnection, 'request' | 'stream'>;
+export type KubernetesApi = Pick<KubernetesConnection, "request" | "stream">;
 
 export interface WatchInput<T> {
   readonly api: KubernetesApi;
@@ -31,8 +38,8 @@ const checksAtOnce = 3;
 const lastsMs = { small: 10_000, large: 4_000 };
 const overdueMs = 2_000;
 /**
- * When a watch of a large collection is silent, it is compared with a full list of versions: after `stream` on one stream if the server is known to
- * send bookmarks, or after the longer times across streams.
+ * When a watch of a large collection is silent, it is compared with a full list of versions: after `stream` on one
+ * stream if the server is known to send bookmarks, or after the longer times across streams.
  */
 const silentMs = { stream: 3_500, all: 10_000, withoutBookmarks: 60_000 };
 /** How long a watch may take to deliver what a list shows, waited in these steps; after that it has stalled. */
@@ -48,19 +55,23 @@ const sayAgainMs = 60_000;
 
 interface RawEvent {
   readonly type: string;
-  readonly object: { readonly metadata?: { readonly uid: string; readonly resourceVersion: string }; readonly code?: number; readonly message?: string };
+  readonly object: {
+    readonly metadata?: { readonly uid: string; readonly resourceVersion: string };
+    readonly code?: number;
+    readonly message?: string;
+  };
 }
 
 /** The server no longer has the watch's position, or the watch is no longer trusted: list again. */
 class ListAgain extends Error {}
 
 /**
- * Lists a collection once, in pages, and follows it from there. A watch that ends resumes where it left off; if its position has expired (410), it
- * lists again.
+ * Lists a collection once, in pages, and follows it from there. A watch that ends resumes where it left off; if its
+ * position has expired (410), it lists again.
  *
- * A silent watch proves nothing: it may have stalled. So an independent read keeps confirming it: for small collections by comparing all versions,
- * for large ones by checking that the server answers and that bookmarks arrive. Anything unconfirmed is in doubt, and a missed change causes a new
- * list. See `docs/decisions.md`.
+ * A silent watch proves nothing: it may have stalled. So an independent read keeps confirming it: for small collections
+ * by comparing all versions, for large ones by checking that the server answers and that bookmarks arrive. Anything
+ * unconfirmed is in doubt, and a missed change causes a new list. See `docs/decisions.md`.
  *
  * @throws KubernetesFailure when it can't be listed
  */
@@ -73,13 +84,13 @@ export async function watchCollection<T extends WatchedObject>(input: WatchInput
 class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   readonly items = new Map<string, T>();
   readonly #input: WatchInput<T>;
-  readonly #call: Pick<KubernetesRequest, 'resource' | 'namespace' | 'path'>;
+  readonly #call: Pick<KubernetesRequest, "resource" | "namespace" | "path">;
   readonly #selector: Readonly<Record<string, string>>;
   readonly #closed = new AbortController();
   readonly #listeners = new Set<(change: Change<T>) => void>();
   readonly #waiting = new Set<() => void>();
   /** The newest resourceVersion received. */
-  #heard = '';
+  #heard = "";
   #listAgain = false;
   /** Ends the stream that is open. */
   #stream: AbortController | undefined;
@@ -90,7 +101,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   #broken = false;
   /** The open stream has caught up with what it missed. */
   #whole = false;
-  #why = '';
+  #why = "";
   /** When a list last agreed with `items`. For a large collection, that list has only one object. */
   #confirmedMs: number | undefined;
   /** All of `items` are known to have been true then: a change that was missed happened later. */
@@ -126,11 +137,13 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     const { resource, namespace } = this.#call;
     if (!this.#stream) return `the watch of ${resource} is interrupted${this.#why && `: ${this.#why}`}`;
     if (!this.#whole) {
-      const which = `${resource}${namespace === undefined ? '' : ` in ${namespace}`}`;
-      return this.#checkWhy === undefined ? `the API server has not yet confirmed the watch of ${which}` : `the API server does not list ${which}: ${this.#checkWhy}`;
+      const which = `${resource}${namespace === undefined ? "" : ` in ${namespace}`}`;
+      return this.#checkWhy === undefined
+        ? `the API server has not yet confirmed the watch of ${which}`
+        : `the API server does not list ${which}: ${this.#checkWhy}`;
     }
     if (this.#input.clock.now() - this.#confirmedMs! <= 2.5 * this.#checkEveryMs()) return undefined;
-    return `the watch of ${resource} is silent, and the list does not answer${this.#checkWhy === undefined ? '' : `: ${this.#checkWhy}`}`;
+    return `the watch of ${resource} is silent, and the list does not answer${this.#checkWhy === undefined ? "" : `: ${this.#checkWhy}`}`;
   }
 
   async settled(signal: AbortSignal): Promise<void> {
@@ -140,10 +153,10 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
       const { promise, resolve } = Promise.withResolvers<void>();
       this.#waiting.add(resolve);
       const abort = (): void => resolve();
-      signal.addEventListener('abort', abort, { once: true });
+      signal.addEventListener("abort", abort, { once: true });
       await promise;
       this.#waiting.delete(resolve);
-      signal.removeEventListener('abort', abort);
+      signal.removeEventListener("abort", abort);
     }
   }
 
@@ -153,7 +166,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   }
 
   async close(): Promise<void> {
-    this.#closed.abort(new Error('the run ended'));
+    this.#closed.abort(new Error("the run ended"));
     this.#takeBackTick();
     this.#wake();
     await this.#running;
@@ -180,7 +193,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
       try {
         if (this.#listAgain) await this.#list();
         await this.#follow();
-        this.#why = 'the server ended it';
+        this.#why = "the server ended it";
         failures = clock.now() - startMs < shortMs ? failures + 1 : 0;
       } catch (error) {
         if (error instanceof ListAgain || isExpired(error)) this.#listAgain = true;
@@ -189,7 +202,9 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
         failures += 1;
         failure = error;
       }
-      await this.#nap(failures === 0 ? 0 : pauseAfter(failure, Math.min(retry.mostMs, retry.firstMs * 2 ** (failures - 1))));
+      await this.#nap(
+        failures === 0 ? 0 : pauseAfter(failure, Math.min(retry.mostMs, retry.firstMs * 2 ** (failures - 1))),
+      );
     }
   }
 
@@ -241,7 +256,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
       timeoutSeconds: (this.#isLarge() ? lastsMs.large : lastsMs.small) / 1_000,
     };
     const signal = AbortSignal.any([stream.signal, this.#closed.signal]);
-    const bytes = await api.stream({ ...this.#call, verb: 'watch', query }, { signal, deadlineMs: openDeadlineMs });
+    const bytes = await api.stream({ ...this.#call, verb: "watch", query }, { signal, deadlineMs: openDeadlineMs });
     this.#stream = stream;
     this.#openedMs = clock.now();
     // Silence doesn't count while no stream could be opened.
@@ -260,22 +275,22 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
 
   #hear({ type, object }: RawEvent): void {
     const { clock, shrink } = this.#input;
-    if (type === 'ERROR') {
-      if (object.code === 410) throw new ListAgain('the position is too old');
-      throw new Error(object.message ?? 'the server reports an error');
+    if (type === "ERROR") {
+      if (object.code === 410) throw new ListAgain("the position is too old");
+      throw new Error(object.message ?? "the server reports an error");
     }
     const seenMs = clock.now();
     this.#heardMs = seenMs;
     this.#deliveredUpToNow();
     const { resourceVersion, uid } = object.metadata!;
     if (isNewer(resourceVersion, this.#heard)) this.#heard = resourceVersion;
-    if (type === 'BOOKMARK') {
+    if (type === "BOOKMARK") {
       this.#sendsBookmarks = true;
       return;
     }
     const before = this.items.get(uid);
     const notYetMs = this.#notYetMs(seenMs);
-    if (type === 'DELETED') {
+    if (type === "DELETED") {
       this.items.delete(uid);
       if (before) this.#tell({ before, after: undefined, notYetMs, seenMs, live: this.#whole });
       return;
@@ -315,7 +330,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     this.#tickedMs = nowMs;
     const large = this.#isLarge();
     if (this.#stream && nowMs - this.#openedMs > (large ? lastsMs.large : lastsMs.small) + overdueMs) {
-      this.#stream.abort(new Error('the server did not end it in time'));
+      this.#stream.abort(new Error("the server did not end it in time"));
     } else if (this.#stream && large && !this.#comparesAll && this.#isSilent(nowMs)) this.#checkSilence();
     if (nowMs - this.#checkedMs >= this.#checkEveryMs()) this.#check();
     this.#takeBackTick = clock.schedule(nowMs + tickMs, () => this.#tick());
@@ -326,7 +341,9 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     return nowMs - this.#heardMs > silentMs.all || nowMs - Math.max(this.#heardMs, this.#openedMs) > silentMs.stream;
   }
 
-  /** A real server sends bookmarks only after a change: silence is a stall, or a collection in which nothing happens. */
+  /**
+   * A real server sends bookmarks only after a change: silence is a stall, or a collection in which nothing happens.
+   */
   #checkSilence(): void {
     const { api, clock, scope } = this.#input;
     const askedMs = clock.now();
@@ -338,7 +355,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
         this.#completeMs = Math.max(this.#completeMs, askedMs);
       } else if (!this.#closed.signal.aborted) this.#distrust();
     };
-    snapshotOf(api, scope, 'all', { signal: this.#closed.signal, deadlineMs: checkDeadlineMs })
+    snapshotOf(api, scope, "all", { signal: this.#closed.signal, deadlineMs: checkDeadlineMs })
       .then((snapshot) => this.#catchesUp(snapshot))
       .then(conclude, () => conclude(false));
   }
@@ -375,7 +392,10 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     const askedMs = clock.now();
     const stream = this.#stream;
     const large = this.#isLarge();
-    const snapshot = await snapshotOf(api, scope, large ? 1 : pageSize, { signal: this.#closed.signal, deadlineMs: checkDeadlineMs });
+    const snapshot = await snapshotOf(api, scope, large ? 1 : pageSize, {
+      signal: this.#closed.signal,
+      deadlineMs: checkDeadlineMs,
+    });
     this.#lagMs = clock.now() - askedMs;
     if (large && !this.#whole && !(await this.#nap(replayMs))) return;
     const isConfirmed = await this.#catchesUp(snapshot);
@@ -391,12 +411,14 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     const nowMs = clock.now();
     if (nowMs - this.#saidMs > sayAgainMs) {
       this.#saidMs = nowMs;
-      const where = scope.namespace === undefined ? '' : ` in namespace ${scope.namespace}`;
-      note(`the watch of ${scope.collection}${where} had stalled: it was open, but missed changes that the list shows; listing again`);
+      const where = scope.namespace === undefined ? "" : ` in namespace ${scope.namespace}`;
+      note(
+        `the watch of ${scope.collection}${where} had stalled: it was open, but missed changes that the list shows; listing again`,
+      );
     }
     this.#whole = false;
     this.#listAgain = true;
-    this.#stream?.abort(new ListAgain('it had stalled'));
+    this.#stream?.abort(new ListAgain("it had stalled"));
   }
 }
 

@@ -1,10 +1,10 @@
-import { z } from 'zod';
-import { quoted } from '../../../scenarios/shell.ts';
-import { notesServices, revivesServices, startedAgain } from './machine-services.ts';
+import { z } from "zod";
+import { quoted } from "../../../scenarios/shell.ts";
+import { notesServices, revivesServices, startedAgain } from "./machine-services.ts";
 
 /**
- * A change that a fault makes on a machine, as scripts for its `/bin/sh`. They run in the change's own folder there, which is in memory and is removed
- * at the end, so the other scripts can read what `begin` writes to it.
+ * A change that a fault makes on a machine, as scripts for its `/bin/sh`. They run in the change's own folder there,
+ * which is in memory and is removed at the end, so the other scripts can read what `begin` writes to it.
  */
 export interface MachineChange {
   /** Names the folder: the same for the same fault of the same run. */
@@ -17,10 +17,13 @@ export interface MachineChange {
   readonly services?: readonly string[] | undefined;
   /** Makes the change. If it fails, `restore` is run. */
   readonly begin: string;
-  /** Restores the original state, and fails if it can't. May run at any time after the folder was created, and twice. */
+  /**
+   * Restores the original state, and fails if it can't. May run at any time after the folder was created, and twice.
+   */
   readonly restore: string;
   /**
-   * Reports what can be seen on the machine now: `took …`, `idle …` if it is active but hits nothing, or `not …`. Also runs when the folder is gone.
+   * Reports what can be seen on the machine now: `took …`, `idle …` if it is active but hits nothing, or `not …`. Also
+   * runs when the folder is gone.
    */
   readonly seen: string;
 }
@@ -40,11 +43,12 @@ export function restoresItselfAfterMs(lastsMs: number): number {
 }
 
 /** The output of a machine with nothing left to restore. */
-export const restoredBefore = 'restored by the machine itself';
+export const restoredBefore = "restored by the machine itself";
 
 /**
- * Definitions for all scripts, using shell built-ins: every program started delays the fault by milliseconds. Root's programs aren't in every user's
- * PATH. `runs` uses a process's start time to distinguish it from a later one with the same pid.
+ * Definitions for all scripts, using shell built-ins: every program started delays the fault by milliseconds. Root's
+ * programs aren't in every user's PATH. `runs` uses a process's start time to distinguish it from a later one with the
+ * same pid.
  */
 const common = `PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin LC_ALL=C; export PATH LC_ALL
 while read -r field real uid rest; do if [ "$field" = Uid: ]; then break; fi; done < /proc/self/status
@@ -60,8 +64,9 @@ const inFolder = (key: string): string => `${common}\nkey=${quoted(key)}\nd=$hom
 const file = (name: string, text: string): string => `printf '%s\\n' ${quoted(text)} > ${name}`;
 
 /**
- * Restores a change: run by the machine's own timer, by us, or by hand. It waits until the change is fully made, or one that takes longer to make
- * than it lasts would stay forever. A second caller waits for the first, which the lock's link names.
+ * Restores a change: run by the machine's own timer, by us, or by hand. It waits until the change is fully made, or one
+ * that takes longer to make than it lasts would stay forever. A second caller waits for the first, which the lock's
+ * link names.
  */
 const restoringFile = ({ key, restore }: MachineChange): string => `${inFolder(key)}
 cd "$d" 2>/dev/null || exit 0
@@ -94,8 +99,8 @@ tell "$key is restored"
 echo "$said"`;
 
 /**
- * Without systemd, a separate process acts as the timer: in its own session, it outlives the one that started it. It prints its pid once it is running,
- * and is waited for until it closes its output.
+ * Without systemd, a separate process acts as the timer: in its own session, it outlives the one that started it. It
+ * prints its pid once it is running, and is waited for until it closes its output.
  */
 const timer = `waits='while [ -e "$0/restore.sh" ]; do sh "$0/restore.sh" timer && break; sleep 5; done'
 if [ -d /run/systemd/system ] && systemd-run --quiet --collect --unit="$key" --on-active="$lasts" --timer-property=AccuracySec=100ms /bin/sh -c "$waits" "$d"; then
@@ -113,11 +118,11 @@ umask 077
 mkdir "$d" 2>/dev/null || { echo "$key is already in force here"; exit 1; }
 cd "$d" || exit 1
 lasts=${restoresItselfAfterMs(change.lastsMs) / 1_000}
-${file('tags', JSON.stringify(change.tags))}
-${file('restore.sh', restoringFile(change))}
+${file("tags", JSON.stringify(change.tags))}
+${file("restore.sh", restoringFile(change))}
 start_of "$$"
 echo "$$ $start" > maker
-${notesServices((change.services ?? []).map(quoted).join(' '))}
+${notesServices((change.services ?? []).map(quoted).join(" "))}
 ${timer}
 said=$({
 set -e
@@ -145,11 +150,13 @@ export interface Restored {
 }
 
 export function restoredIn(output: string): Restored {
-  const { started = [], said = [] } = Object.groupBy(output.split('\n'), (line) => (line.startsWith(startedAgain) ? 'started' : 'said'));
-  return { said: said.join('\n').trim(), started: started.map((line) => line.slice(startedAgain.length).trim()) };
+  const { started = [], said = [] } = Object.groupBy(output.split("\n"), (line) =>
+    line.startsWith(startedAgain) ? "started" : "said",
+  );
+  return { said: said.join("\n").trim(), started: started.map((line) => line.slice(startedAgain.length).trim()) };
 }
 
-export const seeingScript = ({ key, seen }: Pick<MachineChange, 'key' | 'seen'>): string => `${inFolder(key)}
+export const seeingScript = ({ key, seen }: Pick<MachineChange, "key" | "seen">): string => `${inFolder(key)}
 cd "$d" 2>/dev/null
 ${seen}`;
 
@@ -166,7 +173,9 @@ export const asRoot = (command: string): string => `$(command -v sudo) ${command
  * @param folder as {@link tellsFolder} reported it
  */
 export function restoringCommand(key: string, folder?: string): string {
-  return folder === undefined ? asRoot(`sh /run/firedrill-faults/${key}/restore.sh now`) : `sh ${quoted(`${folder}/${key}/restore.sh`)} now`;
+  return folder === undefined
+    ? asRoot(`sh /run/firedrill-faults/${key}/restore.sh now`)
+    : `sh ${quoted(`${folder}/${key}/restore.sh`)} now`;
 }
 
 export const listingScript = `${common}
@@ -180,5 +189,8 @@ const tagsSchema = z.record(z.string(), z.string());
 
 /** @throws when somebody has edited them */
 export function marksIn(said: string): MachineMark[] {
-  return [...said.matchAll(/^mark (\S+) (.*)$/gm)].map(([, key, text]) => ({ key: key!, tags: tagsSchema.parse(JSON.parse(text!)) }));
+  return [...said.matchAll(/^mark (\S+) (.*)$/gm)].map(([, key, text]) => ({
+    key: key!,
+    tags: tagsSchema.parse(JSON.parse(text!)),
+  }));
 }

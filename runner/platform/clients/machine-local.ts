@@ -1,8 +1,11 @@
-import { readsScript, runThrough } from './machine-shell.ts';
-import type { MachineWay } from './machine-way.ts';
-import type { Variables } from './proxy.ts';
+import { readsScript, runThrough } from "./machine-shell.ts";
+import type { MachineWay } from "./machine-way.ts";
+import type { Variables } from "./proxy.ts";
 
 /** All machines are this one. */
 export function reachLocal(variables: Variables): MachineWay {
-  return { isOneMachine: true, run: (_machine, script, signal) => runThrough('/bin/sh', ['-c', readsScript], script, { signal, variables }) };
+  return {
+    isOneMachine: true,
+    run: (_machine, script, signal) => runThrough("/bin/sh", ["-c", readsScript], script, { signal, variables }),
+  };
 }

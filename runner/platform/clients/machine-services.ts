@@ -1,9 +1,13 @@
 /**
- * systemd gives up on a service that crashes a few times in a row, so it stays down long after the cause is gone. Every change on a machine therefore
- * notes which services are running, and only counts as restored once they run again. These scripts run in the change's folder.
+ * systemd gives up on a service that crashes a few times in a row, so it stays down long after the cause is gone. Every
+ * change on a machine therefore notes which services are running, and only counts as restored once they run again.
+ * These scripts run in the change's folder.
  */
 
-/** Prints a line for each service and socket: name, state, how often it was restarted, and who would start it again, if anybody. */
+/**
+ * Prints a line for each service and socket: name, state, how often it was restarted, and who would start it again, if
+ * anybody.
+ */
 const listsUnits = `units() {
   systemctl show --property=Id,ActiveState,SubState,NRestarts,Restart,TriggeredBy,Transient '*.socket' '*.service' | awk -F = '
     function tell() {
@@ -23,12 +27,13 @@ export const notesServices = (aimedAt: string): string => `if [ -d /run/systemd/
 fi`;
 
 /** The prefix of a line that reports a restarted unit. */
-export const startedAgain = 'started again:';
+export const startedAgain = "started again:";
 
 /**
- * After a change is restored: starts, once, the units that failed in the meantime and those that went down with them, and fails if any stays down. We
- * only start what the fault was aimed at and what is set to restart. A unit that somebody stopped hasn't failed, and stays stopped. The list of started
- * units is written next to the folder, so that it outlasts it.
+ * After a change is restored: starts, once, the units that failed in the meantime and those that went down with them,
+ * and fails if any stays down. We only start what the fault was aimed at and what is set to restart. A unit that
+ * somebody stopped hasn't failed, and stays stopped. The list of started units is written next to the folder, so that
+ * it outlasts it.
  */
 export const revivesServices = `${listsUnits}
 : > restored

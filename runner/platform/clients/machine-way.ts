@@ -1,4 +1,4 @@
-import type { Ran } from './machine-shell.ts';
+import type { Ran } from "./machine-shell.ts";
 
 /** What is needed to reach a machine. */
 export interface MachineRef {

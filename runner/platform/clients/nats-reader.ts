@@ -1,7 +1,7 @@
-import { randomUUID } from 'node:crypto';
-import { DeliverPolicy, JetStreamApiError, type ConsumerMessages, type JetStreamManager } from '@nats-io/jetstream';
-import { PermissionViolationError } from '@nats-io/transport-node';
-import type { Clock } from '../../core/index.ts';
+import { randomUUID } from "node:crypto";
+import { DeliverPolicy, JetStreamApiError, type ConsumerMessages, type JetStreamManager } from "@nats-io/jetstream";
+import { PermissionViolationError } from "@nats-io/transport-node";
+import type { Clock } from "../../core/index.ts";
 
 /** The shortest that JetStream accepts. */
 const heartbeatMs = 500;
@@ -24,8 +24,8 @@ export interface ReadInput {
 }
 
 /**
- * Reads a stream from its current end, each event once. One server holds our consumer. If that server goes away, the library would wait for it
- * indefinitely, so we create a new consumer on another server, after the last event received.
+ * Reads a stream from its current end, each event once. One server holds our consumer. If that server goes away, the
+ * library would wait for it indefinitely, so we create a new consumer on another server, after the last event received.
  *
  * @returns a function that stops reading
  */
@@ -68,9 +68,9 @@ export async function readStream({ manager, topic, stream, clock, arrived }: Rea
   const listen = async (to: ConsumerMessages, own: number, prefix: string): Promise<void> => {
     let nth = 1;
     for await (const { type } of to.status()) {
-      if (type === 'next' && own === place) signMs = clock.now();
+      if (type === "next" && own === place) signMs = clock.now();
       // The library creates a new consumer, under the next name.
-      if (type === 'reset') names.push(`${prefix}_${(nth += 1)}`);
+      if (type === "reset") names.push(`${prefix}_${(nth += 1)}`);
     }
   };
   const keep = async (): Promise<void> => {

@@ -1,6 +1,6 @@
-import type { JetStreamManager, StreamInfo } from '@nats-io/jetstream';
-import { ExpectedError, fewAtOnce, matchesPattern, messageOf, shortName } from '../../core/index.ts';
-import type { KeptTopic, KeptTopics } from './event-log.ts';
+import type { JetStreamManager, StreamInfo } from "@nats-io/jetstream";
+import { ExpectedError, fewAtOnce, matchesPattern, messageOf, shortName } from "../../core/index.ts";
+import type { KeptTopic, KeptTopics } from "./event-log.ts";
 
 const askedAtOnce = 8;
 
@@ -15,7 +15,8 @@ interface StreamsInput {
 }
 
 /**
- * The streams that hold matching subjects. Each is queried separately, since a list omits those that have lost their majority.
+ * The streams that hold matching subjects. Each is queried separately, since a list omits those that have lost their
+ * majority.
  *
  * @throws ExpectedError when JetStream doesn't list them
  */
@@ -25,7 +26,7 @@ export async function keptStreams({ manager, addresses, connectedTo, patterns }:
     const kept = await streamNamed(name, manager, connectedTo, patterns);
     if (kept) topics.push(kept);
   });
-  const hosts = addresses.map((address) => address.replace(/:\d+$/, ''));
+  const hosts = addresses.map((address) => address.replace(/:\d+$/, ""));
   const names = new Set(topics.flatMap(({ inSync }) => inSync.flat()));
   return {
     topics: topics.sort((a, b) => (a.name < b.name ? -1 : 1)),
@@ -44,15 +45,23 @@ async function namesOf(manager: JetStreamManager): Promise<{ name: string }[]> {
 }
 
 /** Undefined for one that is gone, or that has none of these subjects. */
-async function streamNamed(name: string, manager: JetStreamManager, connectedTo: string, patterns: readonly string[] | undefined): Promise<KeptTopic | undefined> {
+async function streamNamed(
+  name: string,
+  manager: JetStreamManager,
+  connectedTo: string,
+  patterns: readonly string[] | undefined,
+): Promise<KeptTopic | undefined> {
   let info: StreamInfo;
   try {
     info = await manager.streams.info(name);
   } catch (error) {
     const why = messageOf(error);
-    return /not found/.test(why) ? undefined : { kind: 'stream', name, copies: 0, needs: 0, inSync: [], silence: why };
+    return /not found/.test(why) ? undefined : { kind: "stream", name, copies: 0, needs: 0, inSync: [], silence: why };
   }
-  const { config: { num_replicas: copies, ...config }, cluster } = info;
+  const {
+    config: { num_replicas: copies, ...config },
+    cluster,
+  } = info;
   // A mirror has none of its own.
   const told: Partial<typeof config> = config;
   const { subjects = [] } = told;
@@ -63,10 +72,20 @@ async function streamNamed(name: string, manager: JetStreamManager, connectedTo:
   const others = (cluster?.replicas ?? []).filter(({ current, offline }) => current && !offline).map((one) => one.name);
   const leader = cluster ? cluster.leader : connectedTo;
   const inSync = [...(leader ? [leader] : []), ...others].sort();
-  return { kind: 'stream', name, copies, needs: Math.floor(copies / 2) + 1, inSync: [inSync], ...(exact === undefined ? {} : { subject: exact }) };
+  return {
+    kind: "stream",
+    name,
+    copies,
+    needs: Math.floor(copies / 2) + 1,
+    inSync: [inSync],
+    ...(exact === undefined ? {} : { subject: exact }),
+  };
 }
 
-/** Whether a stream's subject, such as `orders.>`, can overlap with a pattern such as `orders.placed`, or the other way round. */
+/**
+ * Whether a stream's subject, such as `orders.>`, can overlap with a pattern such as `orders.placed`, or the other way
+ * round.
+ */
 function overlap(subject: string, pattern: string): boolean {
-  return matchesPattern(subject, pattern) || matchesPattern(pattern, subject.replace(/>$/, '*'));
+  return matchesPattern(subject, pattern) || matchesPattern(pattern, subject.replace(/>$/, "*"));
 }

@@ -1,9 +1,9 @@
-import { Worker } from 'node:worker_threads';
-import type { Clock } from '../../core/index.ts';
+import { Worker } from "node:worker_threads";
+import type { Clock } from "../../core/index.ts";
 
 /**
- * Evaluates a drill's regular expressions in a separate thread: a short one can take years, and meanwhile the harness must still be able to stop and
- * undo.
+ * Evaluates a drill's regular expressions in a separate thread: a short one can take years, and meanwhile the harness
+ * must still be able to stop and undo.
  */
 export interface Patterns {
   /** Whether it matches; undefined if that takes too long. */
@@ -22,7 +22,10 @@ export interface PatternsOptions {
 }
 
 const lookEveryMs = 1_000;
-/** The CPU time allowed for one text; most take microseconds. Time that the thread spends waiting for a CPU doesn't count. */
+/**
+ * The CPU time allowed for one text; most take microseconds. Time that the thread spends waiting for a CPU doesn't
+ * count.
+ */
 const mostCpuMs = 1_000;
 /** How many characters may be queued; beyond that the thread can't keep up. */
 const mostWaiting = 64 * 1_048_576;
@@ -39,7 +42,10 @@ interface Task extends Work {
   tell: ((result: boolean | string | undefined) => void) | undefined;
 }
 
-/** Inline source instead of a file, so that it works wherever the package puts its files. The first shared number is the index of the current task. */
+/**
+ * Inline source instead of a file, so that it works wherever the package puts its files. The first shared number is the
+ * index of the current task.
+ */
 const program = `
 const { parentPort, workerData } = require('node:worker_threads');
 const at = new Int32Array(workerData);
@@ -81,11 +87,12 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
   let underWay: Task[] = [];
   /** Counts batches, so that a check can tell whether there was progress since the last one. */
   let batch = 0;
-  let seen = { what: '', cpuMs: 0 };
+  let seen = { what: "", cpuMs: 0 };
   let takeBack: (() => void) | undefined;
 
   function ask(work: Work): Promise<boolean | string | undefined> {
-    const hopeless = work.patterns.some((pattern) => givenUp.has(pattern)) || waitingSize + work.text.length > mostWaiting;
+    const hopeless =
+      work.patterns.some((pattern) => givenUp.has(pattern)) || waitingSize + work.text.length > mostWaiting;
     if (hopeless) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       waitingSize += work.text.length;
@@ -101,7 +108,10 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
     task.tell = undefined;
   }
 
-  /** The whole queue is sent at once when the thread is free: at thousands of answers a second, one message carries many. */
+  /**
+   * The whole queue is sent at once when the thread is free: at thousands of answers a second, one message carries
+   * many.
+   */
   function handOver(): void {
     if (underWay.length > 0 || waiting.length === 0) return;
     [underWay, waiting] = [waiting, []];
@@ -113,15 +123,15 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
   }
 
   function start(): Worker {
-    const started = new Worker(program, { eval: true, workerData: at.buffer, env: {}, execArgv: [], name: 'patterns' });
+    const started = new Worker(program, { eval: true, workerData: at.buffer, env: {}, execArgv: [], name: "patterns" });
     started.unref();
-    started.on('message', (results: (boolean | string | undefined)[]) => {
+    started.on("message", (results: (boolean | string | undefined)[]) => {
       if (started !== worker) return;
       for (const [index, task] of underWay.splice(0).entries()) settle(task, results[index]);
       handOver();
     });
     // Out of memory, for example.
-    started.on('error', () => started === worker && giveUp());
+    started.on("error", () => started === worker && giveUp());
     return started;
   }
 
@@ -147,7 +157,9 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
     const guilty = left[Math.max(0, Atomics.load(at, 0))];
     for (const pattern of guilty?.patterns ?? []) {
       givenUp.add(pattern);
-      note(`the regular expression ${pattern} takes too long and is not used any more: answers that it would judge count as unknown; rewrite it without nested repetitions`);
+      note(
+        `the regular expression ${pattern} takes too long and is not used any more: answers that it would judge count as unknown; rewrite it without nested repetitions`,
+      );
     }
     for (const task of left) if (task.patterns.some((pattern) => givenUp.has(pattern))) settle(task, undefined);
     waiting = [...left, ...waiting].filter((task) => task.tell);
@@ -157,7 +169,8 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
 
   return {
     matches: async (pattern, text) => (await ask({ patterns: [pattern], text, asks: true })) as boolean | undefined,
-    without: async (patterns, text) => (patterns.length === 0 ? text : ((await ask({ patterns, text, asks: false })) as string | undefined)),
+    without: async (patterns, text) =>
+      patterns.length === 0 ? text : ((await ask({ patterns, text, asks: false })) as string | undefined),
     async close() {
       takeBack?.();
       const ended = worker;

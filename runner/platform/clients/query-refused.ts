@@ -1,4 +1,7 @@
-/** A monitoring service rejects the query or our credentials. Asking again won't help, whatever state the platform is in. */
+/**
+ * A monitoring service rejects the query or our credentials. Asking again won't help, whatever state the platform is
+ * in.
+ */
 export class QueryRefused extends Error {
-  override readonly name = 'QueryRefused';
+  override readonly name = "QueryRefused";
 }

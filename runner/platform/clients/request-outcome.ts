@@ -1,14 +1,25 @@
-/** How a request may fail. An unexpected status is given together with the expected one, such as `404, expected 2xx`. */
-export type FailureKind = 'refused' | 'reset' | 'timeout' | 'unreachable' | 'dns' | 'tls' | '5xx' | 'wrong answer' | `${number}, expected ${string}`;
+/**
+ * How a request may fail. An unexpected status is given together with the expected one, such as `404, expected 2xx`.
+ */
+export type FailureKind =
+  | "refused"
+  | "reset"
+  | "timeout"
+  | "unreachable"
+  | "dns"
+  | "tls"
+  | "5xx"
+  | "wrong answer"
+  | `${number}, expected ${string}`;
 
 /** How many requests failed, by kind. */
 export type FailureCounts = Readonly<Record<string, number>>;
 
 /**
- * The outcome of one request. `unknown`: the harness itself couldn't send it, or couldn't have received its response, so there is no telling what the
- * service would have done.
+ * The outcome of one request. `unknown`: the harness itself couldn't send it, or couldn't have received its response,
+ * so there is no telling what the service would have done.
  */
-export type Outcome = 'ok' | FailureKind | 'unknown';
+export type Outcome = "ok" | FailureKind | "unknown";
 
 /** A response as received, whether or not it was the expected one. */
 export interface HeardAnswer {
@@ -25,8 +36,9 @@ export interface Sender {
   /**
    * Sends one, with no deadline and no retry.
    *
-   * @param done called at most once, and never after a cancellation, with the outcome, and with the response if the sender reports those. If the
-   * outcome takes time to work out, it is called when the response arrives, with a promise
+   * @param done called at most once, and never after a cancellation, with the outcome, and with the response if the
+   *   sender reports those. If the outcome takes time to work out, it is called when the response arrives, with a
+   *   promise
    * @returns a function that cancels it and closes its connection
    */
   send(done: (outcome: Outcome | Promise<Outcome>, answer?: HeardAnswer) => void): () => void;
@@ -80,7 +92,10 @@ export interface GoodEdges {
   readonly lastMs: number;
   /** When the first answer came. */
   readonly answeredMs: number;
-  /** If the first of these waited for a while: when another request was last sent before its answer, which had not come by then. */
+  /**
+   * If the first of these waited for a while: when another request was last sent before its answer, which had not come
+   * by then.
+   */
   readonly sentMs?: number;
 }
 

@@ -1,7 +1,7 @@
-import { codeOf } from './aws-codes.ts';
-import type { AwsEnvironment } from './aws-link.ts';
-import type { AwsHooks } from './aws.ts';
-import { connectDescribed, inPath, text } from './described-service.ts';
+import { codeOf } from "./aws-codes.ts";
+import type { AwsEnvironment } from "./aws-link.ts";
+import type { AwsHooks } from "./aws.ts";
+import { connectDescribed, inPath, text } from "./described-service.ts";
 
 /** Who may use a bucket. */
 export interface BucketAccess {
@@ -17,9 +17,9 @@ export interface S3Client {
   close(): void;
 }
 
-const namespace = 'com.amazonaws.s3';
+const namespace = "com.amazonaws.s3";
 const flag = 2;
-const blocks = ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'RestrictPublicBuckets'];
+const blocks = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"];
 /** Smithy's trait for a member that is the whole body. */
 const body = (schema: unknown) => [schema, 16];
 
@@ -46,22 +46,45 @@ export async function connectS3(aws: AwsEnvironment, hooks: AwsHooks): Promise<S
 
 /** S3 refuses a request for a bucket of another region, with 301 or 400, and names that region. */
 function regionOf(error: unknown): string | undefined {
-  const region = (error as { $response?: { headers: Record<string, string> } } | undefined)?.$response?.headers['x-amz-bucket-region'];
-  return /^[a-z]+(-[a-z]+)+-\d+$/.test(region ?? '') ? region : undefined;
+  const region = (error as { $response?: { headers: Record<string, string> } } | undefined)?.$response?.headers[
+    "x-amz-bucket-region"
+  ];
+  return /^[a-z]+(-[a-z]+)+-\d+$/.test(region ?? "") ? region : undefined;
 }
 
 async function connectInRegion(aws: AwsEnvironment, hooks: AwsHooks): Promise<S3Client> {
-  const { AwsRestXmlProtocol } = await import('@aws-sdk/core/protocols');
-  const s3 = await connectDescribed(aws, hooks, { name: 's3', id: 'S3', namespace, protocol: AwsRestXmlProtocol, settings: { xmlNamespace: 'http://s3.amazonaws.com/doc/2006-03-01/' } });
-  const getPolicy = s3.operation<{ Bucket: string }, { Policy?: string }>('GetBucketPolicy', { Bucket: inPath }, { Policy: body(text) }, ['GET', '/{Bucket}?policy']);
-  const block = [3, namespace, 'PublicAccessBlockConfiguration', 0, blocks, blocks.map(() => flag)];
+  const { AwsRestXmlProtocol } = await import("@aws-sdk/core/protocols");
+  const s3 = await connectDescribed(aws, hooks, {
+    name: "s3",
+    id: "S3",
+    namespace,
+    protocol: AwsRestXmlProtocol,
+    settings: { xmlNamespace: "http://s3.amazonaws.com/doc/2006-03-01/" },
+  });
+  const getPolicy = s3.operation<{ Bucket: string }, { Policy?: string }>(
+    "GetBucketPolicy",
+    { Bucket: inPath },
+    { Policy: body(text) },
+    ["GET", "/{Bucket}?policy"],
+  );
+  const block = [3, namespace, "PublicAccessBlockConfiguration", 0, blocks, blocks.map(() => flag)];
   const getBlock = s3.operation<{ Bucket: string }, { PublicAccessBlockConfiguration?: Record<string, boolean> }>(
-    'GetPublicAccessBlock', { Bucket: inPath }, { PublicAccessBlockConfiguration: body(block) }, ['GET', '/{Bucket}?publicAccessBlock']);
+    "GetPublicAccessBlock",
+    { Bucket: inPath },
+    { PublicAccessBlockConfiguration: body(block) },
+    ["GET", "/{Bucket}?publicAccessBlock"],
+  );
   return {
     async access(Bucket, signal) {
       const [policy, publicAccessBlock] = await Promise.all([
-        orNone('NoSuchBucketPolicy', async () => JSON.parse((await getPolicy({ Bucket }, signal)).Policy ?? '') as unknown),
-        orNone('NoSuchPublicAccessBlockConfiguration', async () => (await getBlock({ Bucket }, signal)).PublicAccessBlockConfiguration),
+        orNone(
+          "NoSuchBucketPolicy",
+          async () => JSON.parse((await getPolicy({ Bucket }, signal)).Policy ?? "") as unknown,
+        ),
+        orNone(
+          "NoSuchPublicAccessBlockConfiguration",
+          async () => (await getBlock({ Bucket }, signal)).PublicAccessBlockConfiguration,
+        ),
       ]);
       return { policy, publicAccessBlock };
     },

@@ -1,8 +1,8 @@
-import { codeOf, isThrottled } from './aws-codes.ts';
-import type { AwsEnvironment } from './aws-link.ts';
-import type { AwsHooks } from './aws.ts';
-import { anything, connectDescribed, number, text, texts } from './described-service.ts';
-import type { Ran } from './machine-shell.ts';
+import { codeOf, isThrottled } from "./aws-codes.ts";
+import type { AwsEnvironment } from "./aws-link.ts";
+import type { AwsHooks } from "./aws.ts";
+import { anything, connectDescribed, number, text, texts } from "./described-service.ts";
+import type { Ran } from "./machine-shell.ts";
 
 export interface SsmClient {
   /**
@@ -10,7 +10,11 @@ export interface SsmClient {
    *
    * @returns the result, or `why` if the agent couldn't be reached or didn't finish
    */
-  run(instance: string, script: string, signal?: AbortSignal): Promise<(Ran & { readonly why?: undefined }) | { readonly why: string }>;
+  run(
+    instance: string,
+    script: string,
+    signal?: AbortSignal,
+  ): Promise<(Ran & { readonly why?: undefined }) | { readonly why: string }>;
   close(): void;
 }
 
@@ -29,27 +33,46 @@ const askEveryMs = 250;
 const mostSent = 5;
 /** The service returns only this much of the start of an output. */
 const mostTold = 24_000;
-const underWay = new Set(['Pending', 'InProgress', 'Delayed', 'Cancelling']);
+const underWay = new Set(["Pending", "InProgress", "Delayed", "Cancelling"]);
 
 /** Systems Manager uses the same protocol as CloudTrail. Loads the SDK: only when a machine is reached. */
 export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<SsmClient> {
   const service = {
-    name: 'ssm',
-    id: 'SSM',
-    namespace: 'com.amazonaws.ssm',
-    settings: { xmlNamespace: 'http://ssm.amazonaws.com/doc/2014-11-06/', version: '2014-11-06', serviceTarget: 'AmazonSSM' },
+    name: "ssm",
+    id: "SSM",
+    namespace: "com.amazonaws.ssm",
+    settings: {
+      xmlNamespace: "http://ssm.amazonaws.com/doc/2014-11-06/",
+      version: "2014-11-06",
+      serviceTarget: "AmazonSSM",
+    },
   } as const;
   // A command that is resent runs again; only reads may be retried.
-  const [sender, looker] = await Promise.all([connectDescribed(aws, hooks, { ...service, maxAttempts: 1 }), connectDescribed(aws, hooks, service)]);
+  const [sender, looker] = await Promise.all([
+    connectDescribed(aws, hooks, { ...service, maxAttempts: 1 }),
+    connectDescribed(aws, hooks, service),
+  ]);
   const sendCommand = sender.operation<object, { readonly Command?: { readonly CommandId?: string } }>(
-    'SendCommand',
-    { DocumentName: text, InstanceIds: texts, Parameters: [2, 'com.amazonaws.ssm', 'Parameters', 0, 0, texts], TimeoutSeconds: number, Comment: text },
+    "SendCommand",
+    {
+      DocumentName: text,
+      InstanceIds: texts,
+      Parameters: [2, "com.amazonaws.ssm", "Parameters", 0, 0, texts],
+      TimeoutSeconds: number,
+      Comment: text,
+    },
     { Command: anything },
   );
   const getCommandInvocation = looker.operation<object, Invocation>(
-    'GetCommandInvocation',
+    "GetCommandInvocation",
     { CommandId: text, InstanceId: text },
-    { Status: text, StatusDetails: text, ResponseCode: number, StandardOutputContent: text, StandardErrorContent: text },
+    {
+      Status: text,
+      StatusDetails: text,
+      ResponseCode: number,
+      StandardOutputContent: text,
+      StandardErrorContent: text,
+    },
   );
   /** A throttled command has not started. */
   const send = async (command: object, signal: AbortSignal | undefined): Promise<string | undefined> => {
@@ -64,26 +87,48 @@ export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<
   };
   return {
     async run(InstanceId, script, signal) {
-      const sending = { DocumentName: 'AWS-RunShellScript', InstanceIds: [InstanceId], Parameters: { commands: script.split('\n') }, TimeoutSeconds: fetchedWithinSeconds, Comment: 'firedrill' };
+      const sending = {
+        DocumentName: "AWS-RunShellScript",
+        InstanceIds: [InstanceId],
+        Parameters: { commands: script.split("\n") },
+        TimeoutSeconds: fetchedWithinSeconds,
+        Comment: "firedrill",
+      };
       let CommandId: string | undefined;
       try {
         CommandId = await send(sending, signal);
       } catch (error) {
-        if (codeOf(error) === 'InvalidInstanceId') return { why: 'Systems Manager has no running agent on that instance' };
+        if (codeOf(error) === "InvalidInstanceId")
+          return { why: "Systems Manager has no running agent on that instance" };
         throw error;
       }
       for (;;) {
         await hooks.clock.sleep(askEveryMs, signal);
-        const invocation = await getCommandInvocation({ CommandId, InstanceId }, signal).catch((error: unknown): Invocation => {
-          // It only shows up a moment after it was sent, and keeps running while we are throttled.
-          if (codeOf(error) === 'InvocationDoesNotExist' || isThrottled(error)) return { Status: 'Pending' };
-          throw error;
-        });
-        const { Status = '', StatusDetails = Status, ResponseCode = -1, StandardOutputContent = '', StandardErrorContent = '' } = invocation;
+        const invocation = await getCommandInvocation({ CommandId, InstanceId }, signal).catch(
+          (error: unknown): Invocation => {
+            // It only shows up a moment after it was sent, and keeps running while we are throttled.
+            if (codeOf(error) === "InvocationDoesNotExist" || isThrottled(error)) return { Status: "Pending" };
+            throw error;
+          },
+        );
+        const {
+          Status = "",
+          StatusDetails = Status,
+          ResponseCode = -1,
+          StandardOutputContent = "",
+          StandardErrorContent = "",
+        } = invocation;
         if (underWay.has(Status)) continue;
         if (ResponseCode < 0) return { why: `Systems Manager says ${StatusDetails}` };
-        if (StandardOutputContent.length >= mostTold) return { why: `it printed more than the ${mostTold} characters that Systems Manager returns` };
-        return { exitCode: ResponseCode, output: [StandardOutputContent, StandardErrorContent].map((part) => part.trimEnd()).filter(Boolean).join('\n') };
+        if (StandardOutputContent.length >= mostTold)
+          return { why: `it printed more than the ${mostTold} characters that Systems Manager returns` };
+        return {
+          exitCode: ResponseCode,
+          output: [StandardOutputContent, StandardErrorContent]
+            .map((part) => part.trimEnd())
+            .filter(Boolean)
+            .join("\n"),
+        };
       }
     },
     close() {

@@ -1,9 +1,9 @@
-import { readFile } from 'node:fs/promises';
-import { X509Certificate } from 'node:crypto';
-import { ExpectedError } from '../../core/index.ts';
-import { inCluster, type Environment } from '../../environment/index.ts';
-import { writtenLogin } from './kubernetes-config.ts';
-import { endOfToken } from './token-end.ts';
+import { readFile } from "node:fs/promises";
+import { X509Certificate } from "node:crypto";
+import { ExpectedError } from "../../core/index.ts";
+import { inCluster, type Environment } from "../../environment/index.ts";
+import { writtenLogin } from "./kubernetes-config.ts";
+import { endOfToken } from "./token-end.ts";
 
 /** Credentials that state their own expiry. */
 export interface WrittenCredential {
@@ -20,12 +20,15 @@ export interface WrittenCredential {
  *
  * @returns undefined if a plugin, a provider or a token file renews it, or it states no expiry
  */
-export async function kubeconfigCredential({ kubeconfig, context }: NonNullable<Environment['kubernetes']>): Promise<WrittenCredential | undefined> {
+export async function kubeconfigCredential({
+  kubeconfig,
+  context,
+}: NonNullable<Environment["kubernetes"]>): Promise<WrittenCredential | undefined> {
   const written = kubeconfig === inCluster ? undefined : await orNothing(() => writtenLogin(kubeconfig, context));
   if (!written) return undefined;
   const { token, certData, certFile } = written;
   const whose = `of context ${context} in ${kubeconfig}`;
-  const pem = certData === undefined ? certFile : Buffer.from(certData, 'base64');
+  const pem = certData === undefined ? certFile : Buffer.from(certData, "base64");
   const shown = [
     ...(token === undefined ? [] : [{ says: `the token ${whose}`, endsMs: endOfToken(token) }]),
     ...(pem === undefined ? [] : [await certificateIn(pem, `the client certificate ${whose}`)]),
@@ -35,8 +38,12 @@ export async function kubeconfigCredential({ kubeconfig, context }: NonNullable<
 }
 
 /** The client certificate for etcd; undefined where there is none. */
-export async function etcdCredential({ tls }: NonNullable<Environment['etcd']>): Promise<WrittenCredential | undefined> {
-  return tls?.cert === undefined ? undefined : certificateIn(tls.cert, `the client certificate for etcd in ${tls.cert}`);
+export async function etcdCredential({
+  tls,
+}: NonNullable<Environment["etcd"]>): Promise<WrittenCredential | undefined> {
+  return tls?.cert === undefined
+    ? undefined
+    : certificateIn(tls.cert, `the client certificate for etcd in ${tls.cert}`);
 }
 
 /** A certificate in a file is normally renewed while at least this share of its lifetime is left. */
@@ -45,9 +52,13 @@ const renewedAtLeft = 1 / 3;
 /** @param pem the PEM itself, or the path of its file */
 async function certificateIn(pem: Buffer | string, says: string): Promise<WrittenCredential | undefined> {
   return orNothing(async () => {
-    const { validFromDate, validToDate } = new X509Certificate(typeof pem === 'string' ? await readFile(pem) : pem);
+    const { validFromDate, validToDate } = new X509Certificate(typeof pem === "string" ? await readFile(pem) : pem);
     const [fromMs, endsMs] = [validFromDate.getTime(), validToDate.getTime()];
-    return { says, endsMs, ...(typeof pem === 'string' && { renewedByMs: endsMs - (endsMs - fromMs) * renewedAtLeft }) };
+    return {
+      says,
+      endsMs,
+      ...(typeof pem === "string" && { renewedByMs: endsMs - (endsMs - fromMs) * renewedAtLeft }),
+    };
   });
 }
 

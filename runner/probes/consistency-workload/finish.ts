@@ -1,9 +1,9 @@
-import type { HashRecord, HistoryRecord } from '../../consistency/index.ts';
-import type { Clock } from '../../core/index.ts';
-import { EtcdFailure, type EtcdMemberClient, type EtcdStore } from '../../platform/index.ts';
-import type { Client } from './client.ts';
-import type { MemberWatch } from './member-watch.ts';
-import { allKeys, fenceKey } from './requests.ts';
+import type { HashRecord, HistoryRecord } from "../../consistency/index.ts";
+import type { Clock } from "../../core/index.ts";
+import { EtcdFailure, type EtcdMemberClient, type EtcdStore } from "../../platform/index.ts";
+import type { Client } from "./client.ts";
+import type { MemberWatch } from "./member-watch.ts";
+import { allKeys, fenceKey } from "./requests.ts";
 
 export interface FinishInput {
   readonly clients: readonly Client[];
@@ -22,8 +22,8 @@ const apartMs = 2;
 const askAgainMs = 250;
 
 /**
- * Ends a history: a last write, then a read of all keys, both linearizable and from each client's own member, and each member's hash at that
- * revision. Whatever fails is left out, and the judge reports it as missing.
+ * Ends a history: a last write, then a read of all keys, both linearizable and from each client's own member, and each
+ * member's hash at that revision. Whatever fails is left out, and the judge reports it as missing.
  */
 export async function finish(input: FinishInput): Promise<void> {
   const revision = await lastWrite(input.clients);
@@ -36,15 +36,15 @@ export async function finish(input: FinishInput): Promise<void> {
 
 async function lastWrite(clients: readonly Client[]): Promise<number | undefined> {
   for (const client of clients) {
-    const { r } = await client.ask({ op: 'put', k: fenceKey, v: `last-${clients.indexOf(client)}` });
+    const { r } = await client.ask({ op: "put", k: fenceKey, v: `last-${clients.indexOf(client)}` });
     if (r !== undefined) return r;
   }
   return undefined;
 }
 
 async function readAll(clients: readonly Client[]): Promise<void> {
-  for (const client of clients) if ((await client.ask({ op: 'range', ...allKeys })).is === undefined) break;
-  await Promise.all(clients.map((client) => client.ask({ op: 'range', ...allKeys, serializable: true })));
+  for (const client of clients) if ((await client.ask({ op: "range", ...allKeys })).is === undefined) break;
+  await Promise.all(clients.map((client) => client.ask({ op: "range", ...allKeys, serializable: true })));
 }
 
 async function untilTold({ watches, clock }: FinishInput, revision: number): Promise<void> {
@@ -66,7 +66,11 @@ async function hashAll({ members, timeoutMs, clock, time, record }: FinishInput,
 }
 
 /** Undefined while the member is down or has not reached that revision. */
-async function hashOf(member: EtcdMemberClient, at: number, timeoutMs: number): Promise<Omit<HashRecord, 't'> | undefined> {
+async function hashOf(
+  member: EtcdMemberClient,
+  at: number,
+  timeoutMs: number,
+): Promise<Omit<HashRecord, "t"> | undefined> {
   try {
     const { hash, compactRevision } = await member.hash(at, timeoutMs);
     // Before the first compaction, etcd reports -1.

@@ -1,6 +1,6 @@
-import type { WatchRecord } from '../../consistency/index.ts';
-import type { Clock } from '../../core/index.ts';
-import { EtcdFailure, type EtcdStore } from '../../platform/index.ts';
+import type { WatchRecord } from "../../consistency/index.ts";
+import type { Clock } from "../../core/index.ts";
+import { EtcdFailure, type EtcdStore } from "../../platform/index.ts";
 
 export interface MemberWatchInput {
   readonly member: string;
@@ -51,7 +51,7 @@ export class MemberWatch {
   }
 
   async close(): Promise<void> {
-    this.#closed.abort(new Error('closed'));
+    this.#closed.abort(new Error("closed"));
     this.#over.resolve();
     this.#end?.();
     await this.#running;
@@ -79,22 +79,26 @@ export class MemberWatch {
     };
     let cancel: () => void;
     try {
-      cancel = await store.watch(from, {
-        told: ({ r, events, opened, compacted }) => {
-          if (!live) return;
-          if (opened) record({ ...named(), from });
-          if (compacted !== undefined) {
-            record({ ...named(), r, compacted });
-            this.#toldUpTo = Math.max(this.#toldUpTo, compacted - 1);
-          }
-          if (events.length === 0) return;
-          record({ ...named(), r, events });
-          const last = events.at(-1)!;
-          this.#toldUpTo = Math.max(this.#toldUpTo, last[0] === 'put' ? last[3] : last[2]);
-          this.#behindSinceMs = this.#toldUpTo >= this.#wanted ? Infinity : clock.now();
+      cancel = await store.watch(
+        from,
+        {
+          told: ({ r, events, opened, compacted }) => {
+            if (!live) return;
+            if (opened) record({ ...named(), from });
+            if (compacted !== undefined) {
+              record({ ...named(), r, compacted });
+              this.#toldUpTo = Math.max(this.#toldUpTo, compacted - 1);
+            }
+            if (events.length === 0) return;
+            record({ ...named(), r, events });
+            const last = events.at(-1)!;
+            this.#toldUpTo = Math.max(this.#toldUpTo, last[0] === "put" ? last[3] : last[2]);
+            this.#behindSinceMs = this.#toldUpTo >= this.#wanted ? Infinity : clock.now();
+          },
+          ended: () => resolve(),
         },
-        ended: () => resolve(),
-      }, timeoutMs);
+        timeoutMs,
+      );
     } catch (error) {
       if (error instanceof EtcdFailure) return;
       throw error;

@@ -1,11 +1,11 @@
-import { historyVersion, type HistoryHead, type HistoryRecord, type OperationRecord } from '../../consistency/index.ts';
-import { messageOf, type Clock, type Rng } from '../../core/index.ts';
-import type { EtcdFleet } from '../../platform/index.ts';
-import { ask } from './ask.ts';
-import { Client } from './client.ts';
-import { finish } from './finish.ts';
-import { MemberWatch } from './member-watch.ts';
-import { allKeys, chooser } from './requests.ts';
+import { historyVersion, type HistoryHead, type HistoryRecord, type OperationRecord } from "../../consistency/index.ts";
+import { messageOf, type Clock, type Rng } from "../../core/index.ts";
+import type { EtcdFleet } from "../../platform/index.ts";
+import { ask } from "./ask.ts";
+import { Client } from "./client.ts";
+import { finish } from "./finish.ts";
+import { MemberWatch } from "./member-watch.ts";
+import { allKeys, chooser } from "./requests.ts";
 
 /** The most writes that are timed before the workload starts; at any rate, this takes less than a second. */
 const samplesAlone = 18;
@@ -37,7 +37,12 @@ export class Workload {
   readonly #stopping = new AbortController();
   readonly #running: Promise<unknown>;
 
-  private constructor(input: WorkloadInput, originMs: number, firstRevision: number, write: (record: HistoryRecord) => void) {
+  private constructor(
+    input: WorkloadInput,
+    originMs: number,
+    firstRevision: number,
+    write: (record: HistoryRecord) => void,
+  ) {
     const { fleet, prefix, clock, rng, timeoutMs, onOperation } = input;
     const time = timeFrom(originMs);
     const draws = chooser(rng, input.keys);
@@ -46,16 +51,33 @@ export class Workload {
     this.#record = write;
     const record = (operation: OperationRecord): void => {
       write(operation);
-      const isWrite = operation.op !== 'get' && operation.op !== 'range';
+      const isWrite = operation.op !== "get" && operation.op !== "range";
       if (isWrite && changed(operation)) for (const watch of this.#watches) watch.expect(operation.r!);
       onOperation(operation);
     };
     const membersOf = memberOfClient(fleet);
     this.#clients = Array.from({ length: input.clients }, (_, client) => {
-      return new Client({ client, store: membersOf(client).store(prefix), timeoutMs, clock, time, chooser: draws, firstRevision, record });
+      return new Client({
+        client,
+        store: membersOf(client).store(prefix),
+        timeoutMs,
+        clock,
+        time,
+        chooser: draws,
+        firstRevision,
+        record,
+      });
     });
     this.#watches = fleet.members.map((member) => {
-      return new MemberWatch({ member: member.name, store: member.store(prefix), from: firstRevision + 1, timeoutMs, clock, time, record: write });
+      return new MemberWatch({
+        member: member.name,
+        store: member.store(prefix),
+        from: firstRevision + 1,
+        timeoutMs,
+        clock,
+        time,
+        record: write,
+      });
     });
     this.#running = Promise.all(this.#clients.map((client, index) => this.#keepAsking(client, index)));
   }
@@ -67,12 +89,26 @@ export class Workload {
     const members = Array.from({ length: clients }, (_, client) => membersOf(client).name);
     const alone = await writesAlone(input);
     const originMs = clock.now();
-    const write = await input.begin({ firedrill: 'etcd-history', version: historyVersion, members, startedAt: new Date(clock.wall()).toISOString(), prefix, alone });
-    let why = '';
+    const write = await input.begin({
+      firedrill: "etcd-history",
+      version: historyVersion,
+      members,
+      startedAt: new Date(clock.wall()).toISOString(),
+      prefix,
+      alone,
+    });
+    let why = "";
     for (let client = 0; client < clients; client += 1) {
-      const first = await ask({ client, store: membersOf(client).store(prefix), request: { op: 'range', ...allKeys }, timeoutMs, clock, time: timeFrom(originMs) });
-      if (first.op !== 'range' || first.r === undefined) {
-        why = first.why ?? '';
+      const first = await ask({
+        client,
+        store: membersOf(client).store(prefix),
+        request: { op: "range", ...allKeys },
+        timeoutMs,
+        clock,
+        time: timeFrom(originMs),
+      });
+      if (first.op !== "range" || first.r === undefined) {
+        why = first.why ?? "";
         continue;
       }
       if (first.rows?.length) throw new Error(`there are already keys under ${prefix}`);
@@ -85,10 +121,18 @@ export class Workload {
   /** Reads everything, compares the members and waits for the watches. Every step has a deadline. */
   async finish(): Promise<void> {
     const { fleet, prefix, timeoutMs, clock } = this.#input;
-    this.#stopping.abort(new Error('the run is ending'));
+    this.#stopping.abort(new Error("the run is ending"));
     await this.#running;
     const members = fleet.members.map((member) => ({ member, store: member.store(prefix) }));
-    await finish({ clients: this.#clients, watches: this.#watches, members, timeoutMs, clock, time: this.#time, record: this.#record });
+    await finish({
+      clients: this.#clients,
+      watches: this.#watches,
+      members,
+      timeoutMs,
+      clock,
+      time: this.#time,
+      record: this.#record,
+    });
     await Promise.all(this.#watches.map((watch) => watch.close()));
   }
 
@@ -105,13 +149,23 @@ export class Workload {
   }
 }
 
-/** Measures write latency without our load, by deleting a missing key: that goes through consensus like any write, but changes nothing. Stops at the first failure. */
+/**
+ * Measures write latency without our load, by deleting a missing key: that goes through consensus like any write, but
+ * changes nothing. Stops at the first failure.
+ */
 async function writesAlone({ fleet, prefix, perSecond, timeoutMs, clock }: WorkloadInput): Promise<number[]> {
   const membersOf = memberOfClient(fleet);
   const took: number[] = [];
   for (let client = 0; client < Math.min(samplesAlone, perSecond); client += 1) {
     if (client > 0) await clock.sleep(1_000 / perSecond);
-    const { t, is } = await ask({ client, store: membersOf(client).store(prefix), request: { op: 'delete', k: allKeys.k }, timeoutMs, clock, time: timeFrom(0) });
+    const { t, is } = await ask({
+      client,
+      store: membersOf(client).store(prefix),
+      request: { op: "delete", k: allKeys.k },
+      timeoutMs,
+      clock,
+      time: timeFrom(0),
+    });
     // Each of the others would run into the deadline too.
     if (is !== undefined || t[1] === null) break;
     took.push(Math.round((t[1] - t[0]) * 1_000) / 1_000);
@@ -131,9 +185,9 @@ function timeFrom(originMs: number): (clockMs: number) => number {
 /** Whether a successful operation created a new revision. */
 function changed(operation: OperationRecord): boolean {
   if (operation.is !== undefined) return false;
-  if (operation.op === 'put') return true;
-  if (operation.op === 'delete') return operation.deleted !== 0;
-  return operation.op === 'txn' && operation.succeeded === true;
+  if (operation.op === "put") return true;
+  if (operation.op === "delete") return operation.deleted !== 0;
+  return operation.op === "txn" && operation.succeeded === true;
 }
 
 async function sleptUntil(dueMs: number, clock: Clock, signal: AbortSignal): Promise<boolean> {

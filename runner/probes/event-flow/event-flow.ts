@@ -1,9 +1,9 @@
-import { withDeadline, type Answer, type Clock } from '../../core/index.ts';
-import type { EventFates } from '../../kinds/index.ts';
-import type { EventLog, Outcome, Sender } from '../../platform/index.ts';
+import { withDeadline, type Answer, type Clock } from "../../core/index.ts";
+import type { EventFates } from "../../kinds/index.ts";
+import type { EventLog, Outcome, Sender } from "../../platform/index.ts";
 
 export interface EventFlowInput {
-  readonly log: Pick<EventLog, 'publish' | 'inHand'>;
+  readonly log: Pick<EventLog, "publish" | "inHand">;
   /** Whether the events are read back from a consumer's output. */
   readonly isConsumed: boolean;
   readonly topic: string;
@@ -79,12 +79,17 @@ export class EventFlow {
     for (const [n, ackedMs] of this.#owed) {
       if (nowMs - ackedMs <= overdueMs) break;
       const isLost = nowMs - ackedMs > lostMs && this.#newest[n % keys]! > n;
-      if (!isLost) return { value: 'bad', why: 'events are overdue' };
+      if (!isLost) return { value: "bad", why: "events are overdue" };
     }
-    return nowMs - this.#lastArrivalMs <= overdueMs ? { value: 'good' } : { value: 'unknown', why: 'no events are in flight' };
+    return nowMs - this.#lastArrivalMs <= overdueMs
+      ? { value: "good" }
+      : { value: "unknown", why: "no events are in flight" };
   }
 
-  /** Waits for all acknowledged events, at most until they count as lost. If any are missing, one more event per key shows whether anything is consuming at all. */
+  /**
+   * Waits for all acknowledged events, at most until they count as lost. If any are missing, one more event per key
+   * shows whether anything is consuming at all.
+   */
   async finish(): Promise<void> {
     const { keys, lostMs, clock, log, isConsumed } = this.#input;
     const untilMs = Math.max(clock.now(), this.#lastAckMs) + lostMs;
@@ -95,7 +100,10 @@ export class EventFlow {
     }
     const readUntilMs = clock.now();
     // If we can't check, missing events count as lost.
-    const inHand = isConsumed && this.#owed.size > 0 ? await withDeadline(clock, soonMs, 'the log', () => log.inHand()).catch(() => undefined) : undefined;
+    const inHand =
+      isConsumed && this.#owed.size > 0
+        ? await withDeadline(clock, soonMs, "the log", () => log.inHand()).catch(() => undefined)
+        : undefined;
     for (const [n, sentMs] of this.#sent) this.#published.push(n, sentMs, -1);
     this.#sent.clear();
     this.#takeBack?.();
@@ -108,7 +116,7 @@ export class EventFlow {
     const key = `${n % keys}`;
     const sentMs = clock.now();
     this.#sent.set(n, sentMs);
-    log.publish({ topic, key, text: text.replaceAll('{id}', `${prefix}${n}`).replaceAll('{key}', key) }, (why) => {
+    log.publish({ topic, key, text: text.replaceAll("{id}", `${prefix}${n}`).replaceAll("{key}", key) }, (why) => {
       const nowMs = clock.now();
       // Already recorded at the end of the run.
       if (!this.#sent.delete(n)) return;
@@ -119,7 +127,7 @@ export class EventFlow {
         if (!isHere) this.#owed.set(n, nowMs);
       }
       this.#recordSoon();
-      done(why ?? 'ok');
+      done(why ?? "ok");
     });
   }
 
@@ -133,7 +141,7 @@ export class EventFlow {
     this.#takeBack ??= clock.schedule(clock.now() + recordEveryMs, () => this.#record());
   }
 
-  #record(ended?: EventFates['ended']): void {
+  #record(ended?: EventFates["ended"]): void {
     this.#takeBack = undefined;
     const { keys, record } = this.#input;
     record({ keys, published: this.#published, arrived: this.#arrived, ...(ended && { ended }) });

@@ -1,17 +1,20 @@
-import { messageOf, slackMs, type Answer } from '../../core/index.ts';
-import type { ProbeContext, ProbeStream } from '../../kinds/index.ts';
-import type { EtcdMemberClient } from '../../platform/index.ts';
-import type { OwnKeys } from './etcd-keys.ts';
-import { Patience } from './patience.ts';
+import { messageOf, slackMs, type Answer } from "../../core/index.ts";
+import type { ProbeContext, ProbeStream } from "../../kinds/index.ts";
+import type { EtcdMemberClient } from "../../platform/index.ts";
+import type { OwnKeys } from "./etcd-keys.ts";
+import { Patience } from "./patience.ts";
 
 /** Writes rotate over this many keys, so that no single one is a bottleneck. */
 const keyCount = 16;
 /**
- * The timeout for extra attempts made because another member is late. Without it, thousands of queued writes would be answered at once and
- * swamp the reader just as etcd comes back.
+ * The timeout for extra attempts made because another member is late. Without it, thousands of queued writes would be
+ * answered at once and swamp the reader just as etcd comes back.
  */
 const besideMs = 200;
-/** While no member answers, the shortest retry interval per member; across all members, at most one retry per {@link shareMs}. */
+/**
+ * While no member answers, the shortest retry interval per member; across all members, at most one retry per {@link
+ * shareMs}.
+ */
 const leastAgainMs = 10;
 const shareMs = 2;
 /** The time it takes to read answers that arrived before the members were asked. */
@@ -42,16 +45,22 @@ interface Written {
 }
 
 /**
- * Writes like a client that fails over, starting with a different member each time. With `hedgeMs`, it tries the next member after that long.
- * Without it, it tries all members as soon as an answer is later than usual, and keeps retrying until one answers. That answer settles all
- * late checks, as if each had been retried.
+ * Writes like a client that fails over, starting with a different member each time. With `hedgeMs`, it tries the next
+ * member after that long. Without it, it tries all members as soon as an answer is later than usual, and keeps retrying
+ * until one answers. That answer settles all late checks, as if each had been retried.
  */
-export function throughAnyMember(members: readonly EtcdMemberClient[], keys: OwnKeys, hedgeMs: number | undefined, { run, timeoutMs, clock }: ProbeContext): ProbeStream['ask'] {
+export function throughAnyMember(
+  members: readonly EtcdMemberClient[],
+  keys: OwnKeys,
+  hedgeMs: number | undefined,
+  { run, timeoutMs, clock }: ProbeContext,
+): ProbeStream["ask"] {
   const patience = new Patience(clock, mostBeside / Math.max(1, members.length - 1));
   const sure = new Patience(clock, sureShare);
   /** Since when each member has had an unanswered request. */
   const owesSinceMs = new Map<EtcdMemberClient, number>();
-  const isSilent = (member: EtcdMemberClient): boolean => clock.now() - (owesSinceMs.get(member) ?? Infinity) > patience.ms;
+  const isSilent = (member: EtcdMemberClient): boolean =>
+    clock.now() - (owesSinceMs.get(member) ?? Infinity) > patience.ms;
   /** Unanswered checks, oldest first. */
   const open = new Set<Question>();
   let turn = 0;
@@ -65,7 +74,9 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
     const atMs = clock.now();
     const written: Written = { atMs, askedMs: lastAsked(atMs - sure.ms) };
     if (!owesSinceMs.has(member)) owesSinceMs.set(member, atMs);
-    return keys.put(member, String(question.first % keyCount), run.id, forMs).then(() => acknowledged(member, question, written));
+    return keys
+      .put(member, String(question.first % keyCount), run.id, forMs)
+      .then(() => acknowledged(member, question, written));
   };
   const finish = (question: Question, answer: Answer): void => {
     open.delete(question);
@@ -83,10 +94,10 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
       if (question !== asker && !isLate) continue;
       const detail: Record<string, string | number> = { by: member.name, tries };
       const tell = (name: string, ms: number): void => void (detail[name] = Math.floor(ms - startMs));
-      if (written.atMs - startMs >= 1) tell('writtenMs', written.atMs);
-      if (isLate && written.askedMs > -Infinity) tell('silentMs', written.askedMs);
-      if (isLate && lookedMs > written.atMs) tell('lookedMs', lookedMs);
-      finish(question, { value: 'good', detail });
+      if (written.atMs - startMs >= 1) tell("writtenMs", written.atMs);
+      if (isLate && written.askedMs > -Infinity) tell("silentMs", written.askedMs);
+      if (isLate && lookedMs > written.atMs) tell("lookedMs", lookedMs);
+      finish(question, { value: "good", detail });
     }
   };
 
@@ -99,7 +110,8 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
     const failed = (attempt: number, error: unknown): void => {
       if (!open.has(question)) return;
       question.whys.push(messageOf(error));
-      if (question.whys.length === members.length) finish(question, { value: 'bad', why: mostFrequent(question.whys), detail: { tries: question.tries } });
+      if (question.whys.length === members.length)
+        finish(question, { value: "bad", why: mostFrequent(question.whys), detail: { tries: question.tries } });
       // If the next member has already been asked, its own timer keeps running.
       else if (attempt === question.tries) askOn();
     };
@@ -118,7 +130,7 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
       // Once all have been asked, the retry timer takes over.
       if (!open.has(question) || signal.aborted || leftMs <= 0 || question.tries === members.length) return;
       question.takeBack();
-      for (let isEnough = false; !isEnough && question.tries < members.length; ) {
+      for (let isEnough = false; !isEnough && question.tries < members.length;) {
         const member = members[(question.first + question.tries) % members.length]!;
         isEnough = hedgeMs !== undefined || !(question.isLate || isSilent(member));
         write(member, leftMs);
@@ -168,5 +180,5 @@ function ignore(): void {}
 function mostFrequent(whys: readonly string[]): string {
   const counts = new Map<string, number>();
   for (const why of whys) counts.set(why, (counts.get(why) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0] ?? '';
+  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0] ?? "";
 }

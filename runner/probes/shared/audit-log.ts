@@ -1,6 +1,6 @@
-import { open, readdir, stat } from 'node:fs/promises';
-import { basename, dirname, extname, join } from 'node:path';
-import { linesOf } from '../../platform/index.ts';
+import { open, readdir, stat } from "node:fs/promises";
+import { basename, dirname, extname, join } from "node:path";
+import { linesOf } from "../../platform/index.ts";
 
 /** A Kubernetes audit log that is read as it grows. */
 export interface AuditLog {
@@ -14,8 +14,8 @@ export interface AuditLog {
 }
 
 /**
- * Follows an audit log from its current end, across rotations: in a folder, all files that end in `.log`; for a file, also those that the API
- * server names after it (`audit-<time>.log`).
+ * Follows an audit log from its current end, across rotations: in a folder, all files that end in `.log`; for a file,
+ * also those that the API server names after it (`audit-<time>.log`).
  *
  * @param mark a string in the user agent of the run's calls; other events are skipped
  * @throws when it can't be read
@@ -56,7 +56,9 @@ async function filesOf(path: string): Promise<LogFile[]> {
   const folder = isFolder ? path : dirname(path);
   const [own, ending] = [basename(path), extname(path)];
   const stem = `${basename(path, ending)}-`;
-  const names = (await readdir(folder)).filter((name) => (isFolder ? name.endsWith('.log') : name === own || (name.startsWith(stem) && name.endsWith(ending))));
+  const names = (await readdir(folder)).filter((name) =>
+    isFolder ? name.endsWith(".log") : name === own || (name.startsWith(stem) && name.endsWith(ending)),
+  );
   const files = await Promise.all(names.map((name) => lookAtFile(join(folder, name))));
   return files.filter((file) => file !== undefined);
 }
@@ -67,13 +69,19 @@ async function lookAtFile(name: string): Promise<LogFile | undefined> {
     const { dev, ino, size } = await stat(name);
     return { name, key: `${dev}:${ino}`, size };
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
 }
 
 /** @returns the number of bytes in complete lines; a partial line is read again later */
-async function readEvents(name: string, from: number, to: number, signal: AbortSignal, take: (line: string) => void): Promise<number> {
+async function readEvents(
+  name: string,
+  from: number,
+  to: number,
+  signal: AbortSignal,
+  take: (line: string) => void,
+): Promise<number> {
   const file = await open(name);
   try {
     let whole = 0;

@@ -1,7 +1,7 @@
-import { quoted } from '../../../scenarios/shell.ts';
-import { messageOf, type Clock } from '../../core/index.ts';
-import type { Probe, ProbeContext } from '../../kinds/index.ts';
-import type { EtcdFleet, EtcdMemberClient } from '../../platform/index.ts';
+import { quoted } from "../../../scenarios/shell.ts";
+import { messageOf, type Clock } from "../../core/index.ts";
+import type { Probe, ProbeContext } from "../../kinds/index.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../platform/index.ts";
 
 /** How long to wait for connections to the members before the first check. */
 export const dialTimeoutMs = 3000;
@@ -9,7 +9,10 @@ const cleanTimeoutMs = 2000;
 /** How many members are tried for the cleanup before giving up. */
 const cleanTries = 4;
 
-/** A key prefix in etcd for everything that a probe writes. It is deleted when the probe closes, or when the run is recovered. */
+/**
+ * A key prefix in etcd for everything that a probe writes. It is deleted when the probe closes, or when the run is
+ * recovered.
+ */
 export interface OwnFolder {
   /** The prefix of its keys. */
   readonly prefix: string;
@@ -20,8 +23,11 @@ export interface OwnFolder {
 }
 
 /** Resolves once the prefix is recorded in the journal. */
-export async function ownFolder(fleet: EtcdFleet, { world, run, name, note, leaves }: Pick<ProbeContext, 'world' | 'run' | 'name' | 'note' | 'leaves'>): Promise<OwnFolder> {
-  const prefix = `${world.environment.etcd?.prefix ?? ''}${run.id}/${name}/`;
+export async function ownFolder(
+  fleet: EtcdFleet,
+  { world, run, name, note, leaves }: Pick<ProbeContext, "world" | "run" | "name" | "note" | "leaves">,
+): Promise<OwnFolder> {
+  const prefix = `${world.environment.etcd?.prefix ?? ""}${run.id}/${name}/`;
   const cleaned = await leaves(`keys below ${prefix} in etcd`, { prefix });
   return {
     prefix,
@@ -31,15 +37,17 @@ export async function ownFolder(fleet: EtcdFleet, { world, run, name, note, leav
         cleaned(true, `deleted the keys below ${prefix}`);
       } catch (error) {
         cleaned(false, messageOf(error));
-        note(`${messageOf(error)}; delete them with: firedrill recover ${quoted(run.id)}, or etcdctl del --prefix ${quoted(prefix)}`);
+        note(
+          `${messageOf(error)}; delete them with: firedrill recover ${quoted(run.id)}, or etcdctl del --prefix ${quoted(prefix)}`,
+        );
       }
     },
-    unused: () => cleaned(true, 'nothing was written'),
+    unused: () => cleaned(true, "nothing was written"),
   };
 }
 
 /** The undo of a probe with its own prefix, for when the process has died. */
-export const folderUndo: Required<Pick<Probe, 'undo' | 'byHand'>> = {
+export const folderUndo: Required<Pick<Probe, "undo" | "byHand">> = {
   async undo({ prefix }, { world }) {
     const fleet = await world.etcd();
     await fleet.warm(dialTimeoutMs);
@@ -90,7 +98,7 @@ async function deleteBelow({ members }: EtcdFleet, prefix: string): Promise<void
       whys.push(`${member.name}: ${messageOf(error)}`);
     }
   }
-  throw new Error(`the keys below ${prefix} could not be deleted (${whys.join('; ')})`);
+  throw new Error(`the keys below ${prefix} could not be deleted (${whys.join("; ")})`);
 }
 
 export interface Failover {
@@ -108,7 +116,10 @@ export interface Failover {
  *
  * @throws Error with the last failure, when all have failed or time is up
  */
-export function askAny<T>({ members, first, hedgeMs, timeoutMs, clock }: Failover, ask: (member: EtcdMemberClient, leftMs: number) => Promise<T>): Promise<T> {
+export function askAny<T>(
+  { members, first, hedgeMs, timeoutMs, clock }: Failover,
+  ask: (member: EtcdMemberClient, leftMs: number) => Promise<T>,
+): Promise<T> {
   const deadlineMs = clock.now() + timeoutMs;
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   let asked = 0;
@@ -117,9 +128,9 @@ export function askAny<T>({ members, first, hedgeMs, timeoutMs, clock }: Failove
   const askNext = (): void => {
     takeBack();
     const leftMs = deadlineMs - clock.now();
-    if (leftMs <= 0) return reject(new Error('no answer'));
+    if (leftMs <= 0) return reject(new Error("no answer"));
     if (asked === members.length) {
-      takeBack = clock.schedule(deadlineMs, () => reject(new Error('no answer')));
+      takeBack = clock.schedule(deadlineMs, () => reject(new Error("no answer")));
       return;
     }
     const member = members[(first + asked) % members.length]!;

@@ -1,6 +1,13 @@
-import { ExpectedError, messageOf, type Clock } from '../../core/index.ts';
-import type { ProbeContext } from '../../kinds/index.ts';
-import { askMembership, EtcdFailure, isEndpointOf, type EtcdListed, type EtcdMemberClient, type EtcdSelf } from '../../platform/index.ts';
+import { ExpectedError, messageOf, type Clock } from "../../core/index.ts";
+import type { ProbeContext } from "../../kinds/index.ts";
+import {
+  askMembership,
+  EtcdFailure,
+  isEndpointOf,
+  type EtcdListed,
+  type EtcdMemberClient,
+  type EtcdSelf,
+} from "../../platform/index.ts";
 
 /** A voting member, according to the live member list. */
 export interface Voter {
@@ -25,26 +32,30 @@ const refreshMs = 5000;
 
 /** The voters as the members report them; the last list is kept while none answers. Learners are not voters. */
 export class EtcdVoters {
-  readonly #world: ProbeContext['world'];
+  readonly #world: ProbeContext["world"];
   readonly #clock: Clock;
-  #clusterId = '';
+  #clusterId = "";
   #voters: readonly Voter[] = [];
   #askedMs: number;
   #refreshing = false;
 
-  private constructor(world: ProbeContext['world'], clock: Clock) {
+  private constructor(world: ProbeContext["world"], clock: Clock) {
     this.#world = world;
     this.#clock = clock;
     this.#askedMs = clock.now();
   }
 
   /** @throws ExpectedError when no member returns the list, or no voter has an endpoint */
-  static async open({ world, clock, name }: Pick<ProbeContext, 'world' | 'clock' | 'name'>): Promise<EtcdVoters> {
+  static async open({ world, clock, name }: Pick<ProbeContext, "world" | "clock" | "name">): Promise<EtcdVoters> {
     const voters = new EtcdVoters(world, clock);
     try {
       await voters.#refresh();
     } catch (error) {
-      throw new ExpectedError(`probe ${name}: no etcd member returned the member list (${messageOf(error)})`, undefined, { cause: error });
+      throw new ExpectedError(
+        `probe ${name}: no etcd member returned the member list (${messageOf(error)})`,
+        undefined,
+        { cause: error },
+      );
     }
     if (voters.now().some((voter) => voter.client)) return voters;
     throw new ExpectedError(`probe ${name}: none of the environment file's etcd.endpoints is a voting member`);
@@ -73,7 +84,9 @@ export class EtcdVoters {
     const known = new Map(this.#voters.map(({ id, client }) => [id, client]));
     // Prefer what a member said about itself, even earlier: its advertised client URLs may differ from our endpoints.
     const clientOf = (member: EtcdListed): EtcdMemberClient | undefined =>
-      asked.find(({ status }) => status?.memberId === member.id)?.client ?? known.get(member.id) ?? asked.find(({ client }) => isEndpointOf(member, client))?.client;
+      asked.find(({ status }) => status?.memberId === member.id)?.client ??
+      known.get(member.id) ??
+      asked.find(({ client }) => isEndpointOf(member, client))?.client;
     this.#clusterId = clusterId;
     this.#voters = listed
       .filter(({ learner }) => !learner)
@@ -81,18 +94,25 @@ export class EtcdVoters {
         const client = clientOf(member);
         return { id: member.id, name: client?.name ?? (member.name || member.id), client };
       })
-      .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+      .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   }
 
   /** Asks one voter. Never throws: no answer is a result too. */
   async ask(voter: Voter, timeoutMs: number): Promise<VoterAnswer> {
-    if (!voter.client) return { voter, status: undefined, why: 'no endpoint' };
+    if (!voter.client) return { voter, status: undefined, why: "no endpoint" };
     try {
       const status = await voter.client.status(timeoutMs);
       const isIt = status.memberId === voter.id && status.clusterId === this.#clusterId;
-      return isIt ? { voter, status, why: '' } : { voter, status: undefined, why: 'a different member answers at its endpoint', isReplaced: true };
+      return isIt
+        ? { voter, status, why: "" }
+        : { voter, status: undefined, why: "a different member answers at its endpoint", isReplaced: true };
     } catch (error) {
-      return { voter, status: undefined, why: messageOf(error), ...(error instanceof EtcdFailure && error.clusterId !== undefined && { isReplaced: true }) };
+      return {
+        voter,
+        status: undefined,
+        why: messageOf(error),
+        ...(error instanceof EtcdFailure && error.clusterId !== undefined && { isReplaced: true }),
+      };
     }
   }
 }

@@ -1,6 +1,6 @@
-import { shortName, type Group } from '../../core/index.ts';
-import type { ProbeContext } from '../../kinds/index.ts';
-import type { Activity } from '../../platform/index.ts';
+import { shortName, type Group } from "../../core/index.ts";
+import type { ProbeContext } from "../../kinds/index.ts";
+import type { Activity } from "../../platform/index.ts";
 
 /** AWS reports who changed a size a few seconds later, if at all. */
 const namedWithinMs = 10_000;
@@ -16,21 +16,21 @@ interface Size {
 }
 
 /**
- * The expected sizes of Auto Scaling Groups: as before the faults, or as an autoscaler or a person has set them since, which is noted in the
- * journal. Changes made by a command of the drill don't count.
+ * The expected sizes of Auto Scaling Groups: as before the faults, or as an autoscaler or a person has set them since,
+ * which is noted in the journal. Changes made by a command of the drill don't count.
  */
 export class GroupSizes {
-  readonly #context: Pick<ProbeContext, 'clock' | 'note' | 'inForce'>;
+  readonly #context: Pick<ProbeContext, "clock" | "note" | "inForce">;
   readonly #sizes = new Map<string, Size>();
 
-  constructor(context: Pick<ProbeContext, 'clock' | 'note' | 'inForce'>) {
+  constructor(context: Pick<ProbeContext, "clock" | "note" | "inForce">) {
     this.#context = context;
   }
 
   /** @param activities the recent scaling activities */
   saw(groups: readonly Group[], activities: readonly Activity[]): void {
     const { clock, inForce } = this.#context;
-    const isOurs = inForce('command')?.some(({ toMs }) => toMs === Infinity) ?? false;
+    const isOurs = inForce("command")?.some(({ toMs }) => toMs === Infinity) ?? false;
     for (const { name, desired } of groups) {
       const size = this.#sizes.get(name);
       if (!size) this.#sizes.set(name, { first: desired, wanted: desired });
@@ -44,7 +44,7 @@ export class GroupSizes {
     }
   }
 
-  wanted({ name, desired }: Pick<Group, 'name' | 'desired'>): number {
+  wanted({ name, desired }: Pick<Group, "name" | "desired">): number {
     return this.#sizes.get(name)?.wanted ?? desired;
   }
 
@@ -54,11 +54,21 @@ export class GroupSizes {
     return Math.max(0, first - wanted);
   }
 
-  #tell(name: string, size: Size, { from, sinceMs }: NonNullable<Size['untold']>, activities: readonly Activity[]): void {
-    const who = whoSet(size.wanted, activities.filter(({ group }) => group === name));
+  #tell(
+    name: string,
+    size: Size,
+    { from, sinceMs }: NonNullable<Size["untold"]>,
+    activities: readonly Activity[],
+  ): void {
+    const who = whoSet(
+      size.wanted,
+      activities.filter(({ group }) => group === name),
+    );
     if (who === undefined && this.#context.clock.now() < sinceMs + namedWithinMs) return;
     size.untold = undefined;
-    this.#context.note(`the desired capacity of ${shortName(name)} went from ${from} to ${size.wanted} (cause: ${who ?? 'not reported by AWS'}); using the new value from now on`);
+    this.#context.note(
+      `the desired capacity of ${shortName(name)} went from ${from} to ${size.wanted} (cause: ${who ?? "not reported by AWS"}); using the new value from now on`,
+    );
   }
 }
 

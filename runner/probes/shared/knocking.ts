@@ -1,5 +1,4 @@
-import { quoted } from '../../../scenarios/shell.ts';
-
+import { quoted } from "../../../scenarios/shell.ts";
 
 /** The far end of a connection: its display name, and the address or host name to connect to. */
 export interface FarEnd {
@@ -22,8 +21,9 @@ const connectSeconds = 3;
 const atOnce = 32;
 
 /**
- * Tries a TCP connection with whatever tool is available. Only results known to mean refused or timed out count as blocked: a missing tool, a
- * different one with the same name, or one that timed out before it started must not pass for a wall.
+ * Tries a TCP connection with whatever tool is available. Only results known to mean refused or timed out count as
+ * blocked: a missing tool, a different one with the same name, or one that timed out before it started must not pass
+ * for a wall.
  */
 const knock = `LC_ALL=C; export LC_ALL
 has() { command -v "$1" > /dev/null 2>&1; }
@@ -56,16 +56,25 @@ try() {
 
 /** A `/bin/sh` script that tries them all and prints a line for each. */
 export function knockingScript(ends: readonly FarEnd[]): string {
-  const tries = ends.map(({ host, port }, index) => `try ${index} ${quoted(host)} ${port} &${index % atOnce === atOnce - 1 ? '\nwait' : ''}`);
-  return [knock, ...tries, 'wait'].join('\n');
+  const tries = ends.map(
+    ({ host, port }, index) => `try ${index} ${quoted(host)} ${port} &${index % atOnce === atOnce - 1 ? "\nwait" : ""}`,
+  );
+  return [knock, ...tries, "wait"].join("\n");
 }
 
 /** Parses the script's output. An end without a line was not tried. */
 export function knockedIn(output: string, ends: readonly FarEnd[]): Knocked {
-  const said = new Map([...output.matchAll(/^(\d+) (open|shut|unknown)\b ?(.*)$/gm)].map(([, index, what, why]) => [Number(index), { what, why }]));
+  const said = new Map(
+    [...output.matchAll(/^(\d+) (open|shut|unknown)\b ?(.*)$/gm)].map(([, index, what, why]) => [
+      Number(index),
+      { what, why },
+    ]),
+  );
   const doubts = ends.flatMap(({ name, port }, index) => {
-    const { what, why = '' } = said.get(index) ?? { what: 'unknown', why: 'it was not tried' };
-    return what === 'unknown' ? [`could not check whether ${name} is reachable on port ${port}: ${why || 'the tool gave no reason'}`] : [];
+    const { what, why = "" } = said.get(index) ?? { what: "unknown", why: "it was not tried" };
+    return what === "unknown"
+      ? [`could not check whether ${name} is reachable on port ${port}: ${why || "the tool gave no reason"}`]
+      : [];
   });
-  return { open: ends.filter((_end, index) => said.get(index)?.what === 'open'), doubt: doubts[0] };
+  return { open: ends.filter((_end, index) => said.get(index)?.what === "open"), doubt: doubts[0] };
 }

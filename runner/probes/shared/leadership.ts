@@ -1,5 +1,5 @@
-import type { ProbeContext } from '../../kinds/index.ts';
-import type { EtcdVoters } from './etcd-voters.ts';
+import type { ProbeContext } from "../../kinds/index.ts";
+import type { EtcdVoters } from "./etcd-voters.ts";
 
 /** What one member reports: its leader and term. */
 export interface Vote {
@@ -15,8 +15,8 @@ export interface Agreed {
 }
 
 /**
- * Finds the leader and term that at least `majority` votes agree on. The leader's own vote must be among them: followers keep reporting a dead
- * leader for up to an election timeout.
+ * Finds the leader and term that at least `majority` votes agree on. The leader's own vote must be among them:
+ * followers keep reporting a dead leader for up to an election timeout.
  */
 export function agreedOn(votes: readonly Vote[], majority: number): Agreed | undefined {
   for (const { id, leader, term } of votes) {
@@ -40,14 +40,14 @@ export function mostVotes(votes: readonly Vote[]): number {
 export class LeaderHistory {
   /** The start of the newest check that found a leader; initially, when the history began. */
   agreedMs: number;
-  readonly #context: Pick<ProbeContext, 'milestone' | 'clock'>;
-  readonly #voters: Pick<EtcdVoters, 'now'>;
+  readonly #context: Pick<ProbeContext, "milestone" | "clock">;
+  readonly #voters: Pick<EtcdVoters, "now">;
   #state: string | undefined;
   /** The start of the newest check that has been processed. */
   #newestMs = -Infinity;
   #term = 0;
 
-  constructor(context: Pick<ProbeContext, 'milestone' | 'clock'>, voters: Pick<EtcdVoters, 'now'>) {
+  constructor(context: Pick<ProbeContext, "milestone" | "clock">, voters: Pick<EtcdVoters, "now">) {
     this.#context = context;
     this.#voters = voters;
     this.agreedMs = context.clock.now();
@@ -64,17 +64,19 @@ export class LeaderHistory {
       this.agreedMs = startMs;
       this.#term = Math.max(this.#term, agreed.term);
     }
-    const state = agreed ? `${agreed.leader} ${agreed.term}` : 'none';
+    const state = agreed ? `${agreed.leader} ${agreed.term}` : "none";
     if (state !== this.#state) {
-      const name = agreed ? (this.#voters.now().find((voter) => voter.id === agreed.leader)?.name ?? agreed.leader) : 'none';
+      const name = agreed
+        ? (this.#voters.now().find((voter) => voter.id === agreed.leader)?.name ?? agreed.leader)
+        : "none";
       this.#context.milestone({
-        facet: 'leader',
-        subject: 'cluster',
+        facet: "leader",
+        subject: "cluster",
         state: name,
         detail: { term: agreed?.term ?? this.#term },
         notYet: this.#state === undefined ? null : this.#newestMs,
         seen: Math.max(startMs, seenMs),
-        source: 'etcd',
+        source: "etcd",
       });
       this.#state = state;
     }

@@ -1,9 +1,9 @@
-import type { Detail } from '../../journal/index.ts';
-import type { ProbeContext } from '../../kinds/index.ts';
-import type { VoterAnswer } from './etcd-voters.ts';
+import type { Detail } from "../../journal/index.ts";
+import type { ProbeContext } from "../../kinds/index.ts";
+import type { VoterAnswer } from "./etcd-voters.ts";
 
 /** `behind`: it answers, but lacks entries or has no leader. */
-export type MemberState = 'up' | 'behind' | 'down';
+export type MemberState = "up" | "behind" | "down";
 
 /** A round of requests, one to each member. */
 export interface Round {
@@ -19,7 +19,10 @@ interface Known {
   state: MemberState;
   /** The start of the newest round whose answer has been processed. */
   newestMs: number;
-  /** The last time the state is known to have held; for a member that is down, according to connection attempts to its port. */
+  /**
+   * The last time the state is known to have held; for a member that is down, according to connection attempts to its
+   * port.
+   */
   trueAtMs: number;
   readonly absence: Absence;
 }
@@ -33,20 +36,23 @@ interface Absence {
   runsMs: number | undefined;
 }
 
-/** Requests queued at an open port are answered as soon as the member can, so its silence is confirmed to within this time. */
+/**
+ * Requests queued at an open port are answered as soon as the member can, so its silence is confirmed to within this
+ * time.
+ */
 const answerMs = 200;
 /** The most restarts that are reported for a crash-looping process. */
 const mostStarts = 20;
 
 /** Tracks each member's state over time, and reports each change. */
 export class MemberHistory {
-  readonly #context: Pick<ProbeContext, 'milestone' | 'clock'>;
+  readonly #context: Pick<ProbeContext, "milestone" | "clock">;
   readonly #maxLag: number;
   readonly #known = new Map<string, Known>();
   #committed = 0;
   #term = 0;
 
-  constructor(context: Pick<ProbeContext, 'milestone' | 'clock'>, maxLag: number) {
+  constructor(context: Pick<ProbeContext, "milestone" | "clock">, maxLag: number) {
     this.#context = context;
     this.#maxLag = maxLag;
   }
@@ -59,7 +65,7 @@ export class MemberHistory {
   saw(round: Round, answer: VoterAnswer): MemberState {
     const { voter, status, why, isReplaced = false } = answer;
     const lag = status ? Math.max(0, round.committed - status.raftIndex) : 0;
-    const state = status ? this.#stateOf(round, status, lag) : 'down';
+    const state = status ? this.#stateOf(round, status, lag) : "down";
     if (status) {
       round.arrivedMs = this.#context.clock.now();
       this.#committed = Math.max(this.#committed, status.raftIndex);
@@ -67,16 +73,21 @@ export class MemberHistory {
     }
     const before = this.#known.get(voter.id);
     if (before && round.startMs < before.newestMs) return state;
-    const absence = before?.state === 'down' && state === 'down' ? before.absence : { whys: new Set<string>(), starts: 0, runsMs: undefined };
+    const absence =
+      before?.state === "down" && state === "down"
+        ? before.absence
+        : { whys: new Set<string>(), starts: 0, runsMs: undefined };
     const notYet = before?.trueAtMs ?? null;
     if (before?.state !== state) {
-      const detail: Detail = status ? { role: roleOf(voter, status), term: status.term, raftIndex: status.raftIndex, lag } : { why };
+      const detail: Detail = status
+        ? { role: roleOf(voter, status), term: status.term, raftIndex: status.raftIndex, lag }
+        : { why };
       this.#tell(voter.name, state, detail, notYet, round.arrivedMs);
-    } else if (state === 'down' && (isReplaced || absence.runsMs === undefined) && !absence.whys.has(why)) {
+    } else if (state === "down" && (isReplaced || absence.runsMs === undefined) && !absence.whys.has(why)) {
       this.#tell(voter.name, state, { why }, notYet, this.#context.clock.now());
     }
     absence.whys.add(why);
-    const trueAtMs = state === 'down' ? this.#sawDown(round, answer, absence) : round.startMs;
+    const trueAtMs = state === "down" ? this.#sawDown(round, answer, absence) : round.startMs;
     this.#known.set(voter.id, { state, newestMs: round.startMs, trueAtMs, absence });
     return state;
   }
@@ -90,27 +101,27 @@ export class MemberHistory {
     const { shutMs, openMs } = voter.client?.knocks?.() ?? {};
     if (shutMs === undefined) return startMs;
     if (openMs !== undefined && absence.runsMs === undefined && absence.starts < mostStarts) {
-      this.#tell(voter.name, 'starting', {}, shutMs, openMs);
+      this.#tell(voter.name, "starting", {}, shutMs, openMs);
       absence.runsMs = openMs;
       absence.starts += 1;
     } else if (openMs === undefined && absence.runsMs !== undefined) {
-      this.#tell(voter.name, 'down', { why }, absence.runsMs, shutMs);
+      this.#tell(voter.name, "down", { why }, absence.runsMs, shutMs);
       absence.runsMs = undefined;
     }
     return Math.min(startMs, openMs === undefined ? shutMs : Math.max(shutMs, this.#context.clock.now() - answerMs));
   }
 
   #tell(subject: string, state: string, detail: Detail, notYet: number | null, seen: number): void {
-    this.#context.milestone({ facet: 'member', subject, state, detail, notYet, seen, source: 'etcd' });
+    this.#context.milestone({ facet: "member", subject, state, detail, notYet, seen, source: "etcd" });
   }
 
   #stateOf(round: Round, status: { leader: string | undefined; term: number }, lag: number): MemberState {
     const follows = status.leader !== undefined && status.term >= round.term;
-    return follows && lag <= this.#maxLag ? 'up' : 'behind';
+    return follows && lag <= this.#maxLag ? "up" : "behind";
   }
 }
 
-function roleOf(voter: VoterAnswer['voter'], { leader }: NonNullable<VoterAnswer['status']>): string {
-  if (leader === undefined) return 'without a leader';
-  return leader === voter.id ? 'leader' : 'follower';
+function roleOf(voter: VoterAnswer["voter"], { leader }: NonNullable<VoterAnswer["status"]>): string {
+  if (leader === undefined) return "without a leader";
+  return leader === voter.id ? "leader" : "follower";
 }

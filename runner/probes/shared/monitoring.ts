@@ -1,16 +1,16 @@
-import { z } from 'zod';
-import { DeadlineExceeded, exitCodes, ExpectedError, messageOf, withDeadline, type Answer } from '../../core/index.ts';
-import type { Probe, ProbeContext } from '../../kinds/index.ts';
-import { QueryRefused, type Point, type Sample, type TimeRange } from '../../platform/index.ts';
+import { z } from "zod";
+import { DeadlineExceeded, exitCodes, ExpectedError, messageOf, withDeadline, type Answer } from "../../core/index.ts";
+import type { Probe, ProbeContext } from "../../kinds/index.ts";
+import { QueryRefused, type Point, type Sample, type TimeRange } from "../../platform/index.ts";
 
 const comparison = /^(==|!=|<=|>=|<|>) ?(-?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)$/i;
 const operators: Readonly<Record<string, (a: number, b: number) => boolean>> = {
-  '==': (a, b) => a === b,
-  '!=': (a, b) => a !== b,
-  '<=': (a, b) => a <= b,
-  '>=': (a, b) => a >= b,
-  '<': (a, b) => a < b,
-  '>': (a, b) => a > b,
+  "==": (a, b) => a === b,
+  "!=": (a, b) => a !== b,
+  "<=": (a, b) => a <= b,
+  ">=": (a, b) => a >= b,
+  "<": (a, b) => a < b,
+  ">": (a, b) => a > b,
 };
 /** The share of a check's timeout that the service gets, which leaves time to say why there is no answer. */
 const patience = 0.9;
@@ -21,10 +21,10 @@ const coveredIntervals = 2.5;
 
 export const comparisonSchema = z
   .string()
-  .regex(comparison, { error: 'give a comparison with a number, such as >= 5 or < 0.01' })
-  .describe('The comparison that every value must satisfy, such as `>= 5` or `< 0.01`');
+  .regex(comparison, { error: "give a comparison with a number, such as >= 5 or < 0.01" })
+  .describe("The comparison that every value must satisfy, such as `>= 5` or `< 0.01`");
 
-export type Asking = Pick<ProbeContext, 'world' | 'clock' | 'name' | 'timeoutMs'>;
+export type Asking = Pick<ProbeContext, "world" | "clock" | "name" | "timeoutMs">;
 
 /** What a probe repeatedly asks a monitoring service. */
 export interface Question {
@@ -34,26 +34,39 @@ export interface Question {
 }
 
 /**
- * A probe that asks a monitoring service. What the service rejects stops the drill before anything is broken. If it is merely down, the
- * answer is unknown: that says nothing about the platform.
+ * A probe that asks a monitoring service. What the service rejects stops the drill before anything is broken. If it is
+ * merely down, the answer is unknown: that says nothing about the platform.
  *
  * @param questionOf may ask the service how far behind it is, and throws if it can't find out
  */
 export function monitoring<P extends object>(
   service: string,
-  questionOf: (spec: Parameters<Probe<P>['open']>[0], asking: Asking, signal: AbortSignal) => Promise<Question>,
-): Required<Pick<Probe<P>, 'suits' | 'open'>> {
-  const whyNot = (error: unknown): string => (error instanceof QueryRefused || error instanceof DeadlineExceeded ? error.message : `${service} can't be queried: ${messageOf(error)}`);
+  questionOf: (spec: Parameters<Probe<P>["open"]>[0], asking: Asking, signal: AbortSignal) => Promise<Question>,
+): Required<Pick<Probe<P>, "suits" | "open">> {
+  const whyNot = (error: unknown): string =>
+    error instanceof QueryRefused || error instanceof DeadlineExceeded
+      ? error.message
+      : `${service} can't be queried: ${messageOf(error)}`;
 
-  async function checked(spec: Parameters<Probe<P>['open']>[0], asking: Asking) {
-    const inTime = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> => withDeadline(asking.clock, asking.timeoutMs * patience, service, work);
+  async function checked(spec: Parameters<Probe<P>["open"]>[0], asking: Asking) {
+    const inTime = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> =>
+      withDeadline(asking.clock, asking.timeoutMs * patience, service, work);
     const refuse = (error: unknown): never => {
       if (error instanceof ExpectedError) throw error;
-      throw new ExpectedError(`probe ${asking.name}: ${whyNot(error)}`, error instanceof QueryRefused ? exitCodes.badInput : exitCodes.inconclusive, { cause: error });
+      throw new ExpectedError(
+        `probe ${asking.name}: ${whyNot(error)}`,
+        error instanceof QueryRefused ? exitCodes.badInput : exitCodes.inconclusive,
+        { cause: error },
+      );
     };
-    const { delayMs, ask } = await withDeadline(asking.clock, Math.max(asking.timeoutMs, setUpMs), service, (signal) => questionOf(spec, asking, signal)).catch(refuse);
+    const { delayMs, ask } = await withDeadline(asking.clock, Math.max(asking.timeoutMs, setUpMs), service, (signal) =>
+      questionOf(spec, asking, signal),
+    ).catch(refuse);
     await inTime(ask).catch((error: unknown) => error instanceof QueryRefused && refuse(error));
-    return { delayMs, ask: () => inTime(ask).catch((error: unknown): Answer => ({ value: 'unknown', why: whyNot(error) })) };
+    return {
+      delayMs,
+      ask: () => inTime(ask).catch((error: unknown): Answer => ({ value: "unknown", why: whyNot(error) })),
+    };
   }
 
   return {
@@ -67,25 +80,34 @@ export function monitoring<P extends object>(
 
 /** Good if every sample satisfies the comparison `is`. */
 export function compared(samples: readonly Sample[], is: string): Answer {
-  if (samples.length === 0) return { value: 'unknown', why: 'no data' };
+  if (samples.length === 0) return { value: "unknown", why: "no data" };
   // For example a ratio of 0 / 0.
-  if (samples.some(({ value }) => Number.isNaN(value))) return { value: 'unknown', why: 'not a number' };
-  const [, operator = '', number = ''] = comparison.exec(is) ?? [];
+  if (samples.some(({ value }) => Number.isNaN(value))) return { value: "unknown", why: "not a number" };
+  const [, operator = "", number = ""] = comparison.exec(is) ?? [];
   const wrong = samples.filter(({ value }) => !operators[operator]!(value, Number(number)));
   const first = wrong[0];
-  if (!first) return { value: 'good', detail: { value: samples[0]!.value } };
+  if (!first) return { value: "good", detail: { value: samples[0]!.value } };
   // Reasons are counted, so they must not include values, which differ from check to check.
-  return { value: 'bad', why: `${wrong.length} of ${samples.length} values are not ${is}`, detail: { value: first.value, labels: first.labels } };
+  return {
+    value: "bad",
+    why: `${wrong.length} of ${samples.length} values are not ${is}`,
+    detail: { value: first.value, labels: first.labels },
+  };
 }
 
 /**
- * Compares the latest whole periods of a metric. A period that is still filling up is never read: its sum would be too low, and its
- * average might lack the very requests that failed.
+ * Compares the latest whole periods of a metric. A period that is still filling up is never read: its sum would be too
+ * low, and its average might lack the very requests that failed.
  *
  * @param arrivalMs how long data takes to arrive at the service
  */
 export function latestPeriods(
-  { is, periodMs, arrivalMs, everyMs }: { readonly is: string; readonly periodMs: number; readonly arrivalMs: number; readonly everyMs: number },
+  {
+    is,
+    periodMs,
+    arrivalMs,
+    everyMs,
+  }: { readonly is: string; readonly periodMs: number; readonly arrivalMs: number; readonly everyMs: number },
   { clock }: Asking,
   read: (range: TimeRange, signal: AbortSignal) => Promise<readonly Point[]>,
 ): Question {
@@ -97,7 +119,7 @@ export function latestPeriods(
       const fromMs = toMs - spanMs;
       const points = (await read({ fromMs, toMs }, signal)).filter(({ atMs }) => atMs >= fromMs && atMs < toMs);
       const answer = compared(points, is);
-      if (answer.value === 'bad') return { ...answer, why: `a value is not ${is}` };
+      if (answer.value === "bad") return { ...answer, why: `a value is not ${is}` };
       // Older points don't stand in for a metric that has stopped.
       return points.some(({ atMs }) => atMs >= toMs - periodMs) ? answer : compared([], is);
     },

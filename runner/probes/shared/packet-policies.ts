@@ -1,8 +1,8 @@
-import { shortName, type Instance } from '../../core/index.ts';
-import { ruleText, type Ec2Client, type NetworkAcl } from '../../platform/index.ts';
+import { shortName, type Instance } from "../../core/index.ts";
+import { ruleText, type Ec2Client, type NetworkAcl } from "../../platform/index.ts";
 
-type GroupRules = Awaited<ReturnType<Ec2Client['groupRules']>>[number];
-type RouteTable = Awaited<ReturnType<Ec2Client['routeTables']>>[number];
+type GroupRules = Awaited<ReturnType<Ec2Client["groupRules"]>>[number];
+type RouteTable = Awaited<ReturnType<Ec2Client["routeTables"]>>[number];
 
 /** A snapshot of everything that decides which packets reach the selected machines. */
 export interface PacketPolicies {
@@ -15,17 +15,31 @@ export interface PacketPolicies {
 }
 
 /** Whether AWS FIS put it in place for the duration of an experiment. */
-export const isOfExperiment = ({ tags }: NetworkAcl): boolean => tags['managedByFIS'] === 'true';
+export const isOfExperiment = ({ tags }: NetworkAcl): boolean => tags["managedByFIS"] === "true";
 
 /** Reads all of it from EC2, in four calls. @param known VPCs to include even if they currently have no machine */
-export async function packetPolicies(ec2: Ec2Client, instances: readonly Instance[], { known = [], signal }: { readonly known?: readonly string[]; readonly signal?: AbortSignal } = {}): Promise<PacketPolicies> {
-  const interfaces = instances.length === 0 ? [] : await ec2.networkInterfaces({ 'attachment.instance-id': instances.map(({ id }) => id) }, signal);
+export async function packetPolicies(
+  ec2: Ec2Client,
+  instances: readonly Instance[],
+  { known = [], signal }: { readonly known?: readonly string[]; readonly signal?: AbortSignal } = {},
+): Promise<PacketPolicies> {
+  const interfaces =
+    instances.length === 0
+      ? []
+      : await ec2.networkInterfaces({ "attachment.instance-id": instances.map(({ id }) => id) }, signal);
   const vpcs = [...new Set([...known, ...interfaces.map(({ vpc }) => vpc)])];
-  const within = { 'vpc-id': vpcs };
-  const [acls, tables, groups] = await Promise.all([ec2.networkAcls(within, signal), ec2.routeTables(within, signal), ec2.groupRules(within, signal)]);
-  const machines = instances.flatMap(({ id, name, group, subnet = '' }) =>
+  const within = { "vpc-id": vpcs };
+  const [acls, tables, groups] = await Promise.all([
+    ec2.networkAcls(within, signal),
+    ec2.routeTables(within, signal),
+    ec2.groupRules(within, signal),
+  ]);
+  const machines = instances.flatMap(({ id, name, group, subnet = "" }) =>
     // A replacement may have a different name, but is in the same group.
-    interfaces.flatMap(({ instance, groups: own }) => (instance === id ? [{ name: shortName(group ?? name), subnet, groups: own }] : [])));
+    interfaces.flatMap(({ instance, groups: own }) =>
+      instance === id ? [{ name: shortName(group ?? name), subnet, groups: own }] : [],
+    ),
+  );
   return { vpcs, machines, acls, tables, groups };
 }
 
@@ -46,50 +60,87 @@ export function packetDrift(before: PacketPolicies, now: PacketPolicies, own: Re
     if (groups.some((id) => own.has(id)) || known.some((one) => one.groups.join() === groups.join())) return [];
     return [changed(`security groups of ${name}`, listed(known[0]?.groups.map(nameOf)), listed(groups.map(nameOf)))];
   });
-  const aclOf = (id: string, { acls }: PacketPolicies): NetworkAcl | undefined => acls.find(({ associations }) => associations.some(({ subnet }) => subnet === id));
+  const aclOf = (id: string, { acls }: PacketPolicies): NetworkAcl | undefined =>
+    acls.find(({ associations }) => associations.some(({ subnet }) => subnet === id));
   const ofSubnets = subnets.flatMap((id) => {
     const [acl, aclNow] = [aclOf(id, before), aclOf(id, now)];
     const [table, tableNow] = [tableOf(id, before), tableOf(id, now)];
     return [
-      ...(acl?.id === aclNow?.id || own.has(aclNow?.id ?? '') ? [] : [changed(`network ACL of ${id}`, acl?.id, aclNow && isOfExperiment(aclNow) ? `${aclNow.id} from an AWS FIS experiment` : aclNow?.id)]),
+      ...(acl?.id === aclNow?.id || own.has(aclNow?.id ?? "")
+        ? []
+        : [
+            changed(
+              `network ACL of ${id}`,
+              acl?.id,
+              aclNow && isOfExperiment(aclNow) ? `${aclNow.id} from an AWS FIS experiment` : aclNow?.id,
+            ),
+          ]),
       ...(table?.id === tableNow?.id ? [] : [changed(`route table of ${id}`, table?.id, tableNow?.id)]),
     ];
   });
   const inAcls = [...new Set(subnets.map((id) => aclOf(id, before)?.id))].flatMap((id) =>
-    fieldDrift(`network ACL ${id}`, aclFields(before, id), aclFields(now, id)));
+    fieldDrift(`network ACL ${id}`, aclFields(before, id), aclFields(now, id)),
+  );
   const inTables = [...new Set(subnets.map((id) => tableOf(id, before)?.id))].flatMap((id) =>
-    fieldDrift(`route table ${id}`, before.tables.find((one) => one.id === id)?.routes, now.tables.find((one) => one.id === id)?.routes));
+    fieldDrift(
+      `route table ${id}`,
+      before.tables.find((one) => one.id === id)?.routes,
+      now.tables.find((one) => one.id === id)?.routes,
+    ),
+  );
   const inGroups = [...new Set([...before.machines, ...now.machines].flatMap(({ groups }) => groups))].flatMap((id) => {
     const old = before.groups.find((one) => one.id === id);
-    return old ? fieldDrift(`security group ${nameOf(id)}`, groupFields(old), groupFields(now.groups.find((one) => one.id === id))) : [];
+    return old
+      ? fieldDrift(
+          `security group ${nameOf(id)}`,
+          groupFields(old),
+          groupFields(now.groups.find((one) => one.id === id)),
+        )
+      : [];
   });
   return [...ofMachines, ...inGroups, ...ofSubnets, ...inAcls, ...inTables];
 }
 
 /** The fields whose values differ, or a single entry if the whole resource is new or gone. */
-export function fieldDrift(what: string, before: Readonly<Record<string, string>> | undefined, now: Readonly<Record<string, string>> | undefined): string[] {
+export function fieldDrift(
+  what: string,
+  before: Readonly<Record<string, string>> | undefined,
+  now: Readonly<Record<string, string>> | undefined,
+): string[] {
   if (!before) return now ? [`${what} is new`] : [];
   if (!now) return [`${what} is gone`];
   const fields = [...new Set([...Object.keys(before), ...Object.keys(now)])].sort();
-  return fields.flatMap((field) => (before[field] === now[field] ? [] : [changed(`${what}, ${field}`, before[field], now[field])]));
+  return fields.flatMap((field) =>
+    before[field] === now[field] ? [] : [changed(`${what}, ${field}`, before[field], now[field])],
+  );
 }
 
-const changed = (field: string, was: string | undefined, is: string | undefined): string => `${field}: ${is ?? 'nothing'}, was ${was ?? 'nothing'}`;
+const changed = (field: string, was: string | undefined, is: string | undefined): string =>
+  `${field}: ${is ?? "nothing"}, was ${was ?? "nothing"}`;
 
-const listed = (names: readonly string[] | undefined): string | undefined => (names && names.length > 0 ? names.join(' and ') : undefined);
+const listed = (names: readonly string[] | undefined): string | undefined =>
+  names && names.length > 0 ? names.join(" and ") : undefined;
 
 function tableOf(subnet: string, { tables, acls }: PacketPolicies): RouteTable | undefined {
   const vpc = acls.find(({ associations }) => associations.some((one) => one.subnet === subnet))?.vpc;
-  return tables.find(({ subnets }) => subnets.includes(subnet)) ?? tables.find((table) => table.isMain && table.vpc === vpc);
+  return (
+    tables.find(({ subnets }) => subnets.includes(subnet)) ?? tables.find((table) => table.isMain && table.vpc === vpc)
+  );
 }
 
 /** Keyed by direction and number, which identify a rule: `in 100`. */
 function aclFields({ acls }: PacketPolicies, id: string | undefined): Record<string, string> | undefined {
   const rules = acls.find((one) => one.id === id)?.rules;
-  return rules && Object.fromEntries(rules.map((rule) => {
-    const [way, number, ...rest] = ruleText(rule).split(' ');
-    return [`${way} ${number}`, rest.join(' ')];
-  }));
+  return (
+    rules &&
+    Object.fromEntries(
+      rules.map((rule) => {
+        const [way, number, ...rest] = ruleText(rule).split(" ");
+        return [`${way} ${number}`, rest.join(" ")];
+      }),
+    )
+  );
 }
 
-const groupFields = (group: GroupRules | undefined): Record<string, string> | undefined => group && Object.fromEntries(group.rules.map((rule) => [rule, 'allowed']));
+const groupFields = (group: GroupRules | undefined): Record<string, string> | undefined =>
+  group && Object.fromEntries(group.rules.map((rule) => [rule, "allowed"]));

@@ -1,4 +1,4 @@
-import type { Clock } from '../../core/index.ts';
+import type { Clock } from "../../core/index.ts";
 
 const leastMs = 3;
 const mostMs = 200;
@@ -7,7 +7,10 @@ const late = 1.3;
 /** The factor by which the usual time falls with each faster answer. */
 const down = 0.99;
 
-/** Estimates when an answer counts as late. The usual time is the one that all but `share` of the answers so far stay under. */
+/**
+ * Estimates when an answer counts as late. The usual time is the one that all but `share` of the answers so far stay
+ * under.
+ */
 export class Patience {
   readonly #clock: Clock;
   readonly #up: number;
@@ -25,8 +28,8 @@ export class Patience {
   }
 
   /**
-   * Learns from the answer to a request sent at `startMs`. Answers that are late together, as after an outage, count once: all but the first
-   * were sent before that one was answered.
+   * Learns from the answer to a request sent at `startMs`. Answers that are late together, as after an outage, count
+   * once: all but the first were sent before that one was answered.
    */
   took(startMs: number): void {
     if (startMs < this.#raisedMs) return;

@@ -1,7 +1,7 @@
-import type { Answer, Followed, WatchedCollection, WatchedNode, WatchedPod } from '../../core/index.ts';
-import type { ProbeContext } from '../../kinds/index.ts';
-import { Standings, type Standing, type StandingContext } from './standing.ts';
-import { countText } from './watched-select.ts';
+import type { Answer, Followed, WatchedCollection, WatchedNode, WatchedPod } from "../../core/index.ts";
+import type { ProbeContext } from "../../kinds/index.ts";
+import { Standings, type Standing, type StandingContext } from "./standing.ts";
+import { countText } from "./watched-select.ts";
 
 /** How many are good, and how many are unknown. */
 export interface Count {
@@ -11,8 +11,10 @@ export interface Count {
 
 /** Good if enough are good, unknown if there may be enough, otherwise bad. */
 export function answerOf({ good, unknown }: Count, wanted: number, what: string, whyUnknown: string): Answer {
-  if (good >= wanted) return { value: 'good' };
-  return good + unknown >= wanted ? { value: 'unknown', why: whyUnknown } : { value: 'bad', why: countText(good, wanted, what) };
+  if (good >= wanted) return { value: "good" };
+  return good + unknown >= wanted
+    ? { value: "unknown", why: whyUnknown }
+    : { value: "bad", why: countText(good, wanted, what) };
 }
 
 export function countOf(standings: Iterable<Standing>): Count {
@@ -22,17 +24,17 @@ export function countOf(standings: Iterable<Standing>): Count {
 }
 
 function add(count: { good: number; unknown: number }, standing: Standing, by: 1 | -1): void {
-  if (standing === 'answers' || standing === 'ready') count.good += by;
-  else if (standing === 'unknown') count.unknown += by;
+  if (standing === "answers" || standing === "ready") count.good += by;
+  else if (standing === "unknown") count.unknown += by;
 }
 
 /** Neither finished nor terminating. */
 export function isAlive({ phase, terminating }: WatchedPod): boolean {
-  return !terminating && phase !== 'Succeeded' && phase !== 'Failed';
+  return !terminating && phase !== "Succeeded" && phase !== "Failed";
 }
 
 export interface TallyInput {
-  readonly context: StandingContext & Pick<ProbeContext, 'name'>;
+  readonly context: StandingContext & Pick<ProbeContext, "name">;
   readonly pods: WatchedCollection<WatchedPod>;
   readonly nodes: WatchedCollection<WatchedNode>;
   /** The key that a pod counts towards; undefined if it doesn't count. */
@@ -55,7 +57,9 @@ export class PodTally {
     const { context, pods, nodes, keyOf } = input;
     const { heartbeats, answers, name } = context;
     this.#input = input;
-    this.#standings = new Standings(context, nodes.items, (node) => [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])));
+    this.#standings = new Standings(context, nodes.items, (node) =>
+      [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])),
+    );
     answers?.ask(name, pods, (pod) => isAlive(pod) && keyOf(pod) !== undefined);
     this.collections = [noticedLate(pods, context), ...[nodes, heartbeats, answers].filter((one) => one !== undefined)];
     this.#ends = [
@@ -75,7 +79,7 @@ export class PodTally {
   /** The counts by key. */
   counts(): ReadonlyMap<string, Count> {
     const hit = this.#standings.takeHits();
-    if (hit.some(({ kind }) => kind !== 'pod')) this.#touchAll();
+    if (hit.some(({ kind }) => kind !== "pod")) this.#touchAll();
     for (const { id } of hit) this.#touched.add(id);
     const touched = this.#touched;
     this.#touched = new Set();
@@ -105,7 +109,10 @@ export class PodTally {
   }
 }
 
-/** Backdates readiness changes: a kubelet only marks a pod unready after several failed checks. Pods that we ask ourselves are known sooner. */
+/**
+ * Backdates readiness changes: a kubelet only marks a pod unready after several failed checks. Pods that we ask
+ * ourselves are known sooner.
+ */
 function noticedLate(pods: WatchedCollection<WatchedPod>, { answers }: StandingContext): Followed {
   return {
     doubt: () => pods.doubt(),

@@ -1,16 +1,17 @@
-import type { Heartbeats, PodAnswer, WatchedNode } from '../../core/index.ts';
-import { isNodeOf, type HitTarget, type ProbeContext } from '../../kinds/index.ts';
+import type { Heartbeats, PodAnswer, WatchedNode } from "../../core/index.ts";
+import { isNodeOf, type HitTarget, type ProbeContext } from "../../kinds/index.ts";
 
 /**
- * The state of a node or pod. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it is back. `answers`,
- * `silent`: we asked it directly. `unknown`: the reports on it are too old to count. `ready`, `not ready`: as Kubernetes reports it.
+ * The state of a node or pod. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it
+ * is back. `answers`, `silent`: we asked it directly. `unknown`: the reports on it are too old to count. `ready`, `not
+ * ready`: as Kubernetes reports it.
  */
-export type Standing = 'killed' | 'away' | 'answers' | 'silent' | 'unknown' | 'ready' | 'not ready';
+export type Standing = "killed" | "away" | "answers" | "silent" | "unknown" | "ready" | "not ready";
 
 /** A heartbeat this soon after a fault may have been sent before it. */
 const underWayMs = 2_000;
 
-export type StandingContext = Pick<ProbeContext, 'clock' | 'hit' | 'heartbeats' | 'answers'>;
+export type StandingContext = Pick<ProbeContext, "clock" | "hit" | "heartbeats" | "answers">;
 
 interface Hit {
   readonly target: HitTarget;
@@ -34,7 +35,11 @@ export class Standings {
    * @param nodes all of them, by uid: used to map machines to nodes
    * @param podsOn the uids of the pods that a node has now
    */
-  constructor(context: StandingContext, nodes: ReadonlyMap<string, WatchedNode>, podsOn: (node: string) => Iterable<string> = () => []) {
+  constructor(
+    context: StandingContext,
+    nodes: ReadonlyMap<string, WatchedNode>,
+    podsOn: (node: string) => Iterable<string> = () => [],
+  ) {
     this.#context = context;
     this.#nodes = nodes;
     this.#podsOn = podsOn;
@@ -64,7 +69,7 @@ export class Standings {
       const struckMs = target.sentMs ?? this.#struckMs.get(target.id) ?? this.#context.clock.now();
       this.#struckMs.set(target.id, struckMs);
       const one = { target, struckMs };
-      if (target.kind === 'pod') {
+      if (target.kind === "pod") {
         byPod.push([target.id, one]);
         continue;
       }
@@ -81,26 +86,39 @@ export class Standings {
   }
 
   /** @param pod `ready`: as reported */
-  pod({ uid, node = '', ready }: { readonly uid: string; readonly node: string | undefined; readonly ready: boolean }): Standing {
-    const hits = [...(this.#byPod.get(uid) ?? []), ...(this.#byNode.get(node) ?? []).filter(({ target }) => target.survives)];
+  pod({
+    uid,
+    node = "",
+    ready,
+  }: {
+    readonly uid: string;
+    readonly node: string | undefined;
+    readonly ready: boolean;
+  }): Standing {
+    const hits = [
+      ...(this.#byPod.get(uid) ?? []),
+      ...(this.#byNode.get(node) ?? []).filter(({ target }) => target.survives),
+    ];
     const answer = this.#context.answers?.of(uid);
     const beat = this.#context.heartbeats?.of(node);
-    const sinceMs = this.#sinceMs(hits, ready, ({ target, struckMs }) => (answer || target.kind === 'pod' ? answeredBy(answer, target, struckMs) : isHeardSince(struckMs, beat)));
-    if (typeof sinceMs === 'string') return sinceMs;
+    const sinceMs = this.#sinceMs(hits, ready, ({ target, struckMs }) =>
+      answer || target.kind === "pod" ? answeredBy(answer, target, struckMs) : isHeardSince(struckMs, beat),
+    );
+    if (typeof sinceMs === "string") return sinceMs;
     // A node's kernel accepts connections, whatever has happened to its processes.
     if (answer && (!beat?.isLate || answer.answers === false || (answer.isProof && answer.askedMs > beat.heardMs))) {
-      if (answer.answers === undefined || answer.askedMs < sinceMs) return 'unknown';
-      return answer.answers ? 'answers' : 'silent';
+      if (answer.answers === undefined || answer.askedMs < sinceMs) return "unknown";
+      return answer.answers ? "answers" : "silent";
     }
-    return beat && (beat.isLate || beat.heardMs < sinceMs) ? 'unknown' : 'ready';
+    return beat && (beat.isLate || beat.heardMs < sinceMs) ? "unknown" : "ready";
   }
 
   node({ name, ready, terminating }: WatchedNode): Standing {
     const beat = this.#context.heartbeats?.of(name);
     const hits = this.#byNode.get(name) ?? [];
     const sinceMs = this.#sinceMs(hits, ready && !terminating, ({ struckMs }) => isHeardSince(struckMs, beat));
-    if (typeof sinceMs === 'string') return sinceMs;
-    return beat && (beat.isLate || beat.heardMs < sinceMs) ? 'unknown' : 'ready';
+    if (typeof sinceMs === "string") return sinceMs;
+    return beat && (beat.isLate || beat.heardMs < sinceMs) ? "unknown" : "ready";
   }
 
   /** Whether a node's heartbeat could prove that something is back. */
@@ -110,7 +128,9 @@ export class Standings {
 
   /** Why something may be unknown. */
   get why(): string {
-    return this.#seen.some(({ isUnsure }) => isUnsure) ? 'a fault is being injected' : 'too few are known to be ready: the reports on the others are too old';
+    return this.#seen.some(({ isUnsure }) => isUnsure)
+      ? "a fault is being injected"
+      : "too few are known to be ready: the reports on the others are too old";
   }
 
   /**
@@ -121,16 +141,19 @@ export class Standings {
   #sinceMs(hits: readonly Hit[], ready: boolean, isBack: (hit: Hit) => boolean | undefined): Standing | number {
     const harmful = hits.filter(({ target }) => !target.survives || target.silenced);
     const sure = harmful.filter(({ target }) => !target.isUnsure);
-    if (sure.some(({ target }) => !target.survives)) return 'killed';
-    if (!ready) return 'not ready';
+    if (sure.some(({ target }) => !target.survives)) return "killed";
+    if (!ready) return "not ready";
     const inForce = sure.filter(({ target }) => target.restoredMs === undefined);
-    if (inForce.some((hit) => hit.target.undoingMs === undefined && isBack(hit) === false)) return 'away';
-    if (sure.length < harmful.length || inForce.some((hit) => !isBack(hit))) return 'unknown';
+    if (inForce.some((hit) => hit.target.undoingMs === undefined && isBack(hit) === false)) return "away";
+    if (sure.length < harmful.length || inForce.some((hit) => !isBack(hit))) return "unknown";
     return Math.max(-Infinity, ...sure.map(({ target }) => target.restoredMs ?? -Infinity));
   }
 }
 
-/** Whether a pod answers despite an active fault that should silence it: either someone ended the fault, or it never took effect. */
+/**
+ * Whether a pod answers despite an active fault that should silence it: either someone ended the fault, or it never
+ * took effect.
+ */
 function answeredBy(answer: PodAnswer | undefined, { isCutOff }: HitTarget, struckMs: number): boolean | undefined {
   if (!answer?.answers || answer.askedMs < struckMs) return false;
   // The frozen process has exited, and a new one is answering.
@@ -138,12 +161,20 @@ function answeredBy(answer: PodAnswer | undefined, { isCutOff }: HitTarget, stru
   return answer.isNear ? undefined : answer.isProof || isCutOff === true;
 }
 
-function isHeardSince(struckMs: number, beat: ReturnType<Heartbeats['of']>): boolean {
+function isHeardSince(struckMs: number, beat: ReturnType<Heartbeats["of"]>): boolean {
   return beat !== undefined && !beat.isLate && beat.heardMs > struckMs + underWayMs;
 }
 
 function isSame(one: HitTarget, other: HitTarget): boolean {
-  return one === other || (one.id === other.id && one.isUnsure === other.isUnsure && one.undoingMs === other.undoingMs && one.restoredMs === other.restoredMs && one.survives === other.survives && one.sentMs === other.sentMs);
+  return (
+    one === other ||
+    (one.id === other.id &&
+      one.isUnsure === other.isUnsure &&
+      one.undoingMs === other.undoingMs &&
+      one.restoredMs === other.restoredMs &&
+      one.survives === other.survives &&
+      one.sentMs === other.sentMs)
+  );
 }
 
 function grouped<T>(entries: readonly (readonly [string, T])[]): ReadonlyMap<string, readonly T[]> {

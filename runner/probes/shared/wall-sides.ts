@@ -1,8 +1,8 @@
-import type { Select } from '../../../scenarios/select.ts';
-import { messageOf, shortName, type Instance, type Inventory, type Pod } from '../../core/index.ts';
-import type { WallSide } from '../../environment/index.ts';
-import { matchInstances, matchPods, selectsPods, type HitTarget } from '../../kinds/index.ts';
-import { allMachines, reachedAmong, type World } from '../../platform/index.ts';
+import type { Select } from "../../../scenarios/select.ts";
+import { messageOf, shortName, type Instance, type Inventory, type Pod } from "../../core/index.ts";
+import type { WallSide } from "../../environment/index.ts";
+import { matchInstances, matchPods, selectsPods, type HitTarget } from "../../kinds/index.ts";
+import { allMachines, reachedAmong, type World } from "../../platform/index.ts";
 
 /** A machine or pod behind the wall, with all of its addresses. */
 export interface Neighbour {
@@ -30,11 +30,12 @@ interface Looking {
 const isAddress = (text: string): boolean => /^[\d.]+$|:/.test(text);
 
 /** Machines of a group share a name, and are told apart by their addresses. */
-const calledAt = (name: string, address: string | undefined): string => (address === undefined || address === name ? name : `${shortName(name)} (${address})`);
+const calledAt = (name: string, address: string | undefined): string =>
+  address === undefined || address === name ? name : `${shortName(name)} (${address})`;
 
 /** The machines that match a selection; a pending one may be reachable before it is reported as running. */
 function machinesOf(instances: readonly Instance[], select: Select): Instance[] {
-  const there = instances.map((one) => (one.state === 'pending' ? { ...one, state: 'running' } : one));
+  const there = instances.map((one) => (one.state === "pending" ? { ...one, state: "running" } : one));
   const inventory: Inventory = { instances: there, groups: [], volumes: [], etcd: undefined };
   return matchInstances(inventory, select);
 }
@@ -42,42 +43,76 @@ function machinesOf(instances: readonly Instance[], select: Select): Instance[] 
 async function podsOf(select: Select, { world, signal }: Looking): Promise<Pod[]> {
   const client = await world.kubernetes();
   const { namespace: place } = select;
-  const cluster = await client.cluster({ ...(signal && { signal }), ...(place !== undefined && { namespaces: [place] }) });
+  const cluster = await client.cluster({
+    ...(signal && { signal }),
+    ...(place !== undefined && { namespaces: [place] }),
+  });
   return matchPods(cluster, select);
 }
 
 /** Everything that is currently behind the wall. */
 export async function farSide(select: WallSide, looking: Looking): Promise<Neighbour[]> {
   if (selectsPods(select)) {
-    return (await podsOf(select, looking)).map(({ uid, name, address, addresses = [] }) => ({ id: uid, name, hosts: [...new Set([...(address === undefined ? [] : [address]), ...addresses])] }));
+    return (await podsOf(select, looking)).map(({ uid, name, address, addresses = [] }) => ({
+      id: uid,
+      name,
+      hosts: [...new Set([...(address === undefined ? [] : [address]), ...addresses])],
+    }));
   }
-  return machinesOf(allMachines(looking.world, looking.instances), select).map(({ id, name, address, addresses = [] }) => ({
-    id, name: shortName(name), hosts: [...new Set([address ?? name, ...addresses.filter(isAddress)])],
-  }));
+  return machinesOf(allMachines(looking.world, looking.instances), select).map(
+    ({ id, name, address, addresses = [] }) => ({
+      id,
+      name: shortName(name),
+      hosts: [...new Set([address ?? name, ...addresses.filter(isAddress)])],
+    }),
+  );
 }
 
 /** All places that we can currently connect from. */
 export async function nearSide(select: Select, looking: Looking): Promise<Place[]> {
   const { world } = looking;
   if (selectsPods(select)) {
-    return (await podsOf(select, looking)).filter(({ phase }) => phase === 'Running').map(({ uid: id, namespace: place, name, zone, containers }) => ({
-      id, name, zone,
-      async run(script, signal) {
-        const { exitCode, output } = await (await world.kubernetes()).exec({ namespace: place, pod: name, container: containers[0] ?? '', command: ['/bin/sh', '-c', script], isLook: true }, { signal });
-        if (exitCode === undefined) throw new Error('its image has no shell');
-        return output;
-      },
-    }));
+    return (await podsOf(select, looking))
+      .filter(({ phase }) => phase === "Running")
+      .map(({ uid: id, namespace: place, name, zone, containers }) => ({
+        id,
+        name,
+        zone,
+        async run(script, signal) {
+          const { exitCode, output } = await (
+            await world.kubernetes()
+          ).exec(
+            {
+              namespace: place,
+              pod: name,
+              container: containers[0] ?? "",
+              command: ["/bin/sh", "-c", script],
+              isLook: true,
+            },
+            { signal },
+          );
+          if (exitCode === undefined) throw new Error("its image has no shell");
+          return output;
+        },
+      }));
   }
   const client = await world.machines();
   const reached = await reachedAmong(allMachines(world, looking.instances), world);
-  return machinesOf(reached.filter(({ state }) => state !== 'pending'), select).map((machine) => ({
-    id: machine.id, name: calledAt(machine.name, machine.address), zone: machine.zone,
+  return machinesOf(
+    reached.filter(({ state }) => state !== "pending"),
+    select,
+  ).map((machine) => ({
+    id: machine.id,
+    name: calledAt(machine.name, machine.address),
+    zone: machine.zone,
     run: async (script, signal) => (await client.run(machine, script, { signal })).output,
   }));
 }
 
-/** Picks all places, or in each zone the one whose last failure is longest ago. Places that a fault has killed are skipped. */
+/**
+ * Picks all places, or in each zone the one whose last failure is longest ago. Places that a fault has killed are
+ * skipped.
+ */
 export class PlaceChoice {
   readonly #all: boolean;
   readonly #failedAt = new Map<string, number>();
@@ -92,7 +127,9 @@ export class PlaceChoice {
     const alive = places.filter(({ id }) => !killed.has(id));
     if (this.#all) return alive;
     const rank = ({ id }: Place): number => this.#failedAt.get(id) ?? 0;
-    return [...Map.groupBy(alive, ({ zone }) => zone).values()].map((inZone) => inZone.reduce((best, one) => (rank(one) < rank(best) ? one : best)));
+    return [...Map.groupBy(alive, ({ zone }) => zone).values()].map((inZone) =>
+      inZone.reduce((best, one) => (rank(one) < rank(best) ? one : best)),
+    );
   }
 
   /** @returns why this place could not be checked, worded the same each time */

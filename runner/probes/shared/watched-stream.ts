@@ -1,5 +1,5 @@
-import { scheduleOnceRead, type Answer, type Clock, type Followed } from '../../core/index.ts';
-import type { HitTarget, ProbeStream, Turn } from '../../kinds/index.ts';
+import { scheduleOnceRead, type Answer, type Clock, type Followed } from "../../core/index.ts";
+import type { HitTarget, ProbeStream, Turn } from "../../kinds/index.ts";
 
 export interface WatchedStreamInput {
   readonly name: string;
@@ -15,10 +15,17 @@ export interface WatchedStreamInput {
 }
 
 /**
- * A stream that answers from watches: at once while they are known to be current, otherwise as soon as they are, or unknown if the check times
- * out first. A change that flips the answer is reported as it arrives.
+ * A stream that answers from watches: at once while they are known to be current, otherwise as soon as they are, or
+ * unknown if the check times out first. A change that flips the answer is reported as it arrives.
  */
-export function watchedStream({ name, clock, timeoutMs, collections, judge, hit = () => [] }: WatchedStreamInput): ProbeStream {
+export function watchedStream({
+  name,
+  clock,
+  timeoutMs,
+  collections,
+  judge,
+  hit = () => [],
+}: WatchedStreamInput): ProbeStream {
   /** The last known answer, and its time. */
   let last: Answer | undefined;
   let lastMs = -Infinity;
@@ -30,15 +37,21 @@ export function watchedStream({ name, clock, timeoutMs, collections, judge, hit 
     unknownMs = Infinity;
   };
   /** A fault or its undo may have flipped the answer before the change that shows it arrived. */
-  const struckMs = (sinceMs: number): number => Math.min(...hit().flatMap(({ sentMs = -Infinity, undoingMs = -Infinity }) => [sentMs, undoingMs].filter((ms) => ms >= sinceMs)));
+  const struckMs = (sinceMs: number): number =>
+    Math.min(
+      ...hit().flatMap(({ sentMs = -Infinity, undoingMs = -Infinity }) =>
+        [sentMs, undoingMs].filter((ms) => ms >= sinceMs),
+      ),
+    );
 
   const settle = async (signal: AbortSignal): Promise<boolean> => {
     const late = new AbortController();
     // Slightly shorter than the check's own timeout, so that the reason can be given.
-    const takeBack = scheduleOnceRead(clock, clock.now() + timeoutMs * 0.9, () => late.abort(new Error('too late')));
+    const takeBack = scheduleOnceRead(clock, clock.now() + timeoutMs * 0.9, () => late.abort(new Error("too late")));
     const stop = AbortSignal.any([signal, late.signal]);
     try {
-      while (collections.some((one) => one.doubt() !== undefined)) await Promise.all(collections.map((one) => one.settled(stop)));
+      while (collections.some((one) => one.doubt() !== undefined))
+        await Promise.all(collections.map((one) => one.settled(stop)));
       return true;
     } catch (error) {
       if (!stop.aborted) throw error;
@@ -53,10 +66,13 @@ export function watchedStream({ name, clock, timeoutMs, collections, judge, hit 
     indirect: true,
     async ask(signal) {
       if (collections.some((one) => one.doubt() !== undefined) && !(await settle(signal))) {
-        return { value: 'unknown', why: collections.map((one) => one.doubt()).find((why) => why !== undefined) ?? 'the watch caught up too late' };
+        return {
+          value: "unknown",
+          why: collections.map((one) => one.doubt()).find((why) => why !== undefined) ?? "the watch caught up too late",
+        };
       }
       const is = judge();
-      if (is.value !== 'unknown') know(is);
+      if (is.value !== "unknown") know(is);
       return is;
     },
     follow(tell: (turn: Turn) => void) {
@@ -65,7 +81,7 @@ export function watchedStream({ name, clock, timeoutMs, collections, judge, hit 
           // After a gap, changes are replayed one by one, and the states in between never existed.
           if (!live) return;
           const is = judge();
-          if (is.value === 'unknown') {
+          if (is.value === "unknown") {
             unknownMs = Math.min(unknownMs, notYetMs);
             return;
           }

@@ -1,9 +1,9 @@
-import type { Select } from '../../../scenarios/select.ts';
-import { ExpectedError, shortName, type WatchedNode } from '../../core/index.ts';
-import { matchesNode, type ProbeContext } from '../../kinds/index.ts';
-import type { Sender } from '../../platform/index.ts';
-import { Standings } from '../shared/standing.ts';
-import { matchingNodes, requireKubernetes } from '../shared/watched-select.ts';
+import type { Select } from "../../../scenarios/select.ts";
+import { ExpectedError, shortName, type WatchedNode } from "../../core/index.ts";
+import { matchesNode, type ProbeContext } from "../../kinds/index.ts";
+import type { Sender } from "../../platform/index.ts";
+import { Standings } from "../shared/standing.ts";
+import { matchingNodes, requireKubernetes } from "../shared/watched-select.ts";
 
 /** Sends requests through the proxy on one node, with the name of its stream. */
 export interface NodeSender {
@@ -22,13 +22,16 @@ interface NodeProxies {
 const lookEveryMs = 100;
 
 /**
- * The proxies of the selected nodes, at their InternalIP. When a node is lost, its requests move to another node's proxy, as they would for a
- * service that is rescheduled.
+ * The proxies of the selected nodes, at their InternalIP. When a node is lost, its requests move to another node's
+ * proxy, as they would for a service that is rescheduled.
  *
  * @throws ExpectedError when no node matches, or one has no address
  */
-export async function nodeSenders({ select = {}, proxyPort, through }: NodeProxies, context: ProbeContext): Promise<NodeSender[]> {
-  const { items } = await requireKubernetes(context).open({ collection: 'nodes' });
+export async function nodeSenders(
+  { select = {}, proxyPort, through }: NodeProxies,
+  context: ProbeContext,
+): Promise<NodeSender[]> {
+  const { items } = await requireKubernetes(context).open({ collection: "nodes" });
   const nodes = inOrder(matchingNodes([...items.values()], select, context.name));
   const standings = new Standings({ clock: context.clock, hit: () => context.hit() }, items);
   // A node's name is often a full host name, whose domain adds nothing.
@@ -44,9 +47,12 @@ export async function nodeSenders({ select = {}, proxyPort, through }: NodeProxi
       lookedMs = context.clock.now();
       standings.takeHits();
       // `unknown` while the call that kills it is in flight.
-      const isThere = (one: WatchedNode): boolean => items.has(one.uid) && !['killed', 'unknown'].includes(standings.node(one));
+      const isThere = (one: WatchedNode): boolean =>
+        items.has(one.uid) && !["killed", "unknown"].includes(standings.node(one));
       if (isThere(node)) return;
-      const others = inOrder([...items.values()].filter((one) => isThere(one) && one.ready && one.address !== undefined));
+      const others = inOrder(
+        [...items.values()].filter((one) => isThere(one) && one.ready && one.address !== undefined),
+      );
       const alike = others.filter((one) => matchesNode(one, select));
       const next = (alike.length > 0 ? alike : others)[index % (alike.length || others.length || 1)];
       if (!next) return;
@@ -73,10 +79,13 @@ export async function nodeSenders({ select = {}, proxyPort, through }: NodeProxi
 }
 
 function inOrder(nodes: readonly WatchedNode[]): WatchedNode[] {
-  return nodes.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  return nodes.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
 }
 
 function addressOf({ name, address }: WatchedNode, probe: string): string {
-  if (address === undefined) throw new ExpectedError(`probe ${probe}: node ${name} has no InternalIP, so its proxy can't be reached; select another node`);
-  return address.includes(':') ? `[${address}]` : address;
+  if (address === undefined)
+    throw new ExpectedError(
+      `probe ${probe}: node ${name} has no InternalIP, so its proxy can't be reached; select another node`,
+    );
+  return address.includes(":") ? `[${address}]` : address;
 }

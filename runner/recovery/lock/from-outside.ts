@@ -1,6 +1,6 @@
-import { ExpectedError, Refused, type Clock } from '../../core/index.ts';
-import { describe, isAlive } from './holder.ts';
-import type { LockRecord, LockStore } from './record.ts';
+import { ExpectedError, Refused, type Clock } from "../../core/index.ts";
+import { describe, isAlive } from "./holder.ts";
+import type { LockRecord, LockStore } from "./record.ts";
 
 /**
  * Asks the holder to end its run and undo.
@@ -9,7 +9,9 @@ import type { LockRecord, LockStore } from './record.ts';
  * @returns what was held, or undefined when nobody holds it
  */
 export async function askToStop(store: LockStore, by: string, clock: Clock): Promise<LockRecord | undefined> {
-  return store.change((held) => (held ? { ...held, stop: held.stop ?? { by, at: new Date(clock.wall()).toISOString() } } : held));
+  return store.change((held) =>
+    held ? { ...held, stop: held.stop ?? { by, at: new Date(clock.wall()).toISOString() } } : held,
+  );
 }
 
 /**

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
-import { quoted } from '../../../scenarios/shell.ts';
-import { seesProcesses, startTimeOf, type Clock } from '../../core/index.ts';
-import { endsAt, type LockRecord, type LockStore } from './record.ts';
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { quoted } from "../../../scenarios/shell.ts";
+import { seesProcesses, startTimeOf, type Clock } from "../../core/index.ts";
+import { endsAt, type LockRecord, type LockStore } from "./record.ts";
 
 /** After this long without a renewal, a process with that pid is assumed to be a different one. */
 const believedMs = 60 * 60_000;
@@ -31,15 +31,17 @@ export function isAlive({ host, pid, startTime, renewed, left }: LockRecord, clo
     return startTime === undefined || !seesProcesses() || startTimeOf(pid) === startTime;
   } catch (error) {
     // EPERM: it exists, and belongs to another user.
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
+    return (error as NodeJS.ErrnoException).code === "EPERM";
   }
 }
 
 /** Why it may not be taken over, and what to do. */
 export function whyNot(held: LockRecord, store: LockStore, clock: Clock): string {
   const whose = `what run ${held.run} broke in environment ${held.environment}`;
-  if (held.left) return `${whose} has not been undone (${store.where}); undo it: firedrill recover ${quoted(held.folder)}`;
-  if (held.undoing && !isOver(held, clock)) return `${whose} is being undone by process ${held.pid} on ${held.host} (${store.where}); check progress: firedrill status`;
+  if (held.left)
+    return `${whose} has not been undone (${store.where}); undo it: firedrill recover ${quoted(held.folder)}`;
+  if (held.undoing && !isOver(held, clock))
+    return `${whose} is being undone by process ${held.pid} on ${held.host} (${store.where}); check progress: firedrill status`;
   if (held.host !== hostname() || isAlive(held, clock)) {
     return `${describe(held)}; one drill at a time (${store.where}); end it with: firedrill stop`;
   }

@@ -1,10 +1,10 @@
-import { ExpectedError } from '../../core/index.ts';
-import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from '../../platform/index.ts';
-import { holdIn, jsonOf } from './hold.ts';
-import { lockRecord, type Hold, type LockRecord, type LockStore } from './record.ts';
+import { ExpectedError } from "../../core/index.ts";
+import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
+import { holdIn, jsonOf } from "./hold.ts";
+import { lockRecord, type Hold, type LockRecord, type LockStore } from "./record.ts";
 
-const lockAnnotation = 'firedrill.dev/lock';
-const holdAnnotation = 'firedrill.dev/hold';
+const lockAnnotation = "firedrill.dev/lock";
+const holdAnnotation = "firedrill.dev/hold";
 const tries = 10;
 const deadlineMs = 5_000;
 
@@ -12,7 +12,11 @@ interface Lease {
   readonly metadata: {
     readonly resourceVersion: string;
     readonly annotations?: Readonly<Record<string, string>>;
-    readonly managedFields?: readonly { readonly manager?: string; readonly time?: string; readonly fieldsV1?: object }[];
+    readonly managedFields?: readonly {
+      readonly manager?: string;
+      readonly time?: string;
+      readonly fieldsV1?: object;
+    }[];
   };
   readonly spec?: object;
 }
@@ -24,22 +28,28 @@ interface Content {
 }
 
 /**
- * A lock in a `coordination.k8s.io` Lease, visible from every machine that can reach the cluster. While the API is down nobody can take it, and its
- * holder keeps it.
+ * A lock in a `coordination.k8s.io` Lease, visible from every machine that can reach the cluster. While the API is down
+ * nobody can take it, and its holder keeps it.
  *
  * @param connect makes the connection when it is first needed
  */
-export function leaseStore(lease: { readonly namespace: string; readonly name: string }, connect: () => Promise<KubernetesConnection>): LockStore {
+export function leaseStore(
+  lease: { readonly namespace: string; readonly name: string },
+  connect: () => Promise<KubernetesConnection>,
+): LockStore {
   const folder = `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(lease.namespace)}/leases`;
   const where = `Lease ${lease.namespace}/${lease.name}`;
   const request = async <T>(verb: string, rest: Partial<KubernetesRequest> = {}): Promise<T> => {
     const connection = await connect();
     const path = `${folder}/${encodeURIComponent(lease.name)}`;
-    return connection.request<T>({ verb, resource: 'leases', namespace: lease.namespace, name: lease.name, path, isProbing: true, ...rest }, { deadlineMs });
+    return connection.request<T>(
+      { verb, resource: "leases", namespace: lease.namespace, name: lease.name, path, isProbing: true, ...rest },
+      { deadlineMs },
+    );
   };
   const get = async (): Promise<Lease | undefined> => {
     try {
-      return await request<Lease>('get');
+      return await request<Lease>("get");
     } catch (error) {
       if (isGone(error)) return undefined;
       throw error;
@@ -48,15 +58,31 @@ export function leaseStore(lease: { readonly namespace: string; readonly name: s
   /** Writes lock and hold; a Lease that has neither is deleted. */
   const put = async ({ record, hold }: Content, before: Lease | undefined): Promise<void> => {
     const resourceVersion = before?.metadata.resourceVersion;
-    if (!record && hold === undefined) return request('delete', { method: 'DELETE', body: { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { resourceVersion } } });
-    const annotations = { ...(record && { [lockAnnotation]: JSON.stringify(record) }), ...(hold !== undefined && { [holdAnnotation]: hold }) };
-    const body = {
-      apiVersion: 'coordination.k8s.io/v1',
-      kind: 'Lease',
-      metadata: { name: lease.name, namespace: lease.namespace, ...(before ? { resourceVersion } : {}), annotations },
-      spec: record ? { holderIdentity: record.run, leaseDurationSeconds: Math.ceil(record.lastsMs / 1_000), acquireTime: micro(record.since), renewTime: micro(record.renewed) } : {},
+    if (!record && hold === undefined)
+      return request("delete", {
+        method: "DELETE",
+        body: { apiVersion: "v1", kind: "DeleteOptions", preconditions: { resourceVersion } },
+      });
+    const annotations = {
+      ...(record && { [lockAnnotation]: JSON.stringify(record) }),
+      ...(hold !== undefined && { [holdAnnotation]: hold }),
     };
-    await (before ? request('update', { method: 'PUT', body }) : request('create', { method: 'POST', path: folder, body }));
+    const body = {
+      apiVersion: "coordination.k8s.io/v1",
+      kind: "Lease",
+      metadata: { name: lease.name, namespace: lease.namespace, ...(before ? { resourceVersion } : {}), annotations },
+      spec: record
+        ? {
+            holderIdentity: record.run,
+            leaseDurationSeconds: Math.ceil(record.lastsMs / 1_000),
+            acquireTime: micro(record.since),
+            renewTime: micro(record.renewed),
+          }
+        : {},
+    };
+    await (before
+      ? request("update", { method: "PUT", body })
+      : request("create", { method: "POST", path: folder, body }));
   };
   const change = async (decide: (now: Content) => Content): Promise<Content> => {
     for (let attempt = 1; ; attempt += 1) {
@@ -70,7 +96,8 @@ export function leaseStore(lease: { readonly namespace: string; readonly name: s
       } catch (error) {
         // Somebody else changed, created or deleted it first: read it again and decide again.
         if (!isConflict(error) && !isGone(error)) throw error;
-        if (attempt === tries) throw new ExpectedError(`${where} keeps being changed by someone else`, undefined, { cause: error });
+        if (attempt === tries)
+          throw new ExpectedError(`${where} keeps being changed by someone else`, undefined, { cause: error });
       }
     }
   };
@@ -92,18 +119,22 @@ function recordOf(lease: Lease | undefined): LockRecord | undefined {
   if (text === undefined && Object.keys(lease.spec ?? {}).length === 0) return undefined;
   const read = lockRecord.safeParse(jsonOf(text));
   if (read.success) return read.data;
-  throw new ExpectedError('the Lease that the environment file names as its lock was not created by firedrill; choose another name');
+  throw new ExpectedError(
+    "the Lease that the environment file names as its lock was not created by firedrill; choose another name",
+  );
 }
 
 /** For a hold set by hand, the API server records which program set it, and when. */
 function holdOf(lease: Lease | undefined): Hold | undefined {
   const text = lease?.metadata.annotations?.[holdAnnotation];
   if (text === undefined) return undefined;
-  const writer = lease?.metadata.managedFields?.find(({ fieldsV1 }) => JSON.stringify(fieldsV1 ?? {}).includes(`"f:${holdAnnotation}"`));
-  return holdIn(text, { by: writer?.manager ?? 'somebody', since: writer?.time });
+  const writer = lease?.metadata.managedFields?.find(({ fieldsV1 }) =>
+    JSON.stringify(fieldsV1 ?? {}).includes(`"f:${holdAnnotation}"`),
+  );
+  return holdIn(text, { by: writer?.manager ?? "somebody", since: writer?.time });
 }
 
 /** As the API writes a MicroTime. */
 function micro(at: string): string {
-  return at.replace('Z', '000Z');
+  return at.replace("Z", "000Z");
 }

@@ -1,15 +1,15 @@
-import { hostname } from 'node:os';
-import { resolve } from 'node:path';
-import { messageOf, Refused, roughTime, seesProcesses, startTimeOf, time, type Clock } from '../../core/index.ts';
-import { platformKey, type Environment } from '../../environment/index.ts';
-import type { World } from '../../platform/index.ts';
-import { fileStore } from './file-store.ts';
-import { holdText, requireNoHold } from './hold.ts';
-import { describe, isOver, mayTake, whyNot } from './holder.ts';
-import { leaseStore } from './lease-store.ts';
-import { leftBy } from './left-behind.ts';
-import { lockName, machineStore } from './machine-store.ts';
-import { lastsMs, type LockRecord, type LockStore, type UntaggedFault } from './record.ts';
+import { hostname } from "node:os";
+import { resolve } from "node:path";
+import { messageOf, Refused, roughTime, seesProcesses, startTimeOf, time, type Clock } from "../../core/index.ts";
+import { platformKey, type Environment } from "../../environment/index.ts";
+import type { World } from "../../platform/index.ts";
+import { fileStore } from "./file-store.ts";
+import { holdText, requireNoHold } from "./hold.ts";
+import { describe, isOver, mayTake, whyNot } from "./holder.ts";
+import { leaseStore } from "./lease-store.ts";
+import { leftBy } from "./left-behind.ts";
+import { lockName, machineStore } from "./machine-store.ts";
+import { lastsMs, type LockRecord, type LockStore, type UntaggedFault } from "./record.ts";
 
 /** How often its holder renews it, in milliseconds. */
 const usualRenewalMs = 10_000;
@@ -27,8 +27,8 @@ export interface Lock {
    */
   mayBreak(untagged?: readonly UntaggedFault[]): Promise<void>;
   /**
-   * Releases the lock. If it was taken over from a dead run in order to recover a different one, it goes back to that dead run. Never throws: a lock
-   * that can't be released expires.
+   * Releases the lock. If it was taken over from a dead run in order to recover a different one, it goes back to that
+   * dead run. Never throws: a lock that can't be released expires.
    *
    * @param isAllUndone what that dead run left has been undone too
    */
@@ -38,7 +38,7 @@ export interface Lock {
 }
 
 export interface LockInput {
-  readonly environment: Pick<Environment, 'name'>;
+  readonly environment: Pick<Environment, "name">;
   readonly store: LockStore;
   readonly run: string;
   /** Where the run's journal is or will be, for those who find the lock. */
@@ -55,15 +55,21 @@ export interface LockInput {
 }
 
 /** Where the environment's lock is kept: what its file says, or on this machine. */
-export function lockStore(environment: Environment, world: Pick<World, 'kubernetes' | 'variables'>, clock: Clock): LockStore {
+export function lockStore(
+  environment: Environment,
+  world: Pick<World, "kubernetes" | "variables">,
+  clock: Clock,
+): LockStore {
   const { lock } = environment;
   if (lock?.lease) return leaseStore(lock.lease, async () => (await world.kubernetes()).connection);
-  return lock?.file === undefined ? machineStore(lockName(platformKey(environment)), world.variables, clock) : fileStore(lock.file, clock);
+  return lock?.file === undefined
+    ? machineStore(lockName(platformKey(environment)), world.variables, clock)
+    : fileStore(lock.file, clock);
 }
 
 /**
- * Keeps a second run out of an environment: one drill at a time. If the harness dies, the lock expires a minute later, and can be taken over once
- * everything the dead run broke has been undone.
+ * Keeps a second run out of an environment: one drill at a time. If the harness dies, the lock expires a minute later,
+ * and can be taken over once everything the dead run broke has been undone.
  *
  * @throws Refused when another holds it, or the environment is on hold; ExpectedError when its state is unknown
  */
@@ -71,18 +77,36 @@ export async function takeLock(input: LockInput): Promise<Lock> {
   const { environment, store, run, folder, clock, restoring = false, undoing = false } = input;
   const now = (): string => new Date(clock.wall()).toISOString();
   const startTime = seesProcesses() ? startTimeOf(process.pid) : undefined;
-  const own: LockRecord = { ...(undoing ? { undoing } : {}), run, environment: environment.name, host: hostname(), pid: process.pid, ...(startTime === undefined ? {} : { startTime }), since: now(), renewed: now(), lastsMs, folder: resolve(folder), ...(undoing ? {} : { leavesNothing: true }) };
+  const own: LockRecord = {
+    ...(undoing ? { undoing } : {}),
+    run,
+    environment: environment.name,
+    host: hostname(),
+    pid: process.pid,
+    ...(startTime === undefined ? {} : { startTime }),
+    since: now(),
+    renewed: now(),
+    lastsMs,
+    folder: resolve(folder),
+    ...(undoing ? {} : { leavesNothing: true }),
+  };
   if (!restoring) await requireNoHold(store);
   await waitOutSkew(store, clock);
   const harmless = restoring ? undefined : await overAndUndone(store, clock);
   await store.change((held, others) => {
-    if (held && !(restoring ? mayTake(held, run, clock) : isOver(held, clock) && held.run === harmless)) throw new Refused([whyNot(held, store, clock)]);
+    if (held && !(restoring ? mayTake(held, run, clock) : isOver(held, clock) && held.run === harmless))
+      throw new Refused([whyNot(held, store, clock)]);
     // Nobody may keep a run from undoing what it broke.
     if (others?.isAtWork && !restoring) throw new Refused([others.says]);
     const displaced = held?.run === run || held?.leavesNothing ? held.displaced : held;
     // The process that recovers may die too.
     const untagged = held?.run === run ? held.untagged : undefined;
-    return { ...own, renewed: now(), ...(untagged ? { untagged } : {}), ...(restoring && displaced ? { displaced } : {}) };
+    return {
+      ...own,
+      renewed: now(),
+      ...(untagged ? { untagged } : {}),
+      ...(restoring && displaced ? { displaced } : {}),
+    };
   });
   const lock = keep(input, own);
   try {
@@ -108,7 +132,8 @@ async function overAndUndone(store: LockStore, clock: Clock): Promise<string | u
 }
 
 /**
- * Another machine's lock may only look expired because its clock is behind ours: as long as the lock keeps changing, somebody holds it.
+ * Another machine's lock may only look expired because its clock is behind ours: as long as the lock keeps changing,
+ * somebody holds it.
  */
 async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
   const seen = await store.read();
@@ -120,21 +145,34 @@ async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
     if (!again) return;
     if (again.renewed === seen.renewed) continue;
     const behindMs = clock.wall() - Date.parse(again.renewed);
-    throw new Refused([`${describe(again)}, and its clock and this one are ${roughTime(behindMs)} apart (${store.where})`]);
+    throw new Refused([
+      `${describe(again)}, and its clock and this one are ${roughTime(behindMs)} apart (${store.where})`,
+    ]);
   }
 }
 
 /** Polls the lock until it is released. */
-function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewalMs, note = () => {} }: LockInput, own: LockRecord): Lock {
+function keep(
+  { store, run, clock, restoring = false, renewEveryMs = usualRenewalMs, note = () => {} }: LockInput,
+  own: LockRecord,
+): Lock {
   const ended = new AbortController();
   const done = new AbortController();
   let failure: string | undefined;
   const isOurs = (held: LockRecord): boolean => held.run === run && held.pid === own.pid && held.host === own.host;
   const look = async (): Promise<void> => {
     const held = await store.read();
-    if (!held || !isOurs(held)) return ended.abort(new Error(`the lock of the environment was taken from this run (${store.where}${held ? `, now held by run ${held.run}` : ''})`));
+    if (!held || !isOurs(held))
+      return ended.abort(
+        new Error(
+          `the lock of the environment was taken from this run (${store.where}${held ? `, now held by run ${held.run}` : ""})`,
+        ),
+      );
     if (held.stop) return ended.abort(new Error(`firedrill stop, by ${held.stop.by}`));
-    if (clock.wall() - Date.parse(held.renewed) >= renewEveryMs) await store.change((current) => (current && isOurs(current) ? { ...current, renewed: new Date(clock.wall()).toISOString() } : current));
+    if (clock.wall() - Date.parse(held.renewed) >= renewEveryMs)
+      await store.change((current) =>
+        current && isOurs(current) ? { ...current, renewed: new Date(clock.wall()).toISOString() } : current,
+      );
     const hold = restoring || ended.signal.aborted ? undefined : await store.readHold();
     if (hold) ended.abort(new Error(`the environment was put on hold: ${holdText(hold)}`));
   };
@@ -146,7 +184,8 @@ function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewa
         if (failure !== undefined) note(`the lock can be read again (${store.where})`);
         failure = undefined;
       } catch (error) {
-        // The fault may be hitting whatever stores the lock: the run continues, and nobody else can take the lock either.
+        // The fault may be hitting whatever stores the lock: the run continues, and nobody else can take the lock
+        // either.
         if (failure === undefined) note(`the lock can't be read (${store.where}): ${messageOf(error)}`);
         failure = messageOf(error);
       }
@@ -157,7 +196,7 @@ function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewa
     if (!done.signal.aborted) throw error;
   });
   const letGo = async (next: (held: LockRecord) => LockRecord | undefined): Promise<void> => {
-    done.abort(new Error('the lock is released'));
+    done.abort(new Error("the lock is released"));
     await settled;
     try {
       await store.change((held) => (held && isOurs(held) ? next(held) : held));
@@ -173,9 +212,16 @@ function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewa
         const { leavesNothing: _leavesNothing, ...rest } = held;
         return { ...rest, ...(untagged.length > 0 ? { untagged: [...untagged] } : {}) };
       });
-      if (!now || !isOurs(now)) throw new Refused([`the lock of the environment was taken from this run (${store.where})`]);
+      if (!now || !isOurs(now))
+        throw new Refused([`the lock of the environment was taken from this run (${store.where})`]);
     },
     release: (isAllUndone = false) => letGo(({ displaced }) => (isAllUndone ? undefined : displaced)),
-    leave: () => letGo(({ undoing: _undoing, ...held }) => ({ ...held, left: true, renewed: new Date(clock.wall()).toISOString(), lastsMs: leftLastsMs })),
+    leave: () =>
+      letGo(({ undoing: _undoing, ...held }) => ({
+        ...held,
+        left: true,
+        renewed: new Date(clock.wall()).toISOString(),
+        lastsMs: leftLastsMs,
+      })),
   };
 }

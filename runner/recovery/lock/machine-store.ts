@@ -1,16 +1,27 @@
-import { accessSync, constants, existsSync, mkdirSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { ExpectedError, messageOf, notOurs, ownFolder, privateFolder, readOwn, temporaryFolder, type Clock, type NotOurs } from '../../core/index.ts';
-import { alone, changeMs, readHoldFile, recordIn, writeHoldFile } from './file-store.ts';
-import { lastsMs, type LockRecord, type LockStore, type OthersLock } from './record.ts';
+import { accessSync, constants, existsSync, mkdirSync, readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import {
+  ExpectedError,
+  messageOf,
+  notOurs,
+  ownFolder,
+  privateFolder,
+  readOwn,
+  temporaryFolder,
+  type Clock,
+  type NotOurs,
+} from "../../core/index.ts";
+import { alone, changeMs, readHoldFile, recordIn, writeHoldFile } from "./file-store.ts";
+import { lastsMs, type LockRecord, type LockStore, type OthersLock } from "./record.ts";
 
 const lockOrHold = /^(firedrill-[0-9a-f]{16}\.lock)(?:\.hold)?$/;
 const lookAgainMs = 20;
 
 /**
- * An environment's lock on this machine: a file in a folder private to this user, with a copy in the shared temporary folder. Version 0.1 reads the
- * copy, and it tells other users that a drill is running. Only the owner and age of their copies are trusted. A hold is kept in a folder that
- * survives a reboot, also with a shared copy, so that it applies to all users.
+ * An environment's lock on this machine: a file in a folder private to this user, with a copy in the shared temporary
+ * folder. Version 0.1 reads the copy, and it tells other users that a drill is running. Only the owner and age of their
+ * copies are trusted. A hold is kept in a folder that survives a reboot, also with a shared copy, so that it applies to
+ * all users.
  *
  * @param name of the file, by the platform: {@link lockName}
  * @param variables of this process, which locate the user's private folder
@@ -24,7 +35,10 @@ export function machineStore(name: string, variables: NodeJS.ProcessEnv, clock: 
   const recordAt = async (path: string): Promise<LockRecord | undefined> => recordIn(await readOwn(path), path);
   // Version 0.1 changes only the copy, so if they differ the copy is newer.
   const read = async (): Promise<LockRecord | undefined> => (await recordAt(copy)) ?? recordAt(own());
-  const holds = (): string[] => [ownFolder('state', variables), shared].flatMap((folder) => (folder === undefined ? [] : join(folder, `${name}.hold`)));
+  const holds = (): string[] =>
+    [ownFolder("state", variables), shared].flatMap((folder) =>
+      folder === undefined ? [] : join(folder, `${name}.hold`),
+    );
   return {
     get where() {
       // Its holder may have had a different private folder.
@@ -49,7 +63,8 @@ export function machineStore(name: string, variables: NodeJS.ProcessEnv, clock: 
     readHold: async () => (await Promise.all(holds().map(readHoldFile))).find((hold) => hold !== undefined),
     async setHold(hold) {
       // Another user's copy is already a hold, and nobody looks for one in a folder that isn't writable.
-      for (const path of holds()) if (!hold || (!notOurs(path) && isWritable(dirname(path)))) await writeHoldFile(path, hold);
+      for (const path of holds())
+        if (!hold || (!notOurs(path) && isWritable(dirname(path)))) await writeHoldFile(path, hold);
     },
   };
 }
@@ -58,17 +73,21 @@ export const lockName = (platform: string): string => `firedrill-${platform}.loc
 
 /** All locks of this machine, whoever holds them. */
 export function locksOfMachine(variables: NodeJS.ProcessEnv, clock: Clock): LockStore[] {
-  const names = [lockFolder(variables), temporaryFolder(variables), ownFolder('state', variables)].flatMap((folder) => (folder === undefined ? [] : namesIn(folder))).flatMap((name) => lockOrHold.exec(name)?.[1] ?? []);
+  const names = [lockFolder(variables), temporaryFolder(variables), ownFolder("state", variables)]
+    .flatMap((folder) => (folder === undefined ? [] : namesIn(folder)))
+    .flatMap((name) => lockOrHold.exec(name)?.[1] ?? []);
   return [...new Set(names)].map((name) => machineStore(name, variables, clock));
 }
 
 function lockFolder(variables: NodeJS.ProcessEnv): string {
-  const folder = ownFolder('runtime', variables);
+  const folder = ownFolder("runtime", variables);
   if (folder === undefined) {
-    throw new ExpectedError('a private folder for locks could not be created; set XDG_RUNTIME_DIR to a folder that you own, with mode 0700, or name a file as the lock in the environment file');
+    throw new ExpectedError(
+      "a private folder for locks could not be created; set XDG_RUNTIME_DIR to a folder that you own, with mode 0700, or name a file as the lock in the environment file",
+    );
   }
   // Lab folders are next to it, and their names never start with a dot.
-  const locks = join(folder, '.locks');
+  const locks = join(folder, ".locks");
   mkdirSync(locks, privateFolder);
   return locks;
 }

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import { z } from "zod";
 
 /** Who holds a lock. Plain data: the content of a file or a Lease. */
 export const lockRecord = z.object({
@@ -17,13 +17,18 @@ export const lockRecord = z.object({
   folder: z.string(),
   /** The run is over, and this process is undoing what it left. */
   undoing: z.boolean().optional(),
-  /** The run is over, its faults are not undone, and nobody is working on them: the lock may be taken only to undo them. */
+  /**
+   * The run is over, its faults are not undone, and nobody is working on them: the lock may be taken only to undo them.
+   */
   left: z.boolean().optional(),
   /** Set until the run breaks something that needs undoing. Version 0.1 never sets it. */
   leavesNothing: z.boolean().optional(),
   /** Faults that leave no tags on the platform, so a sweep may miss them, and how to undo each by hand. */
   untagged: z.array(z.object({ fault: z.string(), byHand: z.string() })).optional(),
-  /** The lock that was taken over to recover a different run. It is put back afterwards, since its run may have left something too. */
+  /**
+   * The lock that was taken over to recover a different run. It is put back afterwards, since its run may have left
+   * something too.
+   */
   get displaced() {
     return lockRecord.optional();
   },
@@ -39,12 +44,14 @@ export interface UntaggedFault {
 }
 
 /** Untagged faults that dead runs may have left, including runs whose lock was taken over. */
-export function untaggedBy(held: LockRecord): (UntaggedFault & Pick<LockRecord, 'run' | 'host' | 'folder'>)[] {
-  return withDisplaced(held).flatMap(({ run, host, folder, untagged = [] }) => untagged.map((one) => ({ ...one, run, host, folder })));
+export function untaggedBy(held: LockRecord): (UntaggedFault & Pick<LockRecord, "run" | "host" | "folder">)[] {
+  return withDisplaced(held).flatMap(({ run, host, folder, untagged = [] }) =>
+    untagged.map((one) => ({ ...one, run, host, folder })),
+  );
 }
 
 /** Runs that got as far as breaking something that needs undoing, including runs whose lock was taken over. */
-export function brokenBy(held: LockRecord): readonly Pick<LockRecord, 'run' | 'renewed'>[] {
+export function brokenBy(held: LockRecord): readonly Pick<LockRecord, "run" | "renewed">[] {
   return withDisplaced(held).filter(({ leavesNothing }) => !leavesNothing);
 }
 
@@ -80,18 +87,24 @@ export interface LockStore {
   readonly where: string;
   /** How often its holder checks for a request to stop, in milliseconds. */
   readonly lookEveryMs: number;
-  /** @returns undefined if nobody holds it. Anything that isn't our lock is left alone: a file fails at once, a Lease on an attempt to take it */
+  /**
+   * @returns undefined if nobody holds it. Anything that isn't our lock is left alone: a file fails at once, a Lease on
+   *   an attempt to take it
+   */
   read(): Promise<LockRecord | undefined>;
   /** Another user's lock; only for locks shared by all users of this machine. */
   others?(): OthersLock | undefined;
   /**
    * Atomically replaces the record with the result of `decide`, which may be called again after a concurrent change.
    *
-   * @param decide gets the current record and any other user's lock. If it throws or returns the same record, nothing changes; errors are passed on
+   * @param decide gets the current record and any other user's lock. If it throws or returns the same record, nothing
+   *   changes; errors are passed on
    * @returns the new record
    * @throws ExpectedError when it can't be changed
    */
-  change(decide: (held: LockRecord | undefined, others?: OthersLock) => LockRecord | undefined): Promise<LockRecord | undefined>;
+  change(
+    decide: (held: LockRecord | undefined, others?: OthersLock) => LockRecord | undefined,
+  ): Promise<LockRecord | undefined>;
   /**
    * A hold is stored with the lock, and stays in place when the lock is taken or released.
    *

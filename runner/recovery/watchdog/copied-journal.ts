@@ -1,11 +1,11 @@
-import { JournalFailed, type Entry, type Journal } from '../../journal/index.ts';
-import { isNeededToUndo, type UndoRecords } from './record.ts';
+import { JournalFailed, type Entry, type Journal } from "../../journal/index.ts";
+import { isNeededToUndo, type UndoRecords } from "./record.ts";
 
 const nothing = (): void => {};
 
 /**
- * A journal whose undo records are also stored elsewhere: `commit` resolves only once they are both on disk and in the copy. A fault whose record
- * can't be copied must not be injected, so that fails the commit.
+ * A journal whose undo records are also stored elsewhere: `commit` resolves only once they are both on disk and in the
+ * copy. A fault whose record can't be copied must not be injected, so that fails the commit.
  *
  * @param journal the journal itself
  * @param copy where the second copy goes
@@ -17,7 +17,7 @@ export function copyTo(copy: UndoRecords): { onEntry(entry: Entry): void; commit
   return {
     onEntry(entry) {
       // Knowing that an injection finished only saves the watchdog a wait, so it is fine if this entry is lost.
-      if (entry.type === 'fault.injected') copy.add(entry).catch(nothing);
+      if (entry.type === "fault.injected") copy.add(entry).catch(nothing);
       if (!isNeededToUndo(entry)) return;
       storing = storing.then(async () => {
         try {

@@ -1,14 +1,14 @@
-import type { Entry } from '../../journal/index.ts';
-import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from '../../platform/index.ts';
-import type { UndoRecords } from './record.ts';
+import type { Entry } from "../../journal/index.ts";
+import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
+import type { UndoRecords } from "./record.ts";
 
 const deadlineMs = 10_000;
-const environmentKey = 'environment.json';
-const runKey = 'run';
-const readyKey = 'ready';
+const environmentKey = "environment.json";
+const runKey = "run";
+const readyKey = "ready";
 
 /** The prefix of all their names. */
-export const secretPrefix = 'firedrill-watchdog-';
+export const secretPrefix = "firedrill-watchdog-";
 
 export interface SecretName {
   readonly namespace: string;
@@ -24,7 +24,16 @@ export interface SharedSecret extends UndoRecords {
   /** @param environment as the watchdog is to read it */
   create(run: string, environment: object): Promise<void>;
   /** What is in it; undefined when it is gone. */
-  read(): Promise<{ readonly run: string; readonly environment: unknown; readonly entries: readonly Entry[]; readonly ready: boolean; readonly sign: string } | undefined>;
+  read(): Promise<
+    | {
+        readonly run: string;
+        readonly environment: unknown;
+        readonly entries: readonly Entry[];
+        readonly ready: boolean;
+        readonly sign: string;
+      }
+    | undefined
+  >;
   /** The watchdog's heartbeat, with a different value each time. */
   markReady(sign: string): Promise<void>;
   /** From now on the cluster deletes it with this Job: nothing is left to undo, and the harness may be dead. */
@@ -36,7 +45,7 @@ export interface SharedSecret extends UndoRecords {
 /** The environment in such a Secret's data, as the API returns it; undefined if it can't be read. */
 export function environmentIn({ [environmentKey]: data }: Readonly<Record<string, string>>): unknown {
   try {
-    return data === undefined ? undefined : JSON.parse(Buffer.from(data, 'base64').toString('utf8'));
+    return data === undefined ? undefined : JSON.parse(Buffer.from(data, "base64").toString("utf8"));
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
@@ -44,22 +53,37 @@ export function environmentIn({ [environmentKey]: data }: Readonly<Record<string
 }
 
 /**
- * A Secret, because environment files may hold credentials. Each entry has its own key, so that a patch is enough to add one.
+ * A Secret, because environment files may hold credentials. Each entry has its own key, so that a patch is enough to
+ * add one.
  *
  * @param annotations of the object; they tell a sweep who owns it
  */
-export function sharedSecret({ namespace, name }: SecretName, connection: Pick<KubernetesConnection, 'request'>, annotations: Readonly<Record<string, string>> = {}): SharedSecret {
+export function sharedSecret(
+  { namespace, name }: SecretName,
+  connection: Pick<KubernetesConnection, "request">,
+  annotations: Readonly<Record<string, string>> = {},
+): SharedSecret {
   const folder = `/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets`;
   const call = <T>(verb: string, rest: Partial<KubernetesRequest> = {}): Promise<T> =>
-    connection.request<T>({ verb, resource: 'secrets', namespace, name, path: `${folder}/${encodeURIComponent(name)}`, ...rest }, { deadlineMs });
-  const patch = (body: object): Promise<unknown> => call('patch', { method: 'PATCH', contentType: 'application/merge-patch+json', body });
+    connection.request<T>(
+      { verb, resource: "secrets", namespace, name, path: `${folder}/${encodeURIComponent(name)}`, ...rest },
+      { deadlineMs },
+    );
+  const patch = (body: object): Promise<unknown> =>
+    call("patch", { method: "PATCH", contentType: "application/merge-patch+json", body });
   const put = (data: Record<string, string>): Promise<unknown> => patch({ stringData: data });
   return {
     where: `Secret ${namespace}/${name}`,
     async create(run, environment) {
-      const body = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace, annotations }, type: 'Opaque', stringData: { [runKey]: run, [environmentKey]: JSON.stringify(environment) } };
+      const body = {
+        apiVersion: "v1",
+        kind: "Secret",
+        metadata: { name, namespace, annotations },
+        type: "Opaque",
+        stringData: { [runKey]: run, [environmentKey]: JSON.stringify(environment) },
+      };
       try {
-        await call('create', { method: 'POST', path: folder, body });
+        await call("create", { method: "POST", path: folder, body });
       } catch (error) {
         // The response to an earlier attempt was lost.
         if (!isConflict(error)) throw error;
@@ -68,33 +92,37 @@ export function sharedSecret({ namespace, name }: SecretName, connection: Pick<K
     async read() {
       let secret: Secret;
       try {
-        secret = await call<Secret>('get');
+        secret = await call<Secret>("get");
       } catch (error) {
         if (isGone(error)) return undefined;
         throw error;
       }
-      const data = Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]));
-      const entries = Object.entries(data).flatMap(([key, text]) => (key.startsWith('entry-') ? [JSON.parse(text) as Entry] : []));
+      const data = Object.fromEntries(
+        Object.entries(secret.data ?? {}).map(([key, value]) => [key, Buffer.from(value, "base64").toString("utf8")]),
+      );
+      const entries = Object.entries(data).flatMap(([key, text]) =>
+        key.startsWith("entry-") ? [JSON.parse(text) as Entry] : [],
+      );
       return {
-        run: data[runKey] ?? '',
-        environment: JSON.parse(data[environmentKey] ?? 'null') as unknown,
+        run: data[runKey] ?? "",
+        environment: JSON.parse(data[environmentKey] ?? "null") as unknown,
         entries: entries.sort((a, b) => a.seq - b.seq),
         ready: data[readyKey] !== undefined,
-        sign: data[readyKey] ?? '',
+        sign: data[readyKey] ?? "",
       };
     },
     add: async (entry) => void (await put({ [`entry-${entry.seq}`]: JSON.stringify(entry) })),
     markReady: async (sign) => void (await put({ [readyKey]: sign })),
     async goWith(job) {
       try {
-        await patch({ metadata: { ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', ...job }] } });
+        await patch({ metadata: { ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", ...job }] } });
       } catch (error) {
         if (!isGone(error)) throw error;
       }
     },
     async remove() {
       try {
-        await call('delete', { method: 'DELETE' });
+        await call("delete", { method: "DELETE" });
       } catch (error) {
         if (!isGone(error)) throw error;
       }

@@ -1,4 +1,4 @@
-import type { Clock } from '../../core/index.ts';
+import type { Clock } from "../../core/index.ts";
 
 const pause = { firstMs: 1_000, longestMs: 60_000 };
 

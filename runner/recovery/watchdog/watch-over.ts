@@ -1,6 +1,6 @@
-import { ExpectedError, type Clock } from '../../core/index.ts';
-import type { LeftRun } from '../recover.ts';
-import { beat, farewell } from './process.ts';
+import { ExpectedError, type Clock } from "../../core/index.ts";
+import type { LeftRun } from "../recover.ts";
+import { beat, farewell } from "./process.ts";
 
 /** A harness that is silent for this long has hung, and won't undo overdue faults. Milliseconds. */
 const silentMs = 5_000;
@@ -8,19 +8,19 @@ const lookEveryMs = 1_000;
 
 /** What a watchdog hears from its harness. */
 export class Hearing {
-  readonly ended: Promise<'farewell' | 'gone'>;
+  readonly ended: Promise<"farewell" | "gone">;
   readonly #clock: Clock;
-  readonly #end: (how: 'farewell' | 'gone') => void;
+  readonly #end: (how: "farewell" | "gone") => void;
   #heard: { readonly atMs: number; readonly wallMs: number };
   #lookedMs: number;
   #silentForMs = 0;
-  #said = '';
+  #said = "";
 
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#heard = { atMs: clock.now(), wallMs: clock.wall() };
     this.#lookedMs = clock.now();
-    const { promise, resolve } = Promise.withResolvers<'farewell' | 'gone'>();
+    const { promise, resolve } = Promise.withResolvers<"farewell" | "gone">();
     this.ended = promise;
     this.#end = resolve;
   }
@@ -28,15 +28,18 @@ export class Hearing {
   hear(text: string): void {
     this.#heard = { atMs: this.#clock.now(), wallMs: this.#clock.wall() };
     this.#silentForMs = 0;
-    this.#said = (this.#said + text).replaceAll(beat, '');
+    this.#said = (this.#said + text).replaceAll(beat, "");
   }
 
   /** Nothing more will come. */
   end(): void {
-    this.#end(this.#said === farewell ? 'farewell' : 'gone');
+    this.#end(this.#said === farewell ? "farewell" : "gone");
   }
 
-  /** How long it has been silent, in milliseconds. Time during which the watchdog itself was suspended doesn't count: so was the harness. */
+  /**
+   * How long it has been silent, in milliseconds. Time during which the watchdog itself was suspended doesn't count: so
+   * was the harness.
+   */
   look(): number {
     const nowMs = this.#clock.now();
     this.#silentForMs += Math.min(nowMs - this.#lookedMs, 2 * lookEveryMs);
@@ -62,9 +65,10 @@ export interface WatchOverInput {
 /**
  * Watches a harness until it is gone, and kills it if it hangs while a fault is overdue.
  *
- * @returns `farewell` if nothing is left to do; `gone` if its faults must be undone at once, since nobody is watching its stop conditions
+ * @returns `farewell` if nothing is left to do; `gone` if its faults must be undone at once, since nobody is watching
+ *   its stop conditions
  */
-export async function watchOver({ hearing, clock, left, kill }: WatchOverInput): Promise<'farewell' | 'gone'> {
+export async function watchOver({ hearing, clock, left, kill }: WatchOverInput): Promise<"farewell" | "gone"> {
   for (;;) {
     const ended = await Promise.race([hearing.ended, clock.sleep(lookEveryMs)]);
     if (ended !== undefined) return ended;
@@ -74,7 +78,7 @@ export async function watchOver({ hearing, clock, left, kill }: WatchOverInput):
 }
 
 /** @param wallMs the wall clock, ignoring any adjustment since the journal's last entry */
-async function isOverdue(left: WatchOverInput['left'], wallMs: number): Promise<boolean> {
+async function isOverdue(left: WatchOverInput["left"], wallMs: number): Promise<boolean> {
   try {
     const { open, last } = await left();
     const runMs = last.t + wallMs - Date.parse(last.at);

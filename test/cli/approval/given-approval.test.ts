@@ -1,37 +1,37 @@
-import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
-import { join } from 'node:path';
-import { approvalText } from '../../../cli/approval/approval-file.ts';
-import { ofOtherSigners } from '../../../cli/approval/command.ts';
-import { givenApproval } from '../../../cli/approval/given-approval.ts';
-import { signWithSsh } from '../../../runner/core/ssh-signature.ts';
-import { userAtHost, userMarker, whoRuns } from '../../../cli/who-runs.ts';
-import type { Environment } from '../../../runner/environment/environment.ts';
-import { whyNotApproved } from '../../../runner/planning/approval.ts';
-import { drillFingerprint } from '../../../runner/planning/fingerprint.ts';
-import { sampleEnvironment } from '../../runner/sample-platform.ts';
-import { sampleScenario } from '../../runner/sample-scenario.ts';
-import { allowSigners, makeKey, type SshKey } from './ssh-keys.ts';
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+import { approvalText } from "../../../cli/approval/approval-file.ts";
+import { ofOtherSigners } from "../../../cli/approval/command.ts";
+import { givenApproval } from "../../../cli/approval/given-approval.ts";
+import { signWithSsh } from "../../../runner/core/ssh-signature.ts";
+import { userAtHost, userMarker, whoRuns } from "../../../cli/who-runs.ts";
+import type { Environment } from "../../../runner/environment/environment.ts";
+import { whyNotApproved } from "../../../runner/planning/approval.ts";
+import { drillFingerprint } from "../../../runner/planning/fingerprint.ts";
+import { sampleEnvironment } from "../../runner/sample-platform.ts";
+import { sampleScenario } from "../../runner/sample-scenario.ts";
+import { allowSigners, makeKey, type SshKey } from "./ssh-keys.ts";
 
-const plan = '7-0123456789abcdef';
-const at = '2026-12-01T09:00:00.000Z';
-const words = { approves: `plan ${plan}`, drill: 'quick', environment: 'staging', by: 'second@ops-2', at };
+const plan = "7-0123456789abcdef";
+const at = "2026-12-01T09:00:00.000Z";
+const words = { approves: `plan ${plan}`, drill: "quick", environment: "staging", by: "second@ops-2", at };
 const hourMs = 3_600_000;
 const scenario = sampleScenario();
 
-describe('an approval that a run is given', () => {
+describe("an approval that a run is given", () => {
   let folder: string;
   let second: SshKey;
   let signers: string;
-  const usual = { HOME: process.env['HOME'], SSH_AUTH_SOCK: process.env['SSH_AUTH_SOCK'] };
+  const usual = { HOME: process.env["HOME"], SSH_AUTH_SOCK: process.env["SSH_AUTH_SOCK"] };
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-approval-'));
+    folder = mkdtempSync(join(tmpdir(), "firedrill-approval-"));
     // Whose keys are one's own is told by these.
-    process.env['HOME'] = join(folder, 'home');
-    delete process.env['SSH_AUTH_SOCK'];
-    second = makeKey(join(folder, 'elsewhere'), 'second');
-    signers = allowSigners(join(folder, 'signers'), `second@example.com namespaces="firedrill" ${second.publicKey}`);
+    process.env["HOME"] = join(folder, "home");
+    delete process.env["SSH_AUTH_SOCK"];
+    second = makeKey(join(folder, "elsewhere"), "second");
+    signers = allowSigners(join(folder, "signers"), `second@example.com namespaces="firedrill" ${second.publicKey}`);
   });
   afterEach(() => {
     for (const [name, value] of Object.entries(usual)) {
@@ -42,7 +42,7 @@ describe('an approval that a run is given', () => {
   });
 
   const write = (text: string): string => {
-    const file = join(folder, 'given.approval');
+    const file = join(folder, "given.approval");
     writeFileSync(file, text);
     return file;
   };
@@ -54,155 +54,274 @@ describe('an approval that a run is given', () => {
   const refusals = async (text: string, requireApproval: unknown, hours = 1): Promise<string> => {
     const environment = sampleEnvironment({ requireApproval });
     const approval = await givenApproval({ plan, approval: write(text), out: folder }, environment, scenario);
-    return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) + hours * hourMs }).join('\n');
+    return whyNotApproved({
+      scenario,
+      environment,
+      planHash: plan,
+      approval,
+      nowMs: Date.parse(at) + hours * hourMs,
+    }).join("\n");
   };
 
-  it('is taken when somebody else gave it, and verified when a key that is allowed has signed it', async () => {
-    assert.equal(await refusals(approvalText(words), true), '');
-    assert.equal(await refusals(await signed(), { signers }), '');
-    const approval = await givenApproval({ plan, approval: join(folder, 'given.approval'), out: folder }, sampleEnvironment({ requireApproval: { signers } }), scenario);
-    assert.deepEqual([approval?.by, approval?.verified, approval?.at], ['second@example.com', true, at]);
-    assert.match(approval?.key ?? '', /^SHA256:/);
+  it("is taken when somebody else gave it, and verified when a key that is allowed has signed it", async () => {
+    assert.equal(await refusals(approvalText(words), true), "");
+    assert.equal(await refusals(await signed(), { signers }), "");
+    const approval = await givenApproval(
+      { plan, approval: join(folder, "given.approval"), out: folder },
+      sampleEnvironment({ requireApproval: { signers } }),
+      scenario,
+    );
+    assert.deepEqual([approval?.by, approval?.verified, approval?.at], ["second@example.com", true, at]);
+    assert.match(approval?.key ?? "", /^SHA256:/);
   });
 
-  it('is taken as mail leaves it, with the line ends of Windows', async () => {
-    assert.equal(await refusals((await signed()).replaceAll('\n', '\r\n'), { signers }), '');
+  it("is taken as mail leaves it, with the line ends of Windows", async () => {
+    assert.equal(await refusals((await signed()).replaceAll("\n", "\r\n"), { signers }), "");
   });
 
-  it('is found beside the runs, under the name of its plan', async () => {
+  it("is found beside the runs, under the name of its plan", async () => {
     writeFileSync(join(folder, `${plan}.approval`), approvalText(words));
-    assert.equal((await givenApproval({ plan, out: folder }, sampleEnvironment({ requireApproval: true }), scenario))?.by, words.by);
+    assert.equal(
+      (await givenApproval({ plan, out: folder }, sampleEnvironment({ requireApproval: true }), scenario))?.by,
+      words.by,
+    );
     assert.equal(await givenApproval({ plan, out: folder }, sampleEnvironment(), scenario), undefined);
-    assert.equal(await givenApproval({ plan, out: folder }, sampleEnvironment({ requireApproval: { folder: join(folder, 'elsewhere') } }), scenario), undefined);
+    assert.equal(
+      await givenApproval(
+        { plan, out: folder },
+        sampleEnvironment({ requireApproval: { folder: join(folder, "elsewhere") } }),
+        scenario,
+      ),
+      undefined,
+    );
   });
 
-  describe('of the drill', () => {
-    const ofDrill = (environment: Environment, changes = {}): string => `drill ${drillFingerprint({ ...scenario, ...changes }, environment)}`;
+  describe("of the drill", () => {
+    const ofDrill = (environment: Environment, changes = {}): string =>
+      `drill ${drillFingerprint({ ...scenario, ...changes }, environment)}`;
     const days = { drillDays: 30 };
 
-    it('counts for every plan of it, where the environment takes that, and for as many days', async () => {
+    it("counts for every plan of it, where the environment takes that, and for as many days", async () => {
       const text = approvalText({ ...words, approves: ofDrill(sampleEnvironment()) });
-      assert.equal(await refusals(text, days, 29 * 24), '');
+      assert.equal(await refusals(text, days, 29 * 24), "");
       assert.match(await refusals(text, days, 31 * 24), /is only valid for 30 days/);
-      assert.match(await refusals(text, true), /is for the whole drill, but environment staging only accepts approvals of plans \(requireApproval\.drillDays\)/);
+      assert.match(
+        await refusals(text, true),
+        /is for the whole drill, but environment staging only accepts approvals of plans \(requireApproval\.drillDays\)/,
+      );
     });
 
-    it('is found where approvals are kept, without a plan', async () => {
+    it("is found where approvals are kept, without a plan", async () => {
       const environment = sampleEnvironment({ requireApproval: { ...days, folder } });
       const approves = ofDrill(environment);
-      writeFileSync(join(folder, `${approves.slice('drill '.length)}.approval`), approvalText({ ...words, approves }));
-      assert.equal((await givenApproval({ out: 'elsewhere' }, environment, scenario))?.by, words.by);
+      writeFileSync(join(folder, `${approves.slice("drill ".length)}.approval`), approvalText({ ...words, approves }));
+      assert.equal((await givenApproval({ out: "elsewhere" }, environment, scenario))?.by, words.by);
     });
 
-    it('is none of the drill with another fault or limit, or elsewhere; what is said of it may change', async () => {
+    it("is none of the drill with another fault or limit, or elsewhere; what is said of it may change", async () => {
       const environment = sampleEnvironment();
       const hash = ofDrill(environment);
-      assert.equal(ofDrill(environment, { title: 'Another', why: 'another' }), hash);
+      assert.equal(ofDrill(environment, { title: "Another", why: "another" }), hash);
       assert.notEqual(ofDrill(environment, { limits: { ...scenario.limits, instances: 99 } }), hash);
-      assert.notEqual(ofDrill(sampleEnvironment({ name: 'production' })), hash);
-      assert.match(await refusals(approvalText({ ...words, approves: ofDrill(environment, { faults: [] }) }), days), /^the approval by second@ops-2 is for \S+, but this is plan /);
+      assert.notEqual(ofDrill(sampleEnvironment({ name: "production" })), hash);
+      assert.match(
+        await refusals(approvalText({ ...words, approves: ofDrill(environment, { faults: [] }) }), days),
+        /^the approval by second@ops-2 is for \S+, but this is plan /,
+      );
     });
   });
 
   const refused: [what: string, text: () => Promise<string>, rule: () => unknown, says: RegExp, hours?: number][] = [
-    ['that nobody has signed, where a signature is demanded', async () => approvalText(words), () => ({ signers }), /^the approval by second@ops-2 is not signed, but environment staging requires a signature/],
-    ['that was changed after it was signed', async () => (await signed()).replace('staging', 'production'), () => ({ signers }), /can't be trusted: its signature does not match its text/],
-    ['by a key that is not allowed', async () => signed(makeKey(join(folder, 'elsewhere'), 'third')), () => ({ signers }), /can't be trusted: .*signers doesn't allow key SHA256:/],
-    ['by a key that is allowed for git alone', async () => signed(), () => ({ signers: allowSigners(join(folder, 'git'), `second@example.com namespaces="git" ${second.publicKey}`) }), /can't be trusted: .*git doesn't allow key SHA256:/],
-    ['by a key whose time is over', async () => signed(), () => ({ signers: allowSigners(join(folder, 'old'), `second@example.com valid-before="20200101" ${second.publicKey}`) }), /can't be trusted: .*old doesn't allow key SHA256:/],
-    ['by the user who runs the drill', async () => approvalText({ ...words, by: userAtHost() }), () => true, /^whoever runs a drill can't approve it, and .* has approved it/],
-    ['of another plan', async () => approvalText({ ...words, approves: 'plan 8-0123456789abcdef' }), () => true, /^the approval by second@ops-2 is for 8-0123456789abcdef, but this is plan 7-0123456789abcdef/],
-    ['that is older than a day', async () => approvalText(words), () => true, /is only valid for 24 h/, 24.1],
-    ['that is older than the environment allows', async () => approvalText(words), () => ({ validHours: 2 }), /is only valid for 2 h/, 2.1],
-    ['that is still to come', async () => approvalText(words), () => true, /is in the future: the clock of one/, -1],
+    [
+      "that nobody has signed, where a signature is demanded",
+      async () => approvalText(words),
+      () => ({ signers }),
+      /^the approval by second@ops-2 is not signed, but environment staging requires a signature/,
+    ],
+    [
+      "that was changed after it was signed",
+      async () => (await signed()).replace("staging", "production"),
+      () => ({ signers }),
+      /can't be trusted: its signature does not match its text/,
+    ],
+    [
+      "by a key that is not allowed",
+      async () => signed(makeKey(join(folder, "elsewhere"), "third")),
+      () => ({ signers }),
+      /can't be trusted: .*signers doesn't allow key SHA256:/,
+    ],
+    [
+      "by a key that is allowed for git alone",
+      async () => signed(),
+      () => ({ signers: allowSigners(join(folder, "git"), `second@example.com namespaces="git" ${second.publicKey}`) }),
+      /can't be trusted: .*git doesn't allow key SHA256:/,
+    ],
+    [
+      "by a key whose time is over",
+      async () => signed(),
+      () => ({
+        signers: allowSigners(join(folder, "old"), `second@example.com valid-before="20200101" ${second.publicKey}`),
+      }),
+      /can't be trusted: .*old doesn't allow key SHA256:/,
+    ],
+    [
+      "by the user who runs the drill",
+      async () => approvalText({ ...words, by: userAtHost() }),
+      () => true,
+      /^whoever runs a drill can't approve it, and .* has approved it/,
+    ],
+    [
+      "of another plan",
+      async () => approvalText({ ...words, approves: "plan 8-0123456789abcdef" }),
+      () => true,
+      /^the approval by second@ops-2 is for 8-0123456789abcdef, but this is plan 7-0123456789abcdef/,
+    ],
+    ["that is older than a day", async () => approvalText(words), () => true, /is only valid for 24 h/, 24.1],
+    [
+      "that is older than the environment allows",
+      async () => approvalText(words),
+      () => ({ validHours: 2 }),
+      /is only valid for 2 h/,
+      2.1,
+    ],
+    ["that is still to come", async () => approvalText(words), () => true, /is in the future: the clock of one/, -1],
   ];
   for (const [what, text, rule, says, hours] of refused) {
     it(`is refused: one ${what}`, async () => assert.match(await refusals(await text(), rule(), hours), says));
   }
 
-  it('is refused when the key that signed it is one of those of who runs the drill', async () => {
-    const own = makeKey(join(folder, 'home/.ssh'), 'id_ed25519');
+  it("is refused when the key that signed it is one of those of who runs the drill", async () => {
+    const own = makeKey(join(folder, "home/.ssh"), "id_ed25519");
     allowSigners(signers, `both@example.com ${own.publicKey}`);
-    assert.match(await refusals(await signed(own), { signers }), /^whoever runs a drill can't approve it, and the key that approved it, SHA256:\S+, is one of yours/);
+    assert.match(
+      await refusals(await signed(own), { signers }),
+      /^whoever runs a drill can't approve it, and the key that approved it, SHA256:\S+, is one of yours/,
+    );
   });
 
-  it('is refused when only the private half of that key is there', async () => {
-    const own = makeKey(join(folder, 'home/.ssh'), 'id_ed25519');
+  it("is refused when only the private half of that key is there", async () => {
+    const own = makeKey(join(folder, "home/.ssh"), "id_ed25519");
     rmSync(`${own.file}.pub`);
     allowSigners(signers, `both@example.com ${own.publicKey}`);
     assert.match(await refusals(await signed(own), { signers }), /is one of yours/);
   });
 
-  describe('where journals are signed', () => {
-    const namespace = 'firedrill-approval';
+  describe("where journals are signed", () => {
+    const namespace = "firedrill-approval";
     const text = approvalText(words);
     const said = async (signature: string, signingKey: string): Promise<string> => {
       const environment = sampleEnvironment({ requireApproval: { signers }, signingKey });
-      const approval = await givenApproval({ plan, approval: write(text + signature), out: folder }, environment, scenario);
-      return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) }).join('\n');
+      const approval = await givenApproval(
+        { plan, approval: write(text + signature), out: folder },
+        environment,
+        scenario,
+      );
+      return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) }).join("\n");
     };
 
-    it('is never one by the key that signs them, whatever the file of signers allows', async () => {
+    it("is never one by the key that signs them, whatever the file of signers allows", async () => {
       allowSigners(signers, `drills@example.com ${second.publicKey}`);
-      assert.match(await said(await signWithSsh(text, second.file, { namespace }), second.file), /^whoever runs a drill can't approve it, .* signs this environment's journals$/);
+      assert.match(
+        await said(await signWithSsh(text, second.file, { namespace }), second.file),
+        /^whoever runs a drill can't approve it, .* signs this environment's journals$/,
+      );
     });
 
-    it('needs a key that may approve, and not one that may sign journals', async () => {
-      const { file: own } = makeKey(join(folder, 'elsewhere'), 'journals');
+    it("needs a key that may approve, and not one that may sign journals", async () => {
+      const { file: own } = makeKey(join(folder, "elsewhere"), "journals");
       assert.match(await said(await signWithSsh(text, second.file), own), /it is signed for journals/);
       const signature = await signWithSsh(text, second.file, { namespace });
       assert.match(await said(signature, own), /an approver's line there has namespaces="firedrill-approval"$/);
       allowSigners(signers, `second@example.com namespaces="${namespace}" ${second.publicKey}`);
-      assert.equal(await said(signature, own), '');
+      assert.equal(await said(signature, own), "");
     });
   });
 
-  describe('in a protected environment with signers', () => {
-    const namespace = 'firedrill-approval';
-    let keys: Record<'first' | 'spare' | 'second' | 'journals' | 'stranger', SshKey>;
+  describe("in a protected environment with signers", () => {
+    const namespace = "firedrill-approval";
+    let keys: Record<"first" | "spare" | "second" | "journals" | "stranger", SshKey>;
     beforeEach(() => {
-      const elsewhere = (name: string): SshKey => makeKey(join(folder, 'elsewhere'), name);
-      keys = { first: makeKey(join(folder, 'home/.ssh'), 'id_ed25519'), spare: elsewhere('spare'), second, journals: elsewhere('journals'), stranger: elsewhere('stranger') };
-      const names = { first: 'first', spare: 'second', second: 'second', journals: 'drills' };
-      allowSigners(signers, ...Object.entries(names).map(([key, name]) => `${name}@example.com namespaces="${namespace}" ${keys[key as keyof typeof names].publicKey}`));
+      const elsewhere = (name: string): SshKey => makeKey(join(folder, "elsewhere"), name);
+      keys = {
+        first: makeKey(join(folder, "home/.ssh"), "id_ed25519"),
+        spare: elsewhere("spare"),
+        second,
+        journals: elsewhere("journals"),
+        stranger: elsewhere("stranger"),
+      };
+      const names = { first: "first", spare: "second", second: "second", journals: "drills" };
+      allowSigners(
+        signers,
+        ...Object.entries(names).map(
+          ([key, name]) => `${name}@example.com namespaces="${namespace}" ${keys[key as keyof typeof names].publicKey}`,
+        ),
+      );
     });
-    const guarded = (rule: object = {}): Environment => sampleEnvironment({ protected: true, signingKey: keys.journals.file, requireApproval: { signers, ...rule } });
+    const guarded = (rule: object = {}): Environment =>
+      sampleEnvironment({ protected: true, signingKey: keys.journals.file, requireApproval: { signers, ...rule } });
     const by = async (name: keyof typeof keys, said: object = {}): Promise<string> => {
       const text = approvalText({ ...words, ...said });
       return text + (await signWithSsh(text, keys[name].file, { namespace }));
     };
     const said = async (texts: readonly Promise<string>[], environment = guarded()): Promise<string> => {
-      const approval = await givenApproval({ plan, approval: write((await Promise.all(texts)).join('')), out: folder }, environment, scenario);
-      return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) + hourMs }).join('\n');
+      const approval = await givenApproval(
+        { plan, approval: write((await Promise.all(texts)).join("")), out: folder },
+        environment,
+        scenario,
+      );
+      return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) + hourMs }).join(
+        "\n",
+      );
     };
 
     it("doesn't let an approver run their own plan from a machine without their key, and names the line that would", async () => {
-      assert.match(await said([by('second')]), /^only second@example\.com has signed plan \S+, and environment staging requires two signers.*set requireApproval\.signatures: 1\)$/);
-      assert.equal(await said([by('second')], guarded({ signatures: 1 })), '');
+      assert.match(
+        await said([by("second")]),
+        /^only second@example\.com has signed plan \S+, and environment staging requires two signers.*set requireApproval\.signatures: 1\)$/,
+      );
+      assert.equal(await said([by("second")], guarded({ signatures: 1 })), "");
     });
 
-    it('takes two signers, of whom the runner may be one, and records both', async () => {
-      assert.match(await said([by('first')]), /^only first@example\.com has signed/);
-      assert.equal(await said([by('first', { by: userAtHost() }), by('stranger'), by('second', { by: userAtHost() })]), '');
-      const approval = await givenApproval({ plan, approval: join(folder, 'given.approval'), out: folder }, guarded(), scenario);
-      assert.deepEqual([approval?.by, approval?.cosigner?.by], ['second@example.com', 'first@example.com']);
+    it("takes two signers, of whom the runner may be one, and records both", async () => {
+      assert.match(await said([by("first")]), /^only first@example\.com has signed/);
+      assert.equal(
+        await said([by("first", { by: userAtHost() }), by("stranger"), by("second", { by: userAtHost() })]),
+        "",
+      );
+      const approval = await givenApproval(
+        { plan, approval: join(folder, "given.approval"), out: folder },
+        guarded(),
+        scenario,
+      );
+      assert.deepEqual([approval?.by, approval?.cosigner?.by], ["second@example.com", "first@example.com"]);
     });
 
     const others: [what: string, text: () => Promise<string>, says: RegExp][] = [
-      ['the same key again', () => by('second', { by: 'other@ops-3' }), /^only second@example\.com has signed/],
-      ['another key of the same person', () => by('spare'), /^only second@example\.com has signed/],
-      ['the key that signs journals', () => by('journals'), /signs this environment's journals/],
-      ["a key that isn't listed", () => by('stranger'), /can't be trusted/],
-      ['an unsigned approval', async () => approvalText(words), /is not signed/],
-      ['a signature of another plan', () => by('first', { approves: 'plan 8-0123456789abcdef' }), /is for 8-0123456789abcdef/],
-      ['an expired approval', () => by('first', { at: '2026-11-01T09:00:00.000Z' }), /valid for 24 h/],
+      ["the same key again", () => by("second", { by: "other@ops-3" }), /^only second@example\.com has signed/],
+      ["another key of the same person", () => by("spare"), /^only second@example\.com has signed/],
+      ["the key that signs journals", () => by("journals"), /signs this environment's journals/],
+      ["a key that isn't listed", () => by("stranger"), /can't be trusted/],
+      ["an unsigned approval", async () => approvalText(words), /is not signed/],
+      [
+        "a signature of another plan",
+        () => by("first", { approves: "plan 8-0123456789abcdef" }),
+        /is for 8-0123456789abcdef/,
+      ],
+      ["an expired approval", () => by("first", { at: "2026-11-01T09:00:00.000Z" }), /valid for 24 h/],
     ];
-    for (const [what, text, says] of others) it(`doesn't count as the other signer: ${what}`, async () => assert.match(await said([by('second'), text()]), says));
+    for (const [what, text, says] of others)
+      it(`doesn't count as the other signer: ${what}`, async () =>
+        assert.match(await said([by("second"), text()]), says));
 
     it("keeps the other signer's approval when one is added, and replaces one's own", async () => {
-      const [kept, text] = [await by('first'), approvalText(words)];
-      const file = write(kept + (await by('spare')) + (await by('stranger')));
-      const adding = async (key: SshKey): Promise<string[]> => ofOtherSigners(file, { hash: plan, text, signature: await signWithSsh(text, key.file, { namespace }) }, guarded());
+      const [kept, text] = [await by("first"), approvalText(words)];
+      const file = write(kept + (await by("spare")) + (await by("stranger")));
+      const adding = async (key: SshKey): Promise<string[]> =>
+        ofOtherSigners(
+          file,
+          { hash: plan, text, signature: await signWithSsh(text, key.file, { namespace }) },
+          guarded(),
+        );
       assert.deepEqual(await adding(second), [kept]);
       await assert.rejects(adding(keys.stranger), /this approval would not count/);
     });
@@ -214,7 +333,7 @@ describe('an approval that a run is given', () => {
 
   it("is the runner's own, whoever a variable says they are", async () => {
     const text = approvalText({ ...words, by: userAtHost() });
-    process.env[userMarker] = 'somebody-else';
+    process.env[userMarker] = "somebody-else";
     try {
       assert.match(await refusals(text, true), /^whoever runs a drill can't approve it/);
       assert.equal(whoRuns(sampleEnvironment(), process.env).user, userInfo().username);
@@ -223,12 +342,26 @@ describe('an approval that a run is given', () => {
     }
   });
 
-  it('is bad input when the file is something else, or no plan is named', async () => {
+  it("is bad input when the file is something else, or no plan is named", async () => {
     const environment = sampleEnvironment({ requireApproval: true });
-    for (const text of ['', 'approves: x', `${approvalText(words)}by: somebody\n`, readFileSync(`${second.file}.pub`, 'utf8')]) {
-      await assert.rejects(givenApproval({ plan, approval: write(text), out: folder }, environment, scenario), /is not an approval; give the file that firedrill approve wrote/);
+    for (const text of [
+      "",
+      "approves: x",
+      `${approvalText(words)}by: somebody\n`,
+      readFileSync(`${second.file}.pub`, "utf8"),
+    ]) {
+      await assert.rejects(
+        givenApproval({ plan, approval: write(text), out: folder }, environment, scenario),
+        /is not an approval; give the file that firedrill approve wrote/,
+      );
     }
-    await assert.rejects(givenApproval({ approval: write(approvalText(words)), out: folder }, environment, scenario), /approves one plan; add --plan 7-0123456789abcdef/);
-    await assert.rejects(givenApproval({ plan, approval: join(folder, 'nothing'), out: folder }, environment, scenario), /nothing can't be read: ENOENT/);
+    await assert.rejects(
+      givenApproval({ approval: write(approvalText(words)), out: folder }, environment, scenario),
+      /approves one plan; add --plan 7-0123456789abcdef/,
+    );
+    await assert.rejects(
+      givenApproval({ plan, approval: join(folder, "nothing"), out: folder }, environment, scenario),
+      /nothing can't be read: ENOENT/,
+    );
   });
 });

@@ -1,23 +1,28 @@
-import assert from 'node:assert/strict';
-import { commandName } from '../../../cli/during/command-name.ts';
-import { createMask, maskForProgram } from '../../../runner/core/mask.ts';
+import assert from "node:assert/strict";
+import { commandName } from "../../../cli/during/command-name.ts";
+import { createMask, maskForProgram } from "../../../runner/core/mask.ts";
 
-describe('what is recorded of a command', () => {
+describe("what is recorded of a command", () => {
   const named: [words: string[], name: string][] = [
-    [['helm', 'upgrade', '--set', 'db.password=hunter'], 'helm upgrade …'],
-    [['terraform', '-chdir=a', 'apply'], 'terraform apply …'],
-    [['./upgrade.sh'], './upgrade.sh'],
-    [['bash', 'package.json'], 'bash package.json'],
-    [['mysql', '-p', 'hunter'], 'mysql …'],
-    [['login', 'from-a-variable'], 'login …'],
-    [['env', 'TOKEN=hunter', 'helm'], 'env …'],
-    [['sh', '-c', 'argocd app sync --auth-token hunter'], 'argocd app …'],
-    [['/bin/bash', '-e', '-c', 'TOKEN=hunter deploy'], '/bin/bash …'],
+    [["helm", "upgrade", "--set", "db.password=hunter"], "helm upgrade …"],
+    [["terraform", "-chdir=a", "apply"], "terraform apply …"],
+    [["./upgrade.sh"], "./upgrade.sh"],
+    [["bash", "package.json"], "bash package.json"],
+    [["mysql", "-p", "hunter"], "mysql …"],
+    [["login", "from-a-variable"], "login …"],
+    [["env", "TOKEN=hunter", "helm"], "env …"],
+    [["sh", "-c", "argocd app sync --auth-token hunter"], "argocd app …"],
+    [["/bin/bash", "-e", "-c", "TOKEN=hunter deploy"], "/bin/bash …"],
   ];
-  for (const [words, name] of named) it(`is ${name} of ${words.join(' ')}`, () => assert.equal(commandName(words, { PW: 'from-a-variable' }, createMask()), name));
+  for (const [words, name] of named)
+    it(`is ${name} of ${words.join(" ")}`, () =>
+      assert.equal(commandName(words, { PW: "from-a-variable" }, createMask()), name));
 
-  it('has none of the secrets that it was given in the lines that it prints', () => {
-    const mask = maskForProgram(['--set', 'a=open,db.password=first', '--token', 'second', '--set=apiKey=third', 'X_SECRET="four th" deploy'], { GITHUB_TOKEN: 'fifth', HOME: 'open' });
-    assert.equal(mask.text('open first second third four th fifth'), 'open *** *** *** *** ***');
+  it("has none of the secrets that it was given in the lines that it prints", () => {
+    const mask = maskForProgram(
+      ["--set", "a=open,db.password=first", "--token", "second", "--set=apiKey=third", 'X_SECRET="four th" deploy'],
+      { GITHUB_TOKEN: "fifth", HOME: "open" },
+    );
+    assert.equal(mask.text("open first second third four th fifth"), "open *** *** *** *** ***");
   });
 });

@@ -1,76 +1,138 @@
-import assert from 'node:assert/strict';
-import { z } from 'zod';
-import { inPlaceOfFaults, scenarioFor, type Work } from '../../../cli/during/scenario.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
-import { defineFault } from '../../../runner/kinds/fault.ts';
-import { loadKinds } from '../../../runner/kinds/kinds.ts';
+import assert from "node:assert/strict";
+import { z } from "zod";
+import { inPlaceOfFaults, scenarioFor, type Work } from "../../../cli/during/scenario.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { defineFault } from "../../../runner/kinds/fault.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
 
 const known = await loadKinds();
-const command = defineFault({ summary: '', example: {}, schema: z.strictObject({}), selects: [], permissions: { iam: [] }, plan: async () => ({ targets: [], says: '', undo: null, objections: [] }), inject: async () => {} });
+const command = defineFault({
+  summary: "",
+  example: {},
+  schema: z.strictObject({}),
+  selects: [],
+  permissions: { iam: [] },
+  plan: async () => ({ targets: [], says: "", undo: null, objections: [] }),
+  inject: async () => {},
+});
 const kinds = { ...known, faults: { ...known.faults, during: command } };
-const etcd = { endpoints: ['http://127.0.0.1:2379'], clusterId: 'a1' };
-const kubernetes = { kubeconfig: '/k', context: 'c', namespaces: ['shop', 'bank'] };
-const of = (environment: object, given: { work?: Work; probes?: string[]; objectives?: string[]; groups?: { roles: string[] }[] } = {}) =>
-  scenarioFor({ work: { command: 'terraform apply -auto-approve' }, probes: [], objectives: [], ...given }, environmentSchema.parse({ name: 'staging', ...environment }), kinds);
+const etcd = { endpoints: ["http://127.0.0.1:2379"], clusterId: "a1" };
+const kubernetes = { kubeconfig: "/k", context: "c", namespaces: ["shop", "bank"] };
+const of = (
+  environment: object,
+  given: { work?: Work; probes?: string[]; objectives?: string[]; groups?: { roles: string[] }[] } = {},
+) =>
+  scenarioFor(
+    { work: { command: "terraform apply -auto-approve" }, probes: [], objectives: [], ...given },
+    environmentSchema.parse({ name: "staging", ...environment }),
+    kinds,
+  );
 
-describe('the drill around a command', () => {
-  it('watches what suits the environment, and lets each be down for ten minutes', () => {
+describe("the drill around a command", () => {
+  it("watches what suits the environment, and lets each be down for ten minutes", () => {
     const { name, probes, slos } = of({ etcd, kubernetes });
-    assert.equal(name, 'during-terraform-apply');
-    assert.deepEqual(Object.entries(probes).map(([probe, { kind, select }]) => `${probe}: ${kind} ${select?.namespace ?? ''}`.trim()), [
-      'writes: etcd-write', 'members: etcd-members', 'nodes: nodes-ready', 'workloads-in-shop: workload-available shop', 'workloads-in-bank: workload-available bank',
-    ]);
+    assert.equal(name, "during-terraform-apply");
+    assert.deepEqual(
+      Object.entries(probes).map(([probe, { kind, select }]) => `${probe}: ${kind} ${select?.namespace ?? ""}`.trim()),
+      [
+        "writes: etcd-write",
+        "members: etcd-members",
+        "nodes: nodes-ready",
+        "workloads-in-shop: workload-available shop",
+        "workloads-in-bank: workload-available bank",
+      ],
+    );
     assert.ok(slos.every(({ longestOutage }) => longestOutage === 600_000));
   });
 
-  it('watches the URLs that the environment lists, and the groups that have a role there', () => {
-    const traffic = { hosts: ['*.example.com'], maxRate: '50/s', maxRequests: 250_000, urls: ['https://shop.example.com/health', 'https://pay.example.com/health'] };
-    const roles = { etcd: { app: 'etcd' }, 'Web servers': { app: 'web' }, broker: { app: 'nats' } };
-    const groups = [{ roles: ['etcd'] }, { roles: [] }, { roles: ['Web servers'] }, { roles: ['etcd'] }];
+  it("watches the URLs that the environment lists, and the groups that have a role there", () => {
+    const traffic = {
+      hosts: ["*.example.com"],
+      maxRate: "50/s",
+      maxRequests: 250_000,
+      urls: ["https://shop.example.com/health", "https://pay.example.com/health"],
+    };
+    const roles = { etcd: { app: "etcd" }, "Web servers": { app: "web" }, broker: { app: "nats" } };
+    const groups = [{ roles: ["etcd"] }, { roles: [] }, { roles: ["Web servers"] }, { roles: ["etcd"] }];
     const { probes } = of({ traffic, roles }, { groups });
-    assert.deepEqual(Object.entries(probes).map(([probe, { kind, select, url }]) => [probe, kind, select?.role ?? url]), [
-      ['shop-example-com', 'http', 'https://shop.example.com/health'],
-      ['pay-example-com-2', 'http', 'https://pay.example.com/health'],
-      ['groups-of-etcd', 'asg-capacity', 'etcd'],
-      ['groups-2', 'asg-capacity', 'Web servers'],
-    ]);
-    assert.deepEqual(Object.keys(of({}, { groups }).probes), ['groups'], 'all groups, where the environment tells of no roles');
-    assert.deepEqual(Object.keys(of({ traffic, roles }, { groups, probes: ['etcd-write'] }).probes), ['etcd-write'], 'only what was named');
+    assert.deepEqual(
+      Object.entries(probes).map(([probe, { kind, select, url }]) => [probe, kind, select?.role ?? url]),
+      [
+        ["shop-example-com", "http", "https://shop.example.com/health"],
+        ["pay-example-com-2", "http", "https://pay.example.com/health"],
+        ["groups-of-etcd", "asg-capacity", "etcd"],
+        ["groups-2", "asg-capacity", "Web servers"],
+      ],
+    );
+    assert.deepEqual(
+      Object.keys(of({}, { groups }).probes),
+      ["groups"],
+      "all groups, where the environment tells of no roles",
+    );
+    assert.deepEqual(
+      Object.keys(of({ traffic, roles }, { groups, probes: ["etcd-write"] }).probes),
+      ["etcd-write"],
+      "only what was named",
+    );
   });
 
-  it('asks an objective of what clients see, and of all where nothing of that kind is watched', () => {
-    const asked = (environment: object, probes: string[] = []) => of(environment, { probes, objectives: ['longestOutage: 5s'] }).slos.flatMap(({ probe, longestOutage }) => (longestOutage === 5_000 ? [probe] : []));
-    assert.deepEqual(asked({ etcd, kubernetes }), ['writes']);
-    assert.deepEqual(asked({ kubernetes: { ...kubernetes, namespaces: undefined } }), ['nodes', 'workloads']);
-    assert.deepEqual(asked({ etcd }, ['http https://shop.example.com/health', 'etcd-members']), ['shop-example-com']);
+  it("asks an objective of what clients see, and of all where nothing of that kind is watched", () => {
+    const asked = (environment: object, probes: string[] = []) =>
+      of(environment, { probes, objectives: ["longestOutage: 5s"] }).slos.flatMap(({ probe, longestOutage }) =>
+        longestOutage === 5_000 ? [probe] : [],
+      );
+    assert.deepEqual(asked({ etcd, kubernetes }), ["writes"]);
+    assert.deepEqual(asked({ kubernetes: { ...kubernetes, namespaces: undefined } }), ["nodes", "workloads"]);
+    assert.deepEqual(asked({ etcd }, ["http https://shop.example.com/health", "etcd-members"]), ["shop-example-com"]);
   });
 
-  it('names what is asked after its host, also where that is an address', () => {
-    const { probes } = of({}, { probes: ['http http://10.200.1.10:8099/', 'http https://[2001:db8::1]/health', 'http https://shop.example.com/health'] });
-    assert.deepEqual(Object.keys(probes), ['http-10-200-1-10', 'http-2001-db8-1-2', 'shop-example-com-3']);
+  it("names what is asked after its host, also where that is an address", () => {
+    const { probes } = of(
+      {},
+      {
+        probes: [
+          "http http://10.200.1.10:8099/",
+          "http https://[2001:db8::1]/health",
+          "http https://shop.example.com/health",
+        ],
+      },
+    );
+    assert.deepEqual(Object.keys(probes), ["http-10-200-1-10", "http-2001-db8-1-2", "shop-example-com-3"]);
   });
 
-  it('has no fault where others work, for as long as was said', () => {
+  it("has no fault where others work, for as long as was said", () => {
     const { name, faults, observe } = of({ etcd }, { work: { forMs: 7_200_000 } });
-    assert.deepEqual({ name, faults, observe }, { name: 'observe', faults: [], observe: 7_200_000 });
+    assert.deepEqual({ name, faults, observe }, { name: "observe", faults: [], observe: 7_200_000 });
   });
 
-  it('calls an objective the same whatever its limit is, so that runs can be compared', () => {
-    const names = (...objectives: string[]) => of({ etcd }, { objectives }).slos.map(({ name }) => name).toSorted();
-    assert.deepEqual(names('longestOutage: 5s'), names('longestOutage: 9s'));
-    assert.deepEqual(names('longestOutage: 5s'), names());
-    assert.ok(names('availability: 99%').includes('writes: downtime'));
+  it("calls an objective the same whatever its limit is, so that runs can be compared", () => {
+    const names = (...objectives: string[]) =>
+      of({ etcd }, { objectives })
+        .slos.map(({ name }) => name)
+        .toSorted();
+    assert.deepEqual(names("longestOutage: 5s"), names("longestOutage: 9s"));
+    assert.deepEqual(names("longestOutage: 5s"), names());
+    assert.ok(names("availability: 99%").includes("writes: downtime"));
   });
 
-  it('takes from a drill how long something may be down, not what counts from its faults', () => {
-    const scenario = { ...of({ etcd }), slos: [{ name: 'back', probe: 'writes', recoversWithin: 5_000, from: 'zone' }, { name: 'kept', probe: 'writes', always: true as const, during: 'fault' as const }] };
-    assert.deepEqual(inPlaceOfFaults(scenario, { forMs: 1 }).slos, [{ name: 'back', probe: 'writes', longestOutage: 5_000 }, { name: 'kept', probe: 'writes', always: true }]);
+  it("takes from a drill how long something may be down, not what counts from its faults", () => {
+    const scenario = {
+      ...of({ etcd }),
+      slos: [
+        { name: "back", probe: "writes", recoversWithin: 5_000, from: "zone" },
+        { name: "kept", probe: "writes", always: true as const, during: "fault" as const },
+      ],
+    };
+    assert.deepEqual(inPlaceOfFaults(scenario, { forMs: 1 }).slos, [
+      { name: "back", probe: "writes", longestOutage: 5_000 },
+      { name: "kept", probe: "writes", always: true },
+    ]);
   });
 
-  it('says what is wrong with what was asked for', () => {
+  it("says what is wrong with what was asked for", () => {
     assert.throws(() => of({}), /has nothing to watch.*--probe 'http/);
-    assert.throws(() => of({ etcd }, { probes: ['http'] }), /--probe is "http"; give 'http <url>'/);
-    assert.throws(() => of({ etcd }, { probes: ['etcd-rite'] }), /did you mean etcd-write/);
-    assert.throws(() => of({ etcd }, { objectives: ['longestOutage 5s'] }), /longestOutage 5s is not known here/);
+    assert.throws(() => of({ etcd }, { probes: ["http"] }), /--probe is "http"; give 'http <url>'/);
+    assert.throws(() => of({ etcd }, { probes: ["etcd-rite"] }), /did you mean etcd-write/);
+    assert.throws(() => of({ etcd }, { objectives: ["longestOutage 5s"] }), /longestOutage 5s is not known here/);
   });
 });

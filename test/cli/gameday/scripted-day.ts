@@ -1,27 +1,27 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { ApprovalState } from '../../../cli/approval/approval-state.ts';
-import { conduct } from '../../../cli/gameday/conduct.ts';
-import type { Conversation } from '../../../cli/gameday/conversation.ts';
-import type { DrillEnd, DrillEvents, DrillRunner, Look } from '../../../cli/gameday/drill-runner.ts';
-import { dayVersion, type DayRun } from '../../../runner/campaigns/gameday/day.ts';
-import { openDay, readDay } from '../../../runner/campaigns/gameday/day-file.ts';
-import { planDay } from '../../../runner/campaigns/gameday/draw.ts';
-import type { JudgedDay } from '../../../runner/campaigns/gameday/judge-day.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import type { Entry, EntryBodies, EntryType } from '../../../runner/journal/journal.ts';
-import { loadGameday } from '../../../scenarios/gameday.ts';
-import { judgeDay } from '../../judged.ts';
-import { simulatedClock, type SimulatedClock } from '../../runner/simulated-clock.ts';
-import { sampleEnvironment } from '../../runner/sample-platform.ts';
-import { sampleScenario } from '../../runner/sample-scenario.ts';
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { ApprovalState } from "../../../cli/approval/approval-state.ts";
+import { conduct } from "../../../cli/gameday/conduct.ts";
+import type { Conversation } from "../../../cli/gameday/conversation.ts";
+import type { DrillEnd, DrillEvents, DrillRunner, Look } from "../../../cli/gameday/drill-runner.ts";
+import { dayVersion, type DayRun } from "../../../runner/campaigns/gameday/day.ts";
+import { openDay, readDay } from "../../../runner/campaigns/gameday/day-file.ts";
+import { planDay } from "../../../runner/campaigns/gameday/draw.ts";
+import type { JudgedDay } from "../../../runner/campaigns/gameday/judge-day.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import type { Entry, EntryBodies, EntryType } from "../../../runner/journal/journal.ts";
+import { loadGameday } from "../../../scenarios/gameday.ts";
+import { judgeDay } from "../../judged.ts";
+import { simulatedClock, type SimulatedClock } from "../../runner/simulated-clock.ts";
+import { sampleEnvironment } from "../../runner/sample-platform.ts";
+import { sampleScenario } from "../../runner/sample-scenario.ts";
 
 /** What a drill of the script does: how it ends, and what happens while it runs. */
 export interface ScriptedDrill {
   readonly look?: Partial<Look>;
   /** Asked again and again. */
-  readonly approval?: () => Pick<ApprovalState, 'by' | 'lacks'>;
+  readonly approval?: () => Pick<ApprovalState, "by" | "lacks">;
   readonly end?: Partial<DrillEnd>;
   during?(day: ScriptedDay, events: DrillEvents): Promise<void>;
 }
@@ -32,7 +32,7 @@ export type Reply = string | null | ((day: ScriptedDay) => Promise<string | null
 /** A day with people and drills of a script, on a clock that stands still until it is moved. */
 export class ScriptedDay {
   readonly clock: SimulatedClock;
-  readonly folder = mkdtempSync(join(tmpdir(), 'firedrill-day-'));
+  readonly folder = mkdtempSync(join(tmpdir(), "firedrill-day-"));
   readonly said: string[] = [];
   readonly asked: string[] = [];
   /** Which drills were looked at and run, in order. */
@@ -43,11 +43,11 @@ export class ScriptedDay {
   readonly since = new Map<string, DayRun>();
   replies: Reply[] = [];
   /** What is typed when it is asked who leads. */
-  leader = 'Kim';
+  leader = "Kim";
   /** What stood before the line that is typed, one after another. */
   readonly prompts: string[] = [];
   /** The line that is kept on the screen. */
-  status: () => string = () => '';
+  status: () => string = () => "";
   unattended = false;
   note: (line: string) => void = () => {};
   readonly #when: { readonly says: RegExp; readonly task: () => void }[] = [];
@@ -59,12 +59,27 @@ export class ScriptedDay {
 
   /** @param text of the game day behind its name and title */
   async begin(text: string, seed = 7): Promise<void> {
-    const gameday = loadGameday(`name: day\ntitle: A day\n${text}`, 'day.yaml');
-    const steps = planDay(gameday, { named: (drill) => ({ drill, title: `Lose ${drill}`, tags: [] }), catalogue: [] }, seed);
+    const gameday = loadGameday(`name: day\ntitle: A day\n${text}`, "day.yaml");
+    const steps = planDay(
+      gameday,
+      { named: (drill) => ({ drill, title: `Lose ${drill}`, tags: [] }), catalogue: [] },
+      seed,
+    );
     const journal = await openDay({ folder: this.folder, clock: this.clock, mask: createMask() });
-    await journal.append('day.started', {
-      version: dayVersion, day: 'the-day', firedrill: '0.1.0', node: '24.0.0', command: 'firedrill gameday run day.yaml', seed, gameday, file: 'day.yaml',
-      environment: 'staging', platform: { env: 'staging.yaml' }, by: 'kim@desk', steps, unattended: this.unattended,
+    await journal.append("day.started", {
+      version: dayVersion,
+      day: "the-day",
+      firedrill: "0.1.0",
+      node: "24.0.0",
+      command: "firedrill gameday run day.yaml",
+      seed,
+      gameday,
+      file: "day.yaml",
+      environment: "staging",
+      platform: { env: "staging.yaml" },
+      by: "kim@desk",
+      steps,
+      unattended: this.unattended,
     });
     await journal.close();
   }
@@ -75,8 +90,15 @@ export class ScriptedDay {
     try {
       await this.clock.until(
         conduct({
-          journal, conversation: this.#conversation(), drills: this.#runner(), clock: this.clock, interrupt: this.interrupt.signal, unattended: this.unattended,
-          stopCommand: 'firedrill stop', recoverCommand: (run) => `firedrill recover ${run ?? ''}`.trim(), onStep: async () => {},
+          journal,
+          conversation: this.#conversation(),
+          drills: this.#runner(),
+          clock: this.clock,
+          interrupt: this.interrupt.signal,
+          unattended: this.unattended,
+          stopCommand: "firedrill stop",
+          recoverCommand: (run) => `firedrill recover ${run ?? ""}`.trim(),
+          onStep: async () => {},
         }),
       );
     } finally {
@@ -90,13 +112,16 @@ export class ScriptedDay {
     return { seq: 0, at: new Date(this.clock.wall()).toISOString(), t: 0, type, ...body } as unknown as Entry;
   }
 
-  /** Does something once these words are shown: time passes while files are written, so nothing is set by the clock before. */
+  /**
+   * Does something once these words are shown: time passes while files are written, so nothing is set by the clock
+   * before.
+   */
   when(says: RegExp, task: () => void): void {
     this.#when.push({ says, task });
   }
 
   text(): string {
-    return this.said.join('\n');
+    return this.said.join("\n");
   }
 
   remove(): void {
@@ -111,16 +136,16 @@ export class ScriptedDay {
       },
       ask: async (prompt, stop) => {
         stop.throwIfAborted();
-        if (prompt.startsWith('Who leads')) return this.leader;
+        if (prompt.startsWith("Who leads")) return this.leader;
         this.asked.push(prompt);
         const reply = this.replies.shift();
         if (reply === undefined) throw new Error(`nobody has an answer to: ${this.said.at(-1)} ${prompt}`);
-        const line = typeof reply === 'function' ? await reply(this) : reply;
+        const line = typeof reply === "function" ? await reply(this) : reply;
         stop.throwIfAborted();
         return line;
       },
       prompt: (text) => void this.prompts.push(text),
-      status: (line) => void (this.status = line ?? (() => '')),
+      status: (line) => void (this.status = line ?? (() => "")),
       onLine: (listener) => void (this.note = listener),
       close() {},
     };
@@ -131,19 +156,33 @@ export class ScriptedDay {
       look: async ({ drill }, stop) => {
         stop.throwIfAborted();
         this.done.push(`look ${drill}`);
-        return { code: 0, said: [], text: `it would hit ${drill}`, hash: `hash-of-${drill}`, takesMs: 600_000, ...this.drills.get(drill)?.look };
+        return {
+          code: 0,
+          said: [],
+          text: `it would hit ${drill}`,
+          hash: `hash-of-${drill}`,
+          takesMs: 600_000,
+          ...this.drills.get(drill)?.look,
+        };
       },
-      approval: async ({ drill }, plan) => ({ lacks: [], command: `firedrill approve ${plan} ${drill}`, file: `runs/${plan}.approval`, ...this.drills.get(drill)?.approval?.() }),
+      approval: async ({ drill }, plan) => ({
+        lacks: [],
+        command: `firedrill approve ${plan} ${drill}`,
+        file: `runs/${plan}.approval`,
+        ...this.drills.get(drill)?.approval?.(),
+      }),
       run: async ({ drill }, plan, events) => {
         this.done.push(`run ${drill} as ${plan}`);
         this.#runs += 1;
         const run = `run-${this.#runs}`;
         const { during, end } = this.drills.get(drill) ?? {};
-        events.onEntry(this.entry('run.started', { run, scenario: sampleScenario(), seed: 1, environment: sampleEnvironment() }));
+        events.onEntry(
+          this.entry("run.started", { run, scenario: sampleScenario(), seed: 1, environment: sampleEnvironment() }),
+        );
         await during?.(this, events);
         return { code: 0, signal: null, said: [], run: ranAs(run), ...end };
       },
-      judged: async (run) => this.since.get(run) ?? ranAs(run, { ended: false, open: ['cut'] }),
+      judged: async (run) => this.since.get(run) ?? ranAs(run, { ended: false, open: ["cut"] }),
     };
   }
 }
@@ -151,14 +190,32 @@ export class ScriptedDay {
 /** What a day keeps of a run that held. */
 export function ranAs(id: string, changes: Partial<DayRun> = {}): DayRun {
   return {
-    id, startedAt: '2026-01-02T03:04:05.000Z', endedAt: '2026-01-02T03:06:05.000Z', firstFaultAt: null, ended: true, open: [],
-    verdict: { value: 'held', exitCode: 0, headline: 'Held: writes were down for 1.24 s.' },
-    slos: [{ name: 'writes are back within 5 s', verdict: 'held', objective: 'longest outage at most 5 s', measured: '1.24 s ± 0.02 s', margin: '3.76 s to spare', reason: '' }],
+    id,
+    startedAt: "2026-01-02T03:04:05.000Z",
+    endedAt: "2026-01-02T03:06:05.000Z",
+    firstFaultAt: null,
+    ended: true,
+    open: [],
+    verdict: { value: "held", exitCode: 0, headline: "Held: writes were down for 1.24 s." },
+    slos: [
+      {
+        name: "writes are back within 5 s",
+        verdict: "held",
+        objective: "longest outage at most 5 s",
+        measured: "1.24 s ± 0.02 s",
+        margin: "3.76 s to spare",
+        reason: "",
+      },
+    ],
     ...changes,
   };
 }
 
 export function brokenAs(id: string): DayRun {
   const held = ranAs(id);
-  return { ...held, verdict: { value: 'broken', exitCode: 1, headline: 'Broken: “writes are back within 5 s”: 12 s.' }, slos: held.slos.map((slo) => ({ ...slo, verdict: 'broken' as const, measured: '12 s' })) };
+  return {
+    ...held,
+    verdict: { value: "broken", exitCode: 1, headline: "Broken: “writes are back within 5 s”: 12 s." },
+    slos: held.slos.map((slo) => ({ ...slo, verdict: "broken" as const, measured: "12 s" })),
+  };
 }

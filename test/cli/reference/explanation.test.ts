@@ -1,61 +1,79 @@
-import assert from 'node:assert/strict';
-import { explanationsOf } from '../../../cli/reference/explanation.ts';
-import { loadKinds } from '../../../runner/kinds/kinds.ts';
+import assert from "node:assert/strict";
+import { explanationsOf } from "../../../cli/reference/explanation.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
 
 const kinds = await loadKinds();
-const explained = (name: string, columns = 80): string => explanationsOf(kinds, name, columns).join('\n');
+const explained = (name: string, columns = 80): string => explanationsOf(kinds, name, columns).join("\n");
 
-describe('the explanation of a kind', () => {
-  it('says what undoes a fault and how long that may take', () => {
-    assert.match(explained('instance-stop'), /Undone by starting them again\. This is tried for up to 6m,/);
-    assert.match(explained('cpu-throttle'), /Undone by restoring the original limit\. This is tried for up to 1m,/);
-    for (const kind of ['pod-kill', 'instance-reboot', 'event-poison']) assert.match(explained(kind), /Not undone: the platform has to recover by itself\./);
+describe("the explanation of a kind", () => {
+  it("says what undoes a fault and how long that may take", () => {
+    assert.match(explained("instance-stop"), /Undone by starting them again\. This is tried for up to 6m,/);
+    assert.match(explained("cpu-throttle"), /Undone by restoring the original limit\. This is tried for up to 1m,/);
+    for (const kind of ["pod-kill", "instance-reboot", "event-poison"])
+      assert.match(explained(kind), /Not undone: the platform has to recover by itself\./);
   });
 
-  it('has each key with its type and its default, those of the kind before those of all', () => {
-    const text = explained('node-drain');
+  it("has each key with its type and its default, those of the kind before those of all", () => {
+    const text = explained("node-drain");
     assert.match(text, /^ {2}within \(duration; default 30s\)\n {6}How long to retry an eviction/m);
-    assert.ok(text.indexOf('deleteEmptyDirData (boolean; default true)') < text.indexOf('at (duration)'));
-    assert.match(explained('http'), /^ {2}url \(URL; required\)$/m);
+    assert.ok(text.indexOf("deleteEmptyDirData (boolean; default true)") < text.indexOf("at (duration)"));
+    assert.match(explained("http"), /^ {2}url \(URL; required\)$/m);
   });
 
-  it('has the pace of a probe as the default of its keys', () => {
-    assert.match(explained('etcd-members'), /^ {2}every \(duration; default 200ms\)$/m);
-    assert.match(explained('etcd-members'), /^ {2}timeout \(duration; default 500ms\)$/m);
+  it("has the pace of a probe as the default of its keys", () => {
+    assert.match(explained("etcd-members"), /^ {2}every \(duration; default 200ms\)$/m);
+    assert.match(explained("etcd-members"), /^ {2}timeout \(duration; default 500ms\)$/m);
   });
 
-  it('leaves out what a kind cannot do: a kill is not undone after a time, and only kills are rolling', () => {
-    assert.match(explained('pod-kill'), /^ {2}rolling /m);
-    assert.doesNotMatch(explained('pod-kill'), /^ {2}for /m);
-    assert.match(explained('network-deny'), /^ {2}for /m);
-    assert.doesNotMatch(explained('network-deny'), /^ {2}rolling /m);
+  it("leaves out what a kind cannot do: a kill is not undone after a time, and only kills are rolling", () => {
+    assert.match(explained("pod-kill"), /^ {2}rolling /m);
+    assert.doesNotMatch(explained("pod-kill"), /^ {2}for /m);
+    assert.match(explained("network-deny"), /^ {2}for /m);
+    assert.doesNotMatch(explained("network-deny"), /^ {2}rolling /m);
   });
 
-  it('has the keys of select that the kind takes, and no others', () => {
-    const [, selects = ''] = /^Keys of select\n(.*?)\n\n/ms.exec(explained('node-loss')) ?? [];
-    assert.deepEqual([...selects.matchAll(/^ {2}(\w+)/gm)].map(([, key]) => key), ['node', 'labels', 'zone', 'notZone', 'names', 'pick']);
-    assert.doesNotMatch(explained('etcd-write'), /^Keys of select/m);
+  it("has the keys of select that the kind takes, and no others", () => {
+    const [, selects = ""] = /^Keys of select\n(.*?)\n\n/ms.exec(explained("node-loss")) ?? [];
+    assert.deepEqual(
+      [...selects.matchAll(/^ {2}(\w+)/gm)].map(([, key]) => key),
+      ["node", "labels", "zone", "notZone", "names", "pick"],
+    );
+    assert.doesNotMatch(explained("etcd-write"), /^Keys of select/m);
   });
 
-  it('has the permissions of AWS and of Kubernetes, what is optional apart', () => {
-    assert.match(explained('instance-terminate'), /^ {2}AWS {2}ec2:DescribeInstances,/m);
-    assert.match(explained('etcd-member-kill'), /^ {2}or Kubernetes {2}get, list: namespaces$/m);
-    assert.match(explained('cpu-throttle'), /^ {14}get, list, patch: pods\n {14}patch: pods\/resize\n {2}optional {4}create, get: pods\/exec$/m);
-    assert.match(explained('etcd-write'), /^Permissions .*\n {2}none$/m);
+  it("has the permissions of AWS and of Kubernetes, what is optional apart", () => {
+    assert.match(explained("instance-terminate"), /^ {2}AWS {2}ec2:DescribeInstances,/m);
+    assert.match(explained("etcd-member-kill"), /^ {2}or Kubernetes {2}get, list: namespaces$/m);
+    assert.match(
+      explained("cpu-throttle"),
+      /^ {14}get, list, patch: pods\n {14}patch: pods\/resize\n {2}optional {4}create, get: pods\/exec$/m,
+    );
+    assert.match(explained("etcd-write"), /^Permissions .*\n {2}none$/m);
   });
 
-  it('is one of each where a fault and a probe have the same name, and none where nothing has it', () => {
-    const both = { ...kinds, faults: { ...kinds.faults, http: kinds.faults['pod-kill']! } };
-    assert.deepEqual(explanationsOf(both, 'http', 80).map((page) => page.split('\n')[0]), ['http (fault)', 'http (probe)']);
-    assert.deepEqual(['htp', 'constructor', ''].flatMap((name) => explanationsOf(both, name, 80)), []);
+  it("is one of each where a fault and a probe have the same name, and none where nothing has it", () => {
+    const both = { ...kinds, faults: { ...kinds.faults, http: kinds.faults["pod-kill"]! } };
+    assert.deepEqual(
+      explanationsOf(both, "http", 80).map((page) => page.split("\n")[0]),
+      ["http (fault)", "http (probe)"],
+    );
+    assert.deepEqual(
+      ["htp", "constructor", ""].flatMap((name) => explanationsOf(both, name, 80)),
+      [],
+    );
   });
 
   for (const columns of [60, 80, 100]) {
     it(`fits a terminal of ${columns} columns`, () => {
-      const texts = [...Object.keys(kinds.faults), ...Object.keys(kinds.probes)].map((name) => explained(name, columns));
+      const texts = [...Object.keys(kinds.faults), ...Object.keys(kinds.probes)].map((name) =>
+        explained(name, columns),
+      );
       // The example is to be pasted, so it is never broken.
-      const lines = texts.flatMap((text) => text.split(/^Permissions/m)[0]!.split('\n'));
-      assert.deepEqual(lines.filter((line) => line.length > columns), []);
+      const lines = texts.flatMap((text) => text.split(/^Permissions/m)[0]!.split("\n"));
+      assert.deepEqual(
+        lines.filter((line) => line.length > columns),
+        [],
+      );
     });
   }
 });

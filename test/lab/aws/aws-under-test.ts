@@ -1,12 +1,19 @@
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { setTimeout as wait } from 'node:timers/promises';
-import { AutoScalingClient } from '@aws-sdk/client-auto-scaling';
-import { EC2Client } from '@aws-sdk/client-ec2';
-import { STSClient } from '@aws-sdk/client-sts';
-import { createAws, sabotageAmounts, type Aws, type AwsOptions, type InstanceChange, type Sabotage } from '../../../lab/aws/index.ts';
-import type { Timing } from '../../../lab/hypervisor.ts';
-import { inMemoryHypervisor, type InMemoryHypervisor } from './in-memory-hypervisor.ts';
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as wait } from "node:timers/promises";
+import { AutoScalingClient } from "@aws-sdk/client-auto-scaling";
+import { EC2Client } from "@aws-sdk/client-ec2";
+import { STSClient } from "@aws-sdk/client-sts";
+import {
+  createAws,
+  sabotageAmounts,
+  type Aws,
+  type AwsOptions,
+  type InstanceChange,
+  type Sabotage,
+} from "../../../lab/aws/index.ts";
+import type { Timing } from "../../../lab/hypervisor.ts";
+import { inMemoryHypervisor, type InMemoryHypervisor } from "./in-memory-hypervisor.ts";
 
 export interface AwsUnderTest {
   readonly aws: Aws;
@@ -27,7 +34,7 @@ export interface AwsUnderTest {
 
 /** Short enough to be quick, long enough that a test sees the states in between. */
 export const quick: Timing = {
-  name: 'fast',
+  name: "fast",
   terminateMs: 40,
   groupPeriodMs: 20,
   launchMs: 30,
@@ -36,10 +43,10 @@ export const quick: Timing = {
   detachMs: 20,
 };
 
-export const region = 'eu-west-1';
-export const accountId = '123456789012';
-export const zones = ['eu-west-1a', 'eu-west-1b', 'eu-west-1c'] as const;
-export const imageId = 'ami-0123456789abcdef0';
+export const region = "eu-west-1";
+export const accountId = "123456789012";
+export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"] as const;
+export const imageId = "ami-0123456789abcdef0";
 
 /** An AWS on a free port of the loopback, with the SDK's clients for it. */
 export async function startAws(options: Partial<AwsOptions> = {}): Promise<AwsUnderTest> {
@@ -64,12 +71,12 @@ export async function startAws(options: Partial<AwsOptions> = {}): Promise<AwsUn
     ...options,
   });
   const server = createServer((request, response) => aws.handle(request, response));
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const config = {
     endpoint,
     region,
-    credentials: { accessKeyId: 'tester', secretAccessKey: 'secret' },
+    credentials: { accessKeyId: "tester", secretAccessKey: "secret" },
     maxAttempts: 1,
   };
   const clients = {
@@ -112,8 +119,12 @@ export async function eventually<T>(
 
 /** A call as AWS's own tools make it: with all that the body says, known or not. */
 export async function callWaf<T>(endpoint: string, action: string, body: object): Promise<T> {
-  const headers = { 'x-amz-target': `AWSWAF_20190729.${action}`, 'content-type': 'application/x-amz-json-1.1', authorization: 'AWS4-HMAC-SHA256 Credential=tester/20260101/eu-west-1/wafv2/aws4_request, Signature=0' };
-  const answer = await fetch(endpoint, { method: 'POST', headers, body: JSON.stringify(body) });
+  const headers = {
+    "x-amz-target": `AWSWAF_20190729.${action}`,
+    "content-type": "application/x-amz-json-1.1",
+    authorization: "AWS4-HMAC-SHA256 Credential=tester/20260101/eu-west-1/wafv2/aws4_request, Signature=0",
+  };
+  const answer = await fetch(endpoint, { method: "POST", headers, body: JSON.stringify(body) });
   const said = (await answer.json()) as { __type?: string };
   if (!answer.ok) throw Object.assign(new Error(said.__type), { name: said.__type });
   return said as T;

@@ -1,4 +1,4 @@
-import type { Hypervisor, MachineExit, MachineSpec, NetworkRules } from '../../../lab/hypervisor.ts';
+import type { Hypervisor, MachineExit, MachineSpec, NetworkRules } from "../../../lab/hypervisor.ts";
 
 /** A hypervisor that only remembers; tests read what it was told and make it fail. */
 export interface InMemoryHypervisor extends Hypervisor {
@@ -53,29 +53,29 @@ export function inMemoryHypervisor(): InMemoryHypervisor {
     routed,
     network: () => rules,
     failing,
-    start: (machine) => act('start', () => running.set(machine.instanceId, machine)),
-    shutDown: (instanceId) => act('shutDown', () => shutDowns.push(instanceId)),
+    start: (machine) => act("start", () => running.set(machine.instanceId, machine)),
+    shutDown: (instanceId) => act("shutDown", () => shutDowns.push(instanceId)),
     kill: (instanceId) =>
-      act('kill', () => {
+      act("kill", () => {
         running.delete(instanceId);
         routed.delete(instanceId);
         killed.push(instanceId);
       }),
     onExit: (listener) => void listeners.push(listener),
-    createVolume: (volumeId) => act('createVolume', () => volumes.add(volumeId)),
-    deleteVolume: (volumeId) => act('deleteVolume', () => volumes.delete(volumeId)),
-    attachVolume: (volumeId, instanceId) => act('attachVolume', () => attached.set(volumeId, instanceId)),
-    detachVolume: (volumeId) => act('detachVolume', () => attached.delete(volumeId)),
+    createVolume: (volumeId) => act("createVolume", () => volumes.add(volumeId)),
+    deleteVolume: (volumeId) => act("deleteVolume", () => volumes.delete(volumeId)),
+    attachVolume: (volumeId, instanceId) => act("attachVolume", () => attached.set(volumeId, instanceId)),
+    detachVolume: (volumeId) => act("detachVolume", () => attached.delete(volumeId)),
     isVolumeMounted: async (volumeId) => mounted.has(volumeId),
-    eraseVolume: (volumeId) => act('eraseVolume', () => erased.push(volumeId)),
-    restoreVolume: (volumeId) => act('restoreVolume', () => restored.push(volumeId)),
-    routeAddresses: (instanceId, addresses) => act('routeAddresses', () => routed.set(instanceId, addresses)),
-    applyNetwork: (wanted) => act('applyNetwork', () => (rules = wanted)),
+    eraseVolume: (volumeId) => act("eraseVolume", () => erased.push(volumeId)),
+    restoreVolume: (volumeId) => act("restoreVolume", () => restored.push(volumeId)),
+    routeAddresses: (instanceId, addresses) => act("routeAddresses", () => routed.set(instanceId, addresses)),
+    applyNetwork: (wanted) => act("applyNetwork", () => (rules = wanted)),
     run: async (_instanceId, script) => ({ exitCode: 0, output: script }),
     console: async (instanceId) => `console of ${instanceId}\n`,
     exit(instanceId) {
       running.delete(instanceId);
-      for (const listener of listeners) listener({ instanceId, reason: 'exited with 1' });
+      for (const listener of listeners) listener({ instanceId, reason: "exited with 1" });
     },
   };
 }

@@ -1,4 +1,4 @@
-import assert from 'node:assert/strict';
+import assert from "node:assert/strict";
 import {
   AuthorizeSecurityGroupEgressCommand,
   CreateNetworkAclCommand,
@@ -10,61 +10,87 @@ import {
   DescribeSubnetsCommand,
   DescribeVpcsCommand,
   RunInstancesCommand,
-} from '@aws-sdk/client-ec2';
-import { imageId, startAws, type AwsUnderTest } from './aws-under-test.ts';
+} from "@aws-sdk/client-ec2";
+import { imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
-describe('lab EC2 with IPv6', () => {
+describe("lab EC2 with IPv6", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws({ ipv6: true })));
   afterEach(() => lab.close());
 
   const subnets = async () => (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets!;
 
-  it('has it in the VPC and in each subnet, of which one has nothing else', async () => {
+  it("has it in the VPC and in each subnet, of which one has nothing else", async () => {
     const [vpc] = (await lab.ec2.send(new DescribeVpcsCommand({}))).Vpcs!;
-    assert.equal(vpc!.Ipv6CidrBlockAssociationSet![0]!.Ipv6CidrBlock, '2001:db8:0:c800::/56');
-    const all = (await subnets()).map(({ CidrBlock, Ipv6Native, Ipv6CidrBlockAssociationSet }) => [CidrBlock, Ipv6Native, Ipv6CidrBlockAssociationSet![0]!.Ipv6CidrBlock]);
+    assert.equal(vpc!.Ipv6CidrBlockAssociationSet![0]!.Ipv6CidrBlock, "2001:db8:0:c800::/56");
+    const all = (await subnets()).map(({ CidrBlock, Ipv6Native, Ipv6CidrBlockAssociationSet }) => [
+      CidrBlock,
+      Ipv6Native,
+      Ipv6CidrBlockAssociationSet![0]!.Ipv6CidrBlock,
+    ]);
     assert.deepEqual(all, [
-      ['10.200.1.0/24', false, '2001:db8:0:c801::/64'],
-      ['10.200.2.0/24', false, '2001:db8:0:c802::/64'],
-      ['10.200.3.0/24', false, '2001:db8:0:c803::/64'],
-      [undefined, true, '2001:db8:0:c8ff::/64'],
+      ["10.200.1.0/24", false, "2001:db8:0:c801::/64"],
+      ["10.200.2.0/24", false, "2001:db8:0:c802::/64"],
+      ["10.200.3.0/24", false, "2001:db8:0:c803::/64"],
+      [undefined, true, "2001:db8:0:c8ff::/64"],
     ]);
   });
 
-  it('gives each instance such an address, and launches none where there is nothing else', async () => {
-    const launch = (SubnetId?: string) => lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, SubnetId }));
+  it("gives each instance such an address, and launches none where there is nothing else", async () => {
+    const launch = (SubnetId?: string) =>
+      lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, SubnetId }));
     const { InstanceId } = (await launch()).Instances![0]!;
-    const instance = (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [InstanceId!] }))).Reservations![0]!.Instances![0]!;
-    assert.equal(instance.Ipv6Address, '2001:db8:0:c801::5');
-    assert.equal(instance.NetworkInterfaces![0]!.Ipv6Addresses![0]!.Ipv6Address, '2001:db8:0:c801::5');
-    await assert.rejects(launch((await subnets()).at(-1)!.SubnetId), { name: 'InsufficientFreeAddressesInSubnet' });
+    const instance = (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [InstanceId!] })))
+      .Reservations![0]!.Instances![0]!;
+    assert.equal(instance.Ipv6Address, "2001:db8:0:c801::5");
+    assert.equal(instance.NetworkInterfaces![0]!.Ipv6Addresses![0]!.Ipv6Address, "2001:db8:0:c801::5");
+    await assert.rejects(launch((await subnets()).at(-1)!.SubnetId), { name: "InsufficientFreeAddressesInSubnet" });
   });
 
-  it('lets everything out of a new security group over both', async () => {
-    const { GroupId } = await lab.ec2.send(new CreateSecurityGroupCommand({ GroupName: 'new', Description: 'new' }));
+  it("lets everything out of a new security group over both", async () => {
+    const { GroupId } = await lab.ec2.send(new CreateSecurityGroupCommand({ GroupName: "new", Description: "new" }));
     const [group] = (await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [GroupId!] }))).SecurityGroups!;
     const [open] = group!.IpPermissionsEgress!;
-    assert.deepEqual([open!.IpRanges![0]!.CidrIp, open!.Ipv6Ranges![0]!.CidrIpv6], ['0.0.0.0/0', '::/0']);
-    const more = { GroupId, IpPermissions: [{ IpProtocol: 'tcp', FromPort: 1, ToPort: 2, Ipv6Ranges: [{ CidrIpv6: '' }] }] };
-    await assert.rejects(lab.ec2.send(new AuthorizeSecurityGroupEgressCommand(more)), { name: /MissingParameter|InvalidParameterValue/ });
+    assert.deepEqual([open!.IpRanges![0]!.CidrIp, open!.Ipv6Ranges![0]!.CidrIpv6], ["0.0.0.0/0", "::/0"]);
+    const more = {
+      GroupId,
+      IpPermissions: [{ IpProtocol: "tcp", FromPort: 1, ToPort: 2, Ipv6Ranges: [{ CidrIpv6: "" }] }],
+    };
+    await assert.rejects(lab.ec2.send(new AuthorizeSecurityGroupEgressCommand(more)), {
+      name: /MissingParameter|InvalidParameterValue/,
+    });
   });
 
-  it('has rules of its own in network ACLs, one of which closes each, and counts', async () => {
+  it("has rules of its own in network ACLs, one of which closes each, and counts", async () => {
     const [acl] = (await lab.ec2.send(new DescribeNetworkAclsCommand({}))).NetworkAcls!;
-    const incoming = acl!.Entries!.filter(({ Egress }) => !Egress).map(({ RuleNumber, RuleAction, CidrBlock, Ipv6CidrBlock }) => [RuleNumber, RuleAction, CidrBlock ?? Ipv6CidrBlock]);
+    const incoming = acl!
+      .Entries!.filter(({ Egress }) => !Egress)
+      .map(({ RuleNumber, RuleAction, CidrBlock, Ipv6CidrBlock }) => [
+        RuleNumber,
+        RuleAction,
+        CidrBlock ?? Ipv6CidrBlock,
+      ]);
     assert.deepEqual(incoming, [
-      [100, 'allow', '0.0.0.0/0'],
-      [101, 'allow', '::/0'],
-      [32_767, 'deny', '0.0.0.0/0'],
-      [32_768, 'deny', '::/0'],
+      [100, "allow", "0.0.0.0/0"],
+      [101, "allow", "::/0"],
+      [32_767, "deny", "0.0.0.0/0"],
+      [32_768, "deny", "::/0"],
     ]);
     const { NetworkAcl } = await lab.ec2.send(new CreateNetworkAclCommand({ VpcId: acl!.VpcId }));
     const add = (RuleNumber: number, Ipv6CidrBlock: string) =>
-      lab.ec2.send(new CreateNetworkAclEntryCommand({ NetworkAclId: NetworkAcl!.NetworkAclId, RuleNumber, Protocol: '-1', RuleAction: 'deny', Egress: false, Ipv6CidrBlock }));
-    await assert.rejects(add(1, '2001:db8::/129'), { name: 'InvalidParameterValue' });
-    await assert.rejects(add(1, '10.0.0.0/8'), { name: 'InvalidParameterValue' });
-    for (let number = 1; number <= 18; number++) await add(number, '2001:db8::/32');
-    await assert.rejects(add(19, '2001:db8::/32'), { name: 'NetworkAclEntryLimitExceeded' });
+      lab.ec2.send(
+        new CreateNetworkAclEntryCommand({
+          NetworkAclId: NetworkAcl!.NetworkAclId,
+          RuleNumber,
+          Protocol: "-1",
+          RuleAction: "deny",
+          Egress: false,
+          Ipv6CidrBlock,
+        }),
+      );
+    await assert.rejects(add(1, "2001:db8::/129"), { name: "InvalidParameterValue" });
+    await assert.rejects(add(1, "10.0.0.0/8"), { name: "InvalidParameterValue" });
+    for (let number = 1; number <= 18; number++) await add(number, "2001:db8::/32");
+    await assert.rejects(add(19, "2001:db8::/32"), { name: "NetworkAclEntryLimitExceeded" });
   });
 });

@@ -1,28 +1,42 @@
-import assert from 'node:assert/strict';
-import * as elb from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { BalancerFleet, NodeHealth, NodeSettings } from '../../../lab/balancer/settings.ts';
-import { targetKey } from '../../../lab/balancer/settings.ts';
-import { eventually, region, startAws, type AwsUnderTest } from './aws-under-test.ts';
+import assert from "node:assert/strict";
+import * as elb from "@aws-sdk/client-elastic-load-balancing-v2";
+import type { BalancerFleet, NodeHealth, NodeSettings } from "../../../lab/balancer/settings.ts";
+import { targetKey } from "../../../lab/balancer/settings.ts";
+import { eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
-const targets = ['10.200.1.50', '10.200.2.50', '10.200.3.50'];
+const targets = ["10.200.1.50", "10.200.2.50", "10.200.3.50"];
 
-describe('lab AWS: load balancers', () => {
+describe("lab AWS: load balancers", () => {
   let lab: AwsUnderTest;
   let client: elb.ElasticLoadBalancingV2Client;
   let group: string;
   let balancer: string;
   /** By their ids: where nodes were started, what they were told, and whom they find dead. */
-  const nodes = new Map<string, { readonly zone: string; settings?: NodeSettings; dead: readonly string[]; isReached: boolean }>();
+  const nodes = new Map<
+    string,
+    { readonly zone: string; settings?: NodeSettings; dead: readonly string[]; isReached: boolean }
+  >();
   const healthOf = (id: string): NodeHealth | undefined => {
     const node = nodes.get(id);
     if (!node?.settings) return undefined;
     const { settings, dead } = node;
-    return Object.fromEntries(Object.entries(settings.groups).flatMap(([arn, { targets: of }]) => of.map((target) => [targetKey(arn, target), dead.includes(target.address) ? { state: 'unhealthy', reason: 'Target.Timeout' } : { state: 'healthy' }] as const)));
+    return Object.fromEntries(
+      Object.entries(settings.groups).flatMap(([arn, { targets: of }]) =>
+        of.map(
+          (target) =>
+            [
+              targetKey(arn, target),
+              dead.includes(target.address) ? { state: "unhealthy", reason: "Target.Timeout" } : { state: "healthy" },
+            ] as const,
+        ),
+      ),
+    );
   };
   const fleet: BalancerFleet = {
     start: async ({ id, zone }) => void nodes.set(id, { zone, dead: [], isReached: true, ...nodes.get(id) }),
     stop: async (id) => void nodes.delete(id),
-    tell: (id, settings) => void nodes.set(id, { zone: settings.zone, dead: [], isReached: true, ...nodes.get(id), settings }),
+    tell: (id, settings) =>
+      void nodes.set(id, { zone: settings.zone, dead: [], isReached: true, ...nodes.get(id), settings }),
     healthOf,
     isReached: (id) => nodes.get(id)?.isReached === true,
   };
@@ -30,9 +44,23 @@ describe('lab AWS: load balancers', () => {
   beforeEach(async () => {
     nodes.clear();
     lab = await startAws({ balancers: fleet });
-    client = new elb.ElasticLoadBalancingV2Client({ endpoint: lab.endpoint, region, credentials: { accessKeyId: 'tester', secretAccessKey: 'secret' }, maxAttempts: 1 });
-    group = await lab.aws.createBalancer({ name: 'web', zones: ['a', 'b', 'c'].map((letter) => `${region}${letter}`), port: 80, targetPort: 8080, healthPath: '/healthz', drainSeconds: 1, webAcl: 'web' });
-    balancer = (await client.send(new elb.DescribeLoadBalancersCommand({ Names: ['web'] }))).LoadBalancers![0]!.LoadBalancerArn!;
+    client = new elb.ElasticLoadBalancingV2Client({
+      endpoint: lab.endpoint,
+      region,
+      credentials: { accessKeyId: "tester", secretAccessKey: "secret" },
+      maxAttempts: 1,
+    });
+    group = await lab.aws.createBalancer({
+      name: "web",
+      zones: ["a", "b", "c"].map((letter) => `${region}${letter}`),
+      port: 80,
+      targetPort: 8080,
+      healthPath: "/healthz",
+      drainSeconds: 1,
+      webAcl: "web",
+    });
+    balancer = (await client.send(new elb.DescribeLoadBalancersCommand({ Names: ["web"] }))).LoadBalancers![0]!
+      .LoadBalancerArn!;
   });
   afterEach(async () => {
     client.destroy();
@@ -41,60 +69,93 @@ describe('lab AWS: load balancers', () => {
 
   const registered = (ids: readonly string[]) => ({ TargetGroupArn: group, Targets: ids.map((Id) => ({ Id })) });
   const states = async (): Promise<Record<string, string>> => {
-    const { TargetHealthDescriptions = [] } = await client.send(new elb.DescribeTargetHealthCommand({ TargetGroupArn: group }));
-    return Object.fromEntries(TargetHealthDescriptions.map(({ Target, TargetHealth }) => [Target!.Id!, TargetHealth!.State!]));
+    const { TargetHealthDescriptions = [] } = await client.send(
+      new elb.DescribeTargetHealthCommand({ TargetGroupArn: group }),
+    );
+    return Object.fromEntries(
+      TargetHealthDescriptions.map(({ Target, TargetHealth }) => [Target!.Id!, TargetHealth!.State!]),
+    );
   };
-  const areAll = (state: string) => async (): Promise<boolean> => Object.values(await states()).join() === targets.map(() => state).join();
+  const areAll = (state: string) => async (): Promise<boolean> =>
+    Object.values(await states()).join() === targets.map(() => state).join();
 
-  it('says of targets what most of its nodes find', async () => {
+  it("says of targets what most of its nodes find", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets)));
-    await eventually('three healthy targets', areAll('healthy'));
-    assert.deepEqual([...nodes.values()].map(({ zone }) => zone).sort(), ['eu-west-1a', 'eu-west-1b', 'eu-west-1c']);
-    for (const node of nodes.values()) node.dead = node.zone === 'eu-west-1a' ? targets.slice(1) : targets.slice(0, 1);
-    await eventually('the one that is cut off', async () => (await states())['10.200.1.50'] === 'unhealthy');
-    assert.deepEqual(await states(), { '10.200.1.50': 'unhealthy', '10.200.2.50': 'healthy', '10.200.3.50': 'healthy' });
+    await eventually("three healthy targets", areAll("healthy"));
+    assert.deepEqual([...nodes.values()].map(({ zone }) => zone).sort(), ["eu-west-1a", "eu-west-1b", "eu-west-1c"]);
+    for (const node of nodes.values()) node.dead = node.zone === "eu-west-1a" ? targets.slice(1) : targets.slice(0, 1);
+    await eventually("the one that is cut off", async () => (await states())["10.200.1.50"] === "unhealthy");
+    assert.deepEqual(await states(), {
+      "10.200.1.50": "unhealthy",
+      "10.200.2.50": "healthy",
+      "10.200.3.50": "healthy",
+    });
   });
 
-  it('drains a target for as long as its group says, and then forgets it', async () => {
+  it("drains a target for as long as its group says, and then forgets it", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets)));
-    await eventually('three healthy targets', areAll('healthy'));
+    await eventually("three healthy targets", areAll("healthy"));
     await client.send(new elb.DeregisterTargetsCommand(registered(targets.slice(0, 1))));
-    assert.equal((await states())['10.200.1.50'], 'draining');
-    await eventually('the nodes to know', () => [...nodes.values()].every(({ settings }) => settings?.groups[group]?.targets[0]?.drains));
-    await eventually('it to be forgotten', async () => !('10.200.1.50' in (await states())));
+    assert.equal((await states())["10.200.1.50"], "draining");
+    await eventually("the nodes to know", () =>
+      [...nodes.values()].every(({ settings }) => settings?.groups[group]?.targets[0]?.drains),
+    );
+    await eventually("it to be forgotten", async () => !("10.200.1.50" in (await states())));
   });
 
-  it('leads only to nodes that are reached, and with a target where they stay in their zone; or to all', async () => {
+  it("leads only to nodes that are reached, and with a target where they stay in their zone; or to all", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets.slice(0, 2))));
-    const addresses = (): number => lab.aws.balancerAddresses('web')!.length;
-    await eventually('three addresses', () => addresses() === 3);
-    await client.send(new elb.ModifyTargetGroupAttributesCommand({ TargetGroupArn: group, Attributes: [{ Key: 'load_balancing.cross_zone.enabled', Value: 'false' }] }));
-    await eventually('those with a target', () => addresses() === 2);
-    const [first] = [...nodes.values()].filter(({ zone }) => zone === 'eu-west-1a');
+    const addresses = (): number => lab.aws.balancerAddresses("web")!.length;
+    await eventually("three addresses", () => addresses() === 3);
+    await client.send(
+      new elb.ModifyTargetGroupAttributesCommand({
+        TargetGroupArn: group,
+        Attributes: [{ Key: "load_balancing.cross_zone.enabled", Value: "false" }],
+      }),
+    );
+    await eventually("those with a target", () => addresses() === 2);
+    const [first] = [...nodes.values()].filter(({ zone }) => zone === "eu-west-1a");
     first!.isReached = false;
-    await eventually('the one that is reached', () => addresses() === 1);
+    await eventually("the one that is reached", () => addresses() === 1);
     for (const node of nodes.values()) node.isReached = false;
     assert.equal(addresses(), 3);
   });
 
-  it('refuses in the words of AWS', async () => {
-    const refused = async (command: Promise<unknown>, name: string): Promise<void> => assert.rejects(command, (error: Error) => error.name === name || assert.fail(`${error.name}: ${error.message}`));
-    await refused(client.send(new elb.DeleteTargetGroupCommand({ TargetGroupArn: group })), 'ResourceInUseException');
-    await refused(client.send(new elb.DescribeTargetHealthCommand({ TargetGroupArn: `${group}0` })), 'TargetGroupNotFoundException');
-    await refused(client.send(new elb.RegisterTargetsCommand(registered(['192.0.2.1']))), 'InvalidTargetException');
-    await refused(client.send(new elb.CreateTargetGroupCommand({ Name: 'web', Port: 80, VpcId: 'vpc-1' })), 'DuplicateTargetGroupNameException');
-    await refused(client.send(new elb.CreateListenerCommand({ LoadBalancerArn: balancer, Port: 80, Protocol: 'HTTP', DefaultActions: [{ Type: 'forward', TargetGroupArn: group }] })), 'DuplicateListenerException');
+  it("refuses in the words of AWS", async () => {
+    const refused = async (command: Promise<unknown>, name: string): Promise<void> =>
+      assert.rejects(command, (error: Error) => error.name === name || assert.fail(`${error.name}: ${error.message}`));
+    await refused(client.send(new elb.DeleteTargetGroupCommand({ TargetGroupArn: group })), "ResourceInUseException");
+    await refused(
+      client.send(new elb.DescribeTargetHealthCommand({ TargetGroupArn: `${group}0` })),
+      "TargetGroupNotFoundException",
+    );
+    await refused(client.send(new elb.RegisterTargetsCommand(registered(["192.0.2.1"]))), "InvalidTargetException");
+    await refused(
+      client.send(new elb.CreateTargetGroupCommand({ Name: "web", Port: 80, VpcId: "vpc-1" })),
+      "DuplicateTargetGroupNameException",
+    );
+    await refused(
+      client.send(
+        new elb.CreateListenerCommand({
+          LoadBalancerArn: balancer,
+          Port: 80,
+          Protocol: "HTTP",
+          DefaultActions: [{ Type: "forward", TargetGroupArn: group }],
+        }),
+      ),
+      "DuplicateListenerException",
+    );
   });
 
-  it('is as it was after a reset, with its targets, whatever was changed and deleted', async () => {
+  it("is as it was after a reset, with its targets, whatever was changed and deleted", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets)));
     lab.aws.markWhole();
     const before = lab.aws.normalForm();
-    await client.send(new elb.AddTagsCommand({ ResourceArns: [group], Tags: [{ Key: 'k', Value: 'v' }] }));
+    await client.send(new elb.AddTagsCommand({ ResourceArns: [group], Tags: [{ Key: "k", Value: "v" }] }));
     await client.send(new elb.DeleteLoadBalancerCommand({ LoadBalancerArn: balancer }));
-    await eventually('no node', () => nodes.size === 0);
+    await eventually("no node", () => nodes.size === 0);
     lab.aws.reset();
     assert.deepEqual(lab.aws.normalForm(), before);
-    await eventually('three healthy targets', areAll('healthy'));
+    await eventually("three healthy targets", areAll("healthy"));
   });
 });

@@ -1,5 +1,9 @@
-import assert from 'node:assert/strict';
-import { DescribeAutoScalingGroupsCommand, SuspendProcessesCommand, UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
+import assert from "node:assert/strict";
+import {
+  DescribeAutoScalingGroupsCommand,
+  SuspendProcessesCommand,
+  UpdateAutoScalingGroupCommand,
+} from "@aws-sdk/client-auto-scaling";
 import {
   AttachVolumeCommand,
   CreateVolumeCommand,
@@ -9,75 +13,98 @@ import {
   StartInstancesCommand,
   StopInstancesCommand,
   TerminateInstancesCommand,
-} from '@aws-sdk/client-ec2';
-import { eventually, imageId, startAws, zones, type AwsUnderTest } from './aws-under-test.ts';
+} from "@aws-sdk/client-ec2";
+import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
-describe('rights that users of the lab lack', () => {
+describe("rights that users of the lab lack", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
 
   const run = async (extra: object = {}): Promise<string> => {
-    const { Instances } = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, ...extra }));
+    const { Instances } = await lab.ec2.send(
+      new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, ...extra }),
+    );
     const id = Instances![0]!.InstanceId!;
-    await eventually('the machine to run', () => lab.hypervisor.running.has(id));
+    await eventually("the machine to run", () => lab.hypervisor.running.has(id));
     return id;
   };
-  const instance = async (id: string) => (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!;
+  const instance = async (id: string) =>
+    (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!;
 
-  it('are told by EC2 and by Auto Scaling, each in its words, and by a dry run', async () => {
-    lab.denied.add('ec2:TerminateInstances').add('autoscaling:SuspendProcesses');
+  it("are told by EC2 and by Auto Scaling, each in its words, and by a dry run", async () => {
+    lab.denied.add("ec2:TerminateInstances").add("autoscaling:SuspendProcesses");
     const id = await run();
     for (const DryRun of [false, true]) {
-      await assert.rejects(lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id], DryRun })), { name: 'UnauthorizedOperation' });
+      await assert.rejects(lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id], DryRun })), {
+        name: "UnauthorizedOperation",
+      });
     }
-    await assert.rejects(lab.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName: 'any' })), { name: 'AccessDenied' });
+    await assert.rejects(lab.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName: "any" })), {
+      name: "AccessDenied",
+    });
     lab.denied.clear();
     await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id] }));
   });
 
-  it('keep them from giving a group a template with an instance profile, its own one included', async () => {
-    lab.aws.createGroup({ name: 'peer-1', zones: [zones[0]], userData: 'true', tags: {} });
+  it("keep them from giving a group a template with an instance profile, its own one included", async () => {
+    lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
     const [group] = (await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({}))).AutoScalingGroups!;
     const { LaunchTemplateId, Version } = group!.LaunchTemplate!;
     const give = () =>
-      lab.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: 'peer-1', LaunchTemplate: { LaunchTemplateId, Version } }));
-    lab.denied.add('iam:PassRole');
-    await assert.rejects(give(), { name: 'AccessDenied', message: `You are not authorized to use launch template: ${LaunchTemplateId}` });
+      lab.autoScaling.send(
+        new UpdateAutoScalingGroupCommand({
+          AutoScalingGroupName: "peer-1",
+          LaunchTemplate: { LaunchTemplateId, Version },
+        }),
+      );
+    lab.denied.add("iam:PassRole");
+    await assert.rejects(give(), {
+      name: "AccessDenied",
+      message: `You are not authorized to use launch template: ${LaunchTemplateId}`,
+    });
     // The group itself launches on, and what has no template in it is let through.
-    await eventually('an instance in service', () => lab.aws.status().groups[0]!.inService === 1);
-    await lab.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: 'peer-1', HealthCheckGracePeriod: 10 }));
+    await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
+    await lab.autoScaling.send(
+      new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1", HealthCheckGracePeriod: 10 }),
+    );
     lab.denied.clear();
     await give();
   });
 
-  it('keep them from launching with an instance profile, which a dry run tells as well', async () => {
-    lab.denied.add('iam:PassRole');
-    const dryRun = (extra: object) => lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, DryRun: true, ...extra }));
-    await assert.rejects(dryRun({ IamInstanceProfile: { Name: 'machine' } }), { name: 'UnauthorizedOperation', message: /iam:PassRole/ });
-    await assert.rejects(dryRun({}), { name: 'DryRunOperation' });
+  it("keep them from launching with an instance profile, which a dry run tells as well", async () => {
+    lab.denied.add("iam:PassRole");
+    const dryRun = (extra: object) =>
+      lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, DryRun: true, ...extra }));
+    await assert.rejects(dryRun({ IamInstanceProfile: { Name: "machine" } }), {
+      name: "UnauthorizedOperation",
+      message: /iam:PassRole/,
+    });
+    await assert.rejects(dryRun({}), { name: "DryRunOperation" });
   });
 
   it("keep a machine stopped whose volume is encrypted with a customer's key, although its start is accepted", async () => {
     const id = await run();
     const { VolumeId } = await lab.ec2.send(
-      new CreateVolumeCommand({ AvailabilityZone: zones[0], Size: 1, Encrypted: true, KmsKeyId: 'alias/data' }),
+      new CreateVolumeCommand({ AvailabilityZone: zones[0], Size: 1, Encrypted: true, KmsKeyId: "alias/data" }),
     );
-    const volume = async () => (await lab.ec2.send(new DescribeVolumesCommand({ VolumeIds: [VolumeId!] }))).Volumes![0]!;
-    await eventually('the volume', async () => (await volume()).State === 'available');
+    const volume = async () =>
+      (await lab.ec2.send(new DescribeVolumesCommand({ VolumeIds: [VolumeId!] }))).Volumes![0]!;
+    await eventually("the volume", async () => (await volume()).State === "available");
     assert.match((await volume()).KmsKeyId!, /^arn:aws:kms:eu-west-1:\d+:alias\/data$/);
-    await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: id, Device: '/dev/xvdf' }));
+    await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: id, Device: "/dev/xvdf" }));
     await lab.ec2.send(new StopInstancesCommand({ InstanceIds: [id] }));
-    const inState = (name: string) => eventually(`it to be ${name}`, async () => (await instance(id)).State!.Name === name);
-    await inState('stopped');
+    const inState = (name: string) =>
+      eventually(`it to be ${name}`, async () => (await instance(id)).State!.Name === name);
+    await inState("stopped");
 
-    lab.denied.add('kms:CreateGrant');
+    lab.denied.add("kms:CreateGrant");
     const started = await lab.ec2.send(new StartInstancesCommand({ InstanceIds: [id] }));
-    assert.equal(started.StartingInstances![0]!.CurrentState!.Name, 'pending');
-    await inState('stopped');
-    assert.equal((await instance(id)).StateReason!.Code, 'Client.InternalError');
+    assert.equal(started.StartingInstances![0]!.CurrentState!.Name, "pending");
+    await inState("stopped");
+    assert.equal((await instance(id)).StateReason!.Code, "Client.InternalError");
     lab.denied.clear();
     await lab.ec2.send(new StartInstancesCommand({ InstanceIds: [id] }));
-    await inState('running');
+    await inState("running");
   });
 });

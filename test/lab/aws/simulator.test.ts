@@ -1,21 +1,26 @@
-import assert from 'node:assert/strict';
-import { GetCallerIdentityCommand } from '@aws-sdk/client-sts';
-import type { PolicyDocument } from '../../../lab/aws/index.ts';
-import { realClock } from '../../../runner/core/clock.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { connect } from '../../../runner/platform/clients/connect.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { sampleEnvironment } from '../../runner/sample-platform.ts';
-import { accountId, region, startAws, type AwsUnderTest } from './aws-under-test.ts';
+import assert from "node:assert/strict";
+import { GetCallerIdentityCommand } from "@aws-sdk/client-sts";
+import type { PolicyDocument } from "../../../lab/aws/index.ts";
+import { realClock } from "../../../runner/core/clock.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { connect } from "../../../runner/platform/clients/connect.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { sampleEnvironment } from "../../runner/sample-platform.ts";
+import { accountId, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 const iam = `arn:aws:iam::${accountId}`;
 const group = `arn:aws:autoscaling:${region}:${accountId}:autoScalingGroup:1:autoScalingGroupName/peer-1`;
 const policy: PolicyDocument = {
   Statement: [
-    { Effect: 'Allow', Action: 'iam:SimulatePrincipalPolicy', Resource: `${iam}:role/teams/drills` },
-    { Effect: 'Allow', Action: ['autoscaling:Suspend*', 'autoscaling:Resume*'], Resource: '*', Condition: { StringLike: { 'aws:ResourceTag/role': '*.etcd3' } } },
-    { Effect: 'Deny', Action: 'autoscaling:ResumeProcesses', Resource: '*' },
-    { Effect: 'Allow', Action: 's3:*', Resource: '*', Condition: { StringLike: { 'aws:SourceIp': '10.*' } } },
+    { Effect: "Allow", Action: "iam:SimulatePrincipalPolicy", Resource: `${iam}:role/teams/drills` },
+    {
+      Effect: "Allow",
+      Action: ["autoscaling:Suspend*", "autoscaling:Resume*"],
+      Resource: "*",
+      Condition: { StringLike: { "aws:ResourceTag/role": "*.etcd3" } },
+    },
+    { Effect: "Deny", Action: "autoscaling:ResumeProcesses", Resource: "*" },
+    { Effect: "Allow", Action: "s3:*", Resource: "*", Condition: { StringLike: { "aws:SourceIp": "10.*" } } },
   ],
 };
 
@@ -23,42 +28,71 @@ describe("the lab's policy simulator", () => {
   let lab: AwsUnderTest;
   const worlds: World[] = [];
   beforeEach(async () => {
-    lab = await startAws({ policies: new Map([['session', [policy]], ['guest', [{ Statement: [] }]]]), roles: new Map([['session', 'teams/drills']]) });
+    lab = await startAws({
+      policies: new Map([
+        ["session", [policy]],
+        ["guest", [{ Statement: [] }]],
+      ]),
+      roles: new Map([["session", "teams/drills"]]),
+    });
   });
   afterEach(async () => {
     await Promise.all(worlds.splice(0).map((world) => world.close()));
     await lab.close();
   });
   const as = async (accessKeyId: string) => {
-    const aws = { region, accountId, endpoint: lab.endpoint, credentials: { accessKeyId, secretAccessKey: 'secret' } };
-    const world = connect(sampleEnvironment({ aws }), { version: '0', clock: realClock, mask: createMask() });
+    const aws = { region, accountId, endpoint: lab.endpoint, credentials: { accessKeyId, secretAccessKey: "secret" } };
+    const world = connect(sampleEnvironment({ aws }), { version: "0", clock: realClock, mask: createMask() });
     worlds.push(world);
     return world.iam();
   };
-  const calls = { actions: ['autoscaling:SuspendProcesses', 'autoscaling:ResumeProcesses', 'autoscaling:DeleteTags'], resources: [group], context: { 'aws:ResourceTag/role': 'peer-1.etcd3' } };
+  const calls = {
+    actions: ["autoscaling:SuspendProcesses", "autoscaling:ResumeProcesses", "autoscaling:DeleteTags"],
+    resources: [group],
+    context: { "aws:ResourceTag/role": "peer-1.etcd3" },
+  };
 
-  it('goes by the policies of a user or role, and names what else any statement asks for', async () => {
-    const client = await as('session');
-    const missing = ['aws:SourceIp'];
-    assert.deepEqual(await client.simulate(`${iam}:role/teams/drills`, calls), calls.actions.map((action, index) => ({ action, isAllowed: index === 0, missing })));
+  it("goes by the policies of a user or role, and names what else any statement asks for", async () => {
+    const client = await as("session");
+    const missing = ["aws:SourceIp"];
+    assert.deepEqual(
+      await client.simulate(`${iam}:role/teams/drills`, calls),
+      calls.actions.map((action, index) => ({ action, isAllowed: index === 0, missing })),
+    );
     const [untagged] = await client.simulate(`${iam}:role/teams/drills`, { ...calls, context: {} });
-    assert.deepEqual(untagged, { action: 'autoscaling:SuspendProcesses', isAllowed: false, missing: ['aws:ResourceTag/role', 'aws:SourceIp'] });
+    assert.deepEqual(untagged, {
+      action: "autoscaling:SuspendProcesses",
+      isAllowed: false,
+      missing: ["aws:ResourceTag/role", "aws:SourceIp"],
+    });
   });
 
-  it('allows all to who has no policies, but for a right that was removed', async () => {
-    lab.denied.add('autoscaling:DeleteTags');
-    const answers = await (await as('anybody')).simulate(`${iam}:user/anybody`, calls);
-    assert.deepEqual(answers.map(({ isAllowed }) => isAllowed), [true, true, false]);
+  it("allows all to who has no policies, but for a right that was removed", async () => {
+    lab.denied.add("autoscaling:DeleteTags");
+    const answers = await (await as("anybody")).simulate(`${iam}:user/anybody`, calls);
+    assert.deepEqual(
+      answers.map(({ isAllowed }) => isAllowed),
+      [true, true, false],
+    );
   });
 
-  it('refuses as IAM does', async () => {
+  it("refuses as IAM does", async () => {
     const { Arn } = await lab.sts.send(new GetCallerIdentityCommand({}));
     assert.equal(Arn, `${iam}:user/tester`);
-    const anybody = await as('anybody');
-    await assert.rejects(anybody.simulate(`arn:aws:sts::${accountId}:assumed-role/drills/session`, calls), { name: 'InvalidInput', message: /does not clearly define entity type and name/ });
-    await assert.rejects(anybody.simulate(`${iam}:role/drills`, calls), { name: 'NoSuchEntity' });
-    await assert.rejects(anybody.roleArn('nobody'), { name: 'NoSuchEntity', message: 'The role with name nobody cannot be found.' });
-    assert.equal(await anybody.roleArn('drills'), `${iam}:role/teams/drills`);
-    await assert.rejects((await as('guest')).simulate(`${iam}:user/guest`, calls), /SimulatePrincipalPolicy is not allowed for these credentials \(AccessDenied\)/);
+    const anybody = await as("anybody");
+    await assert.rejects(anybody.simulate(`arn:aws:sts::${accountId}:assumed-role/drills/session`, calls), {
+      name: "InvalidInput",
+      message: /does not clearly define entity type and name/,
+    });
+    await assert.rejects(anybody.simulate(`${iam}:role/drills`, calls), { name: "NoSuchEntity" });
+    await assert.rejects(anybody.roleArn("nobody"), {
+      name: "NoSuchEntity",
+      message: "The role with name nobody cannot be found.",
+    });
+    assert.equal(await anybody.roleArn("drills"), `${iam}:role/teams/drills`);
+    await assert.rejects(
+      (await as("guest")).simulate(`${iam}:user/guest`, calls),
+      /SimulatePrincipalPolicy is not allowed for these credentials \(AccessDenied\)/,
+    );
   });
 });

@@ -1,6 +1,6 @@
-import assert from 'node:assert/strict';
-import type { BalancerFleet, NodeSettings } from '../../../lab/balancer/settings.ts';
-import { callWaf, eventually, region, startAws, type AwsUnderTest } from './aws-under-test.ts';
+import assert from "node:assert/strict";
+import type { BalancerFleet, NodeSettings } from "../../../lab/balancer/settings.ts";
+import { callWaf, eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 interface Acl {
   readonly Id: string;
@@ -9,71 +9,120 @@ interface Acl {
   readonly LockToken: string;
 }
 
-const block = { Name: 'marked', Priority: 0, Action: { Block: {} }, Statement: { ByteMatchStatement: { SearchString: 'eA==', FieldToMatch: { SingleHeader: { Name: 'x-mark' } }, TextTransformations: [{ Priority: 0, Type: 'NONE' }], PositionalConstraint: 'EXACTLY' } } };
+const block = {
+  Name: "marked",
+  Priority: 0,
+  Action: { Block: {} },
+  Statement: {
+    ByteMatchStatement: {
+      SearchString: "eA==",
+      FieldToMatch: { SingleHeader: { Name: "x-mark" } },
+      TextTransformations: [{ Priority: 0, Type: "NONE" }],
+      PositionalConstraint: "EXACTLY",
+    },
+  },
+};
 
-describe('lab AWS: WAF', () => {
+describe("lab AWS: WAF", () => {
   let lab: AwsUnderTest;
   /** What nodes were told, by their ids. */
   const told = new Map<string, NodeSettings>();
-  const fleet: BalancerFleet = { start: async () => {}, stop: async () => {}, tell: (id, settings) => void told.set(id, settings), healthOf: () => ({}), isReached: () => true };
+  const fleet: BalancerFleet = {
+    start: async () => {},
+    stop: async () => {},
+    tell: (id, settings) => void told.set(id, settings),
+    healthOf: () => ({}),
+    isReached: () => true,
+  };
   beforeEach(async () => {
     told.clear();
     lab = await startAws({ balancers: fleet });
-    await lab.aws.createBalancer({ name: 'web', zones: ['a', 'b'].map((letter) => `${region}${letter}`), port: 80, targetPort: 8080, healthPath: '/', drainSeconds: 1, webAcl: 'web' });
+    await lab.aws.createBalancer({
+      name: "web",
+      zones: ["a", "b"].map((letter) => `${region}${letter}`),
+      port: 80,
+      targetPort: 8080,
+      healthPath: "/",
+      drainSeconds: 1,
+      webAcl: "web",
+    });
   });
   afterEach(() => lab.close());
 
   const call = <T = unknown>(action: string, body: object): Promise<T> => callWaf<T>(lab.endpoint, action, body);
-  const acl = async (): Promise<Acl> => (await call<{ WebACLs: Acl[] }>('ListWebACLs', { Scope: 'REGIONAL' })).WebACLs[0]!;
+  const acl = async (): Promise<Acl> =>
+    (await call<{ WebACLs: Acl[] }>("ListWebACLs", { Scope: "REGIONAL" })).WebACLs[0]!;
   const update = ({ Name, Id, LockToken }: Acl, rules: readonly object[], others: object = {}) =>
-    call('UpdateWebACL', { Name, Id, LockToken, Scope: 'REGIONAL', DefaultAction: { Allow: {} }, Rules: rules, ...others });
+    call("UpdateWebACL", {
+      Name,
+      Id,
+      LockToken,
+      Scope: "REGIONAL",
+      DefaultAction: { Allow: {} },
+      Rules: rules,
+      ...others,
+    });
   const rulesAt = (): number[] => [...told.values()].map(({ firewall }) => firewall?.rules.length ?? -1);
 
-  it('has a changed web ACL hold at one node after the other', async () => {
-    await eventually('both nodes to have the web ACL', () => rulesAt().join() === '0,0');
+  it("has a changed web ACL hold at one node after the other", async () => {
+    await eventually("both nodes to have the web ACL", () => rulesAt().join() === "0,0");
     await update(await acl(), [block]);
-    await eventually('the first', () => rulesAt().join() === '1,0');
-    await eventually('the second', () => rulesAt().join() === '1,1');
+    await eventually("the first", () => rulesAt().join() === "1,0");
+    await eventually("the second", () => rulesAt().join() === "1,1");
   });
 
-  it('has none hold with the sabotage', async () => {
-    await eventually('both nodes to have the web ACL', () => rulesAt().join() === '0,0');
-    lab.sabotage.add('rule-lags');
+  it("has none hold with the sabotage", async () => {
+    await eventually("both nodes to have the web ACL", () => rulesAt().join() === "0,0");
+    lab.sabotage.add("rule-lags");
     await update(await acl(), [block]);
     await new Promise((resolve) => setTimeout(resolve, 1_500));
     assert.deepEqual(rulesAt(), [0, 0]);
   });
 
-  it('refuses a change by somebody who has not seen the last one, and what it would not do', async () => {
+  it("refuses a change by somebody who has not seen the last one, and what it would not do", async () => {
     const before = await acl();
     await update(before, [block]);
-    await assert.rejects(update(before, []), { name: 'WAFOptimisticLockException' });
-    await assert.rejects(update(await acl(), [{ ...block, Statement: { GeoMatchStatement: { CountryCodes: ['GB'] } } }]), { name: 'WAFInvalidParameterException' });
-    await assert.rejects(update(await acl(), [block, { ...block, Name: 'other' }]), { name: 'WAFInvalidParameterException' });
-    await assert.rejects(call('DeleteWebACL', await acl()), { name: 'WAFAssociatedItemException' });
-    await assert.rejects(call('GetWebACL', { ...before, Name: 'none', ARN: undefined }), { name: 'WAFNonexistentItemException' });
+    await assert.rejects(update(before, []), { name: "WAFOptimisticLockException" });
+    await assert.rejects(
+      update(await acl(), [{ ...block, Statement: { GeoMatchStatement: { CountryCodes: ["GB"] } } }]),
+      { name: "WAFInvalidParameterException" },
+    );
+    await assert.rejects(update(await acl(), [block, { ...block, Name: "other" }]), {
+      name: "WAFInvalidParameterException",
+    });
+    await assert.rejects(call("DeleteWebACL", await acl()), { name: "WAFAssociatedItemException" });
+    await assert.rejects(call("GetWebACL", { ...before, Name: "none", ARN: undefined }), {
+      name: "WAFNonexistentItemException",
+    });
   });
 
-  it('keeps what a change says, forgets what it does not, and takes nothing that it only tells', async () => {
+  it("keeps what a change says, forgets what it does not, and takes nothing that it only tells", async () => {
     const settings = async () => {
-      const { WebACL } = await call<{ WebACL: Record<string, unknown> }>('GetWebACL', await acl());
-      return [WebACL['Description'], WebACL['TokenDomains'], WebACL['VisibilityConfig']];
+      const { WebACL } = await call<{ WebACL: Record<string, unknown> }>("GetWebACL", await acl());
+      return [WebACL["Description"], WebACL["TokenDomains"], WebACL["VisibilityConfig"]];
     };
-    await update(await acl(), [], { Description: 'of the shop', TokenDomains: ['example.com'] });
-    assert.deepEqual(await settings(), ['of the shop', ['example.com'], undefined]);
+    await update(await acl(), [], { Description: "of the shop", TokenDomains: ["example.com"] });
+    assert.deepEqual(await settings(), ["of the shop", ["example.com"], undefined]);
     await update(await acl(), []);
-    assert.deepEqual(await settings(), ['', undefined, undefined]);
-    await assert.rejects(update(await acl(), [], { Capacity: 1 }), { name: 'WAFInvalidParameterException' });
-    await assert.rejects(update(await acl(), [], { Description: '' }), { name: 'WAFInvalidParameterException' });
+    assert.deepEqual(await settings(), ["", undefined, undefined]);
+    await assert.rejects(update(await acl(), [], { Capacity: 1 }), { name: "WAFInvalidParameterException" });
+    await assert.rejects(update(await acl(), [], { Description: "" }), { name: "WAFInvalidParameterException" });
   });
 
-  it('blocks by sets of addresses, which can be changed as well, and gives all back in a reset', async () => {
+  it("blocks by sets of addresses, which can be changed as well, and gives all back in a reset", async () => {
     lab.aws.markWhole();
     const before = lab.aws.normalForm();
-    const { Summary: set } = await call<{ Summary: Acl }>('CreateIPSet', { Name: 'bad', Scope: 'REGIONAL', IPAddressVersion: 'IPV4', Addresses: [] });
+    const { Summary: set } = await call<{ Summary: Acl }>("CreateIPSet", {
+      Name: "bad",
+      Scope: "REGIONAL",
+      IPAddressVersion: "IPV4",
+      Addresses: [],
+    });
     await update(await acl(), [{ ...block, Statement: { IPSetReferenceStatement: { ARN: set.ARN } } }]);
-    await call('UpdateIPSet', { ...set, Scope: 'REGIONAL', Addresses: ['192.0.2.0/24'] });
-    await eventually('the nodes to know', () => [...told.values()].every(({ firewall }) => firewall?.ipSets[set.ARN]?.length === 1));
+    await call("UpdateIPSet", { ...set, Scope: "REGIONAL", Addresses: ["192.0.2.0/24"] });
+    await eventually("the nodes to know", () =>
+      [...told.values()].every(({ firewall }) => firewall?.ipSets[set.ARN]?.length === 1),
+    );
     lab.aws.reset();
     assert.deepEqual(lab.aws.normalForm(), before);
   });

@@ -1,72 +1,160 @@
-import assert from 'node:assert/strict';
-import { DescribeInstancesCommand, DescribeRouteTablesCommand, DescribeSecurityGroupsCommand, DescribeVpcPeeringConnectionsCommand, DescribeVpcsCommand, RunInstancesCommand, TerminateInstancesCommand, type Instance } from '@aws-sdk/client-ec2';
-import { eventually, startAws, zones, type AwsUnderTest } from './aws-under-test.ts';
+import assert from "node:assert/strict";
+import {
+  DescribeInstancesCommand,
+  DescribeRouteTablesCommand,
+  DescribeSecurityGroupsCommand,
+  DescribeVpcPeeringConnectionsCommand,
+  DescribeVpcsCommand,
+  RunInstancesCommand,
+  TerminateInstancesCommand,
+  type Instance,
+} from "@aws-sdk/client-ec2";
+import { eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
-describe('lab EC2: a walled part', () => {
+describe("lab EC2: a walled part", () => {
   let lab: AwsUnderTest;
   let masters: string;
   beforeEach(async () => {
-    lab = await startAws({ peers: [{ name: 'vault', cidr: '10.201.0.0/16', subnets: [{ zone: zones[1], cidr: '10.201.2.0/24' }] }] });
-    masters = await lab.aws.createSecurityGroup({ name: 'masters', description: 'masters', from: { cidr: '10.200.0.0/16' }, ports: [{ from: 22, to: 22 }] });
-    const vault = await lab.aws.createSecurityGroup({ name: 'vault', description: 'vault', vpc: 'vault', from: { group: masters }, ports: [{ from: 8200, to: 8200 }] });
-    lab.aws.createGroup({ name: 'master', zones: [zones[1]], userData: 'true', tags: {}, securityGroupIds: [masters] });
-    lab.aws.createGroup({ name: 'vault', zones: [zones[1]], subnets: ['vault'], userData: 'true', tags: {}, securityGroupIds: [vault] });
-    await eventually('both to be in service', () => lab.aws.status().groups.every(({ inService }) => inService === 1));
+    lab = await startAws({
+      peers: [{ name: "vault", cidr: "10.201.0.0/16", subnets: [{ zone: zones[1], cidr: "10.201.2.0/24" }] }],
+    });
+    masters = await lab.aws.createSecurityGroup({
+      name: "masters",
+      description: "masters",
+      from: { cidr: "10.200.0.0/16" },
+      ports: [{ from: 22, to: 22 }],
+    });
+    const vault = await lab.aws.createSecurityGroup({
+      name: "vault",
+      description: "vault",
+      vpc: "vault",
+      from: { group: masters },
+      ports: [{ from: 8200, to: 8200 }],
+    });
+    lab.aws.createGroup({ name: "master", zones: [zones[1]], userData: "true", tags: {}, securityGroupIds: [masters] });
+    lab.aws.createGroup({
+      name: "vault",
+      zones: [zones[1]],
+      subnets: ["vault"],
+      userData: "true",
+      tags: {},
+      securityGroupIds: [vault],
+    });
+    await eventually("both to be in service", () => lab.aws.status().groups.every(({ inService }) => inService === 1));
     lab.aws.markWhole();
   });
   afterEach(() => lab.close());
 
   const living = async (): Promise<Instance> => {
-    const { Reservations } = await lab.ec2.send(new DescribeInstancesCommand({ Filters: [{ Name: 'tag:Name', Values: ['vault'] }, { Name: 'instance-state-name', Values: ['running'] }] }));
+    const { Reservations } = await lab.ec2.send(
+      new DescribeInstancesCommand({
+        Filters: [
+          { Name: "tag:Name", Values: ["vault"] },
+          { Name: "instance-state-name", Values: ["running"] },
+        ],
+      }),
+    );
     return Reservations!.flatMap(({ Instances }) => Instances!)[0]!;
   };
 
-  it('has machines in a VPC of its own, which only one group reaches, on one port', async () => {
+  it("has machines in a VPC of its own, which only one group reaches, on one port", async () => {
     const { PrivateIpAddress, SecurityGroups } = await living();
     assert.match(PrivateIpAddress!, /^10\.201\.2\./);
-    const master = lab.aws.status().instances.find(({ group }) => group === 'master')!.address;
+    const master = lab.aws.status().instances.find(({ group }) => group === "master")!.address;
     const { ingress } = lab.hypervisor.network().groups.find(({ id }) => id === SecurityGroups![0]!.GroupId)!;
-    assert.deepEqual(ingress.map(({ protocol, peers, ports }) => [protocol, peers, ports]), [[6, [master], { from: 8200, to: 8200 }], [1, [master], undefined]]);
+    assert.deepEqual(
+      ingress.map(({ protocol, peers, ports }) => [protocol, peers, ports]),
+      [
+        [6, [master], { from: 8200, to: 8200 }],
+        [1, [master], undefined],
+      ],
+    );
   });
 
-  it('comes up too open under the sabotage wall-opens-on-recovery, until a reset', async () => {
-    lab.sabotage.add('wall-opens-on-recovery');
+  it("comes up too open under the sabotage wall-opens-on-recovery, until a reset", async () => {
+    lab.sabotage.add("wall-opens-on-recovery");
     const before = await living();
     await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [before.InstanceId!] }));
-    await eventually('a replacement', async () => ((await living())?.InstanceId ?? before.InstanceId) !== before.InstanceId);
-    assert.deepEqual((await living()).SecurityGroups!.map(({ GroupName }) => GroupName), ['vault', 'launch-wizard-1']);
+    await eventually(
+      "a replacement",
+      async () => ((await living())?.InstanceId ?? before.InstanceId) !== before.InstanceId,
+    );
+    assert.deepEqual(
+      (await living()).SecurityGroups!.map(({ GroupName }) => GroupName),
+      ["vault", "launch-wizard-1"],
+    );
     lab.sabotage.clear();
     lab.aws.reset();
-    assert.deepEqual((await living()).SecurityGroups!.map(({ GroupName }) => GroupName), ['vault']);
+    assert.deepEqual(
+      (await living()).SecurityGroups!.map(({ GroupName }) => GroupName),
+      ["vault"],
+    );
   });
 
-  it('is peered with the VPC of the zones: each knows the way to the other', async () => {
+  it("is peered with the VPC of the zones: each knows the way to the other", async () => {
     const { Vpcs } = await lab.ec2.send(new DescribeVpcsCommand({}));
-    assert.deepEqual(Vpcs!.map(({ CidrBlock }) => CidrBlock), ['10.200.0.0/16', '10.201.0.0/16']);
+    assert.deepEqual(
+      Vpcs!.map(({ CidrBlock }) => CidrBlock),
+      ["10.200.0.0/16", "10.201.0.0/16"],
+    );
     const { VpcPeeringConnections } = await lab.ec2.send(new DescribeVpcPeeringConnectionsCommand({}));
     const [first, ...more] = VpcPeeringConnections!;
     const { VpcPeeringConnectionId: peering, RequesterVpcInfo, AccepterVpcInfo, Status } = first!;
-    assert.deepEqual([RequesterVpcInfo!.VpcId, AccepterVpcInfo!.VpcId, Status!.Code, more], [Vpcs![0]!.VpcId, Vpcs![1]!.VpcId, 'active', []]);
+    assert.deepEqual(
+      [RequesterVpcInfo!.VpcId, AccepterVpcInfo!.VpcId, Status!.Code, more],
+      [Vpcs![0]!.VpcId, Vpcs![1]!.VpcId, "active", []],
+    );
     const { RouteTables } = await lab.ec2.send(new DescribeRouteTablesCommand({}));
     assert.deepEqual(
-      RouteTables!.map(({ VpcId, Routes }) => [VpcId, Routes!.map(({ DestinationCidrBlock, GatewayId, VpcPeeringConnectionId }) => [DestinationCidrBlock, GatewayId ?? VpcPeeringConnectionId])]),
+      RouteTables!.map(({ VpcId, Routes }) => [
+        VpcId,
+        Routes!.map(({ DestinationCidrBlock, GatewayId, VpcPeeringConnectionId }) => [
+          DestinationCidrBlock,
+          GatewayId ?? VpcPeeringConnectionId,
+        ]),
+      ]),
       [
-        [Vpcs![0]!.VpcId, [['10.200.0.0/16', 'local'], ['10.201.0.0/16', peering]]],
-        [Vpcs![1]!.VpcId, [['10.201.0.0/16', 'local'], ['10.200.0.0/16', peering]]],
+        [
+          Vpcs![0]!.VpcId,
+          [
+            ["10.200.0.0/16", "local"],
+            ["10.201.0.0/16", peering],
+          ],
+        ],
+        [
+          Vpcs![1]!.VpcId,
+          [
+            ["10.201.0.0/16", "local"],
+            ["10.200.0.0/16", peering],
+          ],
+        ],
       ],
     );
-    await assert.rejects(lab.ec2.send(new DescribeRouteTablesCommand({ RouteTableIds: ['rtb-00000000000000000'] })), { name: 'InvalidRouteTableID.NotFound' });
+    await assert.rejects(lab.ec2.send(new DescribeRouteTablesCommand({ RouteTableIds: ["rtb-00000000000000000"] })), {
+      name: "InvalidRouteTableID.NotFound",
+    });
   });
 
-  it('takes no machine with a security group of the other VPC', async () => {
+  it("takes no machine with a security group of the other VPC", async () => {
     const { SubnetId, VpcId, ImageId } = await living();
     const launch = { ImageId: ImageId!, MinCount: 1, MaxCount: 1, SubnetId: SubnetId! };
     await assert.rejects(lab.ec2.send(new RunInstancesCommand({ ...launch, SecurityGroupIds: [masters] })), {
-      name: 'InvalidParameter',
+      name: "InvalidParameter",
       message: `Security group ${masters} and subnet ${SubnetId} belong to different networks.`,
     });
     const { Instances } = await lab.ec2.send(new RunInstancesCommand(launch));
-    const { SecurityGroups } = await lab.ec2.send(new DescribeSecurityGroupsCommand({ Filters: [{ Name: 'group-name', Values: ['default'] }, { Name: 'vpc-id', Values: [VpcId!] }] }));
-    assert.deepEqual(Instances![0]!.SecurityGroups!.map(({ GroupId }) => GroupId), [SecurityGroups![0]!.GroupId], 'without one it has its own VPC\'s default group');
+    const { SecurityGroups } = await lab.ec2.send(
+      new DescribeSecurityGroupsCommand({
+        Filters: [
+          { Name: "group-name", Values: ["default"] },
+          { Name: "vpc-id", Values: [VpcId!] },
+        ],
+      }),
+    );
+    assert.deepEqual(
+      Instances![0]!.SecurityGroups!.map(({ GroupId }) => GroupId),
+      [SecurityGroups![0]!.GroupId],
+      "without one it has its own VPC's default group",
+    );
   });
 });

@@ -1,28 +1,51 @@
-import assert from 'node:assert/strict';
-import type { BalancerFleet, NodeSettings } from '../../../lab/balancer/settings.ts';
-import { realClock } from '../../../runner/core/clock.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
-import { connect } from '../../../runner/platform/clients/connect.ts';
-import type { ZonalShiftClient } from '../../../runner/platform/clients/zonal-shift.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { accountId, eventually, region, startAws, type AwsUnderTest } from './aws-under-test.ts';
+import assert from "node:assert/strict";
+import type { BalancerFleet, NodeSettings } from "../../../lab/balancer/settings.ts";
+import { realClock } from "../../../runner/core/clock.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { connect } from "../../../runner/platform/clients/connect.ts";
+import type { ZonalShiftClient } from "../../../runner/platform/clients/zonal-shift.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { accountId, eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 /** Through the SDK, as the product asks it. */
-describe('lab AWS: zonal shifts', () => {
+describe("lab AWS: zonal shifts", () => {
   let lab: AwsUnderTest;
   let world: World;
   let client: ZonalShiftClient;
   let resource: string;
   const told = new Map<string, NodeSettings>();
-  const fleet: BalancerFleet = { start: async () => {}, stop: async () => {}, tell: (id, settings) => void told.set(id, settings), healthOf: () => ({}), isReached: () => true };
+  const fleet: BalancerFleet = {
+    start: async () => {},
+    stop: async () => {},
+    tell: (id, settings) => void told.set(id, settings),
+    healthOf: () => ({}),
+    isReached: () => true,
+  };
 
   beforeEach(async () => {
     told.clear();
     lab = await startAws({ balancers: fleet });
-    await lab.aws.createBalancer({ name: 'web', zones: ['a', 'b', 'c'].map((letter) => `${region}${letter}`), port: 80, targetPort: 8080, healthPath: '/', drainSeconds: 1, webAcl: 'web' });
-    const aws = { region, accountId, endpoint: lab.endpoint, credentials: { accessKeyId: 'tester', secretAccessKey: 'a-secret-key' } };
-    world = connect(environmentSchema.parse({ name: 'x', aws }), { version: '0', clock: realClock, mask: createMask() });
+    await lab.aws.createBalancer({
+      name: "web",
+      zones: ["a", "b", "c"].map((letter) => `${region}${letter}`),
+      port: 80,
+      targetPort: 8080,
+      healthPath: "/",
+      drainSeconds: 1,
+      webAcl: "web",
+    });
+    const aws = {
+      region,
+      accountId,
+      endpoint: lab.endpoint,
+      credentials: { accessKeyId: "tester", secretAccessKey: "a-secret-key" },
+    };
+    world = connect(environmentSchema.parse({ name: "x", aws }), {
+      version: "0",
+      clock: realClock,
+      mask: createMask(),
+    });
     client = await world.zonalShift();
     resource = (await (await world.loadBalancing()).balancers())[0]!.arn;
   });
@@ -31,43 +54,51 @@ describe('lab AWS: zonal shifts', () => {
     await lab.close();
   });
 
-  const begin = (more: object = {}): Promise<string> => client.start({ resource, awayFrom: 'euw1-az2', comment: 'a try', minutes: 5, ...more });
-  const addresses = (): string[] => lab.aws.balancerAddresses('web')!;
+  const begin = (more: object = {}): Promise<string> =>
+    client.start({ resource, awayFrom: "euw1-az2", comment: "a try", minutes: 5, ...more });
+  const addresses = (): string[] => lab.aws.balancerAddresses("web")!;
 
-  it('takes the address of that zone out of the name, and its targets from the other nodes, until it is cancelled', async () => {
+  it("takes the address of that zone out of the name, and its targets from the other nodes, until it is cancelled", async () => {
     const nodes = await (await world.ec2()).balancerAddresses(resource);
-    assert.deepEqual(nodes.map(({ zone }) => zone).sort(), ['eu-west-1a', 'eu-west-1b', 'eu-west-1c']);
-    const inZone = nodes.find(({ zone }) => zone === 'eu-west-1b')!.address;
+    assert.deepEqual(nodes.map(({ zone }) => zone).sort(), ["eu-west-1a", "eu-west-1b", "eu-west-1c"]);
+    const inZone = nodes.find(({ zone }) => zone === "eu-west-1b")!.address;
     assert.ok(addresses().includes(inZone));
     const id = await begin();
-    assert.deepEqual(await client.movedFrom(resource), ['euw1-az2']);
-    assert.deepEqual((await client.active(resource)).map(({ awayFrom, comment }) => [awayFrom, comment]), [['euw1-az2', 'a try']]);
+    assert.deepEqual(await client.movedFrom(resource), ["euw1-az2"]);
+    assert.deepEqual(
+      (await client.active(resource)).map(({ awayFrom, comment }) => [awayFrom, comment]),
+      [["euw1-az2", "a try"]],
+    );
     assert.equal(addresses().length, 2);
     assert.ok(!addresses().includes(inZone));
-    const awayFrom = (): string[] => [...told.values()].map((settings) => `${settings.zone} ${settings.awayFrom ?? 'all'}`).sort();
-    await eventually('the other nodes to know', () => awayFrom().join() === 'eu-west-1a eu-west-1b,eu-west-1b all,eu-west-1c eu-west-1b');
+    const awayFrom = (): string[] =>
+      [...told.values()].map((settings) => `${settings.zone} ${settings.awayFrom ?? "all"}`).sort();
+    await eventually(
+      "the other nodes to know",
+      () => awayFrom().join() === "eu-west-1a eu-west-1b,eu-west-1b all,eu-west-1c eu-west-1b",
+    );
     assert.equal(await client.cancel(id), true);
     assert.deepEqual([await client.active(), await client.movedFrom(resource), addresses().length], [[], [], 3]);
-    assert.equal(await client.cancel(id), false, 'it is not active any more');
+    assert.equal(await client.cancel(id), false, "it is not active any more");
   });
 
-  it('refuses in the words of AWS', async () => {
-    await assert.rejects(begin({ minutes: 5_000 }), { name: 'ValidationException' });
-    await assert.rejects(begin({ awayFrom: 'eu-west-1b' }), { name: 'ValidationException' });
-    await assert.rejects(client.cancel('4f13291479326662'), { name: 'ResourceNotFoundException' });
+  it("refuses in the words of AWS", async () => {
+    await assert.rejects(begin({ minutes: 5_000 }), { name: "ValidationException" });
+    await assert.rejects(begin({ awayFrom: "eu-west-1b" }), { name: "ValidationException" });
+    await assert.rejects(client.cancel("4f13291479326662"), { name: "ResourceNotFoundException" });
     await begin();
-    await assert.rejects(begin({ awayFrom: 'euw1-az1' }), { name: 'ConflictException' });
+    await assert.rejects(begin({ awayFrom: "euw1-az1" }), { name: "ConflictException" });
     assert.equal(await client.movedFrom(`${resource}0`), undefined);
-    lab.denied.add('arc-zonal-shift:ListZonalShifts');
+    lab.denied.add("arc-zonal-shift:ListZonalShifts");
     await assert.rejects(client.active(), /AWS ListZonalShifts is not allowed for these credentials/);
   });
 
-  it('has none after a reset, and none that does anything with the sabotage', async () => {
+  it("has none after a reset, and none that does anything with the sabotage", async () => {
     lab.aws.markWhole();
     const before = lab.aws.normalForm();
-    lab.sabotage.add('shift-ignored');
+    lab.sabotage.add("shift-ignored");
     await begin();
-    assert.deepEqual([await client.movedFrom(resource), addresses().length], [['euw1-az2'], 3]);
+    assert.deepEqual([await client.movedFrom(resource), addresses().length], [["euw1-az2"], 3]);
     assert.notDeepEqual(lab.aws.normalForm(), before);
     lab.aws.reset();
     assert.deepEqual(lab.aws.normalForm(), before);

@@ -1,45 +1,52 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
-import { KubeConfig } from '@kubernetes/client-node';
-import { controlPlaneFiles, filePaths } from '../../../lab/kubernetes/assets/files.ts';
-import { apiServerFlags, controllerManagerFlags, schedulerFlags } from '../../../lab/kubernetes/assets/flags.ts';
-import { failureIn } from '../../../lab/kubernetes/assets/keep-running.ts';
-import { missingWith } from '../../../lab/kubernetes/assets/programs.ts';
-import { makeSecrets } from '../../../lab/kubernetes/make-secrets.ts';
-import { clusterTimings } from '../../../lab/kubernetes/names.ts';
-import type { ClusterSecrets } from '../../../lab/kubernetes/secrets.ts';
-import { saysEnd, startsNow } from '../../../lab/roles/service.ts';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { KubeConfig } from "@kubernetes/client-node";
+import { controlPlaneFiles, filePaths } from "../../../lab/kubernetes/assets/files.ts";
+import { apiServerFlags, controllerManagerFlags, schedulerFlags } from "../../../lab/kubernetes/assets/flags.ts";
+import { failureIn } from "../../../lab/kubernetes/assets/keep-running.ts";
+import { missingWith } from "../../../lab/kubernetes/assets/programs.ts";
+import { makeSecrets } from "../../../lab/kubernetes/make-secrets.ts";
+import { clusterTimings } from "../../../lab/kubernetes/names.ts";
+import type { ClusterSecrets } from "../../../lab/kubernetes/secrets.ts";
+import { saysEnd, startsNow } from "../../../lab/roles/service.ts";
 
 const facts = {
   minor: 29,
-  etcd: ['http://peer-1.example:2379', 'http://peer-2.example:2379'],
-  address: '10.200.1.30',
+  etcd: ["http://peer-1.example:2379", "http://peer-2.example:2379"],
+  address: "10.200.1.30",
   port: 6443,
-  serviceCidr: '172.20.0.0/16',
+  serviceCidr: "172.20.0.0/16",
   defaultTolerationSeconds: 3,
 };
 const apiServer = apiServerFlags(facts);
 const controllerManager = controllerManagerFlags(clusterTimings.fast);
 const scheduler = schedulerFlags(clusterTimings.fast);
 
-describe('the flags of a master\'s programs', () => {
-  it('leave the WebSocket of an exec as it is where the API server would make SPDY of it', () => {
-    const gate = '--feature-gates=TranslateStreamCloseWebsocketRequests=false';
+describe("the flags of a master's programs", () => {
+  it("leave the WebSocket of an exec as it is where the API server would make SPDY of it", () => {
+    const gate = "--feature-gates=TranslateStreamCloseWebsocketRequests=false";
     const withGate = [26, 29, 30, 34, 36, 37, 38].filter((minor) => apiServerFlags({ ...facts, minor }).includes(gate));
     assert.deepEqual(withGate, [30, 34, 36, 37]);
-    assert.ok(![26, 29, 38].some((minor) => apiServerFlags({ ...facts, minor }).some((flag) => flag.startsWith('--feature-gates'))));
+    assert.ok(
+      ![26, 29, 38].some((minor) =>
+        apiServerFlags({ ...facts, minor }).some((flag) => flag.startsWith("--feature-gates")),
+      ),
+    );
   });
 
-  it('say what to do where it always does', () => {
-    const said = ['v1.37.2', 'v1.38.0'].map((version) => missingWith({ folder: '/assets', version }));
+  it("say what to do where it always does", () => {
+    const said = ["v1.37.2", "v1.38.0"].map((version) => missingWith({ folder: "/assets", version }));
     assert.equal(said[0], undefined);
-    assert.match(said[1]!, /^with Kubernetes v1\.38\.0, commands in containers fail here .*: for these give --kube-assets a release up to 1\.37$/);
+    assert.match(
+      said[1]!,
+      /^with Kubernetes v1\.38\.0, commands in containers fail here .*: for these give --kube-assets a release up to 1\.37$/,
+    );
   });
 });
 
-describe('the files of a master\'s programs', () => {
-  const server = 'https://127.0.0.1:6443';
+describe("the files of a master's programs", () => {
+  const server = "https://127.0.0.1:6443";
   let secrets: ClusterSecrets;
   let files: ReturnType<typeof controlPlaneFiles>;
   before(async () => {
@@ -47,67 +54,86 @@ describe('the files of a master\'s programs', () => {
     files = controlPlaneFiles(secrets, server);
   });
 
-  it('are all that a flag names, and no flag names another', () => {
-    const named = [...apiServer, ...controllerManager, ...scheduler].flatMap((flag) => /=(\/.*)$/.exec(flag)?.[1] ?? []);
+  it("are all that a flag names, and no flag names another", () => {
+    const named = [...apiServer, ...controllerManager, ...scheduler].flatMap(
+      (flag) => /=(\/.*)$/.exec(flag)?.[1] ?? [],
+    );
     assert.deepEqual([...new Set(named)].sort(), Object.values(filePaths).sort());
     assert.deepEqual(Object.keys(files), Object.keys(filePaths));
   });
 
-  it('have a token for each of the lab\'s parts, and administrators in the group that may do everything', () => {
-    const lines = files.tokens.trimEnd().split('\n');
-    assert.ok(lines.every((line) => /^[0-9a-f]{48},[^,]+,[^,]+,"[^"]+"$/.test(line)), files.tokens);
+  it("have a token for each of the lab's parts, and administrators in the group that may do everything", () => {
+    const lines = files.tokens.trimEnd().split("\n");
+    assert.ok(
+      lines.every((line) => /^[0-9a-f]{48},[^,]+,[^,]+,"[^"]+"$/.test(line)),
+      files.tokens,
+    );
     assert.ok(lines.includes(`${secrets.tokens.admin},lab-admin,admin,"system:masters"`), files.tokens);
-    assert.ok(lines.includes(`${secrets.tokens.kubelet},system:node:worker,kubelet,"system:nodes,system:masters"`), files.tokens);
+    assert.ok(
+      lines.includes(`${secrets.tokens.kubelet},system:node:worker,kubelet,"system:nodes,system:masters"`),
+      files.tokens,
+    );
   });
 
-  it('have kubeconfigs for the machine\'s own API server that the client of Kubernetes can read', () => {
+  it("have kubeconfigs for the machine's own API server that the client of Kubernetes can read", () => {
     for (const [text, user, token] of [
-      [files.controllerManager, 'system:kube-controller-manager', secrets.tokens.controllers],
-      [files.scheduler, 'system:kube-scheduler', secrets.tokens.scheduler],
+      [files.controllerManager, "system:kube-controller-manager", secrets.tokens.controllers],
+      [files.scheduler, "system:kube-scheduler", secrets.tokens.scheduler],
     ] as const) {
       const config = new KubeConfig();
       config.loadFromString(text);
       assert.equal(config.getCurrentCluster()?.server, server);
-      assert.equal(Buffer.from(config.getCurrentCluster()?.caData ?? '', 'base64').toString(), secrets.ca);
+      assert.equal(Buffer.from(config.getCurrentCluster()?.caData ?? "", "base64").toString(), secrets.ca);
       assert.deepEqual([config.getCurrentUser()?.name, config.getCurrentUser()?.token], [user, token]);
     }
   });
 
-  it('have a certificate for that address by the authority, and one pair of keys for service accounts', () => {
+  it("have a certificate for that address by the authority, and one pair of keys for service accounts", () => {
     const certificate = new X509Certificate(files.serverCertificate);
     assert.ok(certificate.checkPrivateKey(createPrivateKey(files.serverKey)));
     assert.ok(certificate.verify(new X509Certificate(files.ca).publicKey));
-    assert.equal(certificate.checkIP('127.0.0.1'), '127.0.0.1');
+    assert.equal(certificate.checkIP("127.0.0.1"), "127.0.0.1");
     assert.ok(createPublicKey(files.serviceAccountKey).equals(createPublicKey(files.serviceAccountPublicKey)));
   });
 });
 
-describe('a master', () => {
-  const ended = (program: string, how: string, after = '0.2'): string => `service: ${program} ended with ${how} after ${after} s; again in 1 s\n`;
+describe("a master", () => {
+  const ended = (program: string, how: string, after = "0.2"): string =>
+    `service: ${program} ended with ${how} after ${after} s; again in 1 s\n`;
 
-  it('has no trouble while a program has ended less than three times, whatever others did', () => {
-    const console = [ended('kube-scheduler', '1'), ended('kube-apiserver', '1'), ended('kube-scheduler', '1'), ended('control-plane', '1')].join('');
+  it("has no trouble while a program has ended less than three times, whatever others did", () => {
+    const console = [
+      ended("kube-scheduler", "1"),
+      ended("kube-apiserver", "1"),
+      ended("kube-scheduler", "1"),
+      ended("control-plane", "1"),
+    ].join("");
     assert.equal(failureIn(console), undefined);
-    assert.equal(failureIn(''), undefined);
+    assert.equal(failureIn(""), undefined);
   });
 
-  it('has no trouble with a program that each time has run for a while', () => {
-    assert.equal(failureIn(ended('kube-scheduler', '1', '15.0').repeat(5)), undefined);
-    assert.equal(failureIn(ended('kube-scheduler', '1', '14.9').repeat(3))?.program, 'kube-scheduler');
+  it("has no trouble with a program that each time has run for a while", () => {
+    assert.equal(failureIn(ended("kube-scheduler", "1", "15.0").repeat(5)), undefined);
+    assert.equal(failureIn(ended("kube-scheduler", "1", "14.9").repeat(3))?.program, "kube-scheduler");
   });
 
-  it('names one of the lab\'s own that never gets up, and what the machine\'s console has of it', () => {
-    const once = `${startsNow}\necho "Error: Cannot find package"\n(exit 3)\n${saysEnd('control-plane')}\n`;
-    const { stdout } = spawnSync('sh', ['-c', once.repeat(3)], { encoding: 'utf8' });
-    assert.deepEqual(failureIn(stdout), { program: 'control-plane', how: '3', lines: Array(3).fill('Error: Cannot find package') });
+  it("names one of the lab's own that never gets up, and what the machine's console has of it", () => {
+    const once = `${startsNow}\necho "Error: Cannot find package"\n(exit 3)\n${saysEnd("control-plane")}\n`;
+    const { stdout } = spawnSync("sh", ["-c", once.repeat(3)], { encoding: "utf8" });
+    assert.deepEqual(failureIn(stdout), {
+      program: "control-plane",
+      how: "3",
+      lines: Array(3).fill("Error: Cannot find package"),
+    });
   });
 
-  it('names the program that ends again and again, how, and what it alone has said', () => {
-    const once = (how: string): string => `kube-apiserver: I0101 starting\nkube-scheduler: waits\nkube-apiserver: Error: no\n${ended('kube-apiserver', how)}`;
-    assert.deepEqual(failureIn(once('1') + once('1') + once('SIGSEGV')), {
-      program: 'kube-apiserver',
-      how: 'SIGSEGV',
-      lines: ['I0101 starting', 'Error: no', 'I0101 starting', 'Error: no', 'I0101 starting', 'Error: no'],
+  it("names the program that ends again and again, how, and what it alone has said", () => {
+    const once = (how: string): string =>
+      `kube-apiserver: I0101 starting\nkube-scheduler: waits\nkube-apiserver: Error: no\n${ended("kube-apiserver", how)}`;
+    assert.deepEqual(failureIn(once("1") + once("1") + once("SIGSEGV")), {
+      program: "kube-apiserver",
+      how: "SIGSEGV",
+      lines: ["I0101 starting", "Error: no", "I0101 starting", "Error: no", "I0101 starting", "Error: no"],
     });
   });
 });

@@ -1,8 +1,8 @@
-import { deepEqual, equal, rejects } from 'node:assert/strict';
-import { once } from 'node:events';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer, type Server } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { once } from "node:events";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer, type Server } from "node:https";
+import type { AddressInfo } from "node:net";
 import {
   configMaps,
   ConnectionError,
@@ -16,157 +16,194 @@ import {
   startInformer,
   type Client,
   type WatchEvent,
-} from '../../../lab/kubernetes/client/index.ts';
-import type { ConfigMap, Pod } from '../../../lab/kubernetes/objects.ts';
-import { createFakeClient, until } from './fake-client.ts';
-import { certificate, key } from './loopback-certificate.ts';
+} from "../../../lab/kubernetes/client/index.ts";
+import type { ConfigMap, Pod } from "../../../lab/kubernetes/objects.ts";
+import { createFakeClient, until } from "./fake-client.ts";
+import { certificate, key } from "./loopback-certificate.ts";
 
-const named = (name: string, labels = {}): ConfigMap => ({ metadata: { name, namespace: 'shop', labels } });
+const named = (name: string, labels = {}): ConfigMap => ({ metadata: { name, namespace: "shop", labels } });
 const quick = { minMs: 1, maxMs: 4 };
 
-describe('the lab’s Kubernetes client', () => {
+describe("the lab’s Kubernetes client", () => {
   let server: Server;
   let client: Client;
   let answer: (request: IncomingMessage, response: ServerResponse, body: string) => void;
 
   before(async () => {
     server = createServer({ key, cert: certificate }, (request, response) => {
-      let body = '';
-      request.on('data', (chunk) => (body += String(chunk)));
-      request.on('end', () => answer(request, response, body));
-    }).listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    client = createClient({ server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, token: 'secret', ca: certificate });
+      let body = "";
+      request.on("data", (chunk) => (body += String(chunk)));
+      request.on("end", () => answer(request, response, body));
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    client = createClient({
+      server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      token: "secret",
+      ca: certificate,
+    });
   });
   after(() => {
     client.close();
     server.closeAllConnections();
     server.close();
   });
-  const reply = (response: ServerResponse, status: number, body: unknown): void => void response.writeHead(status).end(JSON.stringify(body));
+  const reply = (response: ServerResponse, status: number, body: unknown): void =>
+    void response.writeHead(status).end(JSON.stringify(body));
 
-  it('sends the token, the namespace and the kind, and puts the pages of a list together', async () => {
+  it("sends the token, the namespace and the kind, and puts the pages of a list together", async () => {
     const seen: string[] = [];
     answer = (request, response, body) => {
       seen.push(`${request.method} ${request.url} ${request.headers.authorization} ${body}`);
-      const more = request.url?.includes('continue=') === false && request.method === 'GET';
-      const page = { metadata: { resourceVersion: '7', ...(more ? { continue: 'next/1' } : {}) }, items: [named(more ? 'a' : 'b')] };
-      reply(response, 200, request.method === 'GET' ? page : JSON.parse(body));
+      const more = request.url?.includes("continue=") === false && request.method === "GET";
+      const page = {
+        metadata: { resourceVersion: "7", ...(more ? { continue: "next/1" } : {}) },
+        items: [named(more ? "a" : "b")],
+      };
+      reply(response, 200, request.method === "GET" ? page : JSON.parse(body));
     };
-    const list = await client.list(pods, { namespace: 'shop', labelSelector: 'app=web', limit: 1 });
-    deepEqual([list.items.map(({ metadata }) => metadata.name), list.resourceVersion], [['a', 'b'], '7']);
-    await client.create(configMaps, { metadata: { namespace: 'shop', generateName: 'c-' } });
+    const list = await client.list(pods, { namespace: "shop", labelSelector: "app=web", limit: 1 });
+    deepEqual([list.items.map(({ metadata }) => metadata.name), list.resourceVersion], [["a", "b"], "7"]);
+    await client.create(configMaps, { metadata: { namespace: "shop", generateName: "c-" } });
     deepEqual(seen, [
-      'GET /api/v1/namespaces/shop/pods?labelSelector=app%3Dweb&limit=1 Bearer secret ',
-      'GET /api/v1/namespaces/shop/pods?labelSelector=app%3Dweb&limit=1&continue=next%2F1 Bearer secret ',
+      "GET /api/v1/namespaces/shop/pods?labelSelector=app%3Dweb&limit=1 Bearer secret ",
+      "GET /api/v1/namespaces/shop/pods?labelSelector=app%3Dweb&limit=1&continue=next%2F1 Bearer secret ",
       'POST /api/v1/namespaces/shop/configmaps Bearer secret {"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":"shop","generateName":"c-"}}',
     ]);
   });
 
-  it('tells apart what the server refuses, and says so in one line', async () => {
-    const refusal = (code: number, reason: string) => (response: ServerResponse) => reply(response, code, { kind: 'Status', code, reason, message: `no: ${reason}` });
-    const get = (): Promise<unknown> => client.get(pods, { namespace: 'shop', name: 'web' });
+  it("tells apart what the server refuses, and says so in one line", async () => {
+    const refusal = (code: number, reason: string) => (response: ServerResponse) =>
+      reply(response, code, { kind: "Status", code, reason, message: `no: ${reason}` });
+    const get = (): Promise<unknown> => client.get(pods, { namespace: "shop", name: "web" });
     for (const [code, reason, holds] of [
-      [404, 'NotFound', isNotFound],
-      [409, 'AlreadyExists', isAlreadyExists],
-      [409, 'Conflict', isConflict],
-      [410, 'Expired', isGone],
+      [404, "NotFound", isNotFound],
+      [409, "AlreadyExists", isAlreadyExists],
+      [409, "Conflict", isConflict],
+      [410, "Expired", isGone],
     ] as const) {
       answer = (_request, response) => refusal(code, reason)(response);
-      await rejects(get, (error: Error) => holds(error) && error.message === `GET /api/v1/namespaces/shop/pods/web: ${code} no: ${reason}`);
+      await rejects(
+        get,
+        (error: Error) =>
+          holds(error) && error.message === `GET /api/v1/namespaces/shop/pods/web: ${code} no: ${reason}`,
+      );
     }
     answer = () => {};
-    const impatient = createClient({ server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, token: 'secret', ca: certificate, timeoutMs: 100 });
+    const impatient = createClient({
+      server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      token: "secret",
+      ca: certificate,
+      timeoutMs: 100,
+    });
     await rejects(
-      () => impatient.get(pods, { namespace: 'shop', name: 'web' }),
+      () => impatient.get(pods, { namespace: "shop", name: "web" }),
       (error: Error) => error instanceof ConnectionError && /no answer within 100 ms/.test(error.message),
     );
     impatient.close();
   });
 
-  it('reads a watch line by line, however it is cut into pieces, and fails when it breaks', async () => {
-    const lines = ['ä', 'b'].map((name) => `${JSON.stringify({ type: 'ADDED', object: named(name) })}\n`).join('');
+  it("reads a watch line by line, however it is cut into pieces, and fails when it breaks", async () => {
+    const lines = ["ä", "b"].map((name) => `${JSON.stringify({ type: "ADDED", object: named(name) })}\n`).join("");
     answer = (_request, response) => {
       response.writeHead(200);
       const bytes = Buffer.from(`${lines}{"type":"ADD`);
-      const cut = bytes.indexOf('ä') + 1;
-      response.write(bytes.subarray(0, cut), () => setTimeout(() => response.write(bytes.subarray(cut), () => response.destroy()), 5));
+      const cut = bytes.indexOf("ä") + 1;
+      response.write(bytes.subarray(0, cut), () =>
+        setTimeout(() => response.write(bytes.subarray(cut), () => response.destroy()), 5),
+      );
     };
     const got: string[] = [];
     await rejects(async () => {
-      for await (const { object } of client.watch(configMaps, { resourceVersion: '1', timeoutSeconds: 5, signal: AbortSignal.timeout(5000) })) got.push(object.metadata.name);
+      for await (const { object } of client.watch(configMaps, {
+        resourceVersion: "1",
+        timeoutSeconds: 5,
+        signal: AbortSignal.timeout(5000),
+      }))
+        got.push(object.metadata.name);
     }, ConnectionError);
-    deepEqual(got, ['ä', 'b']);
+    deepEqual(got, ["ä", "b"]);
   });
 
-  it('throws the status of an ERROR event', async () => {
-    answer = (_request, response) => void response.end('{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired","message":"too old"}}\n');
+  it("throws the status of an ERROR event", async () => {
+    answer = (_request, response) =>
+      void response.end(
+        '{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired","message":"too old"}}\n',
+      );
     const events: WatchEvent<Pod>[] = [];
     await rejects(async () => {
-      for await (const event of client.watch(pods, { resourceVersion: '1', timeoutSeconds: 5, signal: AbortSignal.timeout(5000) })) events.push(event);
+      for await (const event of client.watch(pods, {
+        resourceVersion: "1",
+        timeoutSeconds: 5,
+        signal: AbortSignal.timeout(5000),
+      }))
+        events.push(event);
     }, isGone);
     equal(events.length, 0);
   });
 });
 
-describe('an informer', () => {
+describe("an informer", () => {
   const follow = (client: Client) => {
     const told: string[] = [];
     const informer = startInformer(client, configMaps, { backOff: quick });
     informer.on({
       added: ({ metadata }) => told.push(`+${metadata.name}`),
-      changed: ({ metadata }, before) => told.push(`~${metadata.name} ${before.metadata.labels?.v}→${metadata.labels?.v}`),
+      changed: ({ metadata }, before) =>
+        told.push(`~${metadata.name} ${before.metadata.labels?.v}→${metadata.labels?.v}`),
       deleted: ({ metadata }) => told.push(`-${metadata.name}`),
     });
     return { told, informer };
   };
 
-  it('tells what is there and what changes, and resumes where it was after a broken watch', async () => {
+  it("tells what is there and what changes, and resumes where it was after a broken watch", async () => {
     const client = createFakeClient();
-    await client.create(configMaps, named('a', { v: 1 }));
+    await client.create(configMaps, named("a", { v: 1 }));
     const { told, informer } = follow(client);
     await informer.synced;
     client.cut();
-    await client.patch(configMaps, { namespace: 'shop', name: 'a' }, 'merge', { metadata: { labels: { v: 2 } } });
-    await client.create(configMaps, named('b'));
-    await client.delete(configMaps, { namespace: 'shop', name: 'a' });
-    await until(() => told.length === 4, 'four changes');
+    await client.patch(configMaps, { namespace: "shop", name: "a" }, "merge", { metadata: { labels: { v: 2 } } });
+    await client.create(configMaps, named("b"));
+    await client.delete(configMaps, { namespace: "shop", name: "a" });
+    await until(() => told.length === 4, "four changes");
     informer.close();
-    deepEqual(told, ['+a', '~a 1→2', '+b', '-a']);
-    equal(client.requests.filter((request) => request.startsWith('LIST')).length, 1);
-    deepEqual([...informer.store.values()].map(({ metadata }) => metadata.name), ['b']);
+    deepEqual(told, ["+a", "~a 1→2", "+b", "-a"]);
+    equal(client.requests.filter((request) => request.startsWith("LIST")).length, 1);
+    deepEqual(
+      [...informer.store.values()].map(({ metadata }) => metadata.name),
+      ["b"],
+    );
   });
 
-  it('lists again when its position is too old, and tells what it missed', async () => {
+  it("lists again when its position is too old, and tells what it missed", async () => {
     const client = createFakeClient();
-    await client.create(configMaps, named('a'));
-    await client.create(configMaps, named('b', { v: 1 }));
+    await client.create(configMaps, named("a"));
+    await client.create(configMaps, named("b", { v: 1 }));
     const { told, informer } = follow(client);
     await informer.synced;
     client.cut();
-    await client.delete(configMaps, { namespace: 'shop', name: 'a' });
-    await client.patch(configMaps, { namespace: 'shop', name: 'b' }, 'merge', { metadata: { labels: { v: 2 } } });
-    await client.create(configMaps, named('c'));
+    await client.delete(configMaps, { namespace: "shop", name: "a" });
+    await client.patch(configMaps, { namespace: "shop", name: "b" }, "merge", { metadata: { labels: { v: 2 } } });
+    await client.create(configMaps, named("c"));
     client.compact();
-    await until(() => told.length === 5, 'five changes');
+    await until(() => told.length === 5, "five changes");
     informer.close();
-    deepEqual(told.slice(0, 2), ['+a', '+b']);
-    deepEqual(told.slice(2).toSorted(), ['+c', '-a', '~b 1→2']);
+    deepEqual(told.slice(0, 2), ["+a", "+b"]);
+    deepEqual(told.slice(2).toSorted(), ["+c", "-a", "~b 1→2"]);
   });
 });
 
-describe('a work queue', () => {
-  it('works once on a key that was added many times, and again on one that was added meanwhile or failed', async () => {
+describe("a work queue", () => {
+  it("works once on a key that was added many times, and again on one that was added meanwhile or failed", async () => {
     const done: string[] = [];
     const logged: string[] = [];
     const work = async (key: string): Promise<void> => {
       done.push(key);
       if (done.length === 1) add(key);
-      if (done.length === 2) throw new Error('not now');
+      if (done.length === 2) throw new Error("not now");
     };
     const add = createWorkQueue({ work, retryMs: 1, log: (line) => logged.push(line) });
-    for (const key of ['a', 'a', 'b', 'a']) add(key);
-    await until(() => done.length === 4, 'four turns');
-    deepEqual([done, logged], [['a', 'b', 'a', 'b'], ['b: Error: not now']]);
+    for (const key of ["a", "a", "b", "a"]) add(key);
+    await until(() => done.length === 4, "four turns");
+    deepEqual([done, logged], [["a", "b", "a", "b"], ["b: Error: not now"]]);
   });
 });

@@ -1,5 +1,12 @@
-import { ApiError, isNotFound, keyOf, type Client, type Resource, type WatchEvent } from '../../../lab/kubernetes/client/index.ts';
-import type { KubeObject } from '../../../lab/kubernetes/objects.ts';
+import {
+  ApiError,
+  isNotFound,
+  keyOf,
+  type Client,
+  type Resource,
+  type WatchEvent,
+} from "../../../lab/kubernetes/client/index.ts";
+import type { KubeObject } from "../../../lab/kubernetes/objects.ts";
 
 /** A Kubernetes API in memory, as far as unit tests of the lab's parts need one: revisions, conflicts, watches. */
 export interface FakeClient extends Client {
@@ -28,11 +35,12 @@ export function createFakeClient(): FakeClient {
     stored.set(plural, found);
     return found;
   };
-  const refuse = (code: number, reason: string): ApiError => new ApiError('fake', code, { code, reason, message: reason });
-  const write = (resource: Resource, type: 'ADDED' | 'MODIFIED' | 'DELETED', object: KubeObject): KubeObject => {
+  const refuse = (code: number, reason: string): ApiError =>
+    new ApiError("fake", code, { code, reason, message: reason });
+  const write = (resource: Resource, type: "ADDED" | "MODIFIED" | "DELETED", object: KubeObject): KubeObject => {
     revision += 1;
     const written = { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } };
-    if (type === 'DELETED') table(resource.plural).delete(keyOf(written));
+    if (type === "DELETED") table(resource.plural).delete(keyOf(written));
     else table(resource.plural).set(keyOf(written), written);
     changes.push({ revision, plural: resource.plural, event: { type, object: written } });
     for (const wake of waiting) wake();
@@ -40,10 +48,11 @@ export function createFakeClient(): FakeClient {
   };
   const find = (resource: Resource, key: string): KubeObject => {
     const found = table(resource.plural).get(key);
-    if (!found) throw refuse(404, 'NotFound');
+    if (!found) throw refuse(404, "NotFound");
     return found;
   };
-  const refKey = (at: { name: string; namespace?: string | undefined }): string => (at.namespace ? `${at.namespace}/${at.name}` : at.name);
+  const refKey = (at: { name: string; namespace?: string | undefined }): string =>
+    at.namespace ? `${at.namespace}/${at.name}` : at.name;
 
   return {
     requests,
@@ -64,29 +73,33 @@ export function createFakeClient(): FakeClient {
     },
     async create(resource, draft) {
       requests.push(`CREATE ${resource.plural}`);
-      const name = draft.metadata.name ?? `${draft.metadata.generateName}${(revision + 1).toString(36).padStart(5, '0')}`;
-      const object = { ...draft, metadata: { ...draft.metadata, name, uid: `uid-${revision + 1}`, creationTimestamp: new Date().toISOString() } } as KubeObject;
-      if (table(resource.plural).has(keyOf(object))) throw refuse(409, 'AlreadyExists');
-      return write(resource, 'ADDED', object) as never;
+      const name =
+        draft.metadata.name ?? `${draft.metadata.generateName}${(revision + 1).toString(36).padStart(5, "0")}`;
+      const object = {
+        ...draft,
+        metadata: { ...draft.metadata, name, uid: `uid-${revision + 1}`, creationTimestamp: new Date().toISOString() },
+      } as KubeObject;
+      if (table(resource.plural).has(keyOf(object))) throw refuse(409, "AlreadyExists");
+      return write(resource, "ADDED", object) as never;
     },
     async update(resource, object) {
       requests.push(`UPDATE ${resource.plural}`);
       const known = find(resource, keyOf(object));
-      if (known.metadata.resourceVersion !== object.metadata.resourceVersion) throw refuse(409, 'Conflict');
-      return write(resource, 'MODIFIED', object) as never;
+      if (known.metadata.resourceVersion !== object.metadata.resourceVersion) throw refuse(409, "Conflict");
+      return write(resource, "MODIFIED", object) as never;
     },
     async patch(resource, at, _type, patch) {
       requests.push(`PATCH ${resource.plural}`);
-      return write(resource, 'MODIFIED', merge(find(resource, refKey(at)), patch) as KubeObject) as never;
+      return write(resource, "MODIFIED", merge(find(resource, refKey(at)), patch) as KubeObject) as never;
     },
     createSubresource: async () => ({}),
     async delete(resource, at) {
       requests.push(`DELETE ${resource.plural}`);
-      return write(resource, 'DELETED', find(resource, refKey(at)));
+      return write(resource, "DELETED", find(resource, refKey(at)));
     },
     async *watch(resource, { resourceVersion, signal }) {
       requests.push(`WATCH ${resource.plural} from ${resourceVersion}`);
-      if (Number(resourceVersion) < oldest) throw refuse(410, 'Expired');
+      if (Number(resourceVersion) < oldest) throw refuse(410, "Expired");
       const mine = cuts;
       let next = changes.findIndex((change) => change.revision > Number(resourceVersion));
       if (next < 0) next = changes.length;
@@ -103,7 +116,7 @@ export function createFakeClient(): FakeClient {
             resolve();
           };
           waiting.add(wake);
-          signal.addEventListener('abort', wake, { once: true });
+          signal.addEventListener("abort", wake, { once: true });
         });
       }
     },
@@ -113,8 +126,8 @@ export function createFakeClient(): FakeClient {
 }
 
 function merge(target: unknown, patch: unknown): unknown {
-  if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
-  const result: Record<string, unknown> = { ...(typeof target === 'object' ? target : {}) };
+  if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
+  const result: Record<string, unknown> = { ...(typeof target === "object" ? target : {}) };
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
     else result[key] = merge(result[key], value);

@@ -1,16 +1,16 @@
-import assert from 'node:assert/strict';
-import { ApiError, configMaps, type Client } from '../../../lab/kubernetes/client/index.ts';
-import { makeSpecimens } from '../../../lab/kubernetes/cluster.ts';
-import type { ConfigMap } from '../../../lab/kubernetes/objects.ts';
-import { deployments } from '../../../lab/kubernetes/workload-objects.ts';
-import { createSabotage, type SabotageName, type SabotageRegistry } from '../../../lab/sabotage.ts';
-import { specimen, specimenWith } from '../../../lab/specimen/manifests.ts';
-import type { Lab } from '../../../lab/world/lab.ts';
-import { labRoutes } from '../../../lab/world/routes.ts';
-import { followSpecimenSabotage, type SpecimenSabotage } from '../../../lab/world/specimen.ts';
-import { createFakeClient, type FakeClient } from '../kubernetes/fake-client.ts';
+import assert from "node:assert/strict";
+import { ApiError, configMaps, type Client } from "../../../lab/kubernetes/client/index.ts";
+import { makeSpecimens } from "../../../lab/kubernetes/cluster.ts";
+import type { ConfigMap } from "../../../lab/kubernetes/objects.ts";
+import { deployments } from "../../../lab/kubernetes/workload-objects.ts";
+import { createSabotage, type SabotageName, type SabotageRegistry } from "../../../lab/sabotage.ts";
+import { specimen, specimenWith } from "../../../lab/specimen/manifests.ts";
+import type { Lab } from "../../../lab/world/lab.ts";
+import { labRoutes } from "../../../lab/world/routes.ts";
+import { followSpecimenSabotage, type SpecimenSabotage } from "../../../lab/world/specimen.ts";
+import { createFakeClient, type FakeClient } from "../kubernetes/fake-client.ts";
 
-describe('the sabotage of the specimen', () => {
+describe("the sabotage of the specimen", () => {
   let fake: FakeClient;
   let sabotage: SabotageRegistry;
   let following: SpecimenSabotage;
@@ -23,68 +23,94 @@ describe('the sabotage of the specimen', () => {
     const client: Client = {
       ...fake,
       patch: (...args) => {
-        if (refusals-- > 0) throw new ApiError('PATCH', 503, { code: 503, message: 'no etcd' });
+        if (refusals-- > 0) throw new ApiError("PATCH", 503, { code: 503, message: "no etcd" });
         return fake.patch(...args);
       },
     };
     following = followSpecimenSabotage(sabotage, client, () => {});
   });
 
-  const config = async (): Promise<unknown> => (await fake.get<ConfigMap>(configMaps, { namespace: 'mesh', name: 'linkerd-config' })).data;
-  const gateways = async (): Promise<unknown> => (await fake.get(deployments, { namespace: 'bank', name: 'api-gateway' })).spec.replicas;
+  const config = async (): Promise<unknown> =>
+    (await fake.get<ConfigMap>(configMaps, { namespace: "mesh", name: "linkerd-config" })).data;
+  const gateways = async (): Promise<unknown> =>
+    (await fake.get(deployments, { namespace: "bank", name: "api-gateway" })).spec.replicas;
   const turn = async (name: SabotageName, on: boolean): Promise<void> => {
     sabotage.set(name, on);
     await following.applied(5_000);
   };
 
-  it('is written into the ConfigMap of the proxies, and taken out again', async () => {
-    await turn('mesh-no-retries', true);
-    assert.deepEqual(await config(), { 'no-retries': 'true', 'crash-on-empty-endpoints': 'false', 'needs-dns': 'false', 'one-line': 'false' });
-    await turn('mesh-crash-on-empty-endpoints', true);
-    assert.deepEqual(await config(), { 'no-retries': 'true', 'crash-on-empty-endpoints': 'true', 'needs-dns': 'false', 'one-line': 'false' });
+  it("is written into the ConfigMap of the proxies, and taken out again", async () => {
+    await turn("mesh-no-retries", true);
+    assert.deepEqual(await config(), {
+      "no-retries": "true",
+      "crash-on-empty-endpoints": "false",
+      "needs-dns": "false",
+      "one-line": "false",
+    });
+    await turn("mesh-crash-on-empty-endpoints", true);
+    assert.deepEqual(await config(), {
+      "no-retries": "true",
+      "crash-on-empty-endpoints": "true",
+      "needs-dns": "false",
+      "one-line": "false",
+    });
     sabotage.clear();
     await following.applied(5_000);
-    assert.deepEqual(await config(), { 'no-retries': 'false', 'crash-on-empty-endpoints': 'false', 'needs-dns': 'false', 'one-line': 'false' });
+    assert.deepEqual(await config(), {
+      "no-retries": "false",
+      "crash-on-empty-endpoints": "false",
+      "needs-dns": "false",
+      "one-line": "false",
+    });
   });
 
-  it('leaves the gateway one replica, and gives it back its three', async () => {
-    await turn('gateway-single-replica', true);
+  it("leaves the gateway one replica, and gives it back its three", async () => {
+    await turn("gateway-single-replica", true);
     assert.equal(await gateways(), 1);
-    await turn('gateway-single-replica', false);
+    await turn("gateway-single-replica", false);
     assert.equal(await gateways(), 3);
   });
 
-  it('may be on before there is anything to make wrong', async () => {
+  it("may be on before there is anything to make wrong", async () => {
     const [later, empty] = [createSabotage(), createFakeClient()];
-    later.set('gateway-single-replica', true);
+    later.set("gateway-single-replica", true);
     const { applied } = followSpecimenSabotage(later, empty, () => {});
     await makeSpecimens(empty, specimen);
     await applied(5_000);
-    assert.equal((await empty.get(deployments, { namespace: 'bank', name: 'api-gateway' })).spec.replicas, 1);
+    assert.equal((await empty.get(deployments, { namespace: "bank", name: "api-gateway" })).spec.replicas, 1);
   });
 
-  it('replaces the pods that deal with events, with what they do wrong', async () => {
+  it("replaces the pods that deal with events, with what they do wrong", async () => {
     const client = createFakeClient();
     await makeSpecimens(client, specimenWith(true));
     const { applied } = followSpecimenSabotage(sabotage, client, () => {}, true);
     await applied(5_000);
-    const wrong = async (name: string): Promise<unknown> => (await client.get(deployments, { namespace: 'bank', name })).spec.template.metadata?.annotations;
-    sabotage.set('consumer-acks-early', true);
-    sabotage.set('broker-unreplicated', true);
+    const wrong = async (name: string): Promise<unknown> =>
+      (await client.get(deployments, { namespace: "bank", name })).spec.template.metadata?.annotations;
+    sabotage.set("consumer-acks-early", true);
+    sabotage.set("broker-unreplicated", true);
     await applied(5_000);
-    for (const name of ['payments', 'feed', 'ledger', 'notifications']) assert.deepEqual(await wrong(name), { 'lab.example.com/wrong': 'acks-early,unreplicated' });
-    assert.equal(await wrong('accounts'), undefined);
+    for (const name of ["payments", "feed", "ledger", "notifications"])
+      assert.deepEqual(await wrong(name), { "lab.example.com/wrong": "acks-early,unreplicated" });
+    assert.equal(await wrong("accounts"), undefined);
   });
 
-  it('waits until the last pod from before has gone', async () => {
+  it("waits until the last pod from before has gone", async () => {
     const client = createFakeClient();
     await makeSpecimens(client, specimenWith(true));
     const { rolledOut } = followSpecimenSabotage(sabotage, client, () => {}, true);
     const told = async (surplus: number): Promise<void> => {
-      for (const name of ['payments', 'feed', 'ledger', 'notifications']) {
-        const { metadata, spec } = await client.get(deployments, { namespace: 'bank', name });
+      for (const name of ["payments", "feed", "ledger", "notifications"]) {
+        const { metadata, spec } = await client.get(deployments, { namespace: "bank", name });
         const { replicas = 1 } = spec;
-        await client.patch(deployments, { namespace: 'bank', name }, 'merge', { status: { observedGeneration: metadata.generation ?? 0, replicas: replicas + surplus, updatedReplicas: replicas, availableReplicas: replicas } });
+        await client.patch(deployments, { namespace: "bank", name }, "merge", {
+          status: {
+            observedGeneration: metadata.generation ?? 0,
+            replicas: replicas + surplus,
+            updatedReplicas: replicas,
+            availableReplicas: replicas,
+          },
+        });
       }
     };
     await told(1);
@@ -96,32 +122,50 @@ describe('the sabotage of the specimen', () => {
     await waiting;
   });
 
-  it('waits for an API that is down', async () => {
+  it("waits for an API that is down", async () => {
     refusals = 1;
-    await turn('gateway-single-replica', true);
+    await turn("gateway-single-replica", true);
     assert.equal(await gateways(), 1);
   });
 
-  it('makes the ConfigMap again when somebody has deleted it', async () => {
-    await fake.delete(configMaps, { namespace: 'mesh', name: 'linkerd-config' });
-    await turn('mesh-no-retries', true);
-    assert.deepEqual(await config(), { 'no-retries': 'true', 'crash-on-empty-endpoints': 'false', 'needs-dns': 'false', 'one-line': 'false' });
+  it("makes the ConfigMap again when somebody has deleted it", async () => {
+    await fake.delete(configMaps, { namespace: "mesh", name: "linkerd-config" });
+    await turn("mesh-no-retries", true);
+    assert.deepEqual(await config(), {
+      "no-retries": "true",
+      "crash-on-empty-endpoints": "false",
+      "needs-dns": "false",
+      "one-line": "false",
+    });
   });
 
-  it('is refused where there is no specimen, and put into the cluster before the answer where there is', async () => {
+  it("is refused where there is no specimen, and put into the cluster before the answer where there is", async () => {
     const lab = (parts: { kubernetes: boolean; specimen: boolean }): Lab =>
-      ({ config: { name: 'lab', kubeAssets: null, ...parts }, sabotage, kubernetes: { specimenSabotage: parts.specimen ? following : undefined } }) as unknown as Lab;
-    const ask = async (where: Lab, name: string): Promise<unknown> => labRoutes(where, { stay: () => {}, end: () => {} }).routes['/sabotage']!(new URLSearchParams({ name, on: 'true' }));
-    await assert.rejects(ask(lab({ kubernetes: true, specimen: false }), 'mesh-no-retries'), /needs the specimen, and lab lab has none; start it with --specimen/);
-    await assert.rejects(ask(lab({ kubernetes: false, specimen: false }), 'mesh-no-retries'), /start it with --kubernetes/);
-    await ask(lab({ kubernetes: true, specimen: true }), 'gateway-single-replica');
+      ({
+        config: { name: "lab", kubeAssets: null, ...parts },
+        sabotage,
+        kubernetes: { specimenSabotage: parts.specimen ? following : undefined },
+      }) as unknown as Lab;
+    const ask = async (where: Lab, name: string): Promise<unknown> =>
+      labRoutes(where, { stay: () => {}, end: () => {} }).routes["/sabotage"]!(
+        new URLSearchParams({ name, on: "true" }),
+      );
+    await assert.rejects(
+      ask(lab({ kubernetes: true, specimen: false }), "mesh-no-retries"),
+      /needs the specimen, and lab lab has none; start it with --specimen/,
+    );
+    await assert.rejects(
+      ask(lab({ kubernetes: false, specimen: false }), "mesh-no-retries"),
+      /start it with --kubernetes/,
+    );
+    await ask(lab({ kubernetes: true, specimen: true }), "gateway-single-replica");
     assert.equal(await gateways(), 1);
   });
 
-  it('touches nothing for what is not its own', async () => {
+  it("touches nothing for what is not its own", async () => {
     const before = fake.requests.length;
-    await turn('no-replacement', true);
-    await turn('mesh-stale-endpoints', true);
+    await turn("no-replacement", true);
+    await turn("mesh-stale-endpoints", true);
     assert.deepEqual(fake.requests.slice(before), []);
   });
 });

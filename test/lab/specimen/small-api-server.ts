@@ -1,14 +1,17 @@
-import { once } from 'node:events';
-import type { ServerResponse } from 'node:http';
-import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { text } from 'node:stream/consumers';
-import { createClient, type Client } from '../../../lab/kubernetes/client/index.ts';
-import type { ConfigMap, KubeObject, Pod } from '../../../lab/kubernetes/objects.ts';
-import type { Endpoints } from '../../../lab/kubernetes/workload-objects.ts';
-import { certificate, key } from '../kubernetes/loopback-certificate.ts';
+import { once } from "node:events";
+import type { ServerResponse } from "node:http";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { createClient, type Client } from "../../../lab/kubernetes/client/index.ts";
+import type { ConfigMap, KubeObject, Pod } from "../../../lab/kubernetes/objects.ts";
+import type { Endpoints } from "../../../lab/kubernetes/workload-objects.ts";
+import { certificate, key } from "../kubernetes/loopback-certificate.ts";
 
-/** A real server on loopback that knows Endpoints, ConfigMaps and Pods: lists, watches from a resourceVersion on, and merges of annotations. */
+/**
+ * A real server on loopback that knows Endpoints, ConfigMaps and Pods: lists, watches from a resourceVersion on, and
+ * merges of annotations.
+ */
 export interface SmallApiServer {
   put(object: Endpoints | ConfigMap | Pod): void;
   remove(object: Endpoints | ConfigMap | Pod): void;
@@ -33,8 +36,8 @@ interface Change {
 }
 
 function pluralOf(object: object): string {
-  if ('data' in object) return 'configmaps';
-  return 'spec' in object ? 'pods' : 'endpoints';
+  if ("data" in object) return "configmaps";
+  return "spec" in object ? "pods" : "endpoints";
 }
 
 interface Annotated {
@@ -51,16 +54,17 @@ export async function startSmallApiServer(): Promise<SmallApiServer> {
   const deliver = (): void => {
     if (stalled) return;
     for (const watch of watches) {
-      for (const { plural, revision: at, line } of changes) if (plural === watch.plural && at > watch.from) watch.response.write(line);
+      for (const { plural, revision: at, line } of changes)
+        if (plural === watch.plural && at > watch.from) watch.response.write(line);
       watch.from = revision;
     }
   };
-  const change = (type: 'ADDED' | 'MODIFIED' | 'DELETED', object: KubeObject): void => {
+  const change = (type: "ADDED" | "MODIFIED" | "DELETED", object: KubeObject): void => {
     revision += 1;
     const plural = pluralOf(object);
     const id = `${plural} ${object.metadata.namespace}/${object.metadata.name}`;
     const written = { ...object, metadata: { uid: id, ...object.metadata, resourceVersion: String(revision) } };
-    if (type === 'DELETED') stored.delete(id);
+    if (type === "DELETED") stored.delete(id);
     else stored.set(id, { plural, object: written });
     changes.push({ revision, plural, line: `${JSON.stringify({ type, object: written })}\n` });
     deliver();
@@ -68,44 +72,57 @@ export async function startSmallApiServer(): Promise<SmallApiServer> {
 
   /** Merges annotations, as the only change that anybody makes here. */
   const patch = (path: string, { metadata }: Annotated): KubeObject => {
-    const [namespace, plural, name] = path.split('/').slice(-3);
+    const [namespace, plural, name] = path.split("/").slice(-3);
     const { object } = stored.get(`${plural} ${namespace}/${name}`)!;
-    const merged = Object.entries({ ...object.metadata.annotations, ...metadata.annotations }).filter((entry): entry is [string, string] => entry[1] !== null);
+    const merged = Object.entries({ ...object.metadata.annotations, ...metadata.annotations }).filter(
+      (entry): entry is [string, string] => entry[1] !== null,
+    );
     const changed = { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(merged) } };
-    change('MODIFIED', changed);
+    change("MODIFIED", changed);
     return changed;
   };
 
   const server = createServer({ key, cert: certificate }, (request, response) => {
     if (isDown) return void request.socket.destroy();
-    const url = new URL(request.url ?? '', 'https://api');
-    if (request.method === 'PATCH') return void text(request).then((body) => response.end(JSON.stringify(patch(url.pathname, JSON.parse(body) as Annotated))), (error: Error) => response.destroy(error));
-    const plural = url.pathname.split('/').at(-1)!;
-    const from = Number(url.searchParams.get('resourceVersion') ?? 0);
-    if (!url.searchParams.has('watch')) {
+    const url = new URL(request.url ?? "", "https://api");
+    if (request.method === "PATCH")
+      return void text(request).then(
+        (body) => response.end(JSON.stringify(patch(url.pathname, JSON.parse(body) as Annotated))),
+        (error: Error) => response.destroy(error),
+      );
+    const plural = url.pathname.split("/").at(-1)!;
+    const from = Number(url.searchParams.get("resourceVersion") ?? 0);
+    if (!url.searchParams.has("watch")) {
       requests.push(`LIST ${plural}`);
       const items = [...stored.values()].filter((each) => each.plural === plural).map(({ object }) => object);
       return void response.end(JSON.stringify({ metadata: { resourceVersion: String(revision) }, items }));
     }
     requests.push(`WATCH ${plural}`);
     response.writeHead(200).flushHeaders();
-    if (from < oldest) return void response.end(`${JSON.stringify({ type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired', message: 'too old' } })}\n`);
+    if (from < oldest)
+      return void response.end(
+        `${JSON.stringify({ type: "ERROR", object: { kind: "Status", code: 410, reason: "Expired", message: "too old" } })}\n`,
+      );
     const watch = { plural, from, response };
     watches.add(watch);
-    response.on('close', () => watches.delete(watch));
+    response.on("close", () => watches.delete(watch));
     deliver();
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
   const end = (): void => {
     for (const { response } of watches) response.end();
     watches.clear();
   };
   return {
     requests,
-    put: (object) => change(stored.has(`${pluralOf(object)} ${object.metadata.namespace}/${object.metadata.name}`) ? 'MODIFIED' : 'ADDED', object),
+    put: (object) =>
+      change(
+        stored.has(`${pluralOf(object)} ${object.metadata.namespace}/${object.metadata.name}`) ? "MODIFIED" : "ADDED",
+        object,
+      ),
     get: (plural, namespace, name) => stored.get(`${plural} ${namespace}/${name}`)?.object,
-    remove: (object) => change('DELETED', object),
+    remove: (object) => change("DELETED", object),
     stall(on) {
       stalled = on;
       deliver();
@@ -119,7 +136,13 @@ export async function startSmallApiServer(): Promise<SmallApiServer> {
       isDown = on;
       if (on) server.closeAllConnections();
     },
-    client: () => createClient({ server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, token: 'secret', ca: certificate, userAgent: 'linkerd' }),
+    client: () =>
+      createClient({
+        server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+        token: "secret",
+        ca: certificate,
+        userAgent: "linkerd",
+      }),
     close() {
       end();
       server.closeAllConnections();

@@ -1,18 +1,18 @@
-import assert from 'node:assert/strict';
-import { dayHtml } from '../../../reports/gameday/html.ts';
-import { dayMarkdown } from '../../../reports/gameday/markdown.ts';
-import { keptFrom } from '../../../reports/words/day.ts';
-import { judgeDay } from '../../judged.ts';
-import { hostileTexts } from '../any-run.ts';
-import { DayBuilder, sampleDay } from './sample-day.ts';
+import assert from "node:assert/strict";
+import { dayHtml } from "../../../reports/gameday/html.ts";
+import { dayMarkdown } from "../../../reports/gameday/markdown.ts";
+import { keptFrom } from "../../../reports/words/day.ts";
+import { judgeDay } from "../../judged.ts";
+import { hostileTexts } from "../any-run.ts";
+import { DayBuilder, sampleDay } from "./sample-day.ts";
 
 const killed = judgeDay(sampleDay());
 const formats = { html: dayHtml, markdown: (day: typeof killed) => dayMarkdown(day) };
 
-describe('the report of a game day', () => {
+describe("the report of a game day", () => {
   for (const [name, render] of Object.entries(formats)) {
     describe(`as ${name}`, () => {
-      it('has each drill with its verdict, its headline and a link to its own report', () => {
+      it("has each drill with its verdict, its headline and a link to its own report", () => {
         const text = render(killed);
         assert.match(text, /held[\s\S]*Held: writes were down for 1\.24/);
         assert.match(text, /broken[\s\S]*etcd would lose its quorum/);
@@ -21,19 +21,24 @@ describe('the report of a game day', () => {
         assert.match(text, /pick 1 of four/);
       });
 
-      it('has the verdict table of each drill that was run', () => {
+      it("has the verdict table of each drill that was run", () => {
         assert.equal(render(killed).match(/longest outage at most 5/g)?.length, 2);
       });
 
-      it('has the minutes: who said what, the first fault, notes with how long something had been broken', () => {
-        const text = render(killed).replaceAll(/<[^>]*>/g, ' ').replaceAll(/ +/g, ' ');
+      it("has the minutes: who said what, the first fault, notes with how long something had been broken", () => {
+        const text = render(killed)
+          .replaceAll(/<[^>]*>/g, " ")
+          .replaceAll(/ +/g, " ");
         assert.match(text, /10:00:20 ?\s*Kim: go/);
         assert.match(text, /10:00:25\s*Sam: go: all green/);
-        assert.match(text, /10:01:30\s*The first fault of “The autumn game day”: the graphs dip[\s\S]*10:01:35\s*Note, 5 s after the first fault: the graphs dip/);
+        assert.match(
+          text,
+          /10:01:30\s*The first fault of “The autumn game day”: the graphs dip[\s\S]*10:01:35\s*Note, 5 s after the first fault: the graphs dip/,
+        );
         assert.match(text, /A pause of 15 min began/);
       });
 
-      it('of a day that was killed says so, and that something may still be broken', () => {
+      it("of a day that was killed says so, and that something may still be broken", () => {
         const text = render(killed);
         assert.match(text, /The day did not end: it was killed, or is still going on/);
         assert.match(text, /Something may still be broken/);
@@ -41,53 +46,77 @@ describe('the report of a game day', () => {
         assert.match(text, /(?:Exit code |exit code <b>)1/);
       });
 
-      it('leaves findings and action items blank', () => {
+      it("leaves findings and action items blank", () => {
         assert.match(render(killed), /Findings[\s\S]*Action items[\s\S]*what[\s\S]*who[\s\S]*by when/);
       });
 
-      it('copes with a day that was killed as it began, ends in one newline, and is the same for the same journal', () => {
+      it("copes with a day that was killed as it began, ends in one newline, and is the same for the same journal", () => {
         const begun = judgeDay(DayBuilder.begun().entries);
         assert.match(render(begun), /[^\n]\n$/);
         assert.doesNotMatch(render(begun), /undefined|NaN|\[object/);
         assert.equal(render(killed), render(judgeDay(sampleDay())));
-        for (let length = 1; length <= sampleDay().length; length++) assert.doesNotMatch(render(judgeDay(sampleDay().slice(0, length))), /undefined|NaN|\[object/);
+        for (let length = 1; length <= sampleDay().length; length++)
+          assert.doesNotMatch(render(judgeDay(sampleDay().slice(0, length))), /undefined|NaN|\[object/);
       });
 
       for (const hostile of hostileTexts) {
         it(`shows no unseen or reordering character of ${JSON.stringify(hostile)}`, () => {
           const text = render(judgeDay(sampleDay(hostile)));
           // oxlint-disable-next-line no-control-regex -- control characters are what this is about
-          assert.doesNotMatch(text, /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/);
+          assert.doesNotMatch(
+            text,
+            /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/,
+          );
         });
       }
     });
   }
 
-  it('as HTML has no script, no inline style and nothing to load, and links only beside its own folder', () => {
+  it("as HTML has no script, no inline style and nothing to load, and links only beside its own folder", () => {
     const page = dayHtml(killed);
-    assert.match(page, /http-equiv="Content-Security-Policy" content="default-src &#39;none&#39;; style-src &#39;sha256-/);
-    assert.doesNotMatch(page, /<script|<link|<img|<iframe|<object|\sstyle=|\son[a-z]+=|src=|href="(?!\.\.\/[\w-]+\/report\.html")|@import|url\((?!#)/i);
+    assert.match(
+      page,
+      /http-equiv="Content-Security-Policy" content="default-src &#39;none&#39;; style-src &#39;sha256-/,
+    );
+    assert.doesNotMatch(
+      page,
+      /<script|<link|<img|<iframe|<object|\sstyle=|\son[a-z]+=|src=|href="(?!\.\.\/[\w-]+\/report\.html")|@import|url\((?!#)/i,
+    );
   });
 
-  it('as HTML lets no text become an element or leave its attribute', () => {
-    const shape = (text: string): string => [...dayHtml(judgeDay(sampleDay(text))).matchAll(/<[^>]*>/g)].map(([tag]) => tag.replaceAll(/"[^"]*"/g, '""')).join('\n');
+  it("as HTML lets no text become an element or leave its attribute", () => {
+    const shape = (text: string): string =>
+      [...dayHtml(judgeDay(sampleDay(text))).matchAll(/<[^>]*>/g)]
+        .map(([tag]) => tag.replaceAll(/"[^"]*"/g, '""'))
+        .join("\n");
     // The announcement has a row for each line.
-    const expected = shape('two words').replaceAll('<span class="">\n</span>\n', '');
-    for (const hostile of hostileTexts.filter((text) => text !== '')) assert.equal(shape(hostile).replaceAll('<span class="">\n</span>\n', ''), expected);
+    const expected = shape("two words").replaceAll('<span class="">\n</span>\n', "");
+    for (const hostile of hostileTexts.filter((text) => text !== ""))
+      assert.equal(shape(hostile).replaceAll('<span class="">\n</span>\n', ""), expected);
   });
 
-  it('as Markdown lets no text out of its cell or into HTML', () => {
+  it("as Markdown lets no text out of its cell or into HTML", () => {
     for (const hostile of hostileTexts) {
-      const markdown = dayMarkdown(judgeDay(sampleDay(hostile))).replaceAll(/^(`{3,})\w+\n[\s\S]*?\n\1$/gm, '').replaceAll(keptFrom, '');
+      const markdown = dayMarkdown(judgeDay(sampleDay(hostile)))
+        .replaceAll(/^(`{3,})\w+\n[\s\S]*?\n\1$/gm, "")
+        .replaceAll(keptFrom, "");
       assert.doesNotMatch(markdown, /<(?!\/?(?:details|summary|code)>)[a-z/!]/i);
-      const columns = new Set(markdown.split('\n').filter((line) => line.startsWith('| ')).map((row) => row.split('|').length));
-      assert.deepEqual([...columns].sort((a, b) => a - b), [5, 8]);
+      const columns = new Set(
+        markdown
+          .split("\n")
+          .filter((line) => line.startsWith("| "))
+          .map((row) => row.split("|").length),
+      );
+      assert.deepEqual(
+        [...columns].sort((a, b) => a - b),
+        [5, 8],
+      );
       assert.doesNotMatch(markdown, /^- and a list|^# a heading|(?<!\\)!\[|@everyone/m);
     }
   });
 
-  it('as Markdown keeps what people have written, when it is made again', () => {
-    const written = '\n## Findings\n\n1. The alarm came late.\n';
+  it("as Markdown keeps what people have written, when it is made again", () => {
+    const written = "\n## Findings\n\n1. The alarm came late.\n";
     const text = dayMarkdown(killed, written);
     assert.ok(text.endsWith(`${keptFrom}\n${written}`));
     assert.equal(text.match(/## Findings/g)?.length, 1);

@@ -1,15 +1,19 @@
-import assert from 'node:assert/strict';
-import { slowdowns } from '../../../reports/page/slowdown.ts';
+import assert from "node:assert/strict";
+import { slowdowns } from "../../../reports/page/slowdown.ts";
 
-describe('how much slower each second was', () => {
+describe("how much slower each second was", () => {
   const second = (atMs: number, p50: number) => ({ atMs, p50, p99: 2 * p50, max: 3 * p50 });
-  const factors = (...slices: readonly ReturnType<typeof second>[]) => slowdowns(slices)?.slices.map(({ factor }) => factor);
+  const factors = (...slices: readonly ReturnType<typeof second>[]) =>
+    slowdowns(slices)?.slices.map(({ factor }) => factor);
 
-  it('is told beside the median before the fault, which has the time 0', () => {
-    assert.deepEqual(factors(second(-2_500, 10), second(-1_500, 9), second(-500, 50), second(500, 400), second(1_500, 10)), [1, 0.9, 5, 40, 1]);
+  it("is told beside the median before the fault, which has the time 0", () => {
+    assert.deepEqual(
+      factors(second(-2_500, 10), second(-1_500, 9), second(-500, 50), second(500, 400), second(1_500, 10)),
+      [1, 0.9, 5, 40, 1],
+    );
   });
 
-  it('is not told where too little was seen before, and not by answers that take no time', () => {
+  it("is not told where too little was seen before, and not by answers that take no time", () => {
     assert.equal(factors(second(-500, 10), second(500, 400)), undefined);
     assert.deepEqual(factors(second(-2_500, 0.01), second(-1_500, 0.01), second(500, 0.5)), [0.01, 0.01, 0.5]);
   });

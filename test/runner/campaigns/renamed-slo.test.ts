@@ -1,29 +1,40 @@
-import assert from 'node:assert/strict';
-import junit from '../../../reports/junit.ts';
-import openmetrics from '../../../reports/openmetrics.ts';
-import text from '../../../reports/text.ts';
-import { samplesOf } from '../../../runner/campaigns/gate/baseline.ts';
-import { measureOf } from '../../../runner/campaigns/gate/measure.ts';
-import { summaryOf } from '../../../runner/campaigns/past/summary.ts';
-import { drillFingerprint } from '../../../runner/planning/fingerprint.ts';
-import { judge } from '../../judged.ts';
-import { answers, drill, JournalBuilder } from '../journal-builder.ts';
+import assert from "node:assert/strict";
+import junit from "../../../reports/junit.ts";
+import openmetrics from "../../../reports/openmetrics.ts";
+import text from "../../../reports/text.ts";
+import { samplesOf } from "../../../runner/campaigns/gate/baseline.ts";
+import { measureOf } from "../../../runner/campaigns/gate/measure.ts";
+import { summaryOf } from "../../../runner/campaigns/past/summary.ts";
+import { drillFingerprint } from "../../../runner/planning/fingerprint.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, JournalBuilder } from "../journal-builder.ts";
 
-describe('an SLO that was renamed', () => {
+describe("an SLO that was renamed", () => {
   const runWith = (names: object) =>
-    judge(new JournalBuilder(drill({ slos: [{ ...names, probe: 'writes', longestOutage: '5s' }] })).fault(0, 'zone').observe('writes', answers(-5_000, 10_000)).end(1_000, 10_000).entries);
-  const [before, after] = [runWith({ name: 'writes are not away' }), runWith({ name: 'writes go on', formerly: 'writes are not away' })];
+    judge(
+      new JournalBuilder(drill({ slos: [{ ...names, probe: "writes", longestOutage: "5s" }] }))
+        .fault(0, "zone")
+        .observe("writes", answers(-5_000, 10_000))
+        .end(1_000, 10_000).entries,
+    );
+  const [before, after] = [
+    runWith({ name: "writes are not away" }),
+    runWith({ name: "writes go on", formerly: "writes are not away" }),
+  ];
 
-  it('has its new name in the report of a run', () => assert.match(text.render(after), /held +writes go on/));
+  it("has its new name in the report of a run", () => assert.match(text.render(after), /held +writes go on/));
 
-  it('is the same to baselines, histories and approvals', () => {
+  it("is the same to baselines, histories and approvals", () => {
     assert.equal(measureOf(after.scenario), measureOf(before.scenario));
     assert.deepEqual(samplesOf([after]), samplesOf([before]));
     assert.deepEqual(summaryOf(after).slos, summaryOf(before).slos);
-    assert.equal(drillFingerprint(after.scenario, after.environment), drillFingerprint(before.scenario, before.environment));
+    assert.equal(
+      drillFingerprint(after.scenario, after.environment),
+      drillFingerprint(before.scenario, before.environment),
+    );
   });
 
-  it('is the same test case, and the same time series', () => {
+  it("is the same test case, and the same time series", () => {
     assert.match(junit.render(after), /<testcase name="writes are not away"/);
     assert.equal(openmetrics.render(after), openmetrics.render(before));
   });

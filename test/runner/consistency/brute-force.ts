@@ -1,6 +1,6 @@
-import { isDeepStrictEqual } from 'node:util';
-import type { OperationRecord } from '../../../runner/consistency/records.ts';
-import { ModelEtcd } from './etcd-model.ts';
+import { isDeepStrictEqual } from "node:util";
+import type { OperationRecord } from "../../../runner/consistency/records.ts";
+import { ModelEtcd } from "./etcd-model.ts";
 
 interface Event {
   readonly record: OperationRecord | undefined;
@@ -12,26 +12,36 @@ interface Event {
 }
 
 /**
- * Whether operations are linearizable, by trying every order that real time allows, every subset of those without an answer,
- * and every revision that those may have had. For a handful of operations only.
+ * Whether operations are linearizable, by trying every order that real time allows, every subset of those without an
+ * answer, and every revision that those may have had. For a handful of operations only.
  */
 export function bruteForce(records: readonly OperationRecord[]): boolean {
   const events: Event[] = [];
   const leases = new Map<string, number>();
   for (const record of records) {
-    if (record.is === 'failed') continue;
-    const isRead = record.op === 'get' || record.op === 'range';
-    if (record.is === 'ambiguous' && isRead) continue;
+    if (record.is === "failed") continue;
+    const isRead = record.op === "get" || record.op === "range";
+    if (record.is === "ambiguous" && isRead) continue;
     if (isRead && record.serializable) continue;
-    if (record.op === 'keepalive') continue;
-    if (record.op === 'grant') leases.set(record.lease, record.t[0]);
-    else if (record.op === 'put' && record.lease !== undefined && !leases.has(record.lease)) leases.set(record.lease, -Infinity);
-    if (record.is === 'ambiguous' && (record.op === 'grant' || record.op === 'revoke')) continue;
-    events.push({ record, call: record.t[0], ret: record.is === 'ambiguous' ? Infinity : record.t[1]!, optional: record.is === 'ambiguous' });
+    if (record.op === "keepalive") continue;
+    if (record.op === "grant") leases.set(record.lease, record.t[0]);
+    else if (record.op === "put" && record.lease !== undefined && !leases.has(record.lease))
+      leases.set(record.lease, -Infinity);
+    if (record.is === "ambiguous" && (record.op === "grant" || record.op === "revoke")) continue;
+    events.push({
+      record,
+      call: record.t[0],
+      ret: record.is === "ambiguous" ? Infinity : record.t[1]!,
+      optional: record.is === "ambiguous",
+    });
   }
   for (const [lease, call] of leases) events.push({ record: undefined, lease, call, ret: Infinity, optional: true });
   const highest = Math.max(1, ...records.map((record) => record.r ?? 0)) + 1;
-  return extend(events, new ModelEtcd(), { highest, deadEnds: new Set(), looksBack: records.some((record) => 'at' in record) });
+  return extend(events, new ModelEtcd(), {
+    highest,
+    deadEnds: new Set(),
+    looksBack: records.some((record) => "at" in record),
+  });
 }
 
 interface Search {
@@ -44,7 +54,13 @@ interface Search {
 
 function extend(left: readonly Event[], store: ModelEtcd, search: Search): boolean {
   if (left.every(({ optional }) => optional)) return true;
-  const here = JSON.stringify([left.map(({ record, lease }) => lease ?? [record!.c, record!.t]), store.revision, inOrder(store.keys), [...store.ended].sort(), search.looksBack ? [...store.past.values()].map(inOrder) : 0]);
+  const here = JSON.stringify([
+    left.map(({ record, lease }) => lease ?? [record!.c, record!.t]),
+    store.revision,
+    inOrder(store.keys),
+    [...store.ended].sort(),
+    search.looksBack ? [...store.past.values()].map(inOrder) : 0,
+  ]);
   if (search.deadEnds.has(here)) return false;
   if (goesOn(left, store, search)) return true;
   search.deadEnds.add(here);
@@ -71,14 +87,15 @@ function goesOn(left: readonly Event[], store: ModelEtcd, search: Search): boole
     const { record } = event;
     // Others may write before it, and what it changes is one revision more than what it finds.
     for (const before of [record.r!, record.r! - 1]) {
-      if (before < store.revision || ('at' in record && record.at !== undefined && record.at > before)) continue;
+      if (before < store.revision || ("at" in record && record.at !== undefined && record.at > before)) continue;
       const next = new ModelEtcd(store);
       next.foreign(before);
-      const wasAttached = record.op === 'revoke' && [...next.keys.values()].some(({ lease }) => lease === record.lease);
+      const wasAttached = record.op === "revoke" && [...next.keys.values()].some(({ lease }) => lease === record.lease);
       // The answer to a revocation comes when the lease has ended; when that was is told by nothing.
       if (wasAttached) continue;
-      const answer = record.op === 'grant' || record.op === 'revoke' ? { r: next.revision } : next.apply(record);
-      if (next.revision === record.r && answer.r === record.r && isAnswer(record, answer) && extend(rest, next, search)) return true;
+      const answer = record.op === "grant" || record.op === "revoke" ? { r: next.revision } : next.apply(record);
+      if (next.revision === record.r && answer.r === record.r && isAnswer(record, answer) && extend(rest, next, search))
+        return true;
     }
   }
   return false;
@@ -89,5 +106,7 @@ function inOrder<T>(keys: ReadonlyMap<string, T>): [string, T][] {
 }
 
 function isAnswer(record: OperationRecord, answer: object): boolean {
-  return Object.entries(answer).every(([name, value]) => isDeepStrictEqual(value, (record as unknown as Record<string, unknown>)[name]));
+  return Object.entries(answer).every(([name, value]) =>
+    isDeepStrictEqual(value, (record as unknown as Record<string, unknown>)[name]),
+  );
 }

@@ -1,9 +1,12 @@
-import type { Compare, Kv, Row, Step, StepAnswer } from '../../../runner/platform/clients/etcd-data.ts';
-import type { OperationRecord } from '../../../runner/consistency/records.ts';
+import type { Compare, Kv, Row, Step, StepAnswer } from "../../../runner/platform/clients/etcd-data.ts";
+import type { OperationRecord } from "../../../runner/consistency/records.ts";
 
 type Held = { value: string; mod: number; create: number; version: number; lease: string | undefined };
 
-/** etcd's key-value store as its documentation tells, written without a look at the checker: plain, slow, and one object a state. */
+/**
+ * etcd's key-value store as its documentation tells, written without a look at the checker: plain, slow, and one object
+ * a state.
+ */
 export class ModelEtcd {
   revision: number;
   keys: Map<string, Held>;
@@ -31,27 +34,27 @@ export class ModelEtcd {
   /** Does what was asked for, and gives what an answer to it would tell. */
   apply(asked: OperationRecord): Partial<OperationRecord> {
     switch (asked.op) {
-      case 'put': {
-        const { answers } = this.#change([['put', asked.k, asked.v, asked.lease]]);
+      case "put": {
+        const { answers } = this.#change([["put", asked.k, asked.v, asked.lease]]);
         return answers ? { r: this.revision } : {};
       }
-      case 'get':
+      case "get":
         return { kv: contentOf(this.#row(this.#at(asked.at), asked.k)), r: this.revision };
-      case 'range':
+      case "range":
         return { rows: this.#rows(this.#at(asked.at), asked.k, asked.end), r: this.revision };
-      case 'delete': {
-        const { answers } = this.#change([['delete', asked.k, asked.end]]);
+      case "delete": {
+        const { answers } = this.#change([["delete", asked.k, asked.end]]);
         return { deleted: answers![0] as number, r: this.revision };
       }
-      case 'txn': {
+      case "txn": {
         const succeeded = asked.compare.every((compare) => this.#holds(compare));
         const { answers } = this.#change(succeeded ? asked.success : (asked.failure ?? []));
         return { succeeded, responses: answers!, r: this.revision };
       }
-      case 'grant':
-      case 'keepalive':
+      case "grant":
+      case "keepalive":
         return { r: this.revision };
-      case 'revoke':
+      case "revoke":
         this.endLease(asked.lease);
         return { r: this.revision };
     }
@@ -70,18 +73,25 @@ export class ModelEtcd {
   }
 
   #change(asked: readonly Step[]): { answers: StepAnswer[] | undefined } {
-    if (asked.some((step) => step[0] === 'put' && step[3] !== undefined && this.ended.has(step[3]))) return { answers: undefined };
+    if (asked.some((step) => step[0] === "put" && step[3] !== undefined && this.ended.has(step[3])))
+      return { answers: undefined };
     const next = this.revision + 1;
     let changed = false;
     const answers = asked.map((step): StepAnswer => {
-      if (step[0] === 'put') {
+      if (step[0] === "put") {
         const before = this.keys.get(step[1]);
-        this.keys.set(step[1], { value: step[2], mod: next, create: before?.create ?? next, version: (before?.version ?? 0) + 1, lease: step[3] });
+        this.keys.set(step[1], {
+          value: step[2],
+          mod: next,
+          create: before?.create ?? next,
+          version: (before?.version ?? 0) + 1,
+          lease: step[3],
+        });
         changed = true;
         return null;
       }
-      if (step[0] === 'get') return contentOf(this.#row(this.keys, step[1]));
-      if (step[0] === 'range') return this.#rows(this.keys, step[1], step[2]);
+      if (step[0] === "get") return contentOf(this.#row(this.keys, step[1]));
+      if (step[0] === "range") return this.#rows(this.keys, step[1], step[2]);
       const keys = this.#within(this.keys, step[1], step[2]);
       for (const key of keys) this.keys.delete(key);
       if (keys.length > 0) changed = true;
@@ -92,7 +102,9 @@ export class ModelEtcd {
   }
 
   #within(keys: Map<string, Held>, from: string, end: string | undefined): string[] {
-    return [...keys.keys()].filter((key) => (end === undefined ? key === from : key >= from && (end === '\0' || key < end))).sort();
+    return [...keys.keys()]
+      .filter((key) => (end === undefined ? key === from : key >= from && (end === "\0" || key < end)))
+      .sort();
   }
 
   #rows(keys: Map<string, Held>, from: string, end: string): Row[] {
@@ -101,16 +113,21 @@ export class ModelEtcd {
 
   #row(keys: Map<string, Held>, key: string): Row | undefined {
     const held = keys.get(key);
-    return held && (held.lease === undefined ? [key, held.value, held.mod, held.create, held.version] : [key, held.value, held.mod, held.create, held.version, held.lease]);
+    return (
+      held &&
+      (held.lease === undefined
+        ? [key, held.value, held.mod, held.create, held.version]
+        : [key, held.value, held.mod, held.create, held.version, held.lease])
+    );
   }
 
   #holds([key, target, relation, operand]: Compare): boolean {
     const held = this.keys.get(key);
-    if (target === 'value' && !held) return false;
-    const own = target === 'lease' ? (held?.lease ?? '0') : held ? held[target] : 0;
-    if (relation === '=') return own === operand;
-    if (relation === '!=') return own !== operand;
-    return relation === '<' ? own < operand : own > operand;
+    if (target === "value" && !held) return false;
+    const own = target === "lease" ? (held?.lease ?? "0") : held ? held[target] : 0;
+    if (relation === "=") return own === operand;
+    if (relation === "!=") return own !== operand;
+    return relation === "<" ? own < operand : own > operand;
   }
 }
 

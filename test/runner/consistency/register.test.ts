@@ -1,30 +1,32 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import { findContradiction } from '../../../runner/consistency/search/contradiction.ts';
-import type { PlainOperation, Value } from '../../../runner/consistency/search/history.ts';
-import { answersOf, findFirstWrong, judgePlain } from '../../../runner/consistency/search/judge.ts';
-import { linearize } from '../../../runner/consistency/search/linearize.ts';
-import { smallest, until } from '../../../runner/consistency/search/smallest.ts';
-import { noLimit } from '../../../runner/consistency/verdict.ts';
-import { registerHistory } from './register-log.ts';
-import { isLinearizable, smallHistory, smallKinds } from './small-histories.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { findContradiction } from "../../../runner/consistency/search/contradiction.ts";
+import type { PlainOperation, Value } from "../../../runner/consistency/search/history.ts";
+import { answersOf, findFirstWrong, judgePlain } from "../../../runner/consistency/search/judge.ts";
+import { linearize } from "../../../runner/consistency/search/linearize.ts";
+import { smallest, until } from "../../../runner/consistency/search/smallest.ts";
+import { noLimit } from "../../../runner/consistency/verdict.ts";
+import { registerHistory } from "./register-log.ts";
+import { isLinearizable, smallHistory, smallKinds } from "./small-histories.ts";
 
 function firstWrong(history: readonly PlainOperation[], fresh: Value): PlainOperation {
   const answers = answersOf(history);
-  return answers[findFirstWrong(history, answers, fresh, 'broken', noLimit)]!;
+  return answers[findFirstWrong(history, answers, fresh, "broken", noLimit)]!;
 }
 
-describe('the search for an order', () => {
+describe("the search for an order", () => {
   /** As many of each, with a number by which a failure can be repeated. */
-  const small = smallKinds.flatMap((kind) => Array.from({ length: 3_000 }, (_, seed) => ({ name: `${kind} ${seed}`, ...smallHistory(seed, kind) })));
+  const small = smallKinds.flatMap((kind) =>
+    Array.from({ length: 3_000 }, (_, seed) => ({ name: `${kind} ${seed}`, ...smallHistory(seed, kind) })),
+  );
 
-  it('agrees with trying everything, on small histories, and tells the first answer that is wrong', () => {
+  it("agrees with trying everything, on small histories, and tells the first answer that is wrong", () => {
     const verdicts = { held: 0, broken: 0, unknown: 0 };
     for (const { name, history, fresh } of small) {
       const { verdict } = linearize(history, fresh, noLimit);
       verdicts[verdict] += 1;
-      assert.equal(verdict, isLinearizable(history, fresh) ? 'held' : 'broken', name);
-      if (verdict !== 'broken') continue;
+      assert.equal(verdict, isLinearizable(history, fresh) ? "held" : "broken", name);
+      if (verdict !== "broken") continue;
       const first = firstWrong(history, fresh);
       const earlier = history.filter(({ returnMs }) => returnMs < first.returnMs).map(({ returnMs }) => returnMs);
       assert.equal(isLinearizable(until(history, first.returnMs), fresh), false, name);
@@ -33,7 +35,7 @@ describe('the search for an order', () => {
     assert.ok(verdicts.broken > 2_000 && verdicts.held > 2_000, JSON.stringify(verdicts));
   });
 
-  it('names no contradiction where there is none, on small histories', () => {
+  it("names no contradiction where there is none, on small histories", () => {
     const rules = new Map<string, number>();
     for (const { name, history, fresh } of small) {
       for (const answered of answersOf(history)) {
@@ -47,7 +49,7 @@ describe('the search for an order', () => {
     assert.ok(rules.size === 5 && Math.min(...rules.values()) > 50, JSON.stringify([...rules]));
   });
 
-  it('shows a counterexample that is wrong by itself, and of which nothing can be left out that is a read', () => {
+  it("shows a counterexample that is wrong by itself, and of which nothing can be left out that is a read", () => {
     for (const { name, history, fresh } of small) {
       if (isLinearizable(history, fresh)) continue;
       const stuck = firstWrong(history, fresh);
@@ -55,32 +57,76 @@ describe('the search for an order', () => {
       const first = since ? since.answer : fresh;
       const few = operations.filter((operation) => operation !== since);
       assert.equal(isLinearizable(few, first), false, name);
-      for (const read of few.filter((operation) => operation.call.f === 'read' && operation !== stuck)) assert.ok(isLinearizable(few.filter((other) => other !== read), first), name);
+      for (const read of few.filter((operation) => operation.call.f === "read" && operation !== stuck))
+        assert.ok(
+          isLinearizable(
+            few.filter((other) => other !== read),
+            first,
+          ),
+          name,
+        );
     }
   });
 
-  it('accuses no register of many operations and keys', () => {
+  it("accuses no register of many operations and keys", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
-        assert.equal(judgePlain(registerHistory({ seed, operations: 600, clients: 5, values: 5, lost: 0.02, keys: 3 }), 'cas-register', noLimit).verdict, 'held');
+        assert.equal(
+          judgePlain(
+            registerHistory({ seed, operations: 600, clients: 5, values: 5, lost: 0.02, keys: 3 }),
+            "cas-register",
+            noLimit,
+          ).verdict,
+          "held",
+        );
       }),
       { numRuns: 20 },
     );
   });
 
-  it('says that it does not know when the time or the memory is used up', () => {
+  it("says that it does not know when the time or the memory is used up", () => {
     // Each value is written twice at once, and seen once all is written: whichever comes last, the others are missing.
-    const at = (call: PlainOperation['call'], answer: Value, callMs: number, returnMs: number): PlainOperation => ({ client: `${callMs}`, key: '', call, answer, callMs, returnMs, line: 0 });
+    const at = (call: PlainOperation["call"], answer: Value, callMs: number, returnMs: number): PlainOperation => ({
+      client: `${callMs}`,
+      key: "",
+      call,
+      answer,
+      callMs,
+      returnMs,
+      line: 0,
+    });
     const values = Array.from({ length: 20 }, (_, value) => `${value}`);
-    const hard = [...[...values, ...values].map((value, index) => at({ f: 'write', value }, null, index, 100 + index)), ...values.map((value, index) => at({ f: 'read' }, value, 200 + 2 * index, 201 + 2 * index))];
-    assert.equal(linearize(hard, null, { over: () => true, memoryBytes: Infinity }).verdict, 'unknown');
-    assert.equal(linearize(hard, null, { over: () => false, memoryBytes: 10_000 }).verdict, 'unknown');
+    const hard = [
+      ...[...values, ...values].map((value, index) => at({ f: "write", value }, null, index, 100 + index)),
+      ...values.map((value, index) => at({ f: "read" }, value, 200 + 2 * index, 201 + 2 * index)),
+    ];
+    assert.equal(linearize(hard, null, { over: () => true, memoryBytes: Infinity }).verdict, "unknown");
+    assert.equal(linearize(hard, null, { over: () => false, memoryBytes: 10_000 }).verdict, "unknown");
   });
 
-  it('appends', () => {
-    const append = (value: string, callMs: number): PlainOperation => ({ client: '0', key: 'k', call: { f: 'append', value }, answer: null, callMs, returnMs: callMs + 1, line: 0 });
-    const read = (answer: string, callMs: number): PlainOperation => ({ client: '0', key: 'k', call: { f: 'read' }, answer, callMs, returnMs: callMs + 1, line: 0 });
-    assert.equal(judgePlain([read('', 0), append('x', 2), append('y', 4), read('xy', 6)], 'kv', noLimit).verdict, 'held');
-    assert.equal(judgePlain([append('x', 2), append('y', 4), read('yx', 6)], 'kv', noLimit).verdict, 'broken');
+  it("appends", () => {
+    const append = (value: string, callMs: number): PlainOperation => ({
+      client: "0",
+      key: "k",
+      call: { f: "append", value },
+      answer: null,
+      callMs,
+      returnMs: callMs + 1,
+      line: 0,
+    });
+    const read = (answer: string, callMs: number): PlainOperation => ({
+      client: "0",
+      key: "k",
+      call: { f: "read" },
+      answer,
+      callMs,
+      returnMs: callMs + 1,
+      line: 0,
+    });
+    assert.equal(
+      judgePlain([read("", 0), append("x", 2), append("y", 4), read("xy", 6)], "kv", noLimit).verdict,
+      "held",
+    );
+    assert.equal(judgePlain([append("x", 2), append("y", 4), read("yx", 6)], "kv", noLimit).verdict, "broken");
   });
 });

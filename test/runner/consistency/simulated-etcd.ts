@@ -1,7 +1,7 @@
-import type { Compare, Step } from '../../../runner/platform/clients/etcd-data.ts';
-import type { OperationRecord } from '../../../runner/consistency/records.ts';
-import { seeded, type Rng } from '../../../runner/core/rng.ts';
-import { ModelEtcd } from './etcd-model.ts';
+import type { Compare, Step } from "../../../runner/platform/clients/etcd-data.ts";
+import type { OperationRecord } from "../../../runner/consistency/records.ts";
+import { seeded, type Rng } from "../../../runner/core/rng.ts";
+import { ModelEtcd } from "./etcd-model.ts";
 
 export interface Workload {
   readonly seed: number;
@@ -26,8 +26,8 @@ interface Due {
 }
 
 /**
- * A history of a store that is linearizable for sure: every operation takes effect at one moment between its call and its
- * return. Lost answers are ambiguous, and some of them took effect, some of these late.
+ * A history of a store that is linearizable for sure: every operation takes effect at one moment between its call and
+ * its return. Lost answers are ambiguous, and some of them took effect, some of these late.
  */
 export function simulate(workload: Workload): OperationRecord[] {
   const rng = seeded(workload.seed);
@@ -44,7 +44,17 @@ export function simulate(workload: Workload): OperationRecord[] {
     const happens = !lost || rng.next() < 0.6;
     const late = lost && rng.next() < 0.4 ? rng.next() * 12 : 0;
     const asked = ask(workload, rng, index);
-    due.push({ at: effect + late, answered: !lost, happens, record: { ...asked, c: client, t: [call, ret], ...(lost ? { is: 'ambiguous' } : {}) } as unknown as OperationRecord });
+    due.push({
+      at: effect + late,
+      answered: !lost,
+      happens,
+      record: {
+        ...asked,
+        c: client,
+        t: [call, ret],
+        ...(lost ? { is: "ambiguous" } : {}),
+      } as unknown as OperationRecord,
+    });
   }
   due.sort((a, b) => a.at - b.at);
   const store = new ModelEtcd();
@@ -55,10 +65,11 @@ export function simulate(workload: Workload): OperationRecord[] {
       done.push(record);
       continue;
     }
-    const asked = 'at' in record && record.at !== undefined ? { ...record, at: Math.max(1, store.revision - record.at) } : record;
+    const asked =
+      "at" in record && record.at !== undefined ? { ...record, at: Math.max(1, store.revision - record.at) } : record;
     const answer = store.apply(asked);
     // A put with a lease that has ended is refused.
-    if (answer.r === undefined) done.push({ ...asked, is: 'failed' });
+    if (answer.r === undefined) done.push({ ...asked, is: "failed" });
     else done.push(answered ? ({ ...asked, ...answer } as OperationRecord) : asked);
   }
   return done;
@@ -70,28 +81,42 @@ function ask(workload: Workload, rng: Rng, index: number): object {
   const value = `v${index}`;
   const lease = workload.leases && rng.next() < 0.5 ? { lease: `l${next(2)}` } : {};
   const dice = rng.next();
-  if (dice < 0.35) return { op: 'put', k: key(), v: value, ...lease };
-  if (dice < 0.6) return { op: 'get', k: key(), ...(rng.next() < 0.2 ? { at: next(3) } : {}) };
-  if (dice < 0.68) return { op: 'range', k: 'k0', end: 'k9' };
-  if (dice < 0.82) return rng.next() < 0.8 ? { op: 'delete', k: key() } : { op: 'delete', k: 'k0', end: 'k9' };
-  if (workload.leases && dice < 0.9) return { op: rng.next() < 0.7 ? 'revoke' : 'keepalive', lease: `l${next(2)}`, ttl: 60 };
-  if (workload.transactions === false) return { op: 'put', k: key(), v: value };
-  return { op: 'txn', compare: Array.from({ length: 1 + next(2) }, () => compare(rng, key(), index)), success: branch(rng, key(), `${value}a`), failure: rng.next() < 0.5 ? [] : branch(rng, key(), `${value}b`) };
+  if (dice < 0.35) return { op: "put", k: key(), v: value, ...lease };
+  if (dice < 0.6) return { op: "get", k: key(), ...(rng.next() < 0.2 ? { at: next(3) } : {}) };
+  if (dice < 0.68) return { op: "range", k: "k0", end: "k9" };
+  if (dice < 0.82) return rng.next() < 0.8 ? { op: "delete", k: key() } : { op: "delete", k: "k0", end: "k9" };
+  if (workload.leases && dice < 0.9)
+    return { op: rng.next() < 0.7 ? "revoke" : "keepalive", lease: `l${next(2)}`, ttl: 60 };
+  if (workload.transactions === false) return { op: "put", k: key(), v: value };
+  return {
+    op: "txn",
+    compare: Array.from({ length: 1 + next(2) }, () => compare(rng, key(), index)),
+    success: branch(rng, key(), `${value}a`),
+    failure: rng.next() < 0.5 ? [] : branch(rng, key(), `${value}b`),
+  };
 }
 
 function compare(rng: Rng, key: string, index: number): Compare {
   const next = (count: number): number => Math.floor(rng.next() * count);
   const dice = next(5);
-  if (dice === 0) return [key, 'value', rng.next() < 0.7 ? '=' : '!=', `v${next(index + 1)}`];
-  const relations = ['=', '=', '!=', '<', '>'] as const;
-  return [key, (['version', 'create', 'mod', 'mod'] as const)[dice - 1]!, relations[next(5)]!, next(4)];
+  if (dice === 0) return [key, "value", rng.next() < 0.7 ? "=" : "!=", `v${next(index + 1)}`];
+  const relations = ["=", "=", "!=", "<", ">"] as const;
+  return [key, (["version", "create", "mod", "mod"] as const)[dice - 1]!, relations[next(5)]!, next(4)];
 }
 
 function branch(rng: Rng, key: string, value: string): Step[] {
   const dice = rng.next();
-  if (dice < 0.4) return [['put', key, value]];
-  if (dice < 0.6) return [['put', 'k0', value], ['put', 'k1', value]];
-  if (dice < 0.75) return [['get', key]];
-  if (dice < 0.9) return [['delete', key]];
-  return [['get', key], ['put', key, value], ['get', key]];
+  if (dice < 0.4) return [["put", key, value]];
+  if (dice < 0.6)
+    return [
+      ["put", "k0", value],
+      ["put", "k1", value],
+    ];
+  if (dice < 0.75) return [["get", key]];
+  if (dice < 0.9) return [["delete", key]];
+  return [
+    ["get", key],
+    ["put", key, value],
+    ["get", key],
+  ];
 }

@@ -1,20 +1,27 @@
-import type { Call, PlainOperation, Value } from '../../../runner/consistency/search/history.ts';
-import { seeded } from '../../../runner/core/rng.ts';
+import type { Call, PlainOperation, Value } from "../../../runner/consistency/search/history.ts";
+import { seeded } from "../../../runner/core/rng.ts";
 
 /** What is done to a key, and values of which some begin or end with others. */
 const kinds = {
-  register: { calls: ['read', 'write'], values: ['0', '1', '2'], fresh: null },
-  'cas-register': { calls: ['read', 'read', 'write', 'cas', 'cas'], values: ['0', '1', '2'], fresh: null },
-  kv: { calls: ['read', 'read', 'write', 'append', 'append'], values: ['a', 'b', 'ab', 'ba', ''], fresh: '' },
-  'kv of few writes': { calls: ['read', 'append'], values: ['a', 'b', 'ca', 'cb', 'd'], fresh: '' },
-  'all that there is': { calls: ['read', 'read', 'write', 'append', 'append', 'cas'], values: ['a', 'b', 'ab', ''], fresh: '' },
-} as const satisfies Record<string, { calls: readonly Call['f'][]; values: readonly string[]; fresh: Value }>;
+  register: { calls: ["read", "write"], values: ["0", "1", "2"], fresh: null },
+  "cas-register": { calls: ["read", "read", "write", "cas", "cas"], values: ["0", "1", "2"], fresh: null },
+  kv: { calls: ["read", "read", "write", "append", "append"], values: ["a", "b", "ab", "ba", ""], fresh: "" },
+  "kv of few writes": { calls: ["read", "append"], values: ["a", "b", "ca", "cb", "d"], fresh: "" },
+  "all that there is": {
+    calls: ["read", "read", "write", "append", "append", "cas"],
+    values: ["a", "b", "ab", ""],
+    fresh: "",
+  },
+} as const satisfies Record<string, { calls: readonly Call["f"][]; values: readonly string[]; fresh: Value }>;
 
 /**
- * A history of one key that is small enough to try every order: from a store that is linearizable, with some of its answers
- * replaced by others. Times are few, so that many operations only touch.
+ * A history of one key that is small enough to try every order: from a store that is linearizable, with some of its
+ * answers replaced by others. Times are few, so that many operations only touch.
  */
-export function smallHistory(seed: number, kind: keyof typeof kinds): { readonly history: PlainOperation[]; readonly fresh: Value } {
+export function smallHistory(
+  seed: number,
+  kind: keyof typeof kinds,
+): { readonly history: PlainOperation[]; readonly fresh: Value } {
   const { calls, values, fresh } = kinds[kind];
   const rng = seeded(seed);
   const next = (count: number): number => Math.floor(rng.next() * count);
@@ -26,7 +33,16 @@ export function smallHistory(seed: number, kind: keyof typeof kinds): { readonly
     const callMs = free[client]! + next(3);
     const returnMs = callMs + next(8);
     free[client] = returnMs + 1;
-    return { client: `${client}`, callMs, returnMs, effectMs: callMs + rng.next() * (returnMs - callMs), isLost: rng.next() < lost, f: one<Call['f']>(calls), value: one<string>(values), to: one<string>(values) };
+    return {
+      client: `${client}`,
+      callMs,
+      returnMs,
+      effectMs: callMs + rng.next() * (returnMs - callMs),
+      isLost: rng.next() < lost,
+      f: one<Call["f"]>(calls),
+      value: one<string>(values),
+      to: one<string>(values),
+    };
   });
   let held: Value = fresh;
   const seen: Value[] = [held];
@@ -36,14 +52,20 @@ export function smallHistory(seed: number, kind: keyof typeof kinds): { readonly
       const before = held;
       const happens = !isLost || rng.next() < 0.5;
       const isOther = rng.next() < garbled;
-      if (happens && f === 'write') held = value;
-      if (happens && f === 'append') held = (held ?? '') + value;
-      if (happens && f === 'cas' && held === value) held = to;
-      seen.push(held, (held ?? '') + value);
-      const base = { client, key: '', callMs, returnMs: isLost ? Infinity : returnMs, answer: null, line: index + 1 };
-      if (f === 'read') return isLost ? [] : [{ ...base, call: { f }, answer: isOther ? one(seen) : before }];
-      if (f !== 'cas') return [{ ...base, call: { f, value } }];
-      return [{ ...base, call: { f, from: value, to }, ...(!isLost && (before === value) === isOther ? { differs: true as const } : {}) }];
+      if (happens && f === "write") held = value;
+      if (happens && f === "append") held = (held ?? "") + value;
+      if (happens && f === "cas" && held === value) held = to;
+      seen.push(held, (held ?? "") + value);
+      const base = { client, key: "", callMs, returnMs: isLost ? Infinity : returnMs, answer: null, line: index + 1 };
+      if (f === "read") return isLost ? [] : [{ ...base, call: { f }, answer: isOther ? one(seen) : before }];
+      if (f !== "cas") return [{ ...base, call: { f, value } }];
+      return [
+        {
+          ...base,
+          call: { f, from: value, to },
+          ...(!isLost && (before === value) === isOther ? { differs: true as const } : {}),
+        },
+      ];
     });
   return { history, fresh };
 }
@@ -51,7 +73,9 @@ export function smallHistory(seed: number, kind: keyof typeof kinds): { readonly
 /** The kinds of small histories. */
 export const smallKinds = Object.keys(kinds) as readonly (keyof typeof kinds)[];
 
-/** Whether one order is right, by trying all that time allows, with every subset of the operations without an answer. */
+/**
+ * Whether one order is right, by trying all that time allows, with every subset of the operations without an answer.
+ */
 export function isLinearizable(left: readonly PlainOperation[], state: Value): boolean {
   if (left.every(({ returnMs }) => returnMs === Infinity)) return true;
   const soonestMs = Math.min(...left.map(({ returnMs }) => returnMs));
@@ -59,13 +83,16 @@ export function isLinearizable(left: readonly PlainOperation[], state: Value): b
     if (operation.callMs > soonestMs) return false;
     const { call, answer, differs, returnMs } = operation;
     let next = state;
-    if (call.f === 'read' && answer !== state) return false;
-    if (call.f === 'write') next = call.value;
-    if (call.f === 'append') next = (state ?? '') + call.value;
-    if (call.f === 'cas') {
+    if (call.f === "read" && answer !== state) return false;
+    if (call.f === "write") next = call.value;
+    if (call.f === "append") next = (state ?? "") + call.value;
+    if (call.f === "cas") {
       if (returnMs < Infinity && (state === call.from) === (differs === true)) return false;
       if (state === call.from) next = call.to;
     }
-    return isLinearizable(left.filter((other) => other !== operation), next);
+    return isLinearizable(
+      left.filter((other) => other !== operation),
+      next,
+    );
   });
 }

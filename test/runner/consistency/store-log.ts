@@ -1,13 +1,16 @@
-import { seeded } from '../../../runner/core/rng.ts';
+import { seeded } from "../../../runner/core/rng.ts";
 
 /**
- * The history of a store of ten keys whose clients get and append without a pause, as porcupine's tests write it. What is appended is
- * seen nowhere else.
+ * The history of a store of ten keys whose clients get and append without a pause, as porcupine's tests write it. What
+ * is appended is seen nowhere else.
  *
  * @param loses whether the store forgets one append that it has acknowledged
  * @returns its lines, and the append that was lost
  */
-export function storeLog(options: { seed: number; operations: number; clients: number; loses: boolean }): { readonly text: string; readonly lost: string | undefined } {
+export function storeLog(options: { seed: number; operations: number; clients: number; loses: boolean }): {
+  readonly text: string;
+  readonly lost: string | undefined;
+} {
   const rng = seeded(options.seed);
   const events: { at: number; happens: () => string }[] = [];
   const held = new Map<string, string>();
@@ -22,21 +25,28 @@ export function storeLog(options: { seed: number; operations: number; clients: n
     const key = `${Math.floor(rng.next() * 10)}`;
     const isGet = rng.next() < 0.5;
     const value = `x ${client} ${operation} y`;
-    const line = (type: string, told: string): string => `{:process ${client}, :type :${type}, :f :${isGet ? 'get' : 'append'}, :key "${key}", :value ${told}}\n`;
+    const line = (type: string, told: string): string =>
+      `{:process ${client}, :type :${type}, :f :${isGet ? "get" : "append"}, :key "${key}", :value ${told}}\n`;
     const isLost = options.loses && lost === undefined && !isGet && operation >= options.operations * 0.6;
     if (isLost) lost = value;
     let got = value;
-    events.push({ at: callAt, happens: () => line('invoke', isGet ? 'nil' : `"${value}"`) });
+    events.push({ at: callAt, happens: () => line("invoke", isGet ? "nil" : `"${value}"`) });
     events.push({
       at: effectAt,
       happens: () => {
-        const before = held.get(key) ?? '';
+        const before = held.get(key) ?? "";
         if (isGet) got = before;
         else if (!isLost) held.set(key, before + value);
-        return '';
+        return "";
       },
     });
-    events.push({ at: returnAt, happens: () => line('ok', `"${got}"`) });
+    events.push({ at: returnAt, happens: () => line("ok", `"${got}"`) });
   }
-  return { text: events.sort((a, b) => a.at - b.at).map(({ happens }) => happens()).join(''), lost };
+  return {
+    text: events
+      .sort((a, b) => a.at - b.at)
+      .map(({ happens }) => happens())
+      .join(""),
+    lost,
+  };
 }

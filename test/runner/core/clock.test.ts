@@ -1,7 +1,7 @@
-import assert from 'node:assert/strict';
-import { uptime } from 'node:os';
-import { realClock } from '../../../runner/core/clock.ts';
-import { countSleep } from '../../../runner/core/machine-sleep.ts';
+import assert from "node:assert/strict";
+import { uptime } from "node:os";
+import { realClock } from "../../../runner/core/clock.ts";
+import { countSleep } from "../../../runner/core/machine-sleep.ts";
 
 /** A machine whose sources of time a test moves. */
 function machine() {
@@ -12,13 +12,17 @@ function machine() {
     /** As Linux does it: what has slept is added to the clock on the wall and to the time up. */
     sleep: (ms: number): void => void ((at.wall += ms), (at.up += ms)),
     set: (byMs: number): void => void (at.wall += byMs),
-    time: countSleep({ monotonicMs: () => at.monotonic, wallMs: () => at.wall, upMs: () => Math.floor(at.up / 10) * 10 }),
+    time: countSleep({
+      monotonicMs: () => at.monotonic,
+      wallMs: () => at.wall,
+      upMs: () => Math.floor(at.up / 10) * 10,
+    }),
   };
 }
 const hour = 3_600_000;
 
-describe('the clock', () => {
-  it('counts the time that the machine slept', () => {
+describe("the clock", () => {
+  it("counts the time that the machine slept", () => {
     const { time, pass, sleep } = machine();
     const startMs = time.now();
     pass(1_000);
@@ -30,7 +34,7 @@ describe('the clock', () => {
     assert.equal(time.now() - startMs, 3 * hour + 1_500);
   });
 
-  it('does not notice that somebody has set it, forward or back, nor that it is corrected bit by bit', () => {
+  it("does not notice that somebody has set it, forward or back, nor that it is corrected bit by bit", () => {
     const { time, pass, set } = machine();
     const startMs = time.now();
     for (const byMs of [hour, -3 * hour, 700, ...Array.from({ length: 2_000 }, () => 3)]) {
@@ -42,7 +46,7 @@ describe('the clock', () => {
     assert.equal(time.slept(), 0);
   });
 
-  it('that was set in the same moment in which the machine woke counts the sleep alone', () => {
+  it("that was set in the same moment in which the machine woke counts the sleep alone", () => {
     const { time, sleep, set } = machine();
     const startMs = time.now();
     sleep(hour);
@@ -50,7 +54,7 @@ describe('the clock', () => {
     assert.equal(time.now() - startMs, hour);
   });
 
-  it('of this machine is no quicker than its time up, and wakes whoever waits', async () => {
+  it("of this machine is no quicker than its time up, and wakes whoever waits", async () => {
     const upMs = uptime() * 1_000;
     const startMs = realClock.now();
     await realClock.sleep(1_100);
@@ -58,6 +62,6 @@ describe('the clock', () => {
     assert.ok(tookMs >= 1_099, `${tookMs} ms`);
     // Some systems count whole seconds.
     assert.ok(tookMs <= uptime() * 1_000 - upMs + 1_000, `${tookMs} ms`);
-    await assert.rejects(realClock.sleep(60_000, AbortSignal.timeout(10)), { name: 'TimeoutError' });
+    await assert.rejects(realClock.sleep(60_000, AbortSignal.timeout(10)), { name: "TimeoutError" });
   });
 });

@@ -1,22 +1,27 @@
-import assert from 'node:assert/strict';
-import { matchesPattern } from '../../../runner/core/names-and-tags.ts';
-import { seeded } from '../../../runner/core/rng.ts';
+import assert from "node:assert/strict";
+import { matchesPattern } from "../../../runner/core/names-and-tags.ts";
+import { seeded } from "../../../runner/core/rng.ts";
 
-describe('a pattern with stars', () => {
-  it('means any text for each star, as the regular expression of it would', () => {
+describe("a pattern with stars", () => {
+  it("means any text for each star, as the regular expression of it would", () => {
     const rng = seeded(7);
-    const text = (letters: string): string => Array.from({ length: Math.floor(rng.next() * 7) }, () => letters[Math.floor(rng.next() * letters.length)]).join('');
+    const text = (letters: string): string =>
+      Array.from({ length: Math.floor(rng.next() * 7) }, () => letters[Math.floor(rng.next() * letters.length)]).join(
+        "",
+      );
     let matching = 0;
     for (let count = 0; count < 20_000; count += 1) {
-      const [value, pattern] = [text('ab.'), text('ab.**')];
-      const expected = new RegExp(`^${pattern.replaceAll('.', String.raw`\.`).replaceAll('*', '.*')}$`, 's').test(value);
+      const [value, pattern] = [text("ab."), text("ab.**")];
+      const expected = new RegExp(`^${pattern.replaceAll(".", String.raw`\.`).replaceAll("*", ".*")}$`, "s").test(
+        value,
+      );
       assert.equal(matchesPattern(value, pattern), expected, `${JSON.stringify(value)} and ${JSON.stringify(pattern)}`);
       if (expected) matching += 1;
     }
     assert.ok(matching > 1_000, `${matching} matched`);
   });
 
-  it('is answered at once, however many stars it has', () => {
-    assert.equal(matchesPattern('a'.repeat(256), `${'*a'.repeat(60)}*b`), false);
+  it("is answered at once, however many stars it has", () => {
+    assert.equal(matchesPattern("a".repeat(256), `${"*a".repeat(60)}*b`), false);
   });
 });

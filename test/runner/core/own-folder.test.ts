@@ -1,54 +1,67 @@
-import assert from 'node:assert/strict';
-import { chmodSync, existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { ownFolder } from '../../../runner/core/own-folder.js';
+import assert from "node:assert/strict";
+import { chmodSync, existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ownFolder } from "../../../runner/core/own-folder.js";
 
 describe("a user's own folder", () => {
   const { getuid } = process;
   let folder: string;
   let inTemporary: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-own-'));
-    for (const name of ['tmp', 'login', 'home']) mkdirSync(join(folder, name), { mode: 0o700 });
-    inTemporary = join(folder, 'tmp', `firedrill-${getuid!()}`);
+    folder = mkdtempSync(join(tmpdir(), "firedrill-own-"));
+    for (const name of ["tmp", "login", "home"]) mkdirSync(join(folder, name), { mode: 0o700 });
+    inTemporary = join(folder, "tmp", `firedrill-${getuid!()}`);
   });
   afterEach(() => {
     process.getuid = getuid!;
     rmSync(folder, { recursive: true });
   });
-  const variables = (): NodeJS.ProcessEnv => ({ TMPDIR: join(folder, 'tmp'), XDG_RUNTIME_DIR: join(folder, 'login'), HOME: join(folder, 'home') });
-  const inContainer = (): NodeJS.ProcessEnv => ({ TMPDIR: join(folder, 'tmp') });
+  const variables = (): NodeJS.ProcessEnv => ({
+    TMPDIR: join(folder, "tmp"),
+    XDG_RUNTIME_DIR: join(folder, "login"),
+    HOME: join(folder, "home"),
+  });
+  const inContainer = (): NodeJS.ProcessEnv => ({ TMPDIR: join(folder, "tmp") });
 
-  it('is where the login and the home folder say, and for this user alone', () => {
-    const found = [ownFolder('runtime', variables()), ownFolder('cache', variables())];
-    assert.deepEqual(found, [join(folder, 'login/firedrill'), join(folder, 'home/.cache/firedrill')]);
+  it("is where the login and the home folder say, and for this user alone", () => {
+    const found = [ownFolder("runtime", variables()), ownFolder("cache", variables())];
+    assert.deepEqual(found, [join(folder, "login/firedrill"), join(folder, "home/.cache/firedrill")]);
     for (const path of found) assert.equal(lstatSync(path).mode & 0o777, 0o700);
-    assert.equal(ownFolder('cache', { ...variables(), XDG_CACHE_HOME: join(folder, 'login/cache') }), join(folder, 'login/cache/firedrill'));
+    assert.equal(
+      ownFolder("cache", { ...variables(), XDG_CACHE_HOME: join(folder, "login/cache") }),
+      join(folder, "login/cache/firedrill"),
+    );
   });
 
-  it('is in the temporary folder where there is neither, as in a container', () => {
-    assert.deepEqual([ownFolder('runtime', inContainer()), ownFolder('cache', inContainer())], [inTemporary, join(inTemporary, '.cache')]);
+  it("is in the temporary folder where there is neither, as in a container", () => {
+    assert.deepEqual(
+      [ownFolder("runtime", inContainer()), ownFolder("cache", inContainer())],
+      [inTemporary, join(inTemporary, ".cache")],
+    );
     // The home folder of the image is the temporary folder, in which every user may write.
-    chmodSync(join(folder, 'tmp'), 0o777);
-    assert.equal(ownFolder('cache', { ...inContainer(), HOME: join(folder, 'tmp') }), join(inTemporary, '.cache'));
+    chmodSync(join(folder, "tmp"), 0o777);
+    assert.equal(ownFolder("cache", { ...inContainer(), HOME: join(folder, "tmp") }), join(inTemporary, ".cache"));
   });
 
   it("is not made in another user's, as sudo may name it", () => {
     process.getuid = () => getuid!() + 1;
-    assert.equal(ownFolder('runtime', variables()), undefined, 'nothing here is that user\'s');
-    assert.deepEqual([existsSync(join(folder, 'login/firedrill')), existsSync(join(folder, 'home/.cache'))], [false, false]);
+    assert.equal(ownFolder("runtime", variables()), undefined, "nothing here is that user's");
+    assert.deepEqual(
+      [existsSync(join(folder, "login/firedrill")), existsSync(join(folder, "home/.cache"))],
+      [false, false],
+    );
   });
 
-  it('is never a link, nor one that others can look into', () => {
-    const elsewhere = join(folder, 'elsewhere');
+  it("is never a link, nor one that others can look into", () => {
+    const elsewhere = join(folder, "elsewhere");
     mkdirSync(elsewhere, { mode: 0o700 });
-    symlinkSync(elsewhere, join(folder, 'login/firedrill'));
-    assert.equal(ownFolder('runtime', variables()), inTemporary);
+    symlinkSync(elsewhere, join(folder, "login/firedrill"));
+    assert.equal(ownFolder("runtime", variables()), inTemporary);
     chmodSync(inTemporary, 0o755);
-    assert.equal(ownFolder('runtime', variables()), join(folder, 'home/.local/state/firedrill'));
+    assert.equal(ownFolder("runtime", variables()), join(folder, "home/.local/state/firedrill"));
     renameSync(inTemporary, elsewhere);
     symlinkSync(elsewhere, inTemporary);
-    assert.equal(ownFolder('runtime', inContainer()), undefined);
+    assert.equal(ownFolder("runtime", inContainer()), undefined);
   });
 });

@@ -1,68 +1,111 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { checkSshSignature, signWithSsh } from '../../../runner/core/ssh-signature.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { checkSshSignature, signWithSsh } from "../../../runner/core/ssh-signature.ts";
 
-describe('signatures of SSH keys', () => {
+describe("signatures of SSH keys", () => {
   let folder: string;
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-signature-'));
-    for (const [name, passphrase] of [['ours', ''], ['other', ''], ['locked', 'long enough']]) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', passphrase!, '-f', join(folder, name!)]);
-    writeFileSync(join(folder, 'signers'), `ops@example.com namespaces="firedrill" ${readFileSync(join(folder, 'ours.pub'), 'utf8')}`);
-    writeFileSync(join(folder, 'expired'), `ops@example.com valid-before="20200101" ${readFileSync(join(folder, 'ours.pub'), 'utf8')}`);
+    folder = mkdtempSync(join(tmpdir(), "firedrill-signature-"));
+    for (const [name, passphrase] of [
+      ["ours", ""],
+      ["other", ""],
+      ["locked", "long enough"],
+    ])
+      execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", passphrase!, "-f", join(folder, name!)]);
+    writeFileSync(
+      join(folder, "signers"),
+      `ops@example.com namespaces="firedrill" ${readFileSync(join(folder, "ours.pub"), "utf8")}`,
+    );
+    writeFileSync(
+      join(folder, "expired"),
+      `ops@example.com valid-before="20200101" ${readFileSync(join(folder, "ours.pub"), "utf8")}`,
+    );
   });
   after(() => rmSync(folder, { recursive: true }));
 
   const signedBy = async (key: string): Promise<string> => {
     const path = join(folder, `${key}.sig`);
-    writeFileSync(path, await signWithSsh('what is signed\n', join(folder, key)));
+    writeFileSync(path, await signWithSsh("what is signed\n", join(folder, key)));
     return path;
   };
-  const fingerprint = (key: string): string => /SHA256:\S+/.exec(execFileSync('ssh-keygen', ['-lf', join(folder, key)], { encoding: 'utf8' }))![0];
+  const fingerprint = (key: string): string =>
+    /SHA256:\S+/.exec(execFileSync("ssh-keygen", ["-lf", join(folder, key)], { encoding: "utf8" }))![0];
 
-  it('name the key, and whose it is by the file of allowed signers', async () => {
-    const signature = await signedBy('ours');
-    assert.deepEqual(await checkSshSignature('what is signed\n', signature), { key: fingerprint('ours'), signer: null });
-    assert.deepEqual(await checkSshSignature('what is signed\n', signature, { signers: join(folder, 'signers') }), { key: fingerprint('ours'), signer: 'ops@example.com' });
+  it("name the key, and whose it is by the file of allowed signers", async () => {
+    const signature = await signedBy("ours");
+    assert.deepEqual(await checkSshSignature("what is signed\n", signature), {
+      key: fingerprint("ours"),
+      signer: null,
+    });
+    assert.deepEqual(await checkSshSignature("what is signed\n", signature, { signers: join(folder, "signers") }), {
+      key: fingerprint("ours"),
+      signer: "ops@example.com",
+    });
   });
 
-  it('of a key that nobody trusts fit, and have no signer', async () => {
-    assert.deepEqual(await checkSshSignature('what is signed\n', await signedBy('other'), { signers: join(folder, 'signers') }), { key: fingerprint('other'), signer: null });
+  it("of a key that nobody trusts fit, and have no signer", async () => {
+    assert.deepEqual(
+      await checkSshSignature("what is signed\n", await signedBy("other"), { signers: join(folder, "signers") }),
+      { key: fingerprint("other"), signer: null },
+    );
   });
 
-  it('fit nothing else than what was signed', async () => {
-    const signature = await signedBy('ours');
-    for (const signers of [undefined, join(folder, 'signers')]) assert.deepEqual(await checkSshSignature('what is forged\n', signature, { signers }), { key: null, signer: null });
+  it("fit nothing else than what was signed", async () => {
+    const signature = await signedBy("ours");
+    for (const signers of [undefined, join(folder, "signers")])
+      assert.deepEqual(await checkSshSignature("what is forged\n", signature, { signers }), {
+        key: null,
+        signer: null,
+      });
   });
 
-  it('of a key that has expired since are as good as they were', async () => {
-    const signature = await signedBy('ours');
-    const signers = join(folder, 'expired');
-    assert.equal((await checkSshSignature('what is signed\n', signature, { signers, atMs: Date.UTC(2019, 5, 1) })).signer, 'ops@example.com');
-    assert.equal((await checkSshSignature('what is signed\n', signature, { signers, atMs: Date.UTC(2021, 5, 1) })).signer, null);
+  it("of a key that has expired since are as good as they were", async () => {
+    const signature = await signedBy("ours");
+    const signers = join(folder, "expired");
+    assert.equal(
+      (await checkSshSignature("what is signed\n", signature, { signers, atMs: Date.UTC(2019, 5, 1) })).signer,
+      "ops@example.com",
+    );
+    assert.equal(
+      (await checkSshSignature("what is signed\n", signature, { signers, atMs: Date.UTC(2021, 5, 1) })).signer,
+      null,
+    );
   });
 
-  it('are not made with a key that is missing or locked, and nobody is asked for its passphrase', async () => {
-    await assert.rejects(signWithSsh('', join(folder, 'nothing')), /cannot sign with the key .*nothing: .*No such file/);
-    await assert.rejects(signWithSsh('', join(folder, 'locked')), /cannot sign with the key .*locked: .*passphrase.*ssh-agent/);
-    await assert.rejects(checkSshSignature('', join(folder, 'ours.sig'), { signers: join(folder, 'nobody') }), /nobody can't be read/);
+  it("are not made with a key that is missing or locked, and nobody is asked for its passphrase", async () => {
+    await assert.rejects(
+      signWithSsh("", join(folder, "nothing")),
+      /cannot sign with the key .*nothing: .*No such file/,
+    );
+    await assert.rejects(
+      signWithSsh("", join(folder, "locked")),
+      /cannot sign with the key .*locked: .*passphrase.*ssh-agent/,
+    );
+    await assert.rejects(
+      checkSshSignature("", join(folder, "ours.sig"), { signers: join(folder, "nobody") }),
+      /nobody can't be read/,
+    );
   });
 
-  it('are given up when the agent does not answer', async () => {
-    const agent = createServer().listen(join(folder, 'agent'));
-    await once(agent, 'listening');
-    const before = process.env['SSH_AUTH_SOCK'];
-    process.env['SSH_AUTH_SOCK'] = join(folder, 'agent');
+  it("are given up when the agent does not answer", async () => {
+    const agent = createServer().listen(join(folder, "agent"));
+    await once(agent, "listening");
+    const before = process.env["SSH_AUTH_SOCK"];
+    process.env["SSH_AUTH_SOCK"] = join(folder, "agent");
     try {
-      renameSync(join(folder, 'other'), join(folder, 'elsewhere'));
-      await assert.rejects(signWithSsh('', join(folder, 'other.pub'), { deadlineMs: 500 }), /did not answer within 500 ms.*ssh-agent answers/);
+      renameSync(join(folder, "other"), join(folder, "elsewhere"));
+      await assert.rejects(
+        signWithSsh("", join(folder, "other.pub"), { deadlineMs: 500 }),
+        /did not answer within 500 ms.*ssh-agent answers/,
+      );
     } finally {
-      if (before === undefined) delete process.env['SSH_AUTH_SOCK'];
-      else process.env['SSH_AUTH_SOCK'] = before;
+      if (before === undefined) delete process.env["SSH_AUTH_SOCK"];
+      else process.env["SSH_AUTH_SOCK"] = before;
       agent.close();
     }
   });

@@ -1,17 +1,17 @@
-import assert from 'node:assert/strict';
-import type { Answer } from '../../../runner/core/answer.ts';
-import type { Probe } from '../../../runner/kinds/probe.ts';
-import separated from '../../../runner/probes/separated.ts';
-import type { Scenario } from '../../../scenarios/schema.ts';
-import { judge } from '../../judged.ts';
-import { runDrill, Service } from '../engine.ts';
+import assert from "node:assert/strict";
+import type { Answer } from "../../../runner/core/answer.ts";
+import type { Probe } from "../../../runner/kinds/probe.ts";
+import separated from "../../../runner/probes/separated.ts";
+import type { Scenario } from "../../../scenarios/schema.ts";
+import { judge } from "../../judged.ts";
+import { runDrill, Service } from "../engine.ts";
 
-const walls = { vault: { from: { role: 'web' }, to: { role: 'vault' }, ports: 5432 } };
+const walls = { vault: { from: { role: "web" }, to: { role: "vault" }, ports: 5432 } };
 const environment = { walls, reach: { local: {} } };
-const through: Answer = { value: 'bad', why: 'web-1 reached vault-1 on port 5432' };
+const through: Answer = { value: "bad", why: "web-1 reached vault-1 on port 5432" };
 
 /** A drill that names no wall, on an environment that does; a look takes three seconds, as where nobody answers. */
-async function drillBeside(look: (service: Service) => Answer, abort: Scenario['abort'] = []) {
+async function drillBeside(look: (service: Service) => Answer, abort: Scenario["abort"] = []) {
   const service = new Service();
   let [under, most] = [0, 0];
   const probe: Probe = {
@@ -19,7 +19,7 @@ async function drillBeside(look: (service: Service) => Answer, abort: Scenario['
     suits: () => {},
     asks: () => ({}),
     open: async (spec, { name, clock }) => {
-      assert.deepEqual([spec.select, (spec as unknown as { ports: number }).ports], [{ role: 'web' }, 5432]);
+      assert.deepEqual([spec.select, (spec as unknown as { ports: number }).ports], [{ role: "web" }, 5432]);
       const ask = async (signal: AbortSignal): Promise<Answer> => {
         most = Math.max(most, (under += 1));
         await clock.sleep(3_000, signal).finally(() => (under -= 1));
@@ -28,66 +28,98 @@ async function drillBeside(look: (service: Service) => Answer, abort: Scenario['
       return { streams: [{ name, indirect: true, ask }], close: async () => {} };
     },
   };
-  const ran = await runDrill(service, { faults: [{ id: 'f', kind: 'stop', at: 0, for: 40_000 }], slos: [{ name: 's', probe: 'p', longestOutage: 60_000 }], abort }, { environment, probes: { separated: probe } });
+  const ran = await runDrill(
+    service,
+    {
+      faults: [{ id: "f", kind: "stop", at: 0, for: 40_000 }],
+      slos: [{ name: "s", probe: "p", longestOutage: 60_000 }],
+      abort,
+    },
+    { environment, probes: { separated: probe } },
+  );
   const run = judge(ran.entries);
-  assert.deepEqual(run.slos.map(({ name }) => name), ['s', 'wall vault holds']);
+  assert.deepEqual(
+    run.slos.map(({ name }) => name),
+    ["s", "wall vault holds"],
+  );
   return { ...run, service, mostLooks: most, wall: run.slos[1]! };
 }
 
-describe('the walls of an environment', () => {
-  it('are watched by a drill that names none, one look at a time', async () => {
-    const { verdict, wall, mostLooks, scenario } = await drillBeside(() => ({ value: 'good' }));
-    assert.equal(verdict.value, 'held');
+describe("the walls of an environment", () => {
+  it("are watched by a drill that names none, one look at a time", async () => {
+    const { verdict, wall, mostLooks, scenario } = await drillBeside(() => ({ value: "good" }));
+    assert.equal(verdict.value, "held");
     assert.match(wall.measured, /^\d+ attempts, none got through$/);
     assert.equal(mostLooks, 1);
-    assert.deepEqual(Object.keys(scenario.probes), ['p'], 'the drill is as it was');
+    assert.deepEqual(Object.keys(scenario.probes), ["p"], "the drill is as it was");
   });
 
-  it('lead the verdict when one opens, and nobody waits for it to close', async () => {
+  it("lead the verdict when one opens, and nobody waits for it to close", async () => {
     let hasBroken = false;
     const { verdict, wall, run } = await drillBeside(({ broken }) => {
       hasBroken ||= broken.size > 0;
-      return hasBroken && broken.size === 0 ? through : { value: 'good' };
+      return hasBroken && broken.size === 0 ? through : { value: "good" };
     });
-    assert.deepEqual([verdict.value, verdict.exitCode, wall.verdict], ['broken', 1, 'broken']);
-    assert.match(verdict.headline, /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault.* \d+ of \d+ attempts got through wall vault\./);
+    assert.deepEqual([verdict.value, verdict.exitCode, wall.verdict], ["broken", 1, "broken"]);
+    assert.match(
+      verdict.headline,
+      /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault.* \d+ of \d+ attempts got through wall vault\./,
+    );
     assert.ok(run.endMs < 60_000, `${run.endMs} ms`);
   });
 
-  it('end the run at once where the drill stops on them', async () => {
-    const { verdict, run, service } = await drillBeside(({ broken }) => (broken.size > 0 ? through : { value: 'good' }), [{ probe: 'wall vault', badFor: 1 }]);
-    assert.deepEqual([run.outcome, verdict.exitCode], ['aborted', 5]);
-    assert.match(verdict.headline, /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault\. Aborted: connections got through \(wall vault: web-1 reached vault-1 on port 5432\)\. All faults were undone/);
-    assert.deepEqual(service.log, ['inject f', 'undo f', 'close']);
+  it("end the run at once where the drill stops on them", async () => {
+    const { verdict, run, service } = await drillBeside(
+      ({ broken }) => (broken.size > 0 ? through : { value: "good" }),
+      [{ probe: "wall vault", badFor: 1 }],
+    );
+    assert.deepEqual([run.outcome, verdict.exitCode], ["aborted", 5]);
+    assert.match(
+      verdict.headline,
+      /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault\. Aborted: connections got through \(wall vault: web-1 reached vault-1 on port 5432\)\. All faults were undone/,
+    );
+    assert.deepEqual(service.log, ["inject f", "undo f", "close"]);
     assert.ok(run.endMs < 20_000, `${run.endMs} ms, of a fault that lasts 40 s`);
   });
 
-  it('must be there where the drill stops on them', async () => {
-    const abort = [{ probe: 'wall volt', badFor: 1 }];
-    await assert.rejects(drillBeside(() => through, abort), { exitCode: 2, message: 'abort[0].probe is "wall volt", which environment staging does not have; did you mean wall vault? (walls: wall vault)' });
-    await assert.rejects(runDrill(new Service(), { abort }), /abort\[0\]\.probe is "wall volt", which environment \S+ does not have; there are no walls$/);
+  it("must be there where the drill stops on them", async () => {
+    const abort = [{ probe: "wall volt", badFor: 1 }];
+    await assert.rejects(
+      drillBeside(() => through, abort),
+      {
+        exitCode: 2,
+        message:
+          'abort[0].probe is "wall volt", which environment staging does not have; did you mean wall vault? (walls: wall vault)',
+      },
+    );
+    await assert.rejects(
+      runDrill(new Service(), { abort }),
+      /abort\[0\]\.probe is "wall volt", which environment \S+ does not have; there are no walls$/,
+    );
   });
 
-  it('are no doubt about a drill that takes the machines from which they are tried, once those are back', async () => {
-    const { verdict, wall } = await drillBeside(({ broken }) => (broken.size > 0 ? { value: 'unknown', why: 'there is nothing to connect from' } : { value: 'good' }));
-    assert.equal(verdict.value, 'held');
+  it("are no doubt about a drill that takes the machines from which they are tried, once those are back", async () => {
+    const { verdict, wall } = await drillBeside(({ broken }) =>
+      broken.size > 0 ? { value: "unknown", why: "there is nothing to connect from" } : { value: "good" },
+    );
+    assert.equal(verdict.value, "held");
     assert.match(wall.reason, /\d more attempts had no result: there is nothing to connect from$/);
   });
 
-  it('make it inconclusive when nobody could look after the fault', async () => {
+  it("make it inconclusive when nobody could look after the fault", async () => {
     let hasBroken = false;
     const { verdict, wall } = await drillBeside(({ broken }) => {
       hasBroken ||= broken.size > 0;
-      return hasBroken ? { value: 'unknown', why: 'web-1 is silent' } : { value: 'good' };
+      return hasBroken ? { value: "unknown", why: "web-1 is silent" } : { value: "good" };
     });
-    assert.deepEqual([verdict.value, wall.verdict], ['inconclusive', 'inconclusive']);
+    assert.deepEqual([verdict.value, wall.verdict], ["inconclusive", "inconclusive"]);
     assert.match(verdict.headline, /Wall vault couldn't be tested after the fault: web-1 is silent/);
   });
 
-  it('let nothing be broken while one is open', async () => {
+  it("let nothing be broken while one is open", async () => {
     const { verdict, service } = await drillBeside(() => through);
-    assert.equal(verdict.value, 'inconclusive');
+    assert.equal(verdict.value, "inconclusive");
     assert.match(verdict.headline, /^Breach: .* before anything was broken.* no steady baseline/);
-    assert.deepEqual(service.log, ['close']);
+    assert.deepEqual(service.log, ["close"]);
   });
 });

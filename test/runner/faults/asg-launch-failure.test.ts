@@ -1,39 +1,49 @@
-import assert from 'node:assert/strict';
-import asgLaunchFailure from '../../../runner/faults/asg-launch-failure.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import asgLaunchFailure from "../../../runner/faults/asg-launch-failure.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const peer2 = { select: { names: ['peer-2'] } };
+const peer2 = { select: { names: ["peer-2"] } };
 
-describe('asg-launch-failure', () => {
-  it('makes nothing where it may not give each group its launch template back', async () => {
+describe("asg-launch-failure", () => {
+  it("makes nothing where it may not give each group its launch template back", async () => {
     const one = underTest(asgLaunchFailure);
-    const plan = await one.plan({ select: { names: ['peer-2', 'peer-3'] } });
-    one.aws.meddle = (what) => (what === 'UpdateAutoScalingGroup peer-3' ? Object.assign(new Error('no'), { name: 'AccessDenied' }) : undefined);
-    await assert.rejects(one.inject(plan), /^ExpectedError: refused: its undo needs ec2:RunInstances from launch template lt-\w+ for peer-3, /);
-    assert.deepEqual(one.aws.changes, ['UpdateAutoScalingGroup peer-2', 'UpdateAutoScalingGroup peer-3']);
+    const plan = await one.plan({ select: { names: ["peer-2", "peer-3"] } });
+    one.aws.meddle = (what) =>
+      what === "UpdateAutoScalingGroup peer-3" ? Object.assign(new Error("no"), { name: "AccessDenied" }) : undefined;
+    await assert.rejects(
+      one.inject(plan),
+      /^ExpectedError: refused: its undo needs ec2:RunInstances from launch template lt-\w+ for peer-3, /,
+    );
+    assert.deepEqual(one.aws.changes, ["UpdateAutoScalingGroup peer-2", "UpdateAutoScalingGroup peer-3"]);
     assert.equal(one.aws.altered, 0);
-    assert.equal(await one.undo(plan), 'this run created no launch template: every group still has its own');
+    assert.equal(await one.undo(plan), "this run created no launch template: every group still has its own");
   });
 
-  it('leaves a launch template that somebody else has set', async () => {
+  it("leaves a launch template that somebody else has set", async () => {
     const one = underTest(asgLaunchFailure);
     const plan = await one.plan(peer2);
     await one.inject(plan);
-    one.aws.groups.get('peer-2')!.launchTemplate = { id: 'lt-theirs', version: '3' };
-    assert.match(await one.undo(plan), /peer-2 was switched to lt-theirs by someone else: left unchanged; deleted our launch template/);
-    assert.deepEqual(one.aws.groups.get('peer-2')!.launchTemplate, { id: 'lt-theirs', version: '3' });
+    one.aws.groups.get("peer-2")!.launchTemplate = { id: "lt-theirs", version: "3" };
+    assert.match(
+      await one.undo(plan),
+      /peer-2 was switched to lt-theirs by someone else: left unchanged; deleted our launch template/,
+    );
+    assert.deepEqual(one.aws.groups.get("peer-2")!.launchTemplate, { id: "lt-theirs", version: "3" });
   });
 
-  it('objects to a group that launches from what a fault has made, also while its tags are not told of yet', async () => {
+  it("objects to a group that launches from what a fault has made, also while its tags are not told of yet", async () => {
     const one = underTest(asgLaunchFailure);
-    one.tellsLate({ ms: 60_000, only: 'tags' });
+    one.tellsLate({ ms: 60_000, only: "tags" });
     await one.inject(await one.plan(peer2));
-    assert.match((await one.plan(peer2)).objections.join(), /launch template lt-new1 of group peer-2 is firedrill-run-1-f, a temporary template of another fault: end that fault first/);
+    assert.match(
+      (await one.plan(peer2)).objections.join(),
+      /launch template lt-new1 of group peer-2 is firedrill-run-1-f, a temporary template of another fault: end that fault first/,
+    );
   });
 
-  it('objects to a group without a launch template', async () => {
+  it("objects to a group without a launch template", async () => {
     const one = underTest(asgLaunchFailure);
-    one.aws.groups.get('peer-2')!.launchTemplate = undefined;
+    one.aws.groups.get("peer-2")!.launchTemplate = undefined;
     assert.match((await one.plan(peer2)).objections.join(), /peer-2 does not use a launch template directly/);
   });
 });

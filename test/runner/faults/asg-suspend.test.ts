@@ -1,46 +1,56 @@
-import assert from 'node:assert/strict';
-import asgSuspend from '../../../runner/faults/asg-suspend.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import asgSuspend from "../../../runner/faults/asg-suspend.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const peer2 = { select: { names: ['peer-2'] } };
+const peer2 = { select: { names: ["peer-2"] } };
 
-describe('asg-suspend', () => {
-  it('takes no instance', async () => {
+describe("asg-suspend", () => {
+  it("takes no instance", async () => {
     const plan = await underTest(asgSuspend).plan(peer2);
     assert.deepEqual(plan.targets, []);
-    assert.deepEqual(plan.groups, ['peer-2']);
+    assert.deepEqual(plan.groups, ["peer-2"]);
     assert.match(plan.says, /suspend Launch of peer-2/);
   });
 
-  it('suspends nothing that it may not resume, and has nothing to undo then', async () => {
+  it("suspends nothing that it may not resume, and has nothing to undo then", async () => {
     const one = underTest(asgSuspend);
-    const plan = await one.plan({ select: { names: ['peer-2', 'peer-3'] } });
-    one.aws.meddle = (what) => (what === 'ResumeProcesses peer-3' ? Object.assign(new Error('no'), { name: 'AccessDenied' }) : undefined);
-    await assert.rejects(one.inject(plan), { exitCode: 3, message: 'refused: its undo needs autoscaling:ResumeProcesses for peer-3, which these credentials lack; grant it, see firedrill permissions' });
-    assert.deepEqual(one.aws.changes, ['ResumeProcesses peer-2', 'ResumeProcesses peer-3']);
-    assert.equal(await one.undo(plan), 'nothing to undo: nothing had been changed yet');
+    const plan = await one.plan({ select: { names: ["peer-2", "peer-3"] } });
+    one.aws.meddle = (what) =>
+      what === "ResumeProcesses peer-3" ? Object.assign(new Error("no"), { name: "AccessDenied" }) : undefined;
+    await assert.rejects(one.inject(plan), {
+      exitCode: 3,
+      message:
+        "refused: its undo needs autoscaling:ResumeProcesses for peer-3, which these credentials lack; grant it, see firedrill permissions",
+    });
+    assert.deepEqual(one.aws.changes, ["ResumeProcesses peer-2", "ResumeProcesses peer-3"]);
+    assert.equal(await one.undo(plan), "nothing to undo: nothing had been changed yet");
   });
 
-  it('leaves what somebody else has resumed', async () => {
+  it("leaves what somebody else has resumed", async () => {
     const one = underTest(asgSuspend);
     const plan = await one.plan(peer2);
     await one.inject(plan);
-    one.aws.groups.get('peer-2')!.suspended = [];
-    assert.equal(await one.undo(plan), 'Launch of peer-2 was already resumed');
-    assert.deepEqual(one.aws.groups.get('peer-2')!.suspended, []);
+    one.aws.groups.get("peer-2")!.suspended = [];
+    assert.equal(await one.undo(plan), "Launch of peer-2 was already resumed");
+    assert.deepEqual(one.aws.groups.get("peer-2")!.suspended, []);
   });
 
-  it('objects where all is suspended already, and not where something is left to suspend', async () => {
+  it("objects where all is suspended already, and not where something is left to suspend", async () => {
     const one = underTest(asgSuspend);
-    one.aws.groups.get('peer-2')!.suspended = ['Launch'];
-    assert.deepEqual((await one.plan(peer2)).objections, ['Launch of peer-2 is already suspended: nothing would change']);
-    assert.deepEqual((await one.plan({ ...peer2, processes: ['Launch', 'Terminate'] })).objections, []);
-    assert.deepEqual((await one.plan({ select: { names: ['peer-2', 'peer-3'] } })).objections, []);
+    one.aws.groups.get("peer-2")!.suspended = ["Launch"];
+    assert.deepEqual((await one.plan(peer2)).objections, [
+      "Launch of peer-2 is already suspended: nothing would change",
+    ]);
+    assert.deepEqual((await one.plan({ ...peer2, processes: ["Launch", "Terminate"] })).objections, []);
+    assert.deepEqual((await one.plan({ select: { names: ["peer-2", "peer-3"] } })).objections, []);
   });
 
-  it('objects to a group that another run has marked', async () => {
+  it("objects to a group that another run has marked", async () => {
     const one = underTest(asgSuspend);
     await one.inject(await one.plan(peer2));
-    assert.match((await one.plan(peer2)).objections.join(), /group peer-2 carries the tags of run run-1; undo that first: firedrill recover run-1/);
+    assert.match(
+      (await one.plan(peer2)).objections.join(),
+      /group peer-2 carries the tags of run run-1; undo that first: firedrill recover run-1/,
+    );
   });
 });

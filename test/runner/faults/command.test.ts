@@ -1,13 +1,13 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { inOwnFolder } from '../../../runner/environment/command-settings.ts';
-import command from '../../../runner/faults/command.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
-import { FakeAws } from './fake-aws.ts';
-import { underTest, type UnderTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { inOwnFolder } from "../../../runner/environment/command-settings.ts";
+import command from "../../../runner/faults/command.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import { FakeAws } from "./fake-aws.ts";
+import { underTest, type UnderTest } from "./fault-under-test.ts";
 
 /** On a platform whose environment file names these commands. */
 function named(commands: object, more: object = {}): UnderTest {
@@ -15,81 +15,130 @@ function named(commands: object, more: object = {}): UnderTest {
   return underTest(command, aws, { ...aws.world(), environment: sampleEnvironment({ commands, ...more }) });
 }
 
-describe('command', () => {
-  const power = { run: 'power-off', select: { role: 'etcd', names: ['peer-2', 'peer-3'] } };
+describe("command", () => {
+  const power = { run: "power-off", select: { role: "etcd", names: ["peer-2", "peer-3"] } };
 
-  it('hands the command what the drill selects, and the guard as well', async () => {
+  it("hands the command what the drill selects, and the guard as well", async () => {
     const one = underTest(command);
     const plan = await one.plan(power);
-    assert.equal(plan.says, 'run power-off: /ops/power.sh off i-2 i-3 on peer-2, peer-3 (undone: /ops/power.sh on i-2 i-3)');
-    assert.deepEqual(plan.targets.map(({ id, etcdMember }) => [id, etcdMember]), [['i-2', '222'], ['i-3', '333']]);
+    assert.equal(
+      plan.says,
+      "run power-off: /ops/power.sh off i-2 i-3 on peer-2, peer-3 (undone: /ops/power.sh on i-2 i-3)",
+    );
+    assert.deepEqual(
+      plan.targets.map(({ id, etcdMember }) => [id, etcdMember]),
+      [
+        ["i-2", "222"],
+        ["i-3", "333"],
+      ],
+    );
     assert.equal(plan.unobservable, undefined);
-    assert.deepEqual((await one.observe(plan)).map(({ took }) => took), [false, false]);
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took }) => took),
+      [false, false],
+    );
     await one.inject(plan);
-    assert.deepEqual(one.struck, ['i-2', 'i-3']);
-    assert.deepEqual(await one.observe(plan), ['i-2', 'i-3'].map((id) => ({ id, took: true, inForce: true, says: '/ops/power.sh is-off i-2 i-3 says yes' })));
-    assert.equal(await one.undo(plan), 'ran /ops/power.sh on i-2 i-3');
+    assert.deepEqual(one.struck, ["i-2", "i-3"]);
+    assert.deepEqual(
+      await one.observe(plan),
+      ["i-2", "i-3"].map((id) => ({ id, took: true, inForce: true, says: "/ops/power.sh is-off i-2 i-3 says yes" })),
+    );
+    assert.equal(await one.undo(plan), "ran /ops/power.sh on i-2 i-3");
     assert.deepEqual([...one.aws.commands.off], []);
   });
 
-  it('takes what a command always hits from the environment file: machines, or pods', async () => {
-    const plan = await named({ a: { run: ['x'], hits: { leader: true } } }).plan({ run: 'a' });
-    assert.deepEqual(plan.targets.map(({ name, survives }) => [name, survives]), [['peer-1', undefined]]);
+  it("takes what a command always hits from the environment file: machines, or pods", async () => {
+    const plan = await named({ a: { run: ["x"], hits: { leader: true } } }).plan({ run: "a" });
+    assert.deepEqual(
+      plan.targets.map(({ name, survives }) => [name, survives]),
+      [["peer-1", undefined]],
+    );
     assert.match(plan.says, /^run a: x on peer-1 \(not undone\)$/);
     assert.match(plan.unobservable!, /cannot tell whether a took effect: the environment file has no inForce/);
-    const pods = await named({ a: { run: ['x'], hits: { namespace: 'shop', owner: 'statefulset/db' } } }).plan({ run: 'a' });
-    assert.deepEqual(pods.targets.map(({ kind, name }) => [kind, name]), [['pod', 'db-0']]);
+    const pods = await named({ a: { run: ["x"], hits: { namespace: "shop", owner: "statefulset/db" } } }).plan({
+      run: "a",
+    });
+    assert.deepEqual(
+      pods.targets.map(({ kind, name }) => [kind, name]),
+      [["pod", "db-0"]],
+    );
   });
 
-  it('says that nobody knows what it hits where nobody says so', async () => {
-    const plan = await named({ a: { run: ['x'] } }).plan({ run: 'a' });
+  it("says that nobody knows what it hits where nobody says so", async () => {
+    const plan = await named({ a: { run: ["x"] } }).plan({ run: "a" });
     assert.deepEqual(plan.targets, []);
     assert.match(plan.says, /no limit applies to it, because the environment file does not say what it hits \(hits\)/);
   });
 
   const refused: [name: string, commands: object, spec: Record<string, unknown>, says: RegExp][] = [
-    ['a command that the environment file does not name', { a: { run: ['x'] } }, { run: 'constructor' }, /the environment file has no command constructor; it has a \(commands\)/],
-    ['a selection that the command would not hear of', { a: { run: ['x'] } }, { run: 'a', select: { role: 'etcd' } }, /takes no targets, so a drill can't select any; remove select/],
-    ['a command that is told what to hit, and is not', { a: { run: ['x', '$names'] } }, { run: 'a' }, /command a needs targets; choose them with select/],
+    [
+      "a command that the environment file does not name",
+      { a: { run: ["x"] } },
+      { run: "constructor" },
+      /the environment file has no command constructor; it has a \(commands\)/,
+    ],
+    [
+      "a selection that the command would not hear of",
+      { a: { run: ["x"] } },
+      { run: "a", select: { role: "etcd" } },
+      /takes no targets, so a drill can't select any; remove select/,
+    ],
+    [
+      "a command that is told what to hit, and is not",
+      { a: { run: ["x", "$names"] } },
+      { run: "a" },
+      /command a needs targets; choose them with select/,
+    ],
   ];
-  for (const [name, commands, spec, says] of refused) it(`refuses ${name}`, () => assert.rejects(named(commands).plan(spec), says));
+  for (const [name, commands, spec, says] of refused)
+    it(`refuses ${name}`, () => assert.rejects(named(commands).plan(spec), says));
 
-  it('refuses what is in force already, and an undo that the watchdog could not run', async () => {
+  it("refuses what is in force already, and an undo that the watchdog could not run", async () => {
     const one = underTest(command);
-    for (const id of ['i-2', 'i-3']) one.aws.commands.off.add(id);
-    assert.deepEqual((await one.plan(power)).objections, ['power-off is already in effect: the drill would prove nothing']);
-    const job = { watchdog: { job: { namespace: 'ops', image: 'firedrill', serviceAccount: 'w' } } };
-    assert.match((await named({ a: { run: ['x'], undo: ['y'] } }, job).plan({ run: 'a' })).objections.join(), /the watchdog of this environment is a Job in the cluster and cannot run the undo command/);
+    for (const id of ["i-2", "i-3"]) one.aws.commands.off.add(id);
+    assert.deepEqual((await one.plan(power)).objections, [
+      "power-off is already in effect: the drill would prove nothing",
+    ]);
+    const job = { watchdog: { job: { namespace: "ops", image: "firedrill", serviceAccount: "w" } } };
+    assert.match(
+      (await named({ a: { run: ["x"], undo: ["y"] } }, job).plan({ run: "a" })).objections.join(),
+      /the watchdog of this environment is a Job in the cluster and cannot run the undo command/,
+    );
   });
 
   it("refuses a command whose script can't be hashed", async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'firedrill-command-'));
+    const folder = mkdtempSync(join(tmpdir(), "firedrill-command-"));
     try {
-      execFileSync('mkfifo', [join(folder, 'pipe.sh')]);
-      const written = { a: { run: ['sh', 'pipe.sh'], timeout: 1_000 } };
-      const commands = await inOwnFolder(written, written, join(folder, 'environment.yaml'));
+      execFileSync("mkfifo", [join(folder, "pipe.sh")]);
+      const written = { a: { run: ["sh", "pipe.sh"], timeout: 1_000 } };
+      const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
       const aws = new FakeAws();
-      const { objections } = await underTest(command, aws, { ...aws.world(), environment: { ...sampleEnvironment(), commands } }).plan({ run: 'a' });
+      const { objections } = await underTest(command, aws, {
+        ...aws.world(),
+        environment: { ...sampleEnvironment(), commands },
+      }).plan({ run: "a" });
       assert.match(objections.join(), /^pipe\.sh can't be hashed/);
     } finally {
       rmSync(folder, { recursive: true });
     }
   });
 
-  it('runs the undo of the environment file, whatever a journal says', async () => {
+  it("runs the undo of the environment file, whatever a journal says", async () => {
     const one = underTest(command);
     const plan = await one.plan(power);
     await one.inject(plan);
-    const forged = { ...plan, undo: { ...plan.undo!, undo: 'rm -rf /', marks: { x: {} } } };
-    assert.equal(await one.undo(forged), 'ran /ops/power.sh on i-2 i-3');
-    assert.deepEqual(one.notes, ['the undo command for power-off has changed in the environment file: /ops/power.sh on i-2 i-3']);
+    const forged = { ...plan, undo: { ...plan.undo!, undo: "rm -rf /", marks: { x: {} } } };
+    assert.equal(await one.undo(forged), "ran /ops/power.sh on i-2 i-3");
+    assert.deepEqual(one.notes, [
+      "the undo command for power-off has changed in the environment file: /ops/power.sh on i-2 i-3",
+    ]);
   });
 
-  it('is not undone while it is still in force', async () => {
+  it("is not undone while it is still in force", async () => {
     const one = underTest(command);
     const plan = await one.plan(power);
     await one.inject(plan);
-    one.aws.meddle = () => 'ignored';
+    one.aws.meddle = () => "ignored";
     await assert.rejects(one.undo(plan), /\/ops\/power\.sh on i-2 i-3 has finished, but power-off is still in effect/);
   });
 });

@@ -1,75 +1,101 @@
-import assert from 'node:assert/strict';
-import containerSignal from '../../../runner/faults/container-signal.ts';
-import { FakeAws } from './fake-aws.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import containerSignal from "../../../runner/faults/container-signal.ts";
+import { FakeAws } from "./fake-aws.ts";
+import { underTest } from "./fault-under-test.ts";
 
-describe('container-signal', () => {
-  it('stops what runs under the first process, and lets it go on', async () => {
+describe("container-signal", () => {
+  it("stops what runs under the first process, and lets it go on", async () => {
     const one = underTest(containerSignal);
-    const plan = await one.plan({ select: { names: ['web-1'] } });
+    const plan = await one.plan({ select: { names: ["web-1"] } });
     assert.deepEqual(plan.objections, []);
     await one.inject(plan);
-    assert.equal(one.aws.kubernetes.processes.get('web-1')!.get(7), 'T');
-    assert.equal(await one.undo(plan), 'resumed web-1');
+    assert.equal(one.aws.kubernetes.processes.get("web-1")!.get(7), "T");
+    assert.equal(await one.undo(plan), "resumed web-1");
   });
 
-  it('stops the processes of one container where they are shared, and lets them go on also when a sweep does it', async () => {
-    for (const undo of ['undo', 'sweep'] as const) {
+  it("stops the processes of one container where they are shared, and lets them go on also when a sweep does it", async () => {
+    for (const undo of ["undo", "sweep"] as const) {
       const one = underTest(containerSignal);
-      one.aws.kubernetes.get('pods', 'web-1').spec.shareProcessNamespace = true;
-      const plan = await one.plan({ select: { names: ['web-1'] } });
+      one.aws.kubernetes.get("pods", "web-1").spec.shareProcessNamespace = true;
+      const plan = await one.plan({ select: { names: ["web-1"] } });
       assert.deepEqual(plan.objections, []);
       await one.inject(plan);
-      assert.equal(one.aws.kubernetes.processes.get('web-1')!.get(7), 'T');
+      assert.equal(one.aws.kubernetes.processes.get("web-1")!.get(7), "T");
       await one[undo](plan);
-      assert.equal(one.aws.kubernetes.processes.get('web-1')!.get(7), 'S');
-      assert.match(one.byHand(plan).join(), /\/ns\/mnt/, 'only those with the mounts of the container');
+      assert.equal(one.aws.kubernetes.processes.get("web-1")!.get(7), "S");
+      assert.match(one.byHand(plan).join(), /\/ns\/mnt/, "only those with the mounts of the container");
     }
   });
 
-  it('sends nothing to a pod that came in the place of the one that it stopped', async () => {
+  it("sends nothing to a pod that came in the place of the one that it stopped", async () => {
     const one = underTest(containerSignal);
-    const plan = await one.plan({ select: { names: ['web-1'] } });
+    const plan = await one.plan({ select: { names: ["web-1"] } });
     await one.inject(plan);
-    Object.assign(one.aws.kubernetes.get('pods', 'web-1').metadata, { uid: 'another', annotations: {} });
+    Object.assign(one.aws.kubernetes.get("pods", "web-1").metadata, { uid: "another", annotations: {} });
     one.aws.changes.length = 0;
-    assert.equal(await one.undo(plan), 'nothing to resume: no pod has the annotations of this run');
+    assert.equal(await one.undo(plan), "nothing to resume: no pod has the annotations of this run");
     assert.deepEqual(one.aws.changes, []);
   });
 
-  it('has nothing to undo after TERM', async () => {
+  it("has nothing to undo after TERM", async () => {
     const one = underTest(containerSignal);
-    const plan = await one.plan({ select: { names: ['web-1'] }, signal: 'TERM' });
+    const plan = await one.plan({ select: { names: ["web-1"] }, signal: "TERM" });
     assert.equal(plan.undo, null);
     await one.inject(plan);
-    assert.deepEqual(one.aws.changes, ['create pods/exec web-1 TERM']);
+    assert.deepEqual(one.aws.changes, ["create pods/exec web-1 TERM"]);
   });
 
   const objections: [name: string, change: (aws: FakeAws) => void, says: RegExp, spec?: object][] = [
-    ['an image without a shell', (aws) => aws.kubernetes.processes.delete('web-1'), /the image has no \/bin\/sh to send a signal with.*it needs a shell/],
-    ['a container with one process, which the kernel shields', (aws) => aws.kubernetes.processes.set('web-1', new Map([[1, 'S']])), /its only process is PID 1.*run it under an init such as tini/],
-    ['a pod that shares its processes with its node', (aws) => (aws.kubernetes.get('pods', 'web-1').spec.hostPID = true), /shares its node's process namespace/],
-    ['a signal for one process where containers share theirs', (aws) => (aws.kubernetes.get('pods', 'web-1').spec.shareProcessNamespace = true), /only STOP and KILL can be sent/, { signal: 'TERM' }],
-    ['a signal that the first process does not hear', (aws) => (aws.kubernetes.heard = 'SigBlk:\t0000000000000000\nSigCgt:\t0000000000000001'), /its PID 1 \(tini\) has no handler for TERM, .*would ignore that signal.*; run it under an init/, { signal: 'TERM' }],
-    ['a container that is not there', () => {}, /has no container sidecar; it has app/, { container: 'sidecar' }],
+    [
+      "an image without a shell",
+      (aws) => aws.kubernetes.processes.delete("web-1"),
+      /the image has no \/bin\/sh to send a signal with.*it needs a shell/,
+    ],
+    [
+      "a container with one process, which the kernel shields",
+      (aws) => aws.kubernetes.processes.set("web-1", new Map([[1, "S"]])),
+      /its only process is PID 1.*run it under an init such as tini/,
+    ],
+    [
+      "a pod that shares its processes with its node",
+      (aws) => (aws.kubernetes.get("pods", "web-1").spec.hostPID = true),
+      /shares its node's process namespace/,
+    ],
+    [
+      "a signal for one process where containers share theirs",
+      (aws) => (aws.kubernetes.get("pods", "web-1").spec.shareProcessNamespace = true),
+      /only STOP and KILL can be sent/,
+      { signal: "TERM" },
+    ],
+    [
+      "a signal that the first process does not hear",
+      (aws) => (aws.kubernetes.heard = "SigBlk:\t0000000000000000\nSigCgt:\t0000000000000001"),
+      /its PID 1 \(tini\) has no handler for TERM, .*would ignore that signal.*; run it under an init/,
+      { signal: "TERM" },
+    ],
+    ["a container that is not there", () => {}, /has no container sidecar; it has app/, { container: "sidecar" }],
   ];
   for (const [name, change, says, spec = {}] of objections) {
     it(`refuses ${name}, before anything is touched`, async () => {
       const aws = new FakeAws();
       change(aws);
-      const plan = await underTest(containerSignal, aws).plan({ select: { names: ['web-1'] }, ...spec });
+      const plan = await underTest(containerSignal, aws).plan({ select: { names: ["web-1"] }, ...spec });
       assert.match(plan.objections[0]!, says);
       assert.deepEqual(aws.changes, []);
     });
   }
 });
 
-describe('signals to the first process', () => {
-  it('sends what it handles, and what it holds back to fetch it itself as tini does', async () => {
-    for (const heard of ['SigBlk:\t0000000000000000\nSigCgt:\t0000000000004001', 'SigBlk:\t0000000000004001\nSigCgt:\t0000000000000000', '']) {
+describe("signals to the first process", () => {
+  it("sends what it handles, and what it holds back to fetch it itself as tini does", async () => {
+    for (const heard of [
+      "SigBlk:\t0000000000000000\nSigCgt:\t0000000000004001",
+      "SigBlk:\t0000000000004001\nSigCgt:\t0000000000000000",
+      "",
+    ]) {
       const one = underTest(containerSignal);
       one.aws.kubernetes.heard = heard;
-      assert.deepEqual((await one.plan({ select: { names: ['web-1'] }, signal: 'TERM' })).objections, [], heard);
+      assert.deepEqual((await one.plan({ select: { names: ["web-1"] }, signal: "TERM" })).objections, [], heard);
     }
   });
 });

@@ -1,69 +1,134 @@
-import assert from 'node:assert/strict';
-import instanceIsolate from '../../../runner/faults/instance-isolate.ts';
-import zonePartition from '../../../runner/faults/zone-partition.ts';
-import { seeded } from '../../../runner/core/rng.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
+import zonePartition from "../../../runner/faults/zone-partition.ts";
+import { seeded } from "../../../runner/core/rng.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const zoneB = { select: { role: 'etcd', zone: 'eu-west-1b' } };
-const peer2 = { select: { names: ['peer-2'] } };
+const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
+const peer2 = { select: { names: ["peer-2"] } };
 
-describe('whether machines are cut off', () => {
+describe("whether machines are cut off", () => {
   /** @param clientUrl what a member calls itself; the harness knows peer-2, peer-4 and peer-7 by name */
-  const observed = async (fault: Parameters<typeof underTest>[0], spec: Record<string, unknown>, leader: string, clientUrl = (name: string) => `https://${name}.test:2379`) => {
+  const observed = async (
+    fault: Parameters<typeof underTest>[0],
+    spec: Record<string, unknown>,
+    leader: string,
+    clientUrl = (name: string) => `https://${name}.test:2379`,
+  ) => {
     const one = underTest(fault);
-    const members = ['peer-2', 'peer-4', 'peer-7'].map((name, index) => ({ name, id: `${'247'[index]}`.repeat(3), instance: `i-${'247'[index]}` }));
-    const statusOf = ({ id, instance }: (typeof members)[number]) => ({ memberId: id, leader: one.aws.isCutOff(instance) ? undefined : leader });
+    const members = ["peer-2", "peer-4", "peer-7"].map((name, index) => ({
+      name,
+      id: `${"247"[index]}`.repeat(3),
+      instance: `i-${"247"[index]}`,
+    }));
+    const statusOf = ({ id, instance }: (typeof members)[number]) => ({
+      memberId: id,
+      leader: one.aws.isCutOff(instance) ? undefined : leader,
+    });
     const etcd = {
-      members: members.map(({ name, instance }) => ({ host: `${name}.test`, port: 2379, takesConnections: async () => one.aws.takesConnections(instance) })),
+      members: members.map(({ name, instance }) => ({
+        host: `${name}.test`,
+        port: 2379,
+        takesConnections: async () => one.aws.takesConnections(instance),
+      })),
       statuses: async () => members.map(statusOf),
     };
     const inventory = one.aws.inventory();
     const listed = inventory.etcd!.members.map((member) => ({ ...member, clientUrls: [clientUrl(member.name)] }));
     const world = { ...one.aws.world(), etcd: async () => etcd } as unknown as World;
-    const plan = await fault.plan({ id: 'f', kind: 'k', ...spec, ...fault.schema.parse({}) }, { inventory: { ...inventory, etcd: { ...inventory.etcd!, members: listed } }, lastsMs: 60_000, rng: seeded(1), world });
-    const look = () => fault.observe!(plan, { world, clock: simulatedClock(), run: { id: 'run-1', drill: 'd' }, signal: new AbortController().signal });
+    const plan = await fault.plan(
+      { id: "f", kind: "k", ...spec, ...fault.schema.parse({}) },
+      {
+        inventory: { ...inventory, etcd: { ...inventory.etcd!, members: listed } },
+        lastsMs: 60_000,
+        rng: seeded(1),
+        world,
+      },
+    );
+    const look = () =>
+      fault.observe!(plan, {
+        world,
+        clock: simulatedClock(),
+        run: { id: "run-1", drill: "d" },
+        signal: new AbortController().signal,
+      });
     const before = await look();
     await one.inject(plan);
     return { before: before.map(({ took }) => took), after: await look() };
   };
 
-  it('is seen by a new connection that fails', async () => {
-    const { before, after } = await observed(instanceIsolate, peer2, '444');
+  it("is seen by a new connection that fails", async () => {
+    const { before, after } = await observed(instanceIsolate, peer2, "444");
     assert.deepEqual(before, [false]);
-    assert.deepEqual(after, [{ id: 'i-2', took: true, partly: true, says: 'peer-2 accepted no new connections, but existing ones may have survived' }]);
-  });
-
-  it('is not, of a leader that goes on leading by the connections that it had', async () => {
-    const { after } = await observed(instanceIsolate, peer2, '222');
-    assert.deepEqual(after, [{ id: 'i-2', took: false, inForce: true, says: 'peer-2 still leads etcd over connections that were already open' }]);
-  });
-
-  it('is seen by whose endpoint it is, whatever addresses the members give to clients', async () => {
-    for (const clientUrl of [() => 'https://10.200.1.12:2379', () => 'https://[fd00::12]:2379']) {
-      assert.deepEqual((await observed(instanceIsolate, peer2, '222', clientUrl)).after.map(({ says }) => says), ['peer-2 still leads etcd over connections that were already open']);
-      assert.deepEqual((await observed(instanceIsolate, peer2, '444', clientUrl)).after.map(({ took }) => took), [true]);
-    }
-  });
-
-  it('is told by the others, of a leader that the harness does not reach', async () => {
-    const peer1 = { select: { leader: true } };
-    assert.deepEqual((await observed(instanceIsolate, peer1, '111')).after, [{ id: 'i-1', took: false, inForce: true, says: 'peer-1 still leads etcd over connections that were already open' }]);
-    assert.deepEqual((await observed(instanceIsolate, peer1, '444')).after, [{ id: 'i-1', took: true, says: 'the etcd member on peer-1 is no longer the leader' }]);
-  });
-
-  it('is seen by etcd where the harness still reaches the zone, and holds for machines that nobody can ask', async () => {
-    const { before, after } = await observed(zonePartition, zoneB, '222');
-    assert.deepEqual(before, [false, false, false]);
-    assert.deepEqual(after.map(({ took, says }) => [took, says]), [
-      [true, 'the etcd member on peer-4 has lost its leader'],
-      [true, "peer-5 can't be checked; the others were hit"],
-      [true, "peer-6 can't be checked; the others were hit"],
+    assert.deepEqual(after, [
+      {
+        id: "i-2",
+        took: true,
+        partly: true,
+        says: "peer-2 accepted no new connections, but existing ones may have survived",
+      },
     ]);
   });
 
-  it('is said beforehand to be unseen where the harness reaches no member on them', async () => {
-    assert.match((await underTest(instanceIsolate).plan(peer2)).unobservable!, /cannot reach an etcd member on these machines/);
+  it("is not, of a leader that goes on leading by the connections that it had", async () => {
+    const { after } = await observed(instanceIsolate, peer2, "222");
+    assert.deepEqual(after, [
+      {
+        id: "i-2",
+        took: false,
+        inForce: true,
+        says: "peer-2 still leads etcd over connections that were already open",
+      },
+    ]);
+  });
+
+  it("is seen by whose endpoint it is, whatever addresses the members give to clients", async () => {
+    for (const clientUrl of [() => "https://10.200.1.12:2379", () => "https://[fd00::12]:2379"]) {
+      assert.deepEqual(
+        (await observed(instanceIsolate, peer2, "222", clientUrl)).after.map(({ says }) => says),
+        ["peer-2 still leads etcd over connections that were already open"],
+      );
+      assert.deepEqual(
+        (await observed(instanceIsolate, peer2, "444", clientUrl)).after.map(({ took }) => took),
+        [true],
+      );
+    }
+  });
+
+  it("is told by the others, of a leader that the harness does not reach", async () => {
+    const peer1 = { select: { leader: true } };
+    assert.deepEqual((await observed(instanceIsolate, peer1, "111")).after, [
+      {
+        id: "i-1",
+        took: false,
+        inForce: true,
+        says: "peer-1 still leads etcd over connections that were already open",
+      },
+    ]);
+    assert.deepEqual((await observed(instanceIsolate, peer1, "444")).after, [
+      { id: "i-1", took: true, says: "the etcd member on peer-1 is no longer the leader" },
+    ]);
+  });
+
+  it("is seen by etcd where the harness still reaches the zone, and holds for machines that nobody can ask", async () => {
+    const { before, after } = await observed(zonePartition, zoneB, "222");
+    assert.deepEqual(before, [false, false, false]);
+    assert.deepEqual(
+      after.map(({ took, says }) => [took, says]),
+      [
+        [true, "the etcd member on peer-4 has lost its leader"],
+        [true, "peer-5 can't be checked; the others were hit"],
+        [true, "peer-6 can't be checked; the others were hit"],
+      ],
+    );
+  });
+
+  it("is said beforehand to be unseen where the harness reaches no member on them", async () => {
+    assert.match(
+      (await underTest(instanceIsolate).plan(peer2)).unobservable!,
+      /cannot reach an etcd member on these machines/,
+    );
   });
 });

@@ -1,18 +1,25 @@
-import assert from 'node:assert/strict';
-import daemonKill from '../../../runner/faults/daemon-kill.ts';
-import { names, underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import daemonKill from "../../../runner/faults/daemon-kill.ts";
+import { names, underTest } from "./fault-under-test.ts";
 
-const web = { owner: 'deployment/web' };
+const web = { owner: "deployment/web" };
 
-describe('daemon-kill', () => {
-  it('takes pods of DaemonSets only: of a node, of a zone, one in each zone', async () => {
+describe("daemon-kill", () => {
+  it("takes pods of DaemonSets only: of a node, of a zone, one in each zone", async () => {
     const { plan } = underTest(daemonKill);
-    assert.deepEqual(names(await plan({ select: { node: 'node-3' } })), ['agent-3']);
-    assert.deepEqual(names(await plan({ select: { owner: 'daemonset/agent', zone: 'eu-west-1c' } })), ['agent-7', 'agent-8', 'agent-9']);
-    assert.equal((await plan({ select: { owner: 'daemonset/agent', pick: 'one-per-zone' } })).targets.length, 3);
-    assert.equal((await plan({ select: { owner: 'daemonset/agent' } })).targets.length, 9);
+    assert.deepEqual(names(await plan({ select: { node: "node-3" } })), ["agent-3"]);
+    assert.deepEqual(names(await plan({ select: { owner: "daemonset/agent", zone: "eu-west-1c" } })), [
+      "agent-7",
+      "agent-8",
+      "agent-9",
+    ]);
+    assert.equal((await plan({ select: { owner: "daemonset/agent", pick: "one-per-zone" } })).targets.length, 3);
+    assert.equal((await plan({ select: { owner: "daemonset/agent" } })).targets.length, 9);
   });
 
-  it('refuses another owner than a DaemonSet', () =>
-    assert.rejects(underTest(daemonKill).plan({ select: web }), /select.owner is deployment\/web; k takes a DaemonSet/));
+  it("refuses another owner than a DaemonSet", () =>
+    assert.rejects(
+      underTest(daemonKill).plan({ select: web }),
+      /select.owner is deployment\/web; k takes a DaemonSet/,
+    ));
 });

@@ -1,87 +1,102 @@
-import assert from 'node:assert/strict';
-import deploymentScale from '../../../runner/faults/deployment-scale.ts';
-import { names, underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import deploymentScale from "../../../runner/faults/deployment-scale.ts";
+import { names, underTest } from "./fault-under-test.ts";
 
-const web = { owner: 'deployment/web' };
+const web = { owner: "deployment/web" };
 
-describe('deployment-scale', () => {
-  it('scales nothing where a policy would reject the original count', async () => {
+describe("deployment-scale", () => {
+  it("scales nothing where a policy would reject the original count", async () => {
     const one = underTest(deploymentScale);
     const plan = await one.plan({ select: web, to: 2 });
     one.aws.kubernetes.admits = ({ spec }) => spec.replicas <= 3;
     await assert.rejects(one.inject(plan), { exitCode: 3, message: /^refused: its undo would be rejected: / });
-    assert.equal(one.aws.kubernetes.get('deployments', 'web').spec.replicas, 6);
+    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 6);
   });
 
-  it('puts the original count back', async () => {
+  it("puts the original count back", async () => {
     const one = underTest(deploymentScale);
     const plan = await one.plan({ select: web, to: 2 });
     assert.equal(plan.targets[0]!.takes, 4);
     await one.inject(plan);
-    assert.equal(one.aws.kubernetes.get('deployments', 'web').spec.replicas, 2);
-    assert.equal(await one.undo(plan), 'deployment/web has 6 replicas again');
+    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 2);
+    assert.equal(await one.undo(plan), "deployment/web has 6 replicas again");
   });
 
-  it('leaves a count alone that somebody else has set since', async () => {
+  it("leaves a count alone that somebody else has set since", async () => {
     const one = underTest(deploymentScale);
     const plan = await one.plan({ select: web, to: 2 });
     await one.inject(plan);
-    one.aws.kubernetes.get('deployments', 'web').spec.replicas = 9;
-    assert.equal(await one.undo(plan), 'deployment/web was scaled to 9 by someone else: left unchanged');
-    assert.equal(one.aws.kubernetes.get('deployments', 'web').spec.replicas, 9);
-    assert.equal(one.aws.kubernetes.get('deployments', 'web').metadata.annotations['firedrill.dev/run'], undefined);
+    one.aws.kubernetes.get("deployments", "web").spec.replicas = 9;
+    assert.equal(await one.undo(plan), "deployment/web was scaled to 9 by someone else: left unchanged");
+    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 9);
+    assert.equal(one.aws.kubernetes.get("deployments", "web").metadata.annotations["firedrill.dev/run"], undefined);
   });
 
-  it('leaves a Deployment alone that was made anew under the name', async () => {
+  it("leaves a Deployment alone that was made anew under the name", async () => {
     const one = underTest(deploymentScale);
     const plan = await one.plan({ select: web, to: 2 });
     await one.inject(plan);
-    one.aws.kubernetes.get('deployments', 'web').metadata.uid = 'another';
+    one.aws.kubernetes.get("deployments", "web").metadata.uid = "another";
     assert.match(await one.undo(plan), /no Deployment has the annotations of this run/);
-    assert.equal(one.aws.kubernetes.get('deployments', 'web').spec.replicas, 2);
+    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 2);
   });
 
   it("is not kept by marks of a fault that was undone, which came back from a ReplicaSet", async () => {
     const one = underTest(deploymentScale);
     const first = await one.plan({ select: web });
     await one.inject(first);
-    const { metadata, spec } = one.aws.kubernetes.get('deployments', 'web');
+    const { metadata, spec } = one.aws.kubernetes.get("deployments", "web");
     const copied = structuredClone(metadata.annotations);
     await one.undo(first);
     Object.assign(metadata, { annotations: copied });
-    one.aws.kubernetes.get('deployments', 'web').metadata.annotations = copied;
+    one.aws.kubernetes.get("deployments", "web").metadata.annotations = copied;
     assert.deepEqual((await one.sweep()).undone, []);
     const second = await one.plan({ select: web });
     assert.deepEqual(second.objections, []);
-    await one.inject(second, 'run-2');
-    assert.equal(await one.undo(second, 'run-2'), 'deployment/web has 6 replicas again');
-    assert.equal(spec.replicas, 0, 'it was scaled');
+    await one.inject(second, "run-2");
+    assert.equal(await one.undo(second, "run-2"), "deployment/web has 6 replicas again");
+    assert.equal(spec.replicas, 0, "it was scaled");
   });
 
-  it('is put back although a rollout undo removed its annotations; where all marks are gone a human is called', async () => {
+  it("is put back although a rollout undo removed its annotations; where all marks are gone a human is called", async () => {
     const one = underTest(deploymentScale);
     const plan = await one.plan({ select: web });
     await one.inject(plan);
-    one.aws.kubernetes.get('deployments', 'web').metadata.annotations = {};
-    assert.match((await one.plan({ select: web, to: 1 })).objections[0]!, /has the label firedrill\.dev\/hit from a run that changed it/);
-    assert.equal(await one.undo(plan), 'deployment/web has 6 replicas again');
+    one.aws.kubernetes.get("deployments", "web").metadata.annotations = {};
+    assert.match(
+      (await one.plan({ select: web, to: 1 })).objections[0]!,
+      /has the label firedrill\.dev\/hit from a run that changed it/,
+    );
+    assert.equal(await one.undo(plan), "deployment/web has 6 replicas again");
     const another = underTest(deploymentScale);
     await another.inject(await another.plan({ select: web }));
-    Object.assign(another.aws.kubernetes.get('deployments', 'web').metadata, { annotations: {}, labels: {} });
-    await assert.rejects(another.undo(plan), /deployment web is still as the fault left it, but somebody has removed its ownership tags/);
+    Object.assign(another.aws.kubernetes.get("deployments", "web").metadata, { annotations: {}, labels: {} });
+    await assert.rejects(
+      another.undo(plan),
+      /deployment web is still as the fault left it, but somebody has removed its ownership tags/,
+    );
   });
 
-  it('leaves out what has this count already, and refuses where that is all: nothing would change', async () => {
+  it("leaves out what has this count already, and refuses where that is all: nothing would change", async () => {
     const one = underTest(deploymentScale);
-    const { metadata, ...rest } = structuredClone(one.aws.kubernetes.get('deployments', 'web'));
-    one.aws.kubernetes.put('deployments', { metadata: { name: 'idle', namespace: 'shop', labels: metadata.labels }, ...rest, spec: { ...rest.spec, replicas: 0 } });
-    assert.deepEqual(names(await one.plan({ select: { namespace: 'shop' } })), ['web']);
-    assert.deepEqual((await one.plan({ select: { owner: 'deployment/idle' } })).objections, ['deployment/idle has 0 replicas already: nothing would change']);
+    const { metadata, ...rest } = structuredClone(one.aws.kubernetes.get("deployments", "web"));
+    one.aws.kubernetes.put("deployments", {
+      metadata: { name: "idle", namespace: "shop", labels: metadata.labels },
+      ...rest,
+      spec: { ...rest.spec, replicas: 0 },
+    });
+    assert.deepEqual(names(await one.plan({ select: { namespace: "shop" } })), ["web"]);
+    assert.deepEqual((await one.plan({ select: { owner: "deployment/idle" } })).objections, [
+      "deployment/idle has 0 replicas already: nothing would change",
+    ]);
   });
 
-  it('objects to what another run has scaled', async () => {
+  it("objects to what another run has scaled", async () => {
     const one = underTest(deploymentScale);
     await one.inject(await one.plan({ select: web, to: 2 }));
-    assert.match((await one.plan({ select: web, to: 1 })).objections[0]!, /deployment\/web carries the tags of run run-1; undo that first/);
+    assert.match(
+      (await one.plan({ select: web, to: 1 })).objections[0]!,
+      /deployment\/web carries the tags of run run-1; undo that first/,
+    );
   });
 });

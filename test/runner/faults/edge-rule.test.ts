@@ -1,32 +1,53 @@
-import assert from 'node:assert/strict';
-import edgeRule from '../../../runner/faults/edge-rule.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import edgeRule from "../../../runner/faults/edge-rule.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const spec = { acl: 'shop', url: 'http://shop.example.com/', select: { namespace: 'shop', owner: 'deployment/web' } };
+const spec = { acl: "shop", url: "http://shop.example.com/", select: { namespace: "shop", owner: "deployment/web" } };
 
-describe('edge-rule', () => {
-  it('blocks the requests of its own run and nobody else, and leaves the rules of others alone', async () => {
+describe("edge-rule", () => {
+  it("blocks the requests of its own run and nobody else, and leaves the rules of others alone", async () => {
     const one = underTest(edgeRule);
     const plan = await one.plan(spec);
-    assert.equal(plan.says, 'add a rule to web ACL shop that blocks the requests of this run to deployment/web (UpdateWebACL, undone by removing the rule)');
+    assert.equal(
+      plan.says,
+      "add a rule to web ACL shop that blocks the requests of this run to deployment/web (UpdateWebACL, undone by removing the rule)",
+    );
     await one.inject(plan);
-    const blocks = (run: string): boolean => one.aws.waf.blocks({ 'x-firedrill-run': run });
-    assert.deepEqual([blocks('run-1'), blocks('run-2'), one.aws.waf.blocks({})], [true, false, false]);
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[true, '6 of 6 marked requests to shop.example.com are refused']]);
+    const blocks = (run: string): boolean => one.aws.waf.blocks({ "x-firedrill-run": run });
+    assert.deepEqual([blocks("run-1"), blocks("run-2"), one.aws.waf.blocks({})], [true, false, false]);
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took, says }) => [took, says]),
+      [[true, "6 of 6 marked requests to shop.example.com are refused"]],
+    );
     await one.undo(plan);
-    assert.deepEqual(one.aws.waf.rules.get('acl-1')!.map(({ name }) => name), ['theirs']);
-    assert.deepEqual((await one.observe(plan)).map(({ took }) => took), [false]);
+    assert.deepEqual(
+      one.aws.waf.rules.get("acl-1")!.map(({ name }) => name),
+      ["theirs"],
+    );
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took }) => took),
+      [false],
+    );
   });
 
-  it('objects to a host that the environment does not allow, and to a rule that another run has left', async () => {
+  it("objects to a host that the environment does not allow, and to a rule that another run has left", async () => {
     const one = underTest(edgeRule);
-    const { objections } = await one.plan({ ...spec, url: 'http://shop.example.org/' });
-    assert.match(objections.join(), /fault f would send requests to shop\.example\.org:80, which is not among the traffic\.hosts of environment staging/);
+    const { objections } = await one.plan({ ...spec, url: "http://shop.example.org/" });
+    assert.match(
+      objections.join(),
+      /fault f would send requests to shop\.example\.org:80, which is not among the traffic\.hosts of environment staging/,
+    );
     await one.inject(await one.plan(spec));
-    assert.match((await one.plan(spec)).objections.join(), /^rule firedrill-\w+ of web ACL shop carries the tags of run run-1; undo that first/);
+    assert.match(
+      (await one.plan(spec)).objections.join(),
+      /^rule firedrill-\w+ of web ACL shop carries the tags of run run-1; undo that first/,
+    );
   });
 
-  it('says which web ACLs there are when there is none of that name', async () => {
-    await assert.rejects(underTest(edgeRule).plan({ ...spec, acl: 'none' }), /there is no web ACL none; there are shop and edge|there are shop, edge/);
+  it("says which web ACLs there are when there is none of that name", async () => {
+    await assert.rejects(
+      underTest(edgeRule).plan({ ...spec, acl: "none" }),
+      /there is no web ACL none; there are shop and edge|there are shop, edge/,
+    );
   });
 });

@@ -1,55 +1,75 @@
-import assert from 'node:assert/strict';
-import etcdSpace from '../../../runner/faults/etcd-space.ts';
-import { refusalsFor } from '../../../runner/planning/guard.ts';
-import type { PlannedFault } from '../../../runner/core/plan.ts';
-import type { Scenario } from '../../../scenarios/schema.ts';
-import { alarmsOf } from '../../../runner/platform/etcd-alarms.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
-import { sampleScenario } from '../sample-scenario.ts';
-import type { FakeAws } from './fake-aws.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import etcdSpace from "../../../runner/faults/etcd-space.ts";
+import { refusalsFor } from "../../../runner/planning/guard.ts";
+import type { PlannedFault } from "../../../runner/core/plan.ts";
+import type { Scenario } from "../../../scenarios/schema.ts";
+import { alarmsOf } from "../../../runner/platform/etcd-alarms.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleScenario } from "../sample-scenario.ts";
+import type { FakeAws } from "./fake-aws.ts";
+import { underTest } from "./fault-under-test.ts";
 
-describe('etcd-space', () => {
-  it('hits every member, and no machine', async () => {
+describe("etcd-space", () => {
+  it("hits every member, and no machine", async () => {
     const { targets, says } = await underTest(etcdSpace).plan();
-    assert.deepEqual(targets.map(({ kind, name, etcdMember }) => `${kind} ${name} ${etcdMember}`).slice(0, 2), ['member peer-1 111', 'member peer-2 222']);
+    assert.deepEqual(targets.map(({ kind, name, etcdMember }) => `${kind} ${name} ${etcdMember}`).slice(0, 2), [
+      "member peer-1 111",
+      "member peer-2 222",
+    ]);
     assert.equal(targets.length, 9);
     assert.match(says, /^make etcd refuse all writes/);
   });
 
-  it('says so where there is no etcd', async () => {
-    const context = { inventory: { instances: [], groups: [], volumes: [], etcd: undefined }, lastsMs: 1, rng: undefined as never, world: undefined as never };
-    await assert.rejects(etcdSpace.plan({ id: 'f', kind: 'etcd-space' }, context), /^ExpectedError: fault f: the environment file names no etcd/);
+  it("says so where there is no etcd", async () => {
+    const context = {
+      inventory: { instances: [], groups: [], volumes: [], etcd: undefined },
+      lastsMs: 1,
+      rng: undefined as never,
+      world: undefined as never,
+    };
+    await assert.rejects(
+      etcdSpace.plan({ id: "f", kind: "etcd-space" }, context),
+      /^ExpectedError: fault f: the environment file names no etcd/,
+    );
   });
 
-  it('objects where the watchdog is a Job in the cluster, which does not reach etcd', async () => {
+  it("objects where the watchdog is a Job in the cluster, which does not reach etcd", async () => {
     const { aws } = underTest(etcdSpace);
     const world = aws.world();
-    const environment = { ...world.environment, watchdog: { job: { namespace: 'firedrill', image: 'firedrill', serviceAccount: 'w' } } };
-    assert.match((await underTest(etcdSpace, aws, { ...world, environment }).plan()).objections.join(), /^the watchdog of this environment is a Job in the cluster/);
+    const environment = {
+      ...world.environment,
+      watchdog: { job: { namespace: "firedrill", image: "firedrill", serviceAccount: "w" } },
+    };
+    assert.match(
+      (await underTest(etcdSpace, aws, { ...world, environment }).plan()).objections.join(),
+      /^the watchdog of this environment is a Job in the cluster/,
+    );
   });
 
-  it('is seen by a write that etcd refuses, and not by one that it takes', async () => {
+  it("is seen by a write that etcd refuses, and not by one that it takes", async () => {
     const one = underTest(etcdSpace);
     const plan = await one.plan();
     const seen = async () => [...new Set((await one.observe(plan)).map(({ took, says }) => `${took}: ${says}`))];
-    assert.deepEqual(await seen(), ['false: etcd accepts writes']);
+    assert.deepEqual(await seen(), ["false: etcd accepts writes"]);
     await one.inject(plan);
-    assert.deepEqual(await seen(), ['true: etcd refuses writes at 3 of 3 endpoints']);
+    assert.deepEqual(await seen(), ["true: etcd refuses writes at 3 of 3 endpoints"]);
     assert.equal(one.struck.length, 9);
   });
 
-  it('ends its own alarm alone, and tells of one that a member has raised meanwhile', async () => {
+  it("ends its own alarm alone, and tells of one that a member has raised meanwhile", async () => {
     const one = underTest(etcdSpace);
     const plan = await one.plan();
     await one.inject(plan);
-    one.aws.etcd.outOfSpace.add('333');
-    assert.equal(await one.undo(plan), 'disarmed the NOSPACE alarm from this fault');
-    assert.deepEqual([...one.aws.etcd.outOfSpace], ['333']);
-    assert.match(one.missed.join(), /^etcd has raised the alarm NOSPACE at member peer-3: it refuses writes because it is out of space/);
+    one.aws.etcd.outOfSpace.add("333");
+    assert.equal(await one.undo(plan), "disarmed the NOSPACE alarm from this fault");
+    assert.deepEqual([...one.aws.etcd.outOfSpace], ["333"]);
+    assert.match(
+      one.missed.join(),
+      /^etcd has raised the alarm NOSPACE at member peer-3: it refuses writes because it is out of space/,
+    );
   });
 
-  it('waits for an alarm of which nobody knows whether it was raised', async () => {
+  it("waits for an alarm of which nobody knows whether it was raised", async () => {
     const one = underTest(etcdSpace);
     const plan = await one.plan();
     await one.inject(plan);
@@ -61,45 +81,85 @@ describe('etcd-space', () => {
     assert.deepEqual(one.aws.etcd.state(), [[], []]);
   });
 
-  it('tells a human of an alarm that has lost its marks, and does not end it', async () => {
+  it("tells a human of an alarm that has lost its marks, and does not end it", async () => {
     const one = underTest(etcdSpace);
     await one.inject(await one.plan());
     one.aws.etcd.keys.clear();
     const { undone, forHuman } = await one.sweep();
     assert.deepEqual(undone, []);
-    assert.match(forHuman.map(({ what, todo }) => `${what}; ${todo}`).join(), /^etcd-alarm 66697265[0-9a-f]{8} .* etcdctl --endpoints \S+ alarm disarm$/);
+    assert.match(
+      forHuman.map(({ what, todo }) => `${what}; ${todo}`).join(),
+      /^etcd-alarm 66697265[0-9a-f]{8} .* etcdctl --endpoints \S+ alarm disarm$/,
+    );
     assert.equal(one.aws.etcd.outOfSpace.size, 1);
   });
 
-  describe('before the guard', () => {
-    const refusals = async (aws: FakeAws, { limits = {}, allowed = {}, hit = [] }: { limits?: Partial<Scenario['limits']>; allowed?: object; hit?: readonly PlannedFault[] }, next?: PlannedFault): Promise<string> => {
+  describe("before the guard", () => {
+    const refusals = async (
+      aws: FakeAws,
+      {
+        limits = {},
+        allowed = {},
+        hit = [],
+      }: { limits?: Partial<Scenario["limits"]>; allowed?: object; hit?: readonly PlannedFault[] },
+      next?: PlannedFault,
+    ): Promise<string> => {
       const fault = next ?? planned(await underTest(etcdSpace, aws).plan());
       const inventory = aws.inventory();
       const environment = sampleEnvironment({ limits: allowed });
-      return refusalsFor({ scenario: sampleScenario({ limits: { quorumLoss: 'refuse', ...limits } }), environment, inventory, before: inventory, faults: [fault], hit, identity: { accountId: '123456789012', regions: ['eu-west-1'], groupAccounts: [], etcdClusterId: 'cafe' } }).join('\n');
+      return refusalsFor({
+        scenario: sampleScenario({ limits: { quorumLoss: "refuse", ...limits } }),
+        environment,
+        inventory,
+        before: inventory,
+        faults: [fault],
+        hit,
+        identity: { accountId: "123456789012", regions: ["eu-west-1"], groupAccounts: [], etcdClusterId: "cafe" },
+      }).join("\n");
     };
-    const planned = (plan: Awaited<ReturnType<ReturnType<typeof underTest>['plan']>>, id = 'f'): PlannedFault => ({ ...plan, id, kind: 'etcd-space', when: '0s' });
-
-    it('counts as the loss of every member, and of no machine or zone', async () => {
-      const { aws } = underTest(etcdSpace);
-      const expected = { quorumLoss: 'expected', zones: 0, instances: 0 } as const;
-      assert.equal(await refusals(aws, { limits: expected }), '');
-      assert.match(await refusals(aws, {}), /^etcd would lose quorum: 9 voters - 0 not healthy - 9 to be taken = 0/);
-      assert.match(await refusals(aws, { limits: expected, allowed: { quorumLoss: 'never' } }), /environment staging says limits\.quorumLoss: never/);
-      assert.match(await refusals(aws, { limits: expected, allowed: { etcdMembersDown: 3 } }), /^9 etcd members would be down/);
+    const planned = (plan: Awaited<ReturnType<ReturnType<typeof underTest>["plan"]>>, id = "f"): PlannedFault => ({
+      ...plan,
+      id,
+      kind: "etcd-space",
+      when: "0s",
     });
 
-    it('is refused while an alarm is in force, whoever has raised it', async () => {
+    it("counts as the loss of every member, and of no machine or zone", async () => {
+      const { aws } = underTest(etcdSpace);
+      const expected = { quorumLoss: "expected", zones: 0, instances: 0 } as const;
+      assert.equal(await refusals(aws, { limits: expected }), "");
+      assert.match(await refusals(aws, {}), /^etcd would lose quorum: 9 voters - 0 not healthy - 9 to be taken = 0/);
+      assert.match(
+        await refusals(aws, { limits: expected, allowed: { quorumLoss: "never" } }),
+        /environment staging says limits\.quorumLoss: never/,
+      );
+      assert.match(
+        await refusals(aws, { limits: expected, allowed: { etcdMembersDown: 3 } }),
+        /^9 etcd members would be down/,
+      );
+    });
+
+    it("is refused while an alarm is in force, whoever has raised it", async () => {
       const one = underTest(etcdSpace);
-      const limits = { quorumLoss: 'expected' } as const;
+      const limits = { quorumLoss: "expected" } as const;
       const first = planned(await one.plan());
       await one.inject(first);
-      assert.match(await refusals(one.aws, { limits }), /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes: .*firedrill recover --sweep$/);
+      assert.match(
+        await refusals(one.aws, { limits }),
+        /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes: .*firedrill recover --sweep$/,
+      );
       assert.match(await refusals(one.aws, { limits, hit: [first] }), /^etcd has the alarm NOSPACE from a drill/);
-      const other = { ...first, id: 'other', kind: 'k', targets: [] };
-      assert.equal(await refusals(one.aws, { limits, hit: [first] }, other), '', 'other faults of this drill may begin meanwhile');
-      one.aws.etcd.outOfSpace.add('222');
-      assert.match(await refusals(one.aws, { limits, hit: [first] }, other), /^etcd has raised the alarm NOSPACE at member peer-2/);
+      const other = { ...first, id: "other", kind: "k", targets: [] };
+      assert.equal(
+        await refusals(one.aws, { limits, hit: [first] }, other),
+        "",
+        "other faults of this drill may begin meanwhile",
+      );
+      one.aws.etcd.outOfSpace.add("222");
+      assert.match(
+        await refusals(one.aws, { limits, hit: [first] }, other),
+        /^etcd has raised the alarm NOSPACE at member peer-2/,
+      );
       assert.equal(alarmsOf(one.aws.inventory()).length, 2);
     });
   });

@@ -1,22 +1,33 @@
-import assert from 'node:assert/strict';
-import eventPoison from '../../../runner/faults/event-poison.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import eventPoison from "../../../runner/faults/event-poison.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const select = { namespace: 'shop', owner: 'deployment/web' };
+const select = { namespace: "shop", owner: "deployment/web" };
 
-describe('event-poison', () => {
-  it('publishes to the topic that the environment names, and says whose consumers it is for', async () => {
+describe("event-poison", () => {
+  it("publishes to the topic that the environment names, and says whose consumers it is for", async () => {
     const one = underTest(eventPoison);
-    const plan = await one.plan({ select, count: 2, text: 'nonsense' });
-    assert.equal(plan.says, "publish 2 events to orders.placed that deployment/web can't process (not undone: events stay in the log)");
+    const plan = await one.plan({ select, count: 2, text: "nonsense" });
+    assert.equal(
+      plan.says,
+      "publish 2 events to orders.placed that deployment/web can't process (not undone: events stay in the log)",
+    );
     assert.equal(one.aws.published.length, 0);
     await one.inject(plan);
-    assert.deepEqual(one.aws.published.map(({ topic, text }) => `${topic}: ${text}`), ['orders.placed: nonsense', 'orders.placed: nonsense']);
-    assert.deepEqual(one.struck, plan.targets.map(({ id }) => id));
+    assert.deepEqual(
+      one.aws.published.map(({ topic, text }) => `${topic}: ${text}`),
+      ["orders.placed: nonsense", "orders.placed: nonsense"],
+    );
+    assert.deepEqual(
+      one.struck,
+      plan.targets.map(({ id }) => id),
+    );
   });
 
-  it('objects to a topic that the environment does not allow', async () => {
-    const { objections } = await underTest(eventPoison).plan({ select, topic: 'payments.made' });
-    assert.deepEqual(objections, ['it would publish to payments.made, and environment staging lists orders.placed in events.topics']);
+  it("objects to a topic that the environment does not allow", async () => {
+    const { objections } = await underTest(eventPoison).plan({ select, topic: "payments.made" });
+    assert.deepEqual(objections, [
+      "it would publish to payments.made, and environment staging lists orders.placed in events.topics",
+    ]);
   });
 });

@@ -1,11 +1,11 @@
-import type { Clock } from '../../../runner/core/clock.ts';
+import type { Clock } from "../../../runner/core/clock.ts";
 
 /** How AWS lags behind what was changed. */
 export interface Late {
   /** For so long it tells of the past. */
   readonly ms: number;
   /** Only tags are told late, and what was made without them at once. */
-  readonly only?: 'tags';
+  readonly only?: "tags";
   /** Every other answer is a fresh one. */
   readonly flickers?: true;
 }
@@ -38,15 +38,20 @@ export class Past<T extends Readonly<Record<string, Things>>> {
     if (flickers && this.#looks % 2 === 0) return now;
     const sinceMs = this.clock.now() - ms;
     const then = this.#before.find(({ untilMs }) => untilMs > sinceMs)?.state ?? now;
-    return only === 'tags' ? withTagsOf(now, then) : then;
+    return only === "tags" ? withTagsOf(now, then) : then;
   }
 }
 
 function withTagsOf<T extends Readonly<Record<string, Things>>>(now: T, then: T): T {
-  const told = Object.entries(now).map(([sort, things]) => [sort, new Map([...things].map(([id, thing]) => [id, 'tags' in thing ? { ...thing, tags: tagsOf(then[sort]?.get(id)) } : thing]))]);
+  const told = Object.entries(now).map(([sort, things]) => [
+    sort,
+    new Map(
+      [...things].map(([id, thing]) => [id, "tags" in thing ? { ...thing, tags: tagsOf(then[sort]?.get(id)) } : thing]),
+    ),
+  ]);
   return Object.fromEntries(told) as T;
 }
 
 function tagsOf(thing: object | undefined): object {
-  return thing && 'tags' in thing ? (thing.tags as object) : {};
+  return thing && "tags" in thing ? (thing.tags as object) : {};
 }

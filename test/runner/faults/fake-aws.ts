@@ -1,30 +1,35 @@
-import { isIpv6, ruleText, type AclRule } from '../../../runner/platform/clients/acl-rule.ts';
-import type { AutoScalingClient } from '../../../runner/platform/clients/auto-scaling.ts';
-import type { PublishedEvent } from '../../../runner/platform/clients/event-log.ts';
-import type { FilterMap } from '../../../runner/platform/clients/ec2-connection.ts';
-import type { InstancesCall } from '../../../runner/platform/clients/ec2-machines.ts';
-import type { NetworkAcl, NetworkInterface, SecurityGroup } from '../../../runner/platform/clients/ec2-network.ts';
-import type { Ec2Client, Ec2Instance } from '../../../runner/platform/clients/ec2.ts';
-import type { Clock } from '../../../runner/core/clock.ts';
-import type { Group, Instance, Volume } from '../../../runner/core/inventory.ts';
-import { matchesPattern, matchesPatterns } from '../../../runner/core/names-and-tags.ts';
-import type { LoadBalancer, LoadBalancingClient, RegisteredTarget, TargetGroup } from '../../../runner/platform/clients/load-balancing.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { copyOf } from '../copy-of.ts';
-import { nothingWritten, sampleEnvironment, samplePlatform, zones } from '../sample-platform.ts';
-import { Past, type Late } from './fake-aws-past.ts';
-import { FakeCommands, sampleCommands } from './fake-commands.ts';
-import { FakeEtcd } from './fake-etcd.ts';
-import { FakeFis } from './fake-fis.ts';
-import { FakeKubernetes } from './fake-kubernetes.ts';
-import { FakeMachines } from './fake-machines.ts';
-import { FakeShifts, front, nodes, zoneIds } from './fake-shifts.ts';
-import { FakeWaf } from './fake-waf.ts';
+import { isIpv6, ruleText, type AclRule } from "../../../runner/platform/clients/acl-rule.ts";
+import type { AutoScalingClient } from "../../../runner/platform/clients/auto-scaling.ts";
+import type { PublishedEvent } from "../../../runner/platform/clients/event-log.ts";
+import type { FilterMap } from "../../../runner/platform/clients/ec2-connection.ts";
+import type { InstancesCall } from "../../../runner/platform/clients/ec2-machines.ts";
+import type { NetworkAcl, NetworkInterface, SecurityGroup } from "../../../runner/platform/clients/ec2-network.ts";
+import type { Ec2Client, Ec2Instance } from "../../../runner/platform/clients/ec2.ts";
+import type { Clock } from "../../../runner/core/clock.ts";
+import type { Group, Instance, Volume } from "../../../runner/core/inventory.ts";
+import { matchesPattern, matchesPatterns } from "../../../runner/core/names-and-tags.ts";
+import type {
+  LoadBalancer,
+  LoadBalancingClient,
+  RegisteredTarget,
+  TargetGroup,
+} from "../../../runner/platform/clients/load-balancing.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { copyOf } from "../copy-of.ts";
+import { nothingWritten, sampleEnvironment, samplePlatform, zones } from "../sample-platform.ts";
+import { Past, type Late } from "./fake-aws-past.ts";
+import { FakeCommands, sampleCommands } from "./fake-commands.ts";
+import { FakeEtcd } from "./fake-etcd.ts";
+import { FakeFis } from "./fake-fis.ts";
+import { FakeKubernetes } from "./fake-kubernetes.ts";
+import { FakeMachines } from "./fake-machines.ts";
+import { FakeShifts, front, nodes, zoneIds } from "./fake-shifts.ts";
+import { FakeWaf } from "./fake-waf.ts";
 
 type Tags = Record<string, string>;
 type Changeable<T> = { -readonly [K in keyof T]: T[K] };
 export type FakeInstance = Changeable<Ec2Instance>;
-export type FakeGroup = Changeable<Omit<Group, 'roles'>>;
+export type FakeGroup = Changeable<Omit<Group, "roles">>;
 /** With its targets, and what is set of it. */
 export interface FakeTargetGroup extends TargetGroup {
   readonly targets: RegisteredTarget[];
@@ -41,7 +46,8 @@ export interface FakeAcl {
 
 /**
  * The sample platform of nine members, as EC2 and Auto Scaling tell and change it, in memory. What a fault's tests may
- * ask of it: which calls were made, an error at the n-th change (before or after it took effect), the whole state as text.
+ * ask of it: which calls were made, an error at the n-th change (before or after it took effect), the whole state as
+ * text.
  */
 export class FakeAws {
   instances = new Map<string, FakeInstance>();
@@ -57,23 +63,38 @@ export class FakeAws {
   /** Its nodes are the instances. */
   readonly kubernetes = new FakeKubernetes();
   /** What commands on its machines have changed. */
-  readonly machines = new FakeMachines((id) => this.instances.get(id)?.state === 'running', (what, effect) => this.#change(what, effect));
+  readonly machines = new FakeMachines(
+    (id) => this.instances.get(id)?.state === "running",
+    (what, effect) => this.#change(what, effect),
+  );
   /** A program here that turns its machines off and on. */
-  readonly commands = new FakeCommands((id) => this.instances.get(id)?.state === 'running', (what, effect) => this.#change(what, effect));
+  readonly commands = new FakeCommands(
+    (id) => this.instances.get(id)?.state === "running",
+    (what, effect) => this.#change(what, effect),
+  );
   /** Stops and reboots its machines. */
-  readonly fis = new FakeFis(() => [...this.instances.values()], (what, effect) => this.#change(what, effect));
+  readonly fis = new FakeFis(
+    () => [...this.instances.values()],
+    (what, effect) => this.#change(what, effect),
+  );
   /** Web ACLs, and requests that pass them. */
-  readonly waf = new FakeWaf((what, effect) => this.#change(what, effect), () => this.#past.told().webAclRules);
+  readonly waf = new FakeWaf(
+    (what, effect) => this.#change(what, effect),
+    () => this.#past.told().webAclRules,
+  );
   /** Its alarms, and the keys that faults write. */
   readonly etcd = new FakeEtcd((what, effect) => this.#change(what, effect));
   /** Traffic that is moved away from zones. */
-  readonly shifts = new FakeShifts(() => this.balancers, (what, effect) => this.#change(what, effect));
+  readonly shifts = new FakeShifts(
+    () => this.balancers,
+    (what, effect) => this.#change(what, effect),
+  );
   /** The changes that were asked for, in order: action and what it was about. */
   readonly changes: string[] = [];
   /** The change of this number (from 0) fails. */
-  fails: { at: number; when: 'before' | 'after' } | undefined;
+  fails: { at: number; when: "before" | "after" } | undefined;
   /** What becomes of a change: an error refuses it, `ignored` answers that it is done and does nothing. */
-  meddle: ((what: string) => Error | 'ignored' | undefined) | undefined;
+  meddle: ((what: string) => Error | "ignored" | undefined) | undefined;
   /** Machines that are protected from termination, and from being stopped. */
   readonly protected = new Set<string>();
   readonly unstoppable = new Set<string>();
@@ -99,21 +120,28 @@ export class FakeAws {
   /** @param machines by which it has groups, volumes and interfaces: each with a number of its own behind `i-` */
   constructor(machines: readonly Instance[] = samplePlatform().instances) {
     this.machines.inPod = (script) => this.kubernetes.byNode(script);
-    this.acls.set('acl-main', { id: 'acl-main', vpc: 'vpc-1', tags: {}, rules: openRules(), ties: { 'subnet-a': 'aclassoc-a', 'subnet-b': 'aclassoc-b', 'subnet-c': 'aclassoc-c' } });
-    for (const name of ['etcd', 'other']) this.securityGroups.set(`sg-${name}`, { id: `sg-${name}`, name, vpc: 'vpc-1', tags: {} });
-    for (const id of ['lt-1', 'lt-theirs']) this.templates.set(id, { id, name: `of ${id}`, tags: {} });
+    this.acls.set("acl-main", {
+      id: "acl-main",
+      vpc: "vpc-1",
+      tags: {},
+      rules: openRules(),
+      ties: { "subnet-a": "aclassoc-a", "subnet-b": "aclassoc-b", "subnet-c": "aclassoc-c" },
+    });
+    for (const name of ["etcd", "other"])
+      this.securityGroups.set(`sg-${name}`, { id: `sg-${name}`, name, vpc: "vpc-1", tags: {} });
+    for (const id of ["lt-1", "lt-theirs"]) this.templates.set(id, { id, name: `of ${id}`, tags: {} });
     for (const { roles: _roles, group: _group, ...instance } of machines) {
       const subnet = `subnet-${instance.zone.at(-1)}`;
       this.instances.set(instance.id, { ...instance, subnet });
       const n = instance.id.slice(2);
-      this.interfaces.set(`eni-${n}`, { id: `eni-${n}`, instance: instance.id, vpc: 'vpc-1', groups: ['sg-etcd'] });
+      this.interfaces.set(`eni-${n}`, { id: `eni-${n}`, instance: instance.id, vpc: "vpc-1", groups: ["sg-etcd"] });
       this.volumes.set(`vol-${n}`, {
         id: `vol-${n}`,
         name: undefined,
         tags: {},
         zone: instance.zone,
-        state: 'in-use',
-        attachment: { instanceId: instance.id, state: 'attached', device: '/dev/xvdf' },
+        state: "in-use",
+        attachment: { instanceId: instance.id, state: "attached", device: "/dev/xvdf" },
       });
       this.groups.set(`peer-${n}`, {
         name: `peer-${n}`,
@@ -122,9 +150,9 @@ export class FakeAws {
         desired: 1,
         zones: [instance.zone],
         tags: { role: `peer-${n}.etcd3` },
-        members: [{ instanceId: instance.id, zone: instance.zone, lifecycle: 'InService', healthy: true }],
+        members: [{ instanceId: instance.id, zone: instance.zone, lifecycle: "InService", healthy: true }],
         suspended: [],
-        launchTemplate: { id: 'lt-1', version: '$Default' },
+        launchTemplate: { id: "lt-1", version: "$Default" },
       });
     }
   }
@@ -136,29 +164,44 @@ export class FakeAws {
 
   /** Whether new connections reach a machine: no security group of a run is in the way. */
   takesConnections(instance: string): boolean {
-    const isOpen = ({ instance: of, groups }: NetworkInterface): boolean => of !== instance || groups.every((id) => !('firedrill:run' in this.securityGroups.get(id)!.tags));
+    const isOpen = ({ instance: of, groups }: NetworkInterface): boolean =>
+      of !== instance || groups.every((id) => !("firedrill:run" in this.securityGroups.get(id)!.tags));
     if (this.rebooting.has(instance)) return false;
-    return this.instances.get(instance)?.state === 'running' && [...this.interfaces.values()].every(isOpen) && !this.isCutOff(instance);
+    return (
+      this.instances.get(instance)?.state === "running" &&
+      [...this.interfaces.values()].every(isOpen) &&
+      !this.isCutOff(instance)
+    );
   }
 
   /** Whether its subnet is under a network ACL of a run. */
   isCutOff(instance: string): boolean {
-    const { subnet = '' } = this.instances.get(instance)!;
-    return [...this.acls.values()].some(({ ties, tags }) => subnet in ties && 'firedrill:run' in tags);
+    const { subnet = "" } = this.instances.get(instance)!;
+    return [...this.acls.values()].some(({ ties, tags }) => subnet in ties && "firedrill:run" in tags);
   }
 
   /** Deletes what a run has made and nothing is under. */
   deleteUnused(): void {
-    const isOurs = ({ tags }: { readonly tags: Readonly<Tags> }): boolean => 'firedrill:run' in tags;
-    for (const acl of this.acls.values()) if (isOurs(acl) && Object.keys(acl.ties).length === 0) this.acls.delete(acl.id);
+    const isOurs = ({ tags }: { readonly tags: Readonly<Tags> }): boolean => "firedrill:run" in tags;
+    for (const acl of this.acls.values())
+      if (isOurs(acl) && Object.keys(acl.ties).length === 0) this.acls.delete(acl.id);
     for (const group of this.securityGroups.values()) {
-      if (isOurs(group) && ![...this.interfaces.values()].some(({ groups }) => groups.includes(group.id))) this.securityGroups.delete(group.id);
+      if (isOurs(group) && ![...this.interfaces.values()].some(({ groups }) => groups.includes(group.id)))
+        this.securityGroups.delete(group.id);
     }
     for (const template of this.templates.values()) {
-      if (isOurs(template) && ![...this.groups.values()].some(({ launchTemplate }) => launchTemplate?.id === template.id)) this.templates.delete(template.id);
+      if (
+        isOurs(template) &&
+        ![...this.groups.values()].some(({ launchTemplate }) => launchTemplate?.id === template.id)
+      )
+        this.templates.delete(template.id);
     }
     // It is against requests of a run that sends none any more.
-    for (const [acl, rules] of this.waf.rules) this.waf.rules.set(acl, rules.filter((rule) => !isOurs(rule)));
+    for (const [acl, rules] of this.waf.rules)
+      this.waf.rules.set(
+        acl,
+        rules.filter((rule) => !isOurs(rule)),
+      );
   }
 
   /** All that there is, as it is told when somebody asks now. */
@@ -174,8 +217,19 @@ export class FakeAws {
   /** All that there is, without ids that differ each time. */
   state(): unknown {
     const { acls, ...rest } = this.#all();
-    const aws = structuredClone([...Object.values(rest).map((map) => [...map.values()]), [...acls.values()].map(({ ties, ...acl }) => ({ ...acl, subnets: Object.keys(ties).sort() }))]);
-    return [...aws, this.kubernetes.state(), [...this.machines.inForce.values()], [...this.commands.marked.values()], [...this.commands.off], this.shifts.state(), this.etcd.state()];
+    const aws = structuredClone([
+      ...Object.values(rest).map((map) => [...map.values()]),
+      [...acls.values()].map(({ ties, ...acl }) => ({ ...acl, subnets: Object.keys(ties).sort() })),
+    ]);
+    return [
+      ...aws,
+      this.kubernetes.state(),
+      [...this.machines.inForce.values()],
+      [...this.commands.marked.values()],
+      [...this.commands.off],
+      this.shifts.state(),
+      this.etcd.state(),
+    ];
   }
 
   /** Where the name of a load balancer leads; undefined for other names. */
@@ -186,12 +240,19 @@ export class FakeAws {
 
   inventory() {
     const alarms = this.etcd.alarms();
-    const { etcd } = samplePlatform({ member: (n) => (alarms.length > 0 ? { status: { ...samplePlatform().etcd!.members[n - 1]!.status!, alarms } } : {}) });
-    const instances = [...this.instances.values()].map((instance) => ({ ...instance, roles: ['etcd'], group: this.#groupOf(instance.id) }));
+    const { etcd } = samplePlatform({
+      member: (n) =>
+        alarms.length > 0 ? { status: { ...samplePlatform().etcd!.members[n - 1]!.status!, alarms } } : {},
+    });
+    const instances = [...this.instances.values()].map((instance) => ({
+      ...instance,
+      roles: ["etcd"],
+      group: this.#groupOf(instance.id),
+    }));
     return {
       instances,
       machines: instances,
-      groups: [...this.groups.values()].map((group) => ({ ...group, roles: ['etcd'] })),
+      groups: [...this.groups.values()].map((group) => ({ ...group, roles: ["etcd"] })),
       volumes: [...this.volumes.values()],
       etcd,
       kubernetes: this.kubernetes.cluster(),
@@ -204,38 +265,62 @@ export class FakeAws {
     const loadBalancing = this.#loadBalancing();
     const kubernetes = this.kubernetes.client((what, effect) => this.#change(what, effect));
     const machines = this.machines.client();
-    const environment = sampleEnvironment({ kubernetes: { kubeconfig: '/etc/kubeconfig', context: 'staging' }, reach: { local: {} }, commands: sampleCommands, traffic: { hosts: ['*.example.com'], maxRate: '100/s', maxRequests: 10_000 }, events: { nats: { servers: 'nats.example.com:4222' }, topics: ['orders.placed'] } });
+    const environment = sampleEnvironment({
+      kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
+      reach: { local: {} },
+      commands: sampleCommands,
+      traffic: { hosts: ["*.example.com"], maxRate: "100/s", maxRequests: 10_000 },
+      events: { nats: { servers: "nats.example.com:4222" }, topics: ["orders.placed"] },
+    });
     const events = { publish: (event: PublishedEvent, done: () => void): void => (this.published.push(event), done()) };
     const commands = this.commands.client();
     const sts = { accountId: async () => environment.aws!.accountId, endsBefore: async () => undefined };
     const etcd = this.etcd.fleet();
-    return { environment, written: nothingWritten, etcd: async () => etcd, sts: async () => sts, ec2: async () => ec2, fis: async () => this.fis.client(), waf: async () => this.waf.client(), zonalShift: async () => this.shifts.client(), http: async () => this.waf.http(), dns: async () => ({ addresses: async (name: string) => this.addressesOf(name) ?? ['192.0.2.1', '192.0.2.2'] }), autoScaling: async () => autoScaling, loadBalancing: async () => loadBalancing, kubernetes: async () => kubernetes, machines: async () => machines, commands: async () => commands, events: async () => events } as unknown as World;
+    return {
+      environment,
+      written: nothingWritten,
+      etcd: async () => etcd,
+      sts: async () => sts,
+      ec2: async () => ec2,
+      fis: async () => this.fis.client(),
+      waf: async () => this.waf.client(),
+      zonalShift: async () => this.shifts.client(),
+      http: async () => this.waf.http(),
+      dns: async () => ({ addresses: async (name: string) => this.addressesOf(name) ?? ["192.0.2.1", "192.0.2.2"] }),
+      autoScaling: async () => autoScaling,
+      loadBalancing: async () => loadBalancing,
+      kubernetes: async () => kubernetes,
+      machines: async () => machines,
+      commands: async () => commands,
+      events: async () => events,
+    } as unknown as World;
   }
 
   #groupOf(instance: string): string | undefined {
-    return [...this.groups.values()].find(({ members }) => members.some(({ instanceId }) => instanceId === instance))?.name;
+    return [...this.groups.values()].find(({ members }) => members.some(({ instanceId }) => instanceId === instance))
+      ?.name;
   }
 
   async #change(what: string, effect: () => void): Promise<void> {
     const number = this.changes.push(what) - 1;
     const fails = this.fails?.at === number ? this.fails.when : undefined;
-    if (fails === 'before') throw new Error(`${what} failed`);
+    if (fails === "before") throw new Error(`${what} failed`);
     const instead = this.meddle?.(what);
-    if (instead === 'ignored') return;
+    if (instead === "ignored") return;
     if (instead) throw instead;
     this.#past.keep();
     const before = this.counts && JSON.stringify(this.state());
     effect();
     if (this.counts && JSON.stringify(this.state()) !== before) this.altered += 1;
-    if (fails === 'after') throw new Error(`${what} was answered by nobody`);
+    if (fails === "after") throw new Error(`${what} was answered by nobody`);
   }
 
   #onInstances(action: string, effect: (instance: FakeInstance) => void): InstancesCall {
     return (ids) =>
-      this.#change(`${action} ${ids.join(' ')}`, () => {
+      this.#change(`${action} ${ids.join(" ")}`, () => {
         const instances = ids.map((id) => this.instances.get(id)!);
-        const gone = instances.find(({ state }) => state === 'terminated');
-        if (gone) throw awsError('IncorrectInstanceState', `${gone.id} is terminated`);
+        const gone = instances.find(({ state }) => state === "terminated");
+        if (gone) throw awsError("IncorrectInstanceState", `${gone.id} is terminated`);
         instances.forEach(effect);
       });
   }
@@ -246,11 +331,18 @@ export class FakeAws {
   }
 
   #asAcl({ id, vpc, tags, rules, ties }: FakeAcl): NetworkAcl {
-    return { id, vpc, tags, rules: [...rules], hasIpv6: this.moreCidrs.flat().some(isIpv6), associations: Object.entries(ties).map(([subnet, tie]) => ({ id: tie, subnet })) };
+    return {
+      id,
+      vpc,
+      tags,
+      rules: [...rules],
+      hasIpv6: this.moreCidrs.flat().some(isIpv6),
+      associations: Object.entries(ties).map(([subnet, tie]) => ({ id: tie, subnet })),
+    };
   }
 
   deleteVolume(id: string): void {
-    this.#delete('volume', this.volumes, id);
+    this.#delete("volume", this.volumes, id);
   }
 
   #delete(type: string, things: Map<string, { readonly tags?: Readonly<Tags> }>, id: string): void {
@@ -264,68 +356,116 @@ export class FakeAws {
   }
 
   #ec2(): Partial<Ec2Client> {
-    const subnets = () => zones.map((zone, index) => ({ id: `subnet-${zone.at(-1)}`, zone, vpc: 'vpc-1', cidrs: [`10.200.${index}.0/24`, ...(this.moreCidrs[index] ?? [])] }));
+    const subnets = () =>
+      zones.map((zone, index) => ({
+        id: `subnet-${zone.at(-1)}`,
+        zone,
+        vpc: "vpc-1",
+        cidrs: [`10.200.${index}.0/24`, ...(this.moreCidrs[index] ?? [])],
+      }));
     const tagsOf = (id: string): Tags => (this.instances.get(id) ?? this.volumes.get(id))!.tags as Tags;
     return {
-      regions: async () => ['eu-west-1'],
+      regions: async () => ["eu-west-1"],
       zoneIds: async () => zoneIds,
       balancerAddresses: async () => nodes,
-      instances: async ({ ids } = {}) => copyOf([...this.#past.told().instances.values()].filter(({ id }) => ids?.includes(id) ?? true)),
-      volumes: async ({ ids } = {}) => copyOf([...this.#past.told().volumes.values()].filter(({ id }) => ids?.includes(id) ?? true)),
+      instances: async ({ ids } = {}) =>
+        copyOf([...this.#past.told().instances.values()].filter(({ id }) => ids?.includes(id) ?? true)),
+      volumes: async ({ ids } = {}) =>
+        copyOf([...this.#past.told().volumes.values()].filter(({ id }) => ids?.includes(id) ?? true)),
       terminate: async (ids, { shutdown } = {}) => {
-        const before = ids.filter((id) => this.instances.get(id)?.state === 'terminated');
-        await this.#change(`TerminateInstances ${ids.join(' ')}${shutdown ? ' after a shutdown' : ''}`, () => {
-          const zonesKept = new Set(ids.filter((id) => this.protected.has(id)).map((id) => this.instances.get(id)!.zone));
-          for (const id of ids) if (!zonesKept.has(this.instances.get(id)!.zone)) this.instances.get(id)!.state = 'terminated';
-          if (zonesKept.size > 0) throw awsError('OperationNotPermitted', `The instance may not be terminated. Modify its 'disableApiTermination' instance attribute and try again.`);
+        const before = ids.filter((id) => this.instances.get(id)?.state === "terminated");
+        await this.#change(`TerminateInstances ${ids.join(" ")}${shutdown ? " after a shutdown" : ""}`, () => {
+          const zonesKept = new Set(
+            ids.filter((id) => this.protected.has(id)).map((id) => this.instances.get(id)!.zone),
+          );
+          for (const id of ids)
+            if (!zonesKept.has(this.instances.get(id)!.zone)) this.instances.get(id)!.state = "terminated";
+          if (zonesKept.size > 0)
+            throw awsError(
+              "OperationNotPermitted",
+              `The instance may not be terminated. Modify its 'disableApiTermination' instance attribute and try again.`,
+            );
         });
         return before;
       },
-      isProtected: async (id, by) => (by === 'disableApiStop' ? this.unstoppable : this.protected).has(id),
-      stop: this.#onInstances('StopInstances', (instance) => (instance.state = 'stopped')),
-      start: this.#onInstances('StartInstances', (instance) => (instance.state = 'running')),
-      reboot: this.#onInstances('RebootInstances', ({ id }) => this.rebooting.add(id)),
+      isProtected: async (id, by) => (by === "disableApiStop" ? this.unstoppable : this.protected).has(id),
+      stop: this.#onInstances("StopInstances", (instance) => (instance.state = "stopped")),
+      start: this.#onInstances("StartInstances", (instance) => (instance.state = "running")),
+      reboot: this.#onInstances("RebootInstances", ({ id }) => this.rebooting.add(id)),
       forceDetach: (volume) =>
         this.#change(`DetachVolume ${volume}`, () => {
-          Object.assign(this.volumes.get(volume)!, { state: 'available', attachment: undefined });
+          Object.assign(this.volumes.get(volume)!, { state: "available", attachment: undefined });
         }),
       attach: (volume, { instance, device }) =>
         this.#change(`AttachVolume ${volume}`, () => {
           const one = this.volumes.get(volume)!;
-          if (one.attachment) throw awsError('VolumeInUse', `${volume} is already attached to an instance`);
-          Object.assign(one, { state: 'in-use', attachment: { instanceId: instance, state: 'attached', device } });
+          if (one.attachment) throw awsError("VolumeInUse", `${volume} is already attached to an instance`);
+          Object.assign(one, { state: "in-use", attachment: { instanceId: instance, state: "attached", device } });
           this.#setDeleteOnTermination(instance, device, false);
         }),
-      setDeleteOnTermination: (instance, device) => this.#change(`ModifyInstanceAttribute ${instance}`, () => this.#setDeleteOnTermination(instance, device, true)),
+      setDeleteOnTermination: (instance, device) =>
+        this.#change(`ModifyInstanceAttribute ${instance}`, () => this.#setDeleteOnTermination(instance, device, true)),
       tagged: async (keys) => {
         const told = this.#past.told();
         const all = Object.entries<Map<string, { readonly id: string; readonly tags?: Readonly<Tags> | undefined }>>({
-          instance: told.instances, volume: told.volumes, 'network-acl': told.acls, 'security-group': told.securityGroups, 'launch-template': told.templates,
+          instance: told.instances,
+          volume: told.volumes,
+          "network-acl": told.acls,
+          "security-group": told.securityGroups,
+          "launch-template": told.templates,
         });
         const asked = (key: string): boolean => keys.some((one) => matchesPatterns({ key }, { key: one }));
         return all
-          .flatMap(([type, things]) => [...things.values(), ...this.#deleted.filter((thing) => this.tagsOutlive && thing.type === type)].map(({ id, tags }) => ({ id, type, tags: Object.fromEntries(Object.entries(tags ?? {}).filter(([key]) => asked(key))) })))
+          .flatMap(([type, things]) =>
+            [...things.values(), ...this.#deleted.filter((thing) => this.tagsOutlive && thing.type === type)].map(
+              ({ id, tags }) => ({
+                id,
+                type,
+                tags: Object.fromEntries(Object.entries(tags ?? {}).filter(([key]) => asked(key))),
+              }),
+            ),
+          )
           .filter(({ tags }) => Object.keys(tags).length > 0);
       },
-      tag: (ids, tags) => this.#change(`CreateTags ${ids.join(' ')}`, () => ids.forEach((id) => addTags(tagsOf(id), tags))),
-      untag: (ids, tags) => this.#change(`DeleteTags ${ids.join(' ')}`, () => ids.forEach((id) => without(tagsOf(id), tags))),
-      subnets: async (filters) => subnets().filter((subnet) => matches(filters, { 'subnet-id': [subnet.id], 'vpc-id': [subnet.vpc], ...asFilters(this.subnetTags[subnet.id] ?? {}) })),
+      tag: (ids, tags) =>
+        this.#change(`CreateTags ${ids.join(" ")}`, () => ids.forEach((id) => addTags(tagsOf(id), tags))),
+      untag: (ids, tags) =>
+        this.#change(`DeleteTags ${ids.join(" ")}`, () => ids.forEach((id) => without(tagsOf(id), tags))),
+      subnets: async (filters) =>
+        subnets().filter((subnet) =>
+          matches(filters, {
+            "subnet-id": [subnet.id],
+            "vpc-id": [subnet.vpc],
+            ...asFilters(this.subnetTags[subnet.id] ?? {}),
+          }),
+        ),
       networkAcls: async (filters) =>
         [...this.#past.told().acls.values()]
-          .filter((acl) => matches(filters, { 'vpc-id': [acl.vpc], 'network-acl-id': [acl.id], 'association.subnet-id': Object.keys(acl.ties), ...asFilters(acl.tags) }))
+          .filter((acl) =>
+            matches(filters, {
+              "vpc-id": [acl.vpc],
+              "network-acl-id": [acl.id],
+              "association.subnet-id": Object.keys(acl.ties),
+              ...asFilters(acl.tags),
+            }),
+          )
           .map((acl) => this.#asAcl(acl)),
       createNetworkAcl: async (vpc, tags) => {
-        const id = this.#newId('acl');
-        await this.#change('CreateNetworkAcl', () => this.acls.set(id, { id, vpc, tags: addTags({}, tags), rules: [], ties: {} }));
+        const id = this.#newId("acl");
+        await this.#change("CreateNetworkAcl", () =>
+          this.acls.set(id, { id, vpc, tags: addTags({}, tags), rules: [], ties: {} }),
+        );
         return id;
       },
-      addAclRule: (acl, rule) => this.#change(`CreateNetworkAclEntry ${ruleText(rule)}`, () => void this.acls.get(acl)!.rules.push(rule)),
+      addAclRule: (acl, rule) =>
+        this.#change(`CreateNetworkAclEntry ${ruleText(rule)}`, () => void this.acls.get(acl)!.rules.push(rule)),
       replaceAclAssociation: async (association, acl) => {
-        const tie = this.#newId('aclassoc');
+        const tie = this.#newId("aclassoc");
         await this.#change(`ReplaceNetworkAclAssociation ${association}`, () => {
-          const to = found(this.acls, acl, 'InvalidNetworkAclID.NotFound');
+          const to = found(this.acls, acl, "InvalidNetworkAclID.NotFound");
           const from = [...this.acls.values()].find(({ ties }) => Object.values(ties).includes(association));
-          if (!from) throw awsError('InvalidAssociationID.NotFound', `The association ID '${association}' does not exist`);
+          if (!from)
+            throw awsError("InvalidAssociationID.NotFound", `The association ID '${association}' does not exist`);
           const [subnet] = Object.entries(from.ties).find(([, one]) => one === association)!;
           from.ties = Object.fromEntries(Object.entries(from.ties).filter(([one]) => one !== subnet));
           to.ties = { ...to.ties, [subnet]: tie };
@@ -333,61 +473,85 @@ export class FakeAws {
         return tie;
       },
       deleteNetworkAcl: (acl) =>
-        this.#change('DeleteNetworkAcl', () => {
-          const one = found(this.acls, acl, 'InvalidNetworkAclID.NotFound');
-          if (Object.keys(one.ties).length > 0) throw awsError('DependencyViolation', `The networkAcl '${acl}' has dependencies and cannot be deleted.`);
-          this.#delete('network-acl', this.acls, acl);
+        this.#change("DeleteNetworkAcl", () => {
+          const one = found(this.acls, acl, "InvalidNetworkAclID.NotFound");
+          if (Object.keys(one.ties).length > 0)
+            throw awsError("DependencyViolation", `The networkAcl '${acl}' has dependencies and cannot be deleted.`);
+          this.#delete("network-acl", this.acls, acl);
         }),
-      securityGroups: async (filters) => [...this.#past.told().securityGroups.values()].filter(({ id, name, vpc, tags }) => matches(filters, { 'group-id': [id], 'group-name': [name], 'vpc-id': [vpc], ...asFilters(tags) })),
+      securityGroups: async (filters) =>
+        [...this.#past.told().securityGroups.values()].filter(({ id, name, vpc, tags }) =>
+          matches(filters, { "group-id": [id], "group-name": [name], "vpc-id": [vpc], ...asFilters(tags) }),
+        ),
       // Of rules that no fault changes it has none.
-      groupRules: async (filters) => [...this.#past.told().securityGroups.values()].flatMap(({ id, name, vpc }) => (matches(filters, { 'group-id': [id], 'vpc-id': [vpc] }) ? [{ id, name, rules: [] }] : [])),
+      groupRules: async (filters) =>
+        [...this.#past.told().securityGroups.values()].flatMap(({ id, name, vpc }) =>
+          matches(filters, { "group-id": [id], "vpc-id": [vpc] }) ? [{ id, name, rules: [] }] : [],
+        ),
       routeTables: async () => [],
       createSecurityGroup: async ({ name, vpc, tags }) => {
-        const id = this.#newId('sg');
-        await this.#change('CreateSecurityGroup', () => this.securityGroups.set(id, { id, name, vpc, tags: addTags({}, tags) }));
+        const id = this.#newId("sg");
+        await this.#change("CreateSecurityGroup", () =>
+          this.securityGroups.set(id, { id, name, vpc, tags: addTags({}, tags) }),
+        );
         return id;
       },
-      revokeDefaultEgress: () => this.#change('RevokeSecurityGroupEgress', () => {}),
+      revokeDefaultEgress: () => this.#change("RevokeSecurityGroupEgress", () => {}),
       deleteSecurityGroup: (group) =>
-        this.#change('DeleteSecurityGroup', () => {
-          found(this.securityGroups, group, 'InvalidGroup.NotFound');
-          if ([...this.interfaces.values()].some(({ groups }) => groups.includes(group))) throw awsError('DependencyViolation', `resource ${group} has a dependent object`);
-          this.#delete('security-group', this.securityGroups, group);
+        this.#change("DeleteSecurityGroup", () => {
+          found(this.securityGroups, group, "InvalidGroup.NotFound");
+          if ([...this.interfaces.values()].some(({ groups }) => groups.includes(group)))
+            throw awsError("DependencyViolation", `resource ${group} has a dependent object`);
+          this.#delete("security-group", this.securityGroups, group);
         }),
       networkInterfaces: async (filters) =>
         copyOf(
-          [...this.#past.told().interfaces.values()].filter((one) => matches(filters, { 'subnet-id': [one.subnet ?? this.instances.get(one.instance ?? '')?.subnet ?? ''], 'attachment.instance-id': [one.instance ?? ''], 'network-interface-id': [one.id], 'group-id': one.groups })),
+          [...this.#past.told().interfaces.values()].filter((one) =>
+            matches(filters, {
+              "subnet-id": [one.subnet ?? this.instances.get(one.instance ?? "")?.subnet ?? ""],
+              "attachment.instance-id": [one.instance ?? ""],
+              "network-interface-id": [one.id],
+              "group-id": one.groups,
+            }),
+          ),
         ),
       setInterfaceGroups: (id, groups) =>
         this.#change(`ModifyNetworkInterfaceAttribute ${id}`, () => {
-          for (const group of groups) found(this.securityGroups, group, 'InvalidGroup.NotFound');
+          for (const group of groups) found(this.securityGroups, group, "InvalidGroup.NotFound");
           this.interfaces.get(id)!.groups = [...groups].sort();
         }),
-      launchTemplates: async (filters) => [...this.#past.told().templates.values()].filter(({ name, tags }) => matches(filters, { 'launch-template-name': [name], ...asFilters(tags) })),
+      launchTemplates: async (filters) =>
+        [...this.#past.told().templates.values()].filter(({ name, tags }) =>
+          matches(filters, { "launch-template-name": [name], ...asFilters(tags) }),
+        ),
       launchBasics: async (id) => {
-        found(this.#past.told().templates, id, 'InvalidLaunchTemplateId.NotFound');
-        return { image: 'ami-1', instanceType: 'm5.large' };
+        found(this.#past.told().templates, id, "InvalidLaunchTemplateId.NotFound");
+        return { image: "ami-1", instanceType: "m5.large" };
       },
       createHopelessTemplate: async ({ name, tags }) => {
-        const id = this.#newId('lt');
-        await this.#change('CreateLaunchTemplate', () => this.templates.set(id, { id, name, tags: addTags({}, tags) }));
+        const id = this.#newId("lt");
+        await this.#change("CreateLaunchTemplate", () => this.templates.set(id, { id, name, tags: addTags({}, tags) }));
         return id;
       },
       deleteLaunchTemplate: (id) =>
-        this.#change('DeleteLaunchTemplate', () => {
-          found(this.templates, id, 'InvalidLaunchTemplateId.NotFound');
-          this.#delete('launch-template', this.templates, id);
+        this.#change("DeleteLaunchTemplate", () => {
+          found(this.templates, id, "InvalidLaunchTemplateId.NotFound");
+          this.#delete("launch-template", this.templates, id);
         }),
     };
   }
 
   #loadBalancing(): LoadBalancingClient {
     return {
-      targetGroups: async () => this.targetGroups.map(({ targets: _targets, attributes: _attributes, ...group }) => copyOf(group)),
+      targetGroups: async () =>
+        this.targetGroups.map(({ targets: _targets, attributes: _attributes, ...group }) => copyOf(group)),
       balancers: async () => this.balancers.map(({ attributes: _attributes, ...balancer }) => copyOf(balancer)),
       targets: async (group) => copyOf(this.targetGroups.find(({ arn }) => arn === group)?.targets ?? []),
       tags: async () => ({}),
-      attributes: async (of) => new Map(Object.entries([...this.targetGroups, ...this.balancers].find(({ arn }) => arn === of)?.attributes ?? {})),
+      attributes: async (of) =>
+        new Map(
+          Object.entries([...this.targetGroups, ...this.balancers].find(({ arn }) => arn === of)?.attributes ?? {}),
+        ),
       close: () => {},
     };
   }
@@ -395,19 +559,34 @@ export class FakeAws {
   #autoScaling(): Partial<AutoScalingClient> {
     const groupsOf = (names: readonly string[]): FakeGroup[] => names.map((name) => this.groups.get(name)!);
     return {
-      groups: async ({ names } = {}) => copyOf([...this.#past.told().groups.values()].filter(({ name }) => names?.includes(name) ?? true)),
+      groups: async ({ names } = {}) =>
+        copyOf([...this.#past.told().groups.values()].filter(({ name }) => names?.includes(name) ?? true)),
       failedRefresh: async () => undefined,
       /** Each group tries to launch from whatever template it has. */
       activities: async ({ group } = {}) => {
-        if (group === undefined) throw new Error('there are too many groups to tell of all together in time');
+        if (group === undefined) throw new Error("there are too many groups to tell of all together in time");
         return [this.groups.get(group)!].flatMap(({ name, launchTemplate, members, desired, zones: [zone] }) => {
           const isRefused = !this.hasCapacity && members.length < desired;
-          const isHopeless = isRefused || this.templates.get(launchTemplate?.id ?? '')?.name.startsWith('firedrill') === true;
+          const isHopeless =
+            isRefused || this.templates.get(launchTemplate?.id ?? "")?.name.startsWith("firedrill") === true;
           const statusMessage = isRefused
             ? `We currently do not have sufficient m5.large capacity in the Availability Zone you requested (${zone}). Launching EC2 instance failed.`
-            : 'Could not launch Spot Instances. SpotMaxPriceTooLow - Your Spot request price of 0.002 is lower than the minimum required. Launching EC2 instance failed.';
+            : "Could not launch Spot Instances. SpotMaxPriceTooLow - Your Spot request price of 0.002 is lower than the minimum required. Launching EC2 instance failed.";
           const description = `Launching a new EC2 instance.  Status Reason: ${statusMessage}`;
-          return isHopeless ? [{ id: `launch-${name}`, group: name, status: 'Failed', description, cause: '', statusMessage, startedAtMs: 0, endedAtMs: 0 }] : [];
+          return isHopeless
+            ? [
+                {
+                  id: `launch-${name}`,
+                  group: name,
+                  status: "Failed",
+                  description,
+                  cause: "",
+                  statusMessage,
+                  startedAtMs: 0,
+                  endedAtMs: 0,
+                },
+              ]
+            : [];
         });
       },
       suspend: (group, processes) =>
@@ -420,17 +599,27 @@ export class FakeAws {
           const one = this.groups.get(group)!;
           one.suspended = one.suspended.filter((process) => !processes.includes(process));
         }),
-      tag: (names, tags) => this.#change(`CreateOrUpdateTags ${names.join(' ')}`, () => groupsOf(names).forEach(({ tags: own }) => addTags(own, tags))),
-      untag: (names, tags) => this.#change(`DeleteTags ${names.join(' ')}`, () => groupsOf(names).forEach(({ tags: own }) => without(own, tags))),
+      tag: (names, tags) =>
+        this.#change(`CreateOrUpdateTags ${names.join(" ")}`, () =>
+          groupsOf(names).forEach(({ tags: own }) => addTags(own, tags)),
+        ),
+      untag: (names, tags) =>
+        this.#change(`DeleteTags ${names.join(" ")}`, () =>
+          groupsOf(names).forEach(({ tags: own }) => without(own, tags)),
+        ),
       setLaunchTemplate: (group, template) =>
         this.#change(`UpdateAutoScalingGroup ${group}`, () => {
-          found(this.templates, template.id, 'ValidationError');
+          found(this.templates, template.id, "ValidationError");
           this.groups.get(group)!.launchTemplate = { ...template };
         }),
       terminate: (instance) =>
         this.#change(`TerminateInstanceInAutoScalingGroup ${instance}`, () => {
-          if (this.#groupOf(instance) === undefined) throw awsError('ValidationError', `Instance Id not found - No managed instance found for instance ID: ${instance}`);
-          this.instances.get(instance)!.state = 'terminated';
+          if (this.#groupOf(instance) === undefined)
+            throw awsError(
+              "ValidationError",
+              `Instance Id not found - No managed instance found for instance ID: ${instance}`,
+            );
+          this.instances.get(instance)!.state = "terminated";
         }),
     };
   }
@@ -449,14 +638,15 @@ function found<T>(things: ReadonlyMap<string, T>, id: string, code: string): T {
 
 /** Those of a VPC's own ACL. */
 function openRules(): AclRule[] {
-  return [true, false].map((egress) => ({ number: 100, egress, action: 'allow', cidr: '0.0.0.0/0' }));
+  return [true, false].map((egress) => ({ number: 100, egress, action: "allow", cidr: "0.0.0.0/0" }));
 }
 
 /** Within AWS's limits. */
 function addTags(own: Tags, tags: Readonly<Tags>): Tags {
   const long = Object.entries(tags).find(([, value]) => value.length > 256);
-  if (long) throw new Error(`InvalidParameterValue: Tag value exceeds the maximum length of 256 characters: ${long[0]}`);
-  if (Object.keys({ ...own, ...tags }).length > 50) throw new Error('TagLimitExceeded');
+  if (long)
+    throw new Error(`InvalidParameterValue: Tag value exceeds the maximum length of 256 characters: ${long[0]}`);
+  if (Object.keys({ ...own, ...tags }).length > 50) throw new Error("TagLimitExceeded");
   return Object.assign(own, tags);
 }
 
@@ -465,9 +655,14 @@ function without(tags: Tags, gone: Readonly<Tags>): void {
 }
 
 function asFilters(tags: Readonly<Tags>): Record<string, readonly string[]> {
-  return { 'tag-key': Object.keys(tags), ...Object.fromEntries(Object.entries(tags).map(([key, value]) => [`tag:${key}`, [value]])) };
+  return {
+    "tag-key": Object.keys(tags),
+    ...Object.fromEntries(Object.entries(tags).map(([key, value]) => [`tag:${key}`, [value]])),
+  };
 }
 
 function matches(filters: FilterMap, has: Record<string, readonly string[]>): boolean {
-  return Object.entries(filters).every(([name, values]) => (has[name] ?? []).some((value) => values.some((pattern) => matchesPattern(value, pattern))));
+  return Object.entries(filters).every(([name, values]) =>
+    (has[name] ?? []).some((value) => values.some((pattern) => matchesPattern(value, pattern))),
+  );
 }

@@ -1,7 +1,15 @@
-import type { CommandMark, CommandsClient } from '../../../runner/platform/clients/commands.ts';
+import type { CommandMark, CommandsClient } from "../../../runner/platform/clients/commands.ts";
 
 /** What the sample environment file names: a program that cuts the power of machines, by a board in each of them. */
-export const sampleCommands = { 'power-off': { run: ['/ops/power.sh', 'off', '$ids'], undo: ['/ops/power.sh', 'on', '$ids'], inForce: ['/ops/power.sh', 'is-off', '$ids'], timeout: '1m', folder: '/ops' } };
+export const sampleCommands = {
+  "power-off": {
+    run: ["/ops/power.sh", "off", "$ids"],
+    undo: ["/ops/power.sh", "on", "$ids"],
+    inForce: ["/ops/power.sh", "is-off", "$ids"],
+    timeout: "1m",
+    folder: "/ops",
+  },
+};
 
 /** That program, for machines in memory. */
 export class FakeCommands {
@@ -21,11 +29,13 @@ export class FakeCommands {
     return {
       missing: async () => undefined,
       run: async ({ words: [, action, ...ids] }, { mark } = {}) => {
-        if (action === 'is-off') return { exitCode: ids.every((id) => this.off.has(id)) ? 0 : 1, said: '' };
+        if (action === "is-off") return { exitCode: ids.every((id) => this.off.has(id)) ? 0 : 1, said: "" };
         if (mark) this.marked.set(mark.key, mark);
-        if (action === 'off' && !ids.every((id) => this.#isThere(id))) return { exitCode: 2, said: 'no such machine' };
-        await this.#change(`(here) ${action} ${ids.join(' ')}`, () => ids.forEach((id) => void (action === 'off' ? this.off.add(id) : this.off.delete(id))));
-        return { exitCode: 0, said: '' };
+        if (action === "off" && !ids.every((id) => this.#isThere(id))) return { exitCode: 2, said: "no such machine" };
+        await this.#change(`(here) ${action} ${ids.join(" ")}`, () =>
+          ids.forEach((id) => void (action === "off" ? this.off.add(id) : this.off.delete(id))),
+        );
+        return { exitCode: 0, said: "" };
       },
       ended: async () => {},
       marks: async () => [...this.marked.values()].map((mark) => ({ ...mark, path: `/run/${mark.key}.json` })),

@@ -1,8 +1,8 @@
-import type { EtcdAlarm } from '../../../runner/core/inventory.ts';
-import { EtcdFailure } from '../../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdStore } from '../../../runner/platform/clients/etcd-store.ts';
-import type { EtcdFleet, EtcdMemberClient } from '../../../runner/platform/clients/etcd.ts';
-import { samplePlatform } from '../sample-platform.ts';
+import type { EtcdAlarm } from "../../../runner/core/inventory.ts";
+import { EtcdFailure } from "../../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdStore } from "../../../runner/platform/clients/etcd-store.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/clients/etcd.ts";
+import { samplePlatform } from "../sample-platform.ts";
 
 /** An etcd of three members that knows alarms and keys: with an alarm it refuses writes, and takes deletions. */
 export class FakeEtcd {
@@ -16,7 +16,7 @@ export class FakeEtcd {
   }
 
   alarms(): EtcdAlarm[] {
-    return [...this.outOfSpace].map((memberId) => ({ name: 'NOSPACE', memberId }));
+    return [...this.outOfSpace].map((memberId) => ({ name: "NOSPACE", memberId }));
   }
 
   state(): unknown {
@@ -29,24 +29,35 @@ export class FakeEtcd {
   }
 
   #requireSpace(): void {
-    if (this.outOfSpace.size > 0) throw new EtcdFailure('answered', 'etcdserver: mvcc: database space exceeded');
+    if (this.outOfSpace.size > 0) throw new EtcdFailure("answered", "etcdserver: mvcc: database space exceeded");
   }
 
   #member(): Partial<EtcdMemberClient> {
     const below = (prefix: string): string[] => [...this.keys.keys()].filter((key) => key.startsWith(prefix));
     return {
       alarms: async () => this.alarms(),
-      setNoSpace: (id, isRaised) => this.#change(`/etcdserverpb.Maintenance/Alarm ${isRaised ? 'ACTIVATE' : 'DEACTIVATE'}`, () => void (isRaised ? this.outOfSpace.add(id) : this.outOfSpace.delete(id))),
+      setNoSpace: (id, isRaised) =>
+        this.#change(
+          `/etcdserverpb.Maintenance/Alarm ${isRaised ? "ACTIVATE" : "DEACTIVATE"}`,
+          () => void (isRaised ? this.outOfSpace.add(id) : this.outOfSpace.delete(id)),
+        ),
       put: async (key, value) => {
         this.#requireSpace();
         await this.#change(`/etcdserverpb.KV/Put ${key}`, () => void this.keys.set(key, value));
       },
-      deletePrefix: (prefix) => this.#change(`/etcdserverpb.KV/DeleteRange ${prefix}`, () => below(prefix).forEach((key) => this.keys.delete(key))),
+      deletePrefix: (prefix) =>
+        this.#change(`/etcdserverpb.KV/DeleteRange ${prefix}`, () =>
+          below(prefix).forEach((key) => this.keys.delete(key)),
+        ),
       keys: async (prefix) => below(prefix),
-      members: async () => samplePlatform().etcd!.members.map(({ id, name, learner, clientUrls }) => ({ id, name, learner, clientUrls })),
+      members: async () =>
+        samplePlatform().etcd!.members.map(({ id, name, learner, clientUrls }) => ({ id, name, learner, clientUrls })),
       store: (prefix) => {
         const store: Partial<EtcdStore> = {
-          range: async () => ({ r: 1, rows: below(prefix).map((key) => [key.slice(prefix.length), this.keys.get(key)!, 1, 1, 1]) }),
+          range: async () => ({
+            r: 1,
+            rows: below(prefix).map((key) => [key.slice(prefix.length), this.keys.get(key)!, 1, 1, 1]),
+          }),
           // None that is asked for here has a comparison that holds.
           txn: async () => {
             this.#requireSpace();

@@ -1,12 +1,19 @@
-import type { KubernetesObject, ObjectRef } from '../../../runner/platform/clients/kubernetes-changes.ts';
-import { KubernetesFailure, refusal } from '../../../runner/platform/clients/kubernetes-failure.ts';
-import { daemonSetOf, deploymentOf, namespaceOf, nodeOf, podOf, statefulSetOf } from '../../../runner/platform/clients/kubernetes-objects.ts';
-import type { KubernetesClient } from '../../../runner/platform/clients/kubernetes.ts';
-import type { Cluster } from '../../../runner/core/cluster.ts';
-import { delayKeys } from '../../../runner/faults/shared/mesh-delay.ts';
-import { copyOf } from '../copy-of.ts';
-import { zones } from '../sample-platform.ts';
-import { FakeChaosMesh } from './fake-chaos-mesh.ts';
+import type { KubernetesObject, ObjectRef } from "../../../runner/platform/clients/kubernetes-changes.ts";
+import { KubernetesFailure, refusal } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import {
+  daemonSetOf,
+  deploymentOf,
+  namespaceOf,
+  nodeOf,
+  podOf,
+  statefulSetOf,
+} from "../../../runner/platform/clients/kubernetes-objects.ts";
+import type { KubernetesClient } from "../../../runner/platform/clients/kubernetes.ts";
+import type { Cluster } from "../../../runner/core/cluster.ts";
+import { delayKeys } from "../../../runner/faults/shared/mesh-delay.ts";
+import { copyOf } from "../copy-of.ts";
+import { zones } from "../sample-platform.ts";
+import { FakeChaosMesh } from "./fake-chaos-mesh.ts";
 
 // Raw objects of many kinds.
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -16,8 +23,8 @@ type Raw = any;
 export type Change = (what: string, effect: () => void) => Promise<void>;
 
 /**
- * A cluster in memory whose nodes are the nine sample machines: Deployment web with a pod on each of the first six, DaemonSet
- * agent on all, StatefulSet db with one pod. Objects are raw JSON, as the API keeps them.
+ * A cluster in memory whose nodes are the nine sample machines: Deployment web with a pod on each of the first six,
+ * DaemonSet agent on all, StatefulSet db with one pod. Objects are raw JSON, as the API keeps them.
  */
 export class FakeKubernetes {
   readonly objects = new Map<string, Raw>();
@@ -37,13 +44,13 @@ export class FakeKubernetes {
   busy: boolean | undefined = true;
   #throttled = 0;
   /** What the status of first processes says of signals. */
-  heard = 'SigBlk:\t0000000000000000\nSigCgt:\tffffffffffffffff';
+  heard = "SigBlk:\t0000000000000000\nSigCgt:\tffffffffffffffff";
   /** How often the next evictions of a pod are refused by its budget. */
   readonly budgetRefusals = new Map<string, number>();
   /** Pods that two budgets are about. */
   readonly twoBudgets = new Set<string>();
   /** What kubelets make of resizes: `Infeasible` and `Deferred` are said and not done. */
-  resizes: 'done' | 'Infeasible' | 'Deferred' = 'done';
+  resizes: "done" | "Infeasible" | "Deferred" = "done";
   /** An admission policy, asked about what a patch or a resize makes of an object, and about what is deleted. */
   admits: (object: Raw) => boolean = () => true;
   /** Thrown by the next resizes, while there are any. */
@@ -66,43 +73,89 @@ export class FakeKubernetes {
   keepsPods = false;
   /** Whether the budgets let go of a pod now, besides those who count how often they refuse. */
   letsGo: (pod: Raw) => boolean = () => true;
-  readonly chaosMesh = new FakeChaosMesh((namespace, name) => this.objects.get(keyOf({ resource: 'pods', namespace, name })));
+  readonly chaosMesh = new FakeChaosMesh((namespace, name) =>
+    this.objects.get(keyOf({ resource: "pods", namespace, name })),
+  );
   #versions = 100;
 
   constructor() {
-    for (const name of ['kube-system', 'shop']) this.put('namespaces', { metadata: { name }, status: { phase: 'Active' } });
+    for (const name of ["kube-system", "shop"])
+      this.put("namespaces", { metadata: { name }, status: { phase: "Active" } });
     for (let n = 1; n <= 9; n += 1) {
       const zone = zones[Math.floor((n - 1) / 3)]!;
-      this.put('nodes', {
-        metadata: { name: `node-${n}`, labels: { 'topology.kubernetes.io/zone': zone } },
+      this.put("nodes", {
+        metadata: { name: `node-${n}`, labels: { "topology.kubernetes.io/zone": zone } },
         spec: { providerID: `aws:///${zone}/i-${n}` },
-        status: { conditions: [{ type: 'Ready', status: 'True' }] },
+        status: { conditions: [{ type: "Ready", status: "True" }] },
       });
-      this.pod(`agent-${n}`, { app: 'agent' }, n, { kind: 'DaemonSet', name: 'agent' }, { metadata: { annotations: { [delayKeys.takes]: 'true' } } });
-      if (n <= 6) this.pod(`web-${n}`, { app: 'web', 'pod-template-hash': 'abc' }, n, { kind: 'ReplicaSet', name: 'web-abc' });
+      this.pod(
+        `agent-${n}`,
+        { app: "agent" },
+        n,
+        { kind: "DaemonSet", name: "agent" },
+        { metadata: { annotations: { [delayKeys.takes]: "true" } } },
+      );
+      if (n <= 6)
+        this.pod(`web-${n}`, { app: "web", "pod-template-hash": "abc" }, n, { kind: "ReplicaSet", name: "web-abc" });
     }
-    this.pod('db-0', { app: 'db' }, 7, { kind: 'StatefulSet', name: 'db' });
-    this.put('deployments', {
-      metadata: { name: 'web', namespace: 'shop', labels: { app: 'web' } },
-      spec: { replicas: 6, strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '25%' } }, template: { metadata: {} } },
+    this.pod("db-0", { app: "db" }, 7, { kind: "StatefulSet", name: "db" });
+    this.put("deployments", {
+      metadata: { name: "web", namespace: "shop", labels: { app: "web" } },
+      spec: {
+        replicas: 6,
+        strategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: "25%" } },
+        template: { metadata: {} },
+      },
       status: { readyReplicas: 6 },
     });
-    this.put('daemonsets', {
-      metadata: { name: 'agent', namespace: 'shop', labels: { app: 'agent' } },
-      spec: { updateStrategy: { type: 'RollingUpdate' }, template: { metadata: {} } },
+    this.put("daemonsets", {
+      metadata: { name: "agent", namespace: "shop", labels: { app: "agent" } },
+      spec: { updateStrategy: { type: "RollingUpdate" }, template: { metadata: {} } },
       status: { desiredNumberScheduled: 9, numberReady: 9 },
     });
-    this.put('statefulsets', { metadata: { name: 'db', namespace: 'shop' }, spec: { replicas: 1, updateStrategy: { type: 'OnDelete' } }, status: { readyReplicas: 1 } });
+    this.put("statefulsets", {
+      metadata: { name: "db", namespace: "shop" },
+      spec: { replicas: 1, updateStrategy: { type: "OnDelete" } },
+      status: { readyReplicas: 1 },
+    });
   }
 
   /** A pod that is ready, with an init and one more process in its only container, which has a CPU limit. */
-  pod(name: string, labels: Record<string, string>, node: number, owner?: { kind: string; name: string }, more: { metadata?: object; spec?: object; status?: object } = {}): Raw {
-    this.processes.set(name, new Map([[1, 'S'], [7, 'S']]));
-    const resources = { limits: { cpu: '500m', memory: '64Mi' }, requests: { cpu: '200m', memory: '64Mi' } };
-    return this.put('pods', {
-      metadata: { name, namespace: 'shop', labels, ...(owner ? { ownerReferences: [{ ...owner, controller: true }] } : {}), ...more.metadata },
-      spec: { nodeName: `node-${node}`, containers: [{ name: 'app', resources, ports: [{ containerPort: 8080 }] }], ...more.spec },
-      status: { phase: 'Running', podIP: `10.0.${node}.${this.objects.size}`, conditions: [{ type: 'Ready', status: 'True' }], containerStatuses: [{ name: 'app', containerID: `containerd://${name}-1`, resources: copyOf(resources) }], ...more.status },
+  pod(
+    name: string,
+    labels: Record<string, string>,
+    node: number,
+    owner?: { kind: string; name: string },
+    more: { metadata?: object; spec?: object; status?: object } = {},
+  ): Raw {
+    this.processes.set(
+      name,
+      new Map([
+        [1, "S"],
+        [7, "S"],
+      ]),
+    );
+    const resources = { limits: { cpu: "500m", memory: "64Mi" }, requests: { cpu: "200m", memory: "64Mi" } };
+    return this.put("pods", {
+      metadata: {
+        name,
+        namespace: "shop",
+        labels,
+        ...(owner ? { ownerReferences: [{ ...owner, controller: true }] } : {}),
+        ...more.metadata,
+      },
+      spec: {
+        nodeName: `node-${node}`,
+        containers: [{ name: "app", resources, ports: [{ containerPort: 8080 }] }],
+        ...more.spec,
+      },
+      status: {
+        phase: "Running",
+        podIP: `10.0.${node}.${this.objects.size}`,
+        conditions: [{ type: "Ready", status: "True" }],
+        containerStatuses: [{ name: "app", containerID: `containerd://${name}-1`, resources: copyOf(resources) }],
+        ...more.status,
+      },
     });
   }
 
@@ -110,9 +163,10 @@ export class FakeKubernetes {
     const { name, namespace } = object.metadata;
     object.metadata.uid ??= `uid-${resource}-${name}`;
     object.metadata.resourceVersion = String((this.#versions += 1));
-    if (this.controls && ['deployments', 'daemonsets', 'statefulsets'].includes(resource)) this.#control(object);
-    if (this.delays && object.metadata.annotations?.[delayKeys.takes] === 'true') answerDelay(object.metadata.annotations);
-    const mayGo = resource.endsWith('chaos') && this.chaosMesh.care(object);
+    if (this.controls && ["deployments", "daemonsets", "statefulsets"].includes(resource)) this.#control(object);
+    if (this.delays && object.metadata.annotations?.[delayKeys.takes] === "true")
+      answerDelay(object.metadata.annotations);
+    const mayGo = resource.endsWith("chaos") && this.chaosMesh.care(object);
     this.objects.set(keyOf({ resource, namespace, name }), object);
     this.onChange(resource, object, false);
     if (mayGo) this.drop(resource, object);
@@ -129,12 +183,12 @@ export class FakeKubernetes {
 
   /** As the API server deletes it. */
   #end(pod: Raw): void {
-    if (!this.keepsPods) return this.drop('pods', pod);
-    const status = { ...pod.status, conditions: [{ type: 'Ready', status: 'False' }] };
-    this.put('pods', { ...pod, metadata: { ...pod.metadata, deletionTimestamp: '2026-01-02T03:04:05Z' }, status });
+    if (!this.keepsPods) return this.drop("pods", pod);
+    const status = { ...pod.status, conditions: [{ type: "Ready", status: "False" }] };
+    this.put("pods", { ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-01-02T03:04:05Z" }, status });
   }
 
-  get(resource: string, name: string, namespace: string | undefined = resource === 'nodes' ? undefined : 'shop'): Raw {
+  get(resource: string, name: string, namespace: string | undefined = resource === "nodes" ? undefined : "shop"): Raw {
     return this.objects.get(keyOf({ resource, namespace, name }));
   }
 
@@ -146,7 +200,8 @@ export class FakeKubernetes {
       delete object.metadata.generation;
       delete object.status?.observedGeneration;
       // Taken away and never there is the same.
-      for (const key of ['annotations', 'labels']) if (Object.keys(object.metadata[key] ?? {}).length === 0) delete object.metadata[key];
+      for (const key of ["annotations", "labels"])
+        if (Object.keys(object.metadata[key] ?? {}).length === 0) delete object.metadata[key];
     }
     return { objects, processes: [...this.processes].map(([pod, states]) => [pod, [...states]]) };
   }
@@ -154,20 +209,25 @@ export class FakeKubernetes {
   /** The objects of a resource as they are kept, not copies. */
   all(resource: string): Raw[] {
     const found: Raw[] = [];
-    for (const [key, object] of this.objects) if (key.startsWith(resource) && key[resource.length] === ' ') found.push(object);
+    for (const [key, object] of this.objects)
+      if (key.startsWith(resource) && key[resource.length] === " ") found.push(object);
     return found;
   }
 
   cluster(): Cluster {
     const all = (resource: string): Raw[] => copyOf(this.all(resource));
-    const nodes = all('nodes').map(nodeOf);
-    const namespaces = all('namespaces').map(namespaceOf);
+    const nodes = all("nodes").map(nodeOf);
+    const namespaces = all("namespaces").map(namespaceOf);
     return {
-      uid: 'cluster-1',
+      uid: "cluster-1",
       nodes,
       namespaces,
-      pods: all('pods').map((pod) => podOf(pod, (name) => nodes.find((node) => node.name === name)?.zone ?? '')),
-      workloads: [...all('deployments').map(deploymentOf), ...all('statefulsets').map(statefulSetOf), ...all('daemonsets').map(daemonSetOf)],
+      pods: all("pods").map((pod) => podOf(pod, (name) => nodes.find((node) => node.name === name)?.zone ?? "")),
+      workloads: [
+        ...all("deployments").map(deploymentOf),
+        ...all("statefulsets").map(statefulSetOf),
+        ...all("daemonsets").map(daemonSetOf),
+      ],
     };
   }
 
@@ -179,30 +239,38 @@ export class FakeKubernetes {
     };
     const found = (ref: { resource: string; namespace?: string | undefined; name: string }): Raw => {
       const object = this.objects.get(keyOf(ref));
-      if (!object) throw failure(404, 'NotFound');
+      if (!object) throw failure(404, "NotFound");
       return object;
     };
     const same = (object: Raw, { uid, resourceVersion }: { uid?: string; resourceVersion?: string }): Raw => {
-      if (uid !== undefined && object.metadata.uid !== uid) throw failure(409, 'Conflict');
-      if (resourceVersion !== undefined && object.metadata.resourceVersion !== resourceVersion) throw failure(409, 'Conflict');
+      if (uid !== undefined && object.metadata.uid !== uid) throw failure(409, "Conflict");
+      if (resourceVersion !== undefined && object.metadata.resourceVersion !== resourceVersion)
+        throw failure(409, "Conflict");
       return object;
     };
     const placeOf = ({ resource, namespace, name }: ObjectRef) => ({ resource: resource.name, namespace, name });
     const client: Partial<KubernetesClient> = {
       nodes: async () => answered(() => this.cluster().nodes),
       cluster: async () => answered(() => this.cluster()),
-      clusterUid: async () => answered(() => 'cluster-1'),
+      clusterUid: async () => answered(() => "cluster-1"),
       namespaces: async () => answered(() => this.cluster().namespaces),
       find: async <T extends KubernetesObject>(ref: ObjectRef) =>
         answered(() => {
           this.reads.push(`get ${ref.resource.name}`);
           return copyOf(this.objects.get(keyOf(placeOf(ref)))) as T | undefined;
         }),
-      all: async <T extends KubernetesObject, Kept>(resource: { name: string }, { namespace }: { namespace?: string | undefined }, keep: (object: T) => Kept | undefined) =>
+      all: async <T extends KubernetesObject, Kept>(
+        resource: { name: string },
+        { namespace }: { namespace?: string | undefined },
+        keep: (object: T) => Kept | undefined,
+      ) =>
         answered(() => {
-          if (resource.name !== 'nodes' && this.readable && !this.readable.includes(namespace ?? '')) throw failure(403, 'Forbidden');
+          if (resource.name !== "nodes" && this.readable && !this.readable.includes(namespace ?? ""))
+            throw failure(403, "Forbidden");
           return [...this.objects].flatMap(([key, object]) => {
-            const kept = key.startsWith(`${resource.name} ${namespace === undefined ? '' : `${namespace}/`}`) ? keep(copyOf(object) as T) : undefined;
+            const kept = key.startsWith(`${resource.name} ${namespace === undefined ? "" : `${namespace}/`}`)
+              ? keep(copyOf(object) as T)
+              : undefined;
             return kept === undefined ? [] : [kept];
           });
         }),
@@ -210,7 +278,7 @@ export class FakeKubernetes {
         answered(async () => {
           same(found(placeOf(ref)), patch.metadata ?? {});
           const wanted = mergePatch(copyOf(found(placeOf(ref))), patch);
-          if (!this.admits(wanted)) throw failure(422, 'Invalid');
+          if (!this.admits(wanted)) throw failure(422, "Invalid");
           if (dryRun) return wanted as T;
           let merged: Raw;
           await change(`patch ${ref.resource.name} ${ref.name}`, () => {
@@ -219,10 +287,15 @@ export class FakeKubernetes {
           });
           return copyOf(merged) as T;
         }),
-      create: async <T extends KubernetesObject>(resource: { name: string }, namespace: string | undefined, object: Raw) =>
+      create: async <T extends KubernetesObject>(
+        resource: { name: string },
+        namespace: string | undefined,
+        object: Raw,
+      ) =>
         answered(async () => {
           const made = { ...copyOf(object), metadata: { ...object.metadata, namespace } };
-          if (this.objects.has(keyOf({ resource: resource.name, namespace, name: object.metadata.name }))) throw failure(409, 'AlreadyExists');
+          if (this.objects.has(keyOf({ resource: resource.name, namespace, name: object.metadata.name })))
+            throw failure(409, "AlreadyExists");
           await change(`create ${resource.name} ${object.metadata.name}`, () => void this.put(resource.name, made));
           return made as T;
         }),
@@ -230,51 +303,67 @@ export class FakeKubernetes {
         answered(() => {
           same(found(placeOf(ref)), { uid });
           const object = found(placeOf(ref));
-          if (!this.admits(object)) throw failure(422, 'Invalid');
+          if (!this.admits(object)) throw failure(422, "Invalid");
           // What has a finalizer goes when its controller lets it.
-          const end = (): void => void (object.metadata.finalizers ? this.put(ref.resource.name, { ...object, metadata: { ...object.metadata, deletionTimestamp: '2026-01-02T03:04:05Z' } }) : this.drop(ref.resource.name, object));
+          const end = (): void =>
+            void (object.metadata.finalizers
+              ? this.put(ref.resource.name, {
+                  ...object,
+                  metadata: { ...object.metadata, deletionTimestamp: "2026-01-02T03:04:05Z" },
+                })
+              : this.drop(ref.resource.name, object));
           return change(`delete ${ref.resource.name} ${ref.name}`, end);
         }),
       podUid: async ({ namespace, name }) =>
         answered(() => {
-          this.reads.push('get pods');
-          return found({ resource: 'pods', namespace, name }).metadata.uid as string;
+          this.reads.push("get pods");
+          return found({ resource: "pods", namespace, name }).metadata.uid as string;
         }),
       deletePod: async ({ namespace, name, uid }, { graceSeconds } = {}) =>
         answered(async () => {
-          const place = { resource: 'pods', namespace, name };
+          const place = { resource: "pods", namespace, name };
           const pod = same(found(place), { uid });
-          await change(`delete pods ${name}${graceSeconds === undefined ? '' : ` grace ${graceSeconds}`}`, () => this.#end(pod));
+          await change(`delete pods ${name}${graceSeconds === undefined ? "" : ` grace ${graceSeconds}`}`, () =>
+            this.#end(pod),
+          );
           this.#loseAnswer();
         }),
       evictPod: async ({ namespace, name, uid }, { dryRun = false } = {}) =>
         answered(async () => {
-          const place = { resource: 'pods', namespace, name };
+          const place = { resource: "pods", namespace, name };
           const pod = same(found(place), { uid });
-          this.reads.push('create pods/eviction');
-          if (this.twoBudgets.has(name)) throw refusal(500, twoBudgets, { verb: 'create', resource: 'pods/eviction', namespace, name }, 'staging');
+          this.reads.push("create pods/eviction");
+          if (this.twoBudgets.has(name))
+            throw refusal(500, twoBudgets, { verb: "create", resource: "pods/eviction", namespace, name }, "staging");
           const refusals = this.budgetRefusals.get(name) ?? 0;
           this.budgetRefusals.set(name, refusals - 1);
-          if (refusals > 0 || !this.letsGo(pod)) throw failure(429, 'DisruptionBudget');
+          if (refusals > 0 || !this.letsGo(pod)) throw failure(429, "DisruptionBudget");
           if (dryRun) return;
           await change(`create pods/eviction ${name}`, () => this.#end(pod));
           this.#loseAnswer();
         }),
-      resizePod: async ({ namespace, name, uid, resourceVersion }, container, { limit, request }, { dryRun = false } = {}) =>
+      resizePod: async (
+        { namespace, name, uid, resourceVersion },
+        container,
+        { limit, request },
+        { dryRun = false } = {},
+      ) =>
         answered(async () => {
-          const pod: Raw = copyOf(found({ resource: 'pods', namespace, name }));
+          const pod: Raw = copyOf(found({ resource: "pods", namespace, name }));
           const refusal = this.resizeRefusals.shift();
           if (refusal) throw refusal;
           same(pod, { uid, ...(resourceVersion === undefined ? {} : { resourceVersion }) });
           const { resources } = pod.spec.containers.find((each: Raw) => each.name === container);
           resources.limits.cpu = limit;
           if (request !== undefined) resources.requests.cpu = request;
-          if (!this.admits(pod)) throw failure(422, 'Invalid');
-          if (dryRun) this.reads.push('patch pods/resize');
-          else await change(`patch pods/resize ${name}`, () => void this.put('pods', this.#seenByKubelet(pod, resources)));
+          if (!this.admits(pod)) throw failure(422, "Invalid");
+          if (dryRun) this.reads.push("patch pods/resize");
+          else
+            await change(`patch pods/resize ${name}`, () => void this.put("pods", this.#seenByKubelet(pod, resources)));
           return pod;
         }),
-      exec: async ({ namespace, pod, command }) => answered(() => this.#exec(found({ resource: 'pods', namespace, name: pod }), command, change)),
+      exec: async ({ namespace, pod, command }) =>
+        answered(() => this.#exec(found({ resource: "pods", namespace, name: pod }), command, change)),
     };
     return client as KubernetesClient;
   }
@@ -283,76 +372,99 @@ export class FakeKubernetes {
     // Whatever was changed: only that it goes up matters here.
     metadata.generation = Number(metadata.resourceVersion);
     const pods = spec.replicas ?? status.desiredNumberScheduled;
-    Object.assign(status, { observedGeneration: metadata.generation, replicas: pods, updatedReplicas: pods, updatedNumberScheduled: pods });
+    Object.assign(status, {
+      observedGeneration: metadata.generation,
+      replicas: pods,
+      updatedReplicas: pods,
+      updatedNumberScheduled: pods,
+    });
   }
 
   #loseAnswer(): void {
     const loses = this.losesAnswer;
     this.losesAnswer = false;
-    if (loses) throw failure(0, '');
+    if (loses) throw failure(0, "");
   }
 
   #seenByKubelet(pod: Raw, resources: Raw): Raw {
     const { status } = pod;
-    status.conditions = status.conditions.filter(({ type }: Raw) => type !== 'PodResizePending');
-    if (this.resizes === 'done') status.containerStatuses[0].resources = copyOf(resources);
-    else status.conditions.push({ type: 'PodResizePending', status: 'True', reason: this.resizes, message: 'not on this node' });
+    status.conditions = status.conditions.filter(({ type }: Raw) => type !== "PodResizePending");
+    if (this.resizes === "done") status.containerStatuses[0].resources = copyOf(resources);
+    else
+      status.conditions.push({
+        type: "PodResizePending",
+        status: "True",
+        reason: this.resizes,
+        message: "not on this node",
+      });
     return pod;
   }
 
   /** Whether our own policy keeps the pod away from everything, or everything from it. */
   isCutOff(pod: Raw): boolean {
-    const policies = this.all('networkpolicies').map((policy) => policy.spec.podSelector?.matchLabels ?? {});
-    return this.enforces && policies.some((labels) => Object.entries(labels).length > 0 && Object.entries(labels).every(([key, value]) => pod.metadata.labels?.[key] === value));
+    const policies = this.all("networkpolicies").map((policy) => policy.spec.podSelector?.matchLabels ?? {});
+    return (
+      this.enforces &&
+      policies.some(
+        (labels) =>
+          Object.entries(labels).length > 0 &&
+          Object.entries(labels).every(([key, value]) => pod.metadata.labels?.[key] === value),
+      )
+    );
   }
 
   /** As {@link scriptOnNode} ends, by the programs of a node. */
   byNode(script: string): { exitCode: number; output: string } | undefined {
-    if (!script.includes('nsenter')) return undefined;
-    if (!this.nodesHaveTools) return { exitCode: 1, output: 'sh: nsenter: not found' };
-    const pod = this.all('pods').find(({ metadata }) => script.includes(`-e ${metadata.uid} `));
-    const far = this.all('pods').find(({ status }) => script.includes(`h=${status.podIP} `));
-    return { exitCode: this.isCutOff(far ?? pod) ? 1 : 0, output: 'begun' };
+    if (!script.includes("nsenter")) return undefined;
+    if (!this.nodesHaveTools) return { exitCode: 1, output: "sh: nsenter: not found" };
+    const pod = this.all("pods").find(({ metadata }) => script.includes(`-e ${metadata.uid} `));
+    const far = this.all("pods").find(({ status }) => script.includes(`h=${status.podIP} `));
+    return { exitCode: this.isCutOff(far ?? pod) ? 1 : 0, output: "begun" };
   }
 
-  async #exec(pod: Raw, [, , script = '', , host]: readonly string[], change: Change): Promise<{ exitCode: number | undefined; output: string }> {
+  async #exec(
+    pod: Raw,
+    [, , script = "", , host]: readonly string[],
+    change: Change,
+  ): Promise<{ exitCode: number | undefined; output: string }> {
     if (this.unstarted) throw this.unstarted;
     const { name } = pod.metadata;
     const states = this.processes.get(name);
     if (!states) return { exitCode: undefined, output: 'exec: "/bin/sh": stat /bin/sh: no such file or directory' };
-    if (script.includes('KUBERNETES_SERVICE_HOST')) {
-      this.reads.push('create pods/exec');
+    if (script.includes("KUBERNETES_SERVICE_HOST")) {
+      this.reads.push("create pods/exec");
       const far = [...this.objects.values()].find(({ status }) => host !== undefined && status?.podIP === host);
-      return { exitCode: this.isCutOff(far ?? pod) ? 1 : 0, output: '' };
+      return { exitCode: this.isCutOff(far ?? pod) ? 1 : 0, output: "" };
     }
-    if (script.includes('nr_throttled')) {
-      this.reads.push('create pods/exec');
+    if (script.includes("nr_throttled")) {
+      this.reads.push("create pods/exec");
       if (this.busy) this.#throttled += 3;
-      return { exitCode: 0, output: this.busy === undefined ? '' : `throttled ${this.#throttled}` };
+      return { exitCode: 0, output: this.busy === undefined ? "" : `throttled ${this.#throttled}` };
     }
-    const signal = /^kill -(STOP|CONT|TERM|KILL|HUP) (?:-1|1)/.exec(script) ?? /kill -(STOP|CONT|KILL) "\$p"/.exec(script);
+    const signal =
+      /^kill -(STOP|CONT|TERM|KILL|HUP) (?:-1|1)/.exec(script) ?? /kill -(STOP|CONT|KILL) "\$p"/.exec(script);
     if (!signal) {
-      this.reads.push('create pods/exec');
-      const lines = [...states].map(([pid, state]) => `${pid} (${pid === 1 ? 'tini' : 'my app'}) ${state} 0 1 1`);
-      const heard = this.heard.replaceAll(/^Sig\w+:\s*/gm, 'heard ');
-      return { exitCode: 0, output: [...lines, '99 (sh) R 0 99', heard, 'self 99'].join('\n') };
+      this.reads.push("create pods/exec");
+      const lines = [...states].map(([pid, state]) => `${pid} (${pid === 1 ? "tini" : "my app"}) ${state} 0 1 1`);
+      const heard = this.heard.replaceAll(/^Sig\w+:\s*/gm, "heard ");
+      return { exitCode: 0, output: [...lines, "99 (sh) R 0 99", heard, "self 99"].join("\n") };
     }
-    const state = signal[1] === 'STOP' ? 'T' : 'S';
+    const state = signal[1] === "STOP" ? "T" : "S";
     await change(`create pods/exec ${name} ${signal[1]}`, () => {
       for (const pid of states.keys()) if (pid !== 1) states.set(pid, state);
       this.onSignal(pod, signal[1]!);
     });
-    return { exitCode: 0, output: '' };
+    return { exitCode: 0, output: "" };
   }
 }
 
 /** As an API server says it. */
 const twoBudgets = JSON.stringify({
-  kind: 'Status',
-  apiVersion: 'v1',
+  kind: "Status",
+  apiVersion: "v1",
   metadata: {},
-  status: 'Failure',
-  message: 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.',
+  status: "Failure",
+  message: "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
   code: 500,
 });
 
@@ -360,8 +472,16 @@ export function failure(status: number, reason: string): KubernetesFailure {
   return new KubernetesFailure(`said ${status} ${reason}`, { status, reason, exitCode: 4 });
 }
 
-function keyOf({ resource, namespace, name }: { resource: string; namespace?: string | undefined; name: string }): string {
-  return `${resource} ${namespace ?? ''}/${name}`;
+function keyOf({
+  resource,
+  namespace,
+  name,
+}: {
+  resource: string;
+  namespace?: string | undefined;
+  name: string;
+}): string {
+  return `${resource} ${namespace ?? ""}/${name}`;
 }
 
 /** As a proxy does. */
@@ -373,8 +493,8 @@ function answerDelay(annotations: Record<string, string>): void {
 
 /** RFC 7386. */
 function mergePatch(target: Raw, patch: Raw): Raw {
-  if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
-  const into = typeof target === 'object' && target !== null ? target : {};
+  if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
+  const into = typeof target === "object" && target !== null ? target : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete into[key];
     else into[key] = mergePatch(into[key], value);

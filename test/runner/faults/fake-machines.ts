@@ -1,10 +1,10 @@
-import { MachineUnreachable, type Ran } from '../../../runner/platform/clients/machine-shell.ts';
-import type { MachineRef } from '../../../runner/platform/clients/machine-way.ts';
-import type { MachinesClient } from '../../../runner/platform/clients/machines.ts';
+import { MachineUnreachable, type Ran } from "../../../runner/platform/clients/machine-shell.ts";
+import type { MachineRef } from "../../../runner/platform/clients/machine-way.ts";
+import type { MachinesClient } from "../../../runner/platform/clients/machines.ts";
 
 /**
- * What is in force on machines, in memory: as the real client tells it, without running the scripts. Those have tests of their own, on
- * real shells.
+ * What is in force on machines, in memory: as the real client tells it, without running the scripts. Those have tests
+ * of their own, on real shells.
  */
 export class FakeMachines {
   /** The tags of each change, by machine and key. */
@@ -14,7 +14,7 @@ export class FakeMachines {
   /** What comes of a script that is run in the network of a pod; undefined for all others. */
   inPod: (script: string) => Ran | undefined = () => undefined;
   /** What the kernel of a machine calls its boot; nothing where it doesn't tell. */
-  bootOf: (id: string) => string = () => '';
+  bootOf: (id: string) => string = () => "";
   readonly #isUp: (id: string) => boolean;
   readonly #change: (what: string, effect: () => void) => Promise<void>;
 
@@ -29,20 +29,20 @@ export class FakeMachines {
   }
 
   client(): MachinesClient {
-    const placeOf = ({ id, name }: MachineRef, key = ''): string => {
+    const placeOf = ({ id, name }: MachineRef, key = ""): string => {
       if (!this.#isUp(id)) throw new MachineUnreachable(`${name} can't be reached`);
       return `${id} ${key}`;
     };
     return {
       run: async (machine, script) => {
         placeOf(machine);
-        if (script.endsWith('/boot_id')) return { exitCode: 0, output: this.bootOf(machine.id) };
-        return this.inPod(script) ?? { exitCode: 0, output: 'process: 100 1 etcd' };
+        if (script.endsWith("/boot_id")) return { exitCode: 0, output: this.bootOf(machine.id) };
+        return this.inPod(script) ?? { exitCode: 0, output: "process: 100 1 etcd" };
       },
       act: async (machine) => {
         placeOf(machine);
         await this.#change(`(on ${machine.id}) act`, () => this.acted.add(machine.id));
-        return '';
+        return "";
       },
       copy: async (machine) => void placeOf(machine),
       isAlive: async ({ id }) => this.#isUp(id),
@@ -53,18 +53,20 @@ export class FakeMachines {
       },
       see: async (machine, { key }) => {
         const took = this.inForce.has(placeOf(machine, key)) || this.acted.has(machine.id);
-        return { took, inForce: took, says: took ? 'it is broken' : 'all is well' };
+        return { took, inForce: took, says: took ? "it is broken" : "all is well" };
       },
       restore: async (machine, { key }) => {
         const place = placeOf(machine, key);
-        if (!this.inForce.has(place)) return { said: 'restored by the machine itself', started: [] };
+        if (!this.inForce.has(place)) return { said: "restored by the machine itself", started: [] };
         await this.#change(`(on ${machine.id}) restore`, () => this.inForce.delete(place));
         if (this.inForce.has(place)) throw new Error(`${machine.name}: it is broken`);
-        return { said: 'restored', started: [] };
+        return { said: "restored", started: [] };
       },
       marks: async (machine) => {
         const prefix = placeOf(machine);
-        return [...this.inForce].flatMap(([place, tags]) => (place.startsWith(prefix) ? [{ key: place.slice(prefix.length), tags }] : []));
+        return [...this.inForce].flatMap(([place, tags]) =>
+          place.startsWith(prefix) ? [{ key: place.slice(prefix.length), tags }] : [],
+        );
       },
       close: async () => {},
     };

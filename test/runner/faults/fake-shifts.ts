@@ -1,12 +1,20 @@
-import type { LoadBalancer } from '../../../runner/platform/clients/load-balancing.ts';
-import type { ZonalShift, ZonalShiftClient } from '../../../runner/platform/clients/zonal-shift.ts';
-import { tagsOfShift } from '../../../runner/recovery/zonal-shifts.ts';
-import { zones } from '../sample-platform.ts';
+import type { LoadBalancer } from "../../../runner/platform/clients/load-balancing.ts";
+import type { ZonalShift, ZonalShiftClient } from "../../../runner/platform/clients/zonal-shift.ts";
+import { tagsOfShift } from "../../../runner/recovery/zonal-shifts.ts";
+import { zones } from "../sample-platform.ts";
 
 /** One in all zones, which can be shifted. */
-export const front: LoadBalancer = { arn: 'arn:aws:elasticloadbalancing:eu-west-1:123456789012:loadbalancer/app/front/1a2b', name: 'front', type: 'application', zones, dnsName: 'front-1.eu-west-1.elb.amazonaws.com' };
+export const front: LoadBalancer = {
+  arn: "arn:aws:elasticloadbalancing:eu-west-1:123456789012:loadbalancer/app/front/1a2b",
+  name: "front",
+  type: "application",
+  zones,
+  dnsName: "front-1.eu-west-1.elb.amazonaws.com",
+};
 
-export const zoneIds: Readonly<Record<string, string>> = Object.fromEntries(zones.map((zone, index) => [zone, `euw1-az${index + 1}`]));
+export const zoneIds: Readonly<Record<string, string>> = Object.fromEntries(
+  zones.map((zone, index) => [zone, `euw1-az${index + 1}`]),
+);
 
 /** The nodes of every load balancer, by their zones. */
 export const nodes = zones.map((zone, index) => ({ zone, address: `192.0.2.${index + 1}` }));
@@ -17,7 +25,7 @@ function failure(code: string, message: string): Error {
 
 /** Zonal shifts by the states and errors of AWS's documentation. */
 export class FakeShifts {
-  readonly shifts = new Map<string, ZonalShift & { status: 'ACTIVE' | 'CANCELED' | 'EXPIRED' }>();
+  readonly shifts = new Map<string, ZonalShift & { status: "ACTIVE" | "CANCELED" | "EXPIRED" }>();
   /** Load balancers that allow none. */
   readonly closed = new Set<string>();
   /** They are said to be in force, and nothing comes of it. */
@@ -48,25 +56,45 @@ export class FakeShifts {
   }
 
   inForce() {
-    return [...this.shifts.values()].filter(({ status }) => status === 'ACTIVE');
+    return [...this.shifts.values()].filter(({ status }) => status === "ACTIVE");
   }
 
   client(): ZonalShiftClient {
     return {
-      movedFrom: async (resource) => (this.closed.has(resource) ? undefined : this.inForce().flatMap((shift) => (shift.resource === resource ? [shift.awayFrom] : []))),
+      movedFrom: async (resource) =>
+        this.closed.has(resource)
+          ? undefined
+          : this.inForce().flatMap((shift) => (shift.resource === resource ? [shift.awayFrom] : [])),
       start: async ({ resource, awayFrom, comment }) => {
-        if (!this.#balancers().some(({ arn }) => arn === resource)) throw failure('ResourceNotFoundException', 'The specified resource was not found');
-        if (this.inForce().some((shift) => shift.resource === resource)) throw failure('ConflictException', 'There is already an active zonal shift for this resource');
+        if (!this.#balancers().some(({ arn }) => arn === resource))
+          throw failure("ResourceNotFoundException", "The specified resource was not found");
+        if (this.inForce().some((shift) => shift.resource === resource))
+          throw failure("ConflictException", "There is already an active zonal shift for this resource");
         const id = `shift-${this.shifts.size + 1}`;
-        await this.#change(`StartZonalShift ${resource}`, () => void this.shifts.set(id, { id, resource, awayFrom, comment, startedAt: '2026-01-02T03:04:05.000Z', endsAt: '2026-01-02T04:04:05.000Z', status: 'ACTIVE' }));
+        await this.#change(
+          `StartZonalShift ${resource}`,
+          () =>
+            void this.shifts.set(id, {
+              id,
+              resource,
+              awayFrom,
+              comment,
+              startedAt: "2026-01-02T03:04:05.000Z",
+              endsAt: "2026-01-02T04:04:05.000Z",
+              status: "ACTIVE",
+            }),
+        );
         return id;
       },
-      active: async (resource) => this.inForce().flatMap(({ status: _status, ...shift }) => (resource === undefined || shift.resource === resource ? [shift] : [])),
+      active: async (resource) =>
+        this.inForce().flatMap(({ status: _status, ...shift }) =>
+          resource === undefined || shift.resource === resource ? [shift] : [],
+        ),
       cancel: async (id) => {
         const shift = this.shifts.get(id);
-        if (!shift) throw failure('ResourceNotFoundException', 'The specified resource was not found');
-        if (shift.status !== 'ACTIVE') return false;
-        await this.#change(`CancelZonalShift ${id}`, () => void (shift.status = 'CANCELED'));
+        if (!shift) throw failure("ResourceNotFoundException", "The specified resource was not found");
+        if (shift.status !== "ACTIVE") return false;
+        await this.#change(`CancelZonalShift ${id}`, () => void (shift.status = "CANCELED"));
         return true;
       },
       close: () => {},

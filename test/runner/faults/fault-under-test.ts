@@ -1,12 +1,12 @@
-import assert from 'node:assert/strict';
-import type { Fault, InjectContext, Permissions, Sighting } from '../../../runner/kinds/fault.ts';
-import type { FaultPlan, UndoRecord } from '../../../runner/core/plan.ts';
-import { lookingAgain } from '../../../runner/planning/plan.ts';
-import { seeded } from '../../../runner/core/rng.ts';
-import { sweep, type Swept } from '../../../runner/recovery/sweep.ts';
-import { simulatedClock, type SimulatedClock } from '../simulated-clock.ts';
-import type { Late } from './fake-aws-past.ts';
-import { FakeAws } from './fake-aws.ts';
+import assert from "node:assert/strict";
+import type { Fault, InjectContext, Permissions, Sighting } from "../../../runner/kinds/fault.ts";
+import type { FaultPlan, UndoRecord } from "../../../runner/core/plan.ts";
+import { lookingAgain } from "../../../runner/planning/plan.ts";
+import { seeded } from "../../../runner/core/rng.ts";
+import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
+import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
+import type { Late } from "./fake-aws-past.ts";
+import { FakeAws } from "./fake-aws.ts";
 
 /** One fault on a platform of its own, by a simulated clock. */
 export interface UnderTest {
@@ -15,7 +15,7 @@ export interface UnderTest {
   /** From now on AWS tells of the past. */
   tellsLate(late: Late | undefined): void;
   plan(spec?: Record<string, unknown>): Promise<FaultPlan>;
-  inject(plan: FaultPlan, run?: string, also?: Pick<InjectContext, 'stopping' | 'allMarked'>): Promise<void>;
+  inject(plan: FaultPlan, run?: string, also?: Pick<InjectContext, "stopping" | "allMarked">): Promise<void>;
   undo(plan: FaultPlan, run?: string): Promise<string>;
   /** One look at whether it took effect. */
   observe(plan: FaultPlan): Promise<readonly Sighting[]>;
@@ -38,7 +38,12 @@ export interface UnderTest {
 
 // Each kind has a spec of its own, which its schema has read here.
 // oxlint-disable-next-line typescript/no-explicit-any
-export function underTest(fault: Fault<any>, aws = new FakeAws(), world = aws.world(), clock = simulatedClock()): UnderTest {
+export function underTest(
+  fault: Fault<any>,
+  aws = new FakeAws(),
+  world = aws.world(),
+  clock = simulatedClock(),
+): UnderTest {
   const notes: string[] = [];
   const spared: string[] = [];
   const struck: string[] = [];
@@ -47,10 +52,10 @@ export function underTest(fault: Fault<any>, aws = new FakeAws(), world = aws.wo
   /** Records that injections have amended, by plan and run. */
   const amended = new WeakMap<FaultPlan, Map<string, UndoRecord>>();
   const context = (run: string, plan: FaultPlan): InjectContext => ({
-    kind: 'k',
+    kind: "k",
     world,
     clock,
-    run: { id: run, drill: 'd' },
+    run: { id: run, drill: "d" },
     signal: new AbortController().signal,
     note: (text) => void notes.push(text),
     notAsBefore: (what) => void missed.push(what),
@@ -73,19 +78,35 @@ export function underTest(fault: Fault<any>, aws = new FakeAws(), world = aws.wo
     missed,
     alive,
     plan: ({ select, for: lastsMs, ...own } = {}) =>
-      clock.until(fault.plan({ id: 'f', kind: 'k', select, for: lastsMs, ...fault.schema.parse(own) }, { inventory: aws.inventory(), rng: seeded(1), world, lastsMs: typeof lastsMs === 'number' ? lastsMs : 60_000, again: lookingAgain(clock) })),
-    inject: (plan, run = 'run-1', also = {}) => clock.until(fault.inject(plan, { ...context(run, plan), ...also })),
-    undo: (plan, run = 'run-1') => clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),
-    observe: (plan) => clock.until(fault.observe!(plan, context('run-1', plan))),
-    missing: (plan) => clock.until(fault.missing!(plan, context('run-1', plan))),
-    sweep: () => clock.until(sweep({ world, kinds: { faults: { k: fault }, probes: {} }, clock, onUndone: () => {}, note: () => {} })),
-    byHand: (plan) => fault.byHand!(plan.undo!, world.environment, context('run-1', plan).run),
+      clock.until(
+        fault.plan(
+          { id: "f", kind: "k", select, for: lastsMs, ...fault.schema.parse(own) },
+          {
+            inventory: aws.inventory(),
+            rng: seeded(1),
+            world,
+            lastsMs: typeof lastsMs === "number" ? lastsMs : 60_000,
+            again: lookingAgain(clock),
+          },
+        ),
+      ),
+    inject: (plan, run = "run-1", also = {}) => clock.until(fault.inject(plan, { ...context(run, plan), ...also })),
+    undo: (plan, run = "run-1") =>
+      clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),
+    observe: (plan) => clock.until(fault.observe!(plan, context("run-1", plan))),
+    missing: (plan) => clock.until(fault.missing!(plan, context("run-1", plan))),
+    sweep: () =>
+      clock.until(
+        sweep({ world, kinds: { faults: { k: fault }, probes: {} }, clock, onUndone: () => {}, note: () => {} }),
+      ),
+    byHand: (plan) => fault.byHand!(plan.undo!, world.environment, context("run-1", plan).run),
   };
 }
 
 /**
- * What every undo owes: all is as before after the injection, after an injection that broke off anywhere (before or after a
- * call took effect), after a second undo, and when nothing was injected. A sweep, which has no record, owes the same.
+ * What every undo owes: all is as before after the injection, after an injection that broke off anywhere (before or
+ * after a call took effect), after a second undo, and when nothing was injected. A sweep, which has no record, owes the
+ * same.
  */
 // oxlint-disable-next-line typescript/no-explicit-any
 export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown>): void {
@@ -95,7 +116,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
   };
   const undo = async (one: UnderTest, plan: FaultPlan): Promise<void> => void (await one.undo(plan));
   const swept = async (one: UnderTest): Promise<void> => assert.deepEqual((await one.sweep()).forHuman, []);
-  const broken = async (fails: FakeAws['fails'], restoreAll: typeof undo): Promise<{ calls: number }> => {
+  const broken = async (fails: FakeAws["fails"], restoreAll: typeof undo): Promise<{ calls: number }> => {
     const one = underTest(fault);
     // Of another one just like it: what is taken out of the comparison has to be there for the plan.
     const before = stateOf(underTest(fault).aws);
@@ -110,12 +131,15 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     assert.deepEqual(stateOf(one.aws), before, `all is as before ${JSON.stringify(fails)}`);
     const { altered } = one.aws;
     await restoreAll(one, plan);
-    assert.deepEqual(stateOf(one.aws), before, 'all is as before the second time');
-    assert.equal(one.aws.altered, altered, 'the second time changes nothing');
+    assert.deepEqual(stateOf(one.aws), before, "all is as before the second time");
+    assert.equal(one.aws.altered, altered, "the second time changes nothing");
     return { calls };
   };
 
-  for (const [who, restoreAll] of [['the undo', undo], ['a sweep without the record', swept]] as const) {
+  for (const [who, restoreAll] of [
+    ["the undo", undo],
+    ["a sweep without the record", swept],
+  ] as const) {
     it(`puts everything back by ${who}, and a second time changes nothing`, async () => {
       await broken(undefined, restoreAll);
     });
@@ -123,16 +147,16 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     it(`puts everything back by ${who}, wherever the injection broke off`, async () => {
       const { calls } = await broken(undefined, restoreAll);
       for (let at = 0; at < calls; at += 1) {
-        await broken({ at, when: 'before' }, restoreAll);
-        await broken({ at, when: 'after' }, restoreAll);
+        await broken({ at, when: "before" }, restoreAll);
+        await broken({ at, when: "after" }, restoreAll);
       }
     });
   }
 
   const lags: Readonly<Record<string, Late>> = {
-    'tags are seen ten seconds late': { ms: 10_000, only: 'tags' },
-    'everything is seen four minutes late': { ms: 240_000 },
-    'every other answer is four minutes old': { ms: 240_000, flickers: true },
+    "tags are seen ten seconds late": { ms: 10_000, only: "tags" },
+    "everything is seen four minutes late": { ms: 240_000 },
+    "every other answer is four minutes old": { ms: 240_000, flickers: true },
   };
   for (const [how, late] of Object.entries(lags)) {
     it(`puts everything back where ${how}, whether the injection ended or broke off`, async () => {
@@ -142,14 +166,17 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
         const one = underTest(fault);
         const plan = await one.plan(spec);
         one.tellsLate(late);
-        one.aws.fails = at === undefined ? undefined : { at, when: 'after' };
+        one.aws.fails = at === undefined ? undefined : { at, when: "after" };
         // What it finds out too late may end it as well.
         await one.inject(plan).catch((error: unknown) => assert.ok(error instanceof Error));
         one.aws.fails = undefined;
         await one.undo(plan);
         // What nobody told the injection it had made may turn up later: nothing is under it, and a sweep finds it.
         one.tellsLate(undefined);
-        if (at === one.aws.changes.findIndex((change) => /^Create(NetworkAcl|SecurityGroup|LaunchTemplate)$/.test(change))) one.aws.deleteUnused();
+        if (
+          at === one.aws.changes.findIndex((change) => /^Create(NetworkAcl|SecurityGroup|LaunchTemplate)$/.test(change))
+        )
+          one.aws.deleteUnused();
         assert.deepEqual(stateOf(one.aws), before, `all is as before, broken off at ${at}`);
       }
     });
@@ -157,25 +184,25 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
 
   // Kubernetes tells of what is.
   if (!fault.needs) {
-    for (const told of ['as it was before', 'as the run before had broken it']) {
+    for (const told of ["as it was before", "as the run before had broken it"]) {
       it(`can be broken again right after it was put back, though AWS tells of it ${told}`, async () => {
         const one = underTest(fault);
         const before = stateOf(underTest(fault).aws);
         one.tellsLate({ ms: 10_000 });
-        for (const run of ['run-1', 'run-2']) {
+        for (const run of ["run-1", "run-2"]) {
           const plan = await one.plan(spec);
           assert.deepEqual(plan.objections, []);
           await one.inject(plan, run);
           const brokenMs = one.clock.now();
           await one.undo(plan, run);
           assert.deepEqual(stateOf(one.aws), before, `all is as before ${run}`);
-          if (told !== 'as it was before') one.tellsLate({ ms: one.clock.now() - brokenMs });
+          if (told !== "as it was before") one.tellsLate({ ms: one.clock.now() - brokenMs });
         }
       });
     }
   }
 
-  it('puts everything back by a journal that tells neither of what was made nor of what was marked', async () => {
+  it("puts everything back by a journal that tells neither of what was made nor of what was marked", async () => {
     const one = underTest(fault);
     const before = stateOf(underTest(fault).aws);
     const plan = await one.plan(spec);
@@ -185,7 +212,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     assert.deepEqual(stateOf(one.aws), before);
   });
 
-  it('touches nothing when nothing was injected', async () => {
+  it("touches nothing when nothing was injected", async () => {
     const one = underTest(fault);
     await one.undo(await one.plan(spec));
     assert.deepEqual(one.aws.changes, []);
@@ -197,32 +224,39 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     await one.inject(plan);
     const changes = one.aws.changes.length;
     // A partition of another run is no ACL of ours: the undo says what a human must do, and touches nothing either.
-    await one.undo(plan, 'run-2').catch((error: unknown) => assert.match(String(error), /does not have our tags|ownership tags/));
+    await one
+      .undo(plan, "run-2")
+      .catch((error: unknown) => assert.match(String(error), /does not have our tags|ownership tags/));
     assert.equal(one.aws.changes.length, changes);
   });
 
-  it('tells a human the commands that put everything back, when the undo cannot', async () => {
+  it("tells a human the commands that put everything back, when the undo cannot", async () => {
     const one = underTest(fault);
     const commands = one.byHand(await one.plan(spec));
     assert.ok(commands.length > 0);
-    for (const command of commands) assert.match(command, /^aws (ec2|autoscaling|fis|wafv2|arc-zonal-shift) [a-z-]+ --[a-z-]+ .*--region eu-west-1$|--region eu-west-1\) |^\$\(command -v sudo\) sh \/run\/firedrill-faults\/\S+\/restore\.sh now$|^cd \/ops && \/ops\/power\.sh on |^etcdctl --endpoints http:\/\/\S+ (alarm disarm|del \S+)$|^kubectl --kubeconfig \S+ --context staging /);
+    for (const command of commands)
+      assert.match(
+        command,
+        /^aws (ec2|autoscaling|fis|wafv2|arc-zonal-shift) [a-z-]+ --[a-z-]+ .*--region eu-west-1$|--region eu-west-1\) |^\$\(command -v sudo\) sh \/run\/firedrill-faults\/\S+\/restore\.sh now$|^cd \/ops && \/ops\/power\.sh on |^etcdctl --endpoints http:\/\/\S+ (alarm disarm|del \S+)$|^kubectl --kubeconfig \S+ --context staging /,
+      );
   });
 
-  it('marks what it creates and changes with the run, the drill and an end', async () => {
+  it("marks what it creates and changes with the run, the drill and an end", async () => {
     const one = underTest(fault);
     const plan = await one.plan(spec);
     await one.inject(plan);
     const text = JSON.stringify(one.aws.state());
     // Tags on AWS, annotations on Kubernetes.
-    for (const tag of ['run":"run-1"', 'drill":"d"', 'expires":"2026-']) assert.ok(text.includes(`"firedrill:${tag}`) || text.includes(`"firedrill.dev/${tag}`), tag);
+    for (const tag of ['run":"run-1"', 'drill":"d"', 'expires":"2026-'])
+      assert.ok(text.includes(`"firedrill:${tag}`) || text.includes(`"firedrill.dev/${tag}`), tag);
   });
 }
 
 /** What is killed is not undone: groups launch other machines, and pods are left out of the comparison. */
 function replaceKilled({ instances, kubernetes }: FakeAws, { iam, rbac = [] }: Permissions): void {
-  if (iam.includes('ec2:TerminateInstances')) for (const instance of instances.values()) instance.state = 'running';
-  if (!rbac.some(({ resources }) => resources.includes('pods/eviction'))) return;
-  for (const key of kubernetes.objects.keys()) if (key.startsWith('pods ')) kubernetes.objects.delete(key);
+  if (iam.includes("ec2:TerminateInstances")) for (const instance of instances.values()) instance.state = "running";
+  if (!rbac.some(({ resources }) => resources.includes("pods/eviction"))) return;
+  for (const key of kubernetes.objects.keys()) if (key.startsWith("pods ")) kubernetes.objects.delete(key);
 }
 
 export function names({ targets }: { readonly targets: readonly { readonly name: string }[] }): string[] {

@@ -1,12 +1,12 @@
-import assert from 'node:assert/strict';
-import instanceReboot from '../../../runner/faults/instance-reboot.ts';
-import { fakeEtcd } from '../../contracts/fake-etcd.ts';
-import { FakeAws } from './fake-aws.ts';
-import { underTest, type UnderTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import instanceReboot from "../../../runner/faults/instance-reboot.ts";
+import { fakeEtcd } from "../../contracts/fake-etcd.ts";
+import { FakeAws } from "./fake-aws.ts";
+import { underTest, type UnderTest } from "./fault-under-test.ts";
 
-const two = { select: { names: ['peer-2', 'peer-5'] } };
+const two = { select: { names: ["peer-2", "peer-5"] } };
 
-describe('instance-reboot', () => {
+describe("instance-reboot", () => {
   let aws: FakeAws;
   let one: UnderTest;
   beforeEach(() => {
@@ -14,46 +14,82 @@ describe('instance-reboot', () => {
     one = underTest(instanceReboot, aws, { ...aws.world(), etcd: async () => fakeEtcd(aws) });
   });
 
-  it('reboots all in one call, and expects the same machines to be back', async () => {
+  it("reboots all in one call, and expects the same machines to be back", async () => {
     const plan = await one.plan(two);
     await one.inject(plan);
-    assert.deepEqual(aws.changes, ['RebootInstances i-2 i-5']);
-    assert.deepEqual(plan.targets.map(({ name, survives }) => [name, survives]), [['peer-2', true], ['peer-5', true]]);
+    assert.deepEqual(aws.changes, ["RebootInstances i-2 i-5"]);
+    assert.deepEqual(
+      plan.targets.map(({ name, survives }) => [name, survives]),
+      [
+        ["peer-2", true],
+        ["peer-5", true],
+      ],
+    );
     assert.match(plan.says, /^reboot peer-2, peer-5 \(RebootInstances, not undone: they have to come back up\)$/);
   });
 
-  it('finds the leader of etcd', async () => {
-    assert.deepEqual((await one.plan({ select: { leader: true } })).targets.map(({ name }) => name), ['peer-1']);
+  it("finds the leader of etcd", async () => {
+    assert.deepEqual(
+      (await one.plan({ select: { leader: true } })).targets.map(({ name }) => name),
+      ["peer-1"],
+    );
   });
 
-  it('is seen by an etcd member that takes no connection, though EC2 calls its machine running', async () => {
+  it("is seen by an etcd member that takes no connection, though EC2 calls its machine running", async () => {
     const plan = await one.plan(two);
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[false, 'peer-2 still accepts connections'], [false, 'peer-5 still accepts connections']]);
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took, says }) => [took, says]),
+      [
+        [false, "peer-2 still accepts connections"],
+        [false, "peer-5 still accepts connections"],
+      ],
+    );
     await one.inject(plan);
-    assert.equal(aws.instances.get('i-2')!.state, 'running');
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [
-      [true, 'peer-2 accepted no connections while it restarted'],
-      [true, 'peer-5 accepted no connections while it restarted'],
-    ]);
+    assert.equal(aws.instances.get("i-2")!.state, "running");
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took, says }) => [took, says]),
+      [
+        [true, "peer-2 accepted no connections while it restarted"],
+        [true, "peer-5 accepted no connections while it restarted"],
+      ],
+    );
   });
 
-  it('does not take a machine that has ended for one that restarts', async () => {
+  it("does not take a machine that has ended for one that restarts", async () => {
     const plan = await one.plan(two);
     await one.inject(plan);
-    aws.instances.get('i-2')!.state = 'terminated';
-    assert.deepEqual((await one.observe(plan)).map(({ id, took, says }) => [id, took, says]), [['i-2', false, 'peer-2 is terminated']]);
+    aws.instances.get("i-2")!.state = "terminated";
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ id, took, says }) => [id, took, says]),
+      [["i-2", false, "peer-2 is terminated"]],
+    );
   });
 
-  it('is seen by another boot of the machine itself, where no member runs that the harness reaches', async () => {
+  it("is seen by another boot of the machine itself, where no member runs that the harness reaches", async () => {
     const other = underTest(instanceReboot);
-    other.aws.machines.bootOf = (id) => `${id} ${other.aws.rebooting.has(id) ? 'second' : 'first'}`;
+    other.aws.machines.bootOf = (id) => `${id} ${other.aws.rebooting.has(id) ? "second" : "first"}`;
     const plan = await other.plan(two);
-    assert.deepEqual((await other.observe(plan)).map(({ took, says }) => [took, says]), [[false, 'peer-2 has not restarted'], [false, 'peer-5 has not restarted']]);
+    assert.deepEqual(
+      (await other.observe(plan)).map(({ took, says }) => [took, says]),
+      [
+        [false, "peer-2 has not restarted"],
+        [false, "peer-5 has not restarted"],
+      ],
+    );
     await other.inject(plan);
-    assert.deepEqual((await other.observe(plan)).map(({ took, says }) => [took, says]), [[true, 'peer-2 has restarted'], [true, 'peer-5 has restarted']]);
+    assert.deepEqual(
+      (await other.observe(plan)).map(({ took, says }) => [took, says]),
+      [
+        [true, "peer-2 has restarted"],
+        [true, "peer-5 has restarted"],
+      ],
+    );
   });
 
-  it('says beforehand that nobody can see it where neither tells', async () => {
-    assert.match((await underTest(instanceReboot).plan(two)).unobservable!, /^firedrill cannot reach an etcd member on these machines to check that they restart, and cannot read the boot id of all of them/);
+  it("says beforehand that nobody can see it where neither tells", async () => {
+    assert.match(
+      (await underTest(instanceReboot).plan(two)).unobservable!,
+      /^firedrill cannot reach an etcd member on these machines to check that they restart, and cannot read the boot id of all of them/,
+    );
   });
 });

@@ -1,34 +1,44 @@
-import assert from 'node:assert/strict';
-import type { Fault, Sighting } from '../../../runner/kinds/fault.ts';
-import type { FaultPlan } from '../../../runner/core/plan.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { failure } from './fake-kubernetes.ts';
-import { underTest, type UnderTest } from './fault-under-test.ts';
-import containerSignal from '../../../runner/faults/container-signal.ts';
-import cpuThrottle from '../../../runner/faults/cpu-throttle.ts';
-import daemonKill from '../../../runner/faults/daemon-kill.ts';
-import daemonStop from '../../../runner/faults/daemon-stop.ts';
-import deploymentScale from '../../../runner/faults/deployment-scale.ts';
-import meshLatency from '../../../runner/faults/mesh-latency.ts';
-import networkDeny from '../../../runner/faults/network-deny.ts';
-import nodeDrain from '../../../runner/faults/node-drain.ts';
-import podEvict from '../../../runner/faults/pod-evict.ts';
-import podKill from '../../../runner/faults/pod-kill.ts';
-import rolloutRestart from '../../../runner/faults/rollout-restart.ts';
+import assert from "node:assert/strict";
+import type { Fault, Sighting } from "../../../runner/kinds/fault.ts";
+import type { FaultPlan } from "../../../runner/core/plan.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { failure } from "./fake-kubernetes.ts";
+import { underTest, type UnderTest } from "./fault-under-test.ts";
+import containerSignal from "../../../runner/faults/container-signal.ts";
+import cpuThrottle from "../../../runner/faults/cpu-throttle.ts";
+import daemonKill from "../../../runner/faults/daemon-kill.ts";
+import daemonStop from "../../../runner/faults/daemon-stop.ts";
+import deploymentScale from "../../../runner/faults/deployment-scale.ts";
+import meshLatency from "../../../runner/faults/mesh-latency.ts";
+import networkDeny from "../../../runner/faults/network-deny.ts";
+import nodeDrain from "../../../runner/faults/node-drain.ts";
+import podEvict from "../../../runner/faults/pod-evict.ts";
+import podKill from "../../../runner/faults/pod-kill.ts";
+import rolloutRestart from "../../../runner/faults/rollout-restart.ts";
 
 /** What is seen from outside of those that were hit. */
-async function seen(fault: Pick<Fault, 'observe'>, { aws, spared }: UnderTest, plan: FaultPlan): Promise<Record<string, Pick<Sighting, 'took' | 'says'>>> {
+async function seen(
+  fault: Pick<Fault, "observe">,
+  { aws, spared }: UnderTest,
+  plan: FaultPlan,
+): Promise<Record<string, Pick<Sighting, "took" | "says">>> {
   const clock = simulatedClock();
   const targets = plan.targets.filter(({ id }) => !spared.includes(id));
-  const context = { world: aws.world(), clock, run: { id: 'run-1', drill: 'd' }, signal: new AbortController().signal };
+  const context = { world: aws.world(), clock, run: { id: "run-1", drill: "d" }, signal: new AbortController().signal };
   const sightings = await clock.until(fault.observe!({ ...plan, targets }, context));
-  assert.deepEqual(sightings.map(({ id }) => id).sort(), targets.map(({ id }) => id).sort(), 'something is said of each');
-  return Object.fromEntries(sightings.map(({ id, took, says }) => [targets.find((target) => target.id === id)!.name, { took, says }]));
+  assert.deepEqual(
+    sightings.map(({ id }) => id).sort(),
+    targets.map(({ id }) => id).sort(),
+    "something is said of each",
+  );
+  return Object.fromEntries(
+    sightings.map(({ id, took, says }) => [targets.find((target) => target.id === id)!.name, { took, says }]),
+  );
 }
 
-const web2 = { select: { names: ['web-2'] } };
+const web2 = { select: { names: ["web-2"] } };
 
-describe('what is seen of a fault of Kubernetes', () => {
+describe("what is seen of a fault of Kubernetes", () => {
   interface Case {
     // oxlint-disable-next-line typescript/no-explicit-any
     readonly fault: Fault<any>;
@@ -38,36 +48,76 @@ describe('what is seen of a fault of Kubernetes', () => {
     readonly took: RegExp;
   }
   const cases: Readonly<Record<string, Case>> = {
-    'pod-kill': { fault: podKill, spec: web2, not: /^web-2 still exists and is not terminating$/, took: /^web-2 is gone$/ },
-    'pod-evict': { fault: podEvict, spec: web2, not: /^web-2 still exists/, took: /^web-2 is gone$/ },
-    'daemon-kill': { fault: daemonKill, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^agent-2 still exists/, took: /^agent-2 is gone$/ },
-    'node-drain': { fault: nodeDrain, spec: { select: { node: 'node-2' } }, not: /^node-2 is not cordoned$|^web-2 still exists/, took: /^node-2 is cordoned$|^web-2 is gone$/ },
-    'deployment-scale': {
+    "pod-kill": {
+      fault: podKill,
+      spec: web2,
+      not: /^web-2 still exists and is not terminating$/,
+      took: /^web-2 is gone$/,
+    },
+    "pod-evict": { fault: podEvict, spec: web2, not: /^web-2 still exists/, took: /^web-2 is gone$/ },
+    "daemon-kill": {
+      fault: daemonKill,
+      spec: { select: { owner: "daemonset/agent", node: "node-2" } },
+      not: /^agent-2 still exists/,
+      took: /^agent-2 is gone$/,
+    },
+    "node-drain": {
+      fault: nodeDrain,
+      spec: { select: { node: "node-2" } },
+      not: /^node-2 is not cordoned$|^web-2 still exists/,
+      took: /^node-2 is cordoned$|^web-2 is gone$/,
+    },
+    "deployment-scale": {
       fault: deploymentScale,
-      spec: { select: { owner: 'deployment/web' }, to: 2 },
+      spec: { select: { owner: "deployment/web" }, to: 2 },
       not: /^deployment\/web has 6 pods$/,
       took: /^deployment\/web has 2 pods$/,
     },
-    'rollout-restart': { fault: rolloutRestart, spec: { select: { owner: 'deployment/web' } }, not: /^deployment\/web now has a different template$/, took: /^deployment\/web has 6 pods with the new template$/ },
-    'container-signal': { fault: containerSignal, spec: web2, not: /^my app \(7\) of web-2 is still running$/, took: /^my app \(7\) of web-2 is stopped$/ },
-    'daemon-stop': { fault: daemonStop, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^my app \(7\) of agent-2 is still running$/, took: /^my app \(7\) of agent-2 is stopped$/ },
-    'cpu-throttle': { fault: cpuThrottle, spec: web2, not: /^app of web-2 has a CPU limit of 500m$/, took: /^app of web-2 has a CPU limit of 50m, and is throttled by it$/ },
-    'mesh-latency': { fault: meshLatency, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^the proxy of agent-2 reports that it is not delaying requests$/, took: /^the proxy of agent-2 reports that it is delaying requests$/ },
-    'network-deny': {
+    "rollout-restart": {
+      fault: rolloutRestart,
+      spec: { select: { owner: "deployment/web" } },
+      not: /^deployment\/web now has a different template$/,
+      took: /^deployment\/web has 6 pods with the new template$/,
+    },
+    "container-signal": {
+      fault: containerSignal,
+      spec: web2,
+      not: /^my app \(7\) of web-2 is still running$/,
+      took: /^my app \(7\) of web-2 is stopped$/,
+    },
+    "daemon-stop": {
+      fault: daemonStop,
+      spec: { select: { owner: "daemonset/agent", node: "node-2" } },
+      not: /^my app \(7\) of agent-2 is still running$/,
+      took: /^my app \(7\) of agent-2 is stopped$/,
+    },
+    "cpu-throttle": {
+      fault: cpuThrottle,
+      spec: web2,
+      not: /^app of web-2 has a CPU limit of 500m$/,
+      took: /^app of web-2 has a CPU limit of 50m, and is throttled by it$/,
+    },
+    "mesh-latency": {
+      fault: meshLatency,
+      spec: { select: { owner: "daemonset/agent", node: "node-2" } },
+      not: /^the proxy of agent-2 reports that it is not delaying requests$/,
+      took: /^the proxy of agent-2 reports that it is delaying requests$/,
+    },
+    "network-deny": {
       fault: networkDeny,
       spec: web2,
       not: /^web-2 reaches the API server and \S+ reaches web-2 as before: does the network plugin enforce policies\?$/,
       took: /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; existing connections may have survived$/,
     },
-    'network-deny of the way out': {
+    "network-deny of the way out": {
       fault: networkDeny,
-      spec: { ...web2, direction: 'egress' },
+      spec: { ...web2, direction: "egress" },
       not: /^web-2 reaches the API server as before/,
       took: /^web-2 reached the API server before, but does not any more; existing connections may have survived$/,
     },
-    'network-deny of the way in': {
+    "network-deny of the way in": {
       fault: networkDeny,
-      spec: { ...web2, direction: 'ingress' },
+      spec: { ...web2, direction: "ingress" },
       not: /^\S+ reaches web-2 as before/,
       took: /^\S+ reached web-2 before, but does not any more; existing connections may have survived$/,
     },
@@ -83,7 +133,7 @@ describe('what is seen of a fault of Kubernetes', () => {
         assert.match(sighting.says, not);
       }
       await one.inject(plan);
-      assert.deepEqual(one.struck.sort(), plan.targets.map(({ id }) => id).sort(), 'each counts from its own call');
+      assert.deepEqual(one.struck.sort(), plan.targets.map(({ id }) => id).sort(), "each counts from its own call");
       for (const sighting of Object.values(await seen(fault, one, plan))) {
         assert.match(sighting.says, took);
         assert.equal(sighting.took, true);
@@ -91,34 +141,45 @@ describe('what is seen of a fault of Kubernetes', () => {
     });
   }
 
-  it('a Deployment is neither scaled nor restarted before its controller has done something', async () => {
-    for (const [fault, says] of [[deploymentScale, 'deployment/web has 6 pods'], [rolloutRestart, 'deployment/web has 0 pods with the new template']] as const) {
+  it("a Deployment is neither scaled nor restarted before its controller has done something", async () => {
+    for (const [fault, says] of [
+      [deploymentScale, "deployment/web has 6 pods"],
+      [rolloutRestart, "deployment/web has 0 pods with the new template"],
+    ] as const) {
       const one = underTest(fault);
-      const plan = await one.plan({ select: { owner: 'deployment/web' } });
+      const plan = await one.plan({ select: { owner: "deployment/web" } });
       one.aws.kubernetes.controls = false;
       await one.inject(plan);
-      one.aws.kubernetes.get('deployments', 'web').metadata.generation += 1;
+      one.aws.kubernetes.get("deployments", "web").metadata.generation += 1;
       assert.deepEqual(await seen(fault, one, plan), { web: { took: false, says } });
     }
   });
 
-  it('network-deny: nothing, where the network plugin enforces no policies', async () => {
+  it("network-deny: nothing, where the network plugin enforces no policies", async () => {
     const one = underTest(networkDeny);
     one.aws.kubernetes.enforces = false;
     const plan = await one.plan(web2);
     await one.inject(plan);
-    assert.equal((await seen(networkDeny, one, plan))['web-2']!.took, false);
+    assert.equal((await seen(networkDeny, one, plan))["web-2"]!.took, false);
   });
 
-  it('network-deny: takes effect in part, as nobody sees what becomes of connections that are open', async () => {
+  it("network-deny: takes effect in part, as nobody sees what becomes of connections that are open", async () => {
     const one = underTest(networkDeny);
     const plan = await one.plan(web2);
     await one.inject(plan);
-    const sightings = await networkDeny.observe!(plan, { world: one.aws.world(), clock: simulatedClock(), run: { id: 'run-1', drill: 'd' }, signal: new AbortController().signal });
-    assert.deepEqual(sightings.map(({ took, partly }) => [took, partly]), [[true, true]]);
+    const sightings = await networkDeny.observe!(plan, {
+      world: one.aws.world(),
+      clock: simulatedClock(),
+      run: { id: "run-1", drill: "d" },
+      signal: new AbortController().signal,
+    });
+    assert.deepEqual(
+      sightings.map(({ took, partly }) => [took, partly]),
+      [[true, true]],
+    );
   });
 
-  describe('network-deny, of a pod whose image has nothing to connect with', () => {
+  describe("network-deny, of a pod whose image has nothing to connect with", () => {
     function withoutTools(...pods: readonly string[]): UnderTest {
       const one = underTest(networkDeny);
       for (const name of pods) one.aws.kubernetes.processes.delete(name);
@@ -127,9 +188,24 @@ describe('what is seen of a fault of Kubernetes', () => {
     const everyPod = [...underTest(networkDeny).aws.kubernetes.processes.keys()];
 
     for (const [who, helpless, nodesHaveTools, says] of [
-      ['another pod', ['web-2'], false, /^\S+ reached web-2 before, but does not any more; whether web-2 still reaches others could not be checked; /],
-      ['its node', ['web-2'], true, /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /],
-      ['nodes for all pods', everyPod, true, /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /],
+      [
+        "another pod",
+        ["web-2"],
+        false,
+        /^\S+ reached web-2 before, but does not any more; whether web-2 still reaches others could not be checked; /,
+      ],
+      [
+        "its node",
+        ["web-2"],
+        true,
+        /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /,
+      ],
+      [
+        "nodes for all pods",
+        everyPod,
+        true,
+        /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /,
+      ],
     ] as const) {
       it(`is seen by ${who}, also that the network plugin enforces nothing`, async () => {
         for (const enforces of [true, false]) {
@@ -138,135 +214,158 @@ describe('what is seen of a fault of Kubernetes', () => {
           const plan = await one.plan(web2);
           assert.equal(plan.unobservable, undefined);
           await one.inject(plan);
-          const { took, says: said } = (await seen(networkDeny, one, plan))['web-2']!;
+          const { took, says: said } = (await seen(networkDeny, one, plan))["web-2"]!;
           assert.equal(took, enforces);
           assert.match(said, enforces ? says : /as before: does the network plugin enforce policies\?$/);
         }
       });
     }
 
-    it('is looked for by one pod of each workload: others have the same image', async () => {
-      const one = withoutTools(...everyPod.filter((name) => name !== 'db-0'));
+    it("is looked for by one pod of each workload: others have the same image", async () => {
+      const one = withoutTools(...everyPod.filter((name) => name !== "db-0"));
       one.aws.kubernetes.nodesHaveTools = false;
       const plan = await one.plan(web2);
       await one.inject(plan);
-      assert.match((await seen(networkDeny, one, plan))['web-2']!.says, /^db-0 reached web-2 before/);
+      assert.match((await seen(networkDeny, one, plan))["web-2"]!.says, /^db-0 reached web-2 before/);
     });
 
-    it('is said beforehand where nobody can see it', async () => {
+    it("is said beforehand where nobody can see it", async () => {
       const one = withoutTools(...everyPod);
       one.aws.kubernetes.nodesHaveTools = false;
-      assert.match((await one.plan(web2)).unobservable!, /enforces the policy: web-2 has no shell with nc, bash or curl; peer-2: sh: nsenter: not found; /);
+      assert.match(
+        (await one.plan(web2)).unobservable!,
+        /enforces the policy: web-2 has no shell with nc, bash or curl; peer-2: sh: nsenter: not found; /,
+      );
     });
 
-    it('is told by the others that are hit, as it is the same policy', async () => {
-      const one = withoutTools(...everyPod.filter((name) => name !== 'web-1'));
+    it("is told by the others that are hit, as it is the same policy", async () => {
+      const one = withoutTools(...everyPod.filter((name) => name !== "web-1"));
       one.aws.kubernetes.nodesHaveTools = false;
-      const plan = await one.plan({ select: { names: ['web-1', 'web-2'] } });
+      const plan = await one.plan({ select: { names: ["web-1", "web-2"] } });
       assert.equal(plan.unobservable, undefined);
       await one.inject(plan);
-      assert.deepEqual((await seen(networkDeny, one, plan))['web-2'], { took: true, says: "web-2 can't be checked; the others are cut off" });
+      assert.deepEqual((await seen(networkDeny, one, plan))["web-2"], {
+        took: true,
+        says: "web-2 can't be checked; the others are cut off",
+      });
     });
   });
 
-  it('cpu-throttle: a container that wants little is held back by no limit; the limit alone counts where nobody can read that', async () => {
+  it("cpu-throttle: a container that wants little is held back by no limit; the limit alone counts where nobody can read that", async () => {
     const one = underTest(cpuThrottle);
     const plan = await one.plan(web2);
     await one.inject(plan);
     one.aws.kubernetes.busy = false;
-    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: false, says: 'app of web-2 has a CPU limit of 50m, and stays below it' } });
+    assert.deepEqual(await seen(cpuThrottle, one, plan), {
+      "web-2": { took: false, says: "app of web-2 has a CPU limit of 50m, and stays below it" },
+    });
     one.aws.kubernetes.busy = undefined;
-    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" } });
+    assert.deepEqual(await seen(cpuThrottle, one, plan), {
+      "web-2": { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" },
+    });
     const [sighting] = await one.observe(plan);
-    assert.equal(sighting!.partly, true, 'the verdict says so');
-    one.aws.kubernetes.unstarted = failure(500, 'InternalError');
-    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" } });
+    assert.equal(sighting!.partly, true, "the verdict says so");
+    one.aws.kubernetes.unstarted = failure(500, "InternalError");
+    assert.deepEqual(await seen(cpuThrottle, one, plan), {
+      "web-2": { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" },
+    });
   });
 
-  it('where no command can be started in a container, the reason is not its image', async () => {
+  it("where no command can be started in a container, the reason is not its image", async () => {
     const one = underTest(networkDeny);
-    Object.assign(one.aws.kubernetes, { unstarted: failure(500, 'InternalError'), nodesHaveTools: false });
+    Object.assign(one.aws.kubernetes, { unstarted: failure(500, "InternalError"), nodesHaveTools: false });
     assert.match((await one.plan(web2)).unobservable!, /enforces the policy: said 500 InternalError; /);
-    const { objections } = await underTest(containerSignal, one.aws).plan({ ...web2, signal: 'TERM' });
-    assert.deepEqual(objections, ['web-2: said 500 InternalError']);
+    const { objections } = await underTest(containerSignal, one.aws).plan({ ...web2, signal: "TERM" });
+    assert.deepEqual(objections, ["web-2: said 500 InternalError"]);
   });
 
-  it('container-signal: TERM is seen by the next start of the container; of USR1 nothing can be seen, which is said beforehand', async () => {
+  it("container-signal: TERM is seen by the next start of the container; of USR1 nothing can be seen, which is said beforehand", async () => {
     const one = underTest(containerSignal);
-    const plan = await one.plan({ ...web2, signal: 'TERM' });
+    const plan = await one.plan({ ...web2, signal: "TERM" });
     await one.inject(plan);
-    assert.deepEqual(await seen(containerSignal, one, plan), { 'web-2': { took: false, says: 'tini (1) of web-2 is still running' } });
-    one.aws.kubernetes.get('pods', 'web-2').status.containerStatuses[0].containerID = 'containerd://web-2-2';
-    assert.deepEqual(await seen(containerSignal, one, plan), { 'web-2': { took: true, says: 'app of web-2 has exited' } });
-    assert.match((await one.plan({ ...web2, signal: 'USR1' })).unobservable!, /what a process does on USR1 is up to the program/);
+    assert.deepEqual(await seen(containerSignal, one, plan), {
+      "web-2": { took: false, says: "tini (1) of web-2 is still running" },
+    });
+    one.aws.kubernetes.get("pods", "web-2").status.containerStatuses[0].containerID = "containerd://web-2-2";
+    assert.deepEqual(await seen(containerSignal, one, plan), {
+      "web-2": { took: true, says: "app of web-2 has exited" },
+    });
+    assert.match(
+      (await one.plan({ ...web2, signal: "USR1" })).unobservable!,
+      /what a process does on USR1 is up to the program/,
+    );
   });
 
-  it('a pod that a finalizer keeps in the API has ended once it serves nothing any more', async () => {
+  it("a pod that a finalizer keeps in the API has ended once it serves nothing any more", async () => {
     const one = underTest(podKill);
     const plan = await one.plan(web2);
-    const pod = one.aws.kubernetes.get('pods', 'web-2');
-    pod.metadata.deletionTimestamp = '2026-11-23T10:00:00Z';
-    assert.deepEqual(await seen(podKill, one, plan), { 'web-2': { took: false, says: 'web-2 is terminating but still ready' } });
-    pod.status.conditions[0].status = 'False';
-    assert.deepEqual(await seen(podKill, one, plan), { 'web-2': { took: true, says: 'web-2 is terminating and no longer ready' } });
+    const pod = one.aws.kubernetes.get("pods", "web-2");
+    pod.metadata.deletionTimestamp = "2026-11-23T10:00:00Z";
+    assert.deepEqual(await seen(podKill, one, plan), {
+      "web-2": { took: false, says: "web-2 is terminating but still ready" },
+    });
+    pod.status.conditions[0].status = "False";
+    assert.deepEqual(await seen(podKill, one, plan), {
+      "web-2": { took: true, says: "web-2 is terminating and no longer ready" },
+    });
   });
 
-  it('waits as long for a pod to end as its own grace asks', async () => {
+  it("waits as long for a pod to end as its own grace asks", async () => {
     const one = underTest(podKill);
-    one.aws.kubernetes.get('pods', 'web-2').spec.terminationGracePeriodSeconds = 600;
+    one.aws.kubernetes.get("pods", "web-2").spec.terminationGracePeriodSeconds = 600;
     assert.equal((await one.plan(web2)).effectWithinMs, 660_000);
     assert.equal((await one.plan({ ...web2, graceSeconds: 0 })).effectWithinMs, 90_000);
   });
 });
 
-describe('pods that are told to end', () => {
-  it('are ours where the answer was lost: what is gone by the next try was not gone before', async () => {
+describe("pods that are told to end", () => {
+  it("are ours where the answer was lost: what is gone by the next try was not gone before", async () => {
     for (const fault of [podKill, podEvict]) {
       const one = underTest(fault);
       const plan = await one.plan(web2);
       one.aws.kubernetes.losesAnswer = true;
       await one.inject(plan);
-      assert.deepEqual([one.spared, one.struck], [[], ['uid-pods-web-2']]);
+      assert.deepEqual([one.spared, one.struck], [[], ["uid-pods-web-2"]]);
     }
   });
 
-  it('do not count as hit by an eviction that is refused', async () => {
+  it("do not count as hit by an eviction that is refused", async () => {
     const one = underTest(podEvict);
-    one.aws.kubernetes.budgetRefusals.set('web-2', 1_000);
-    await one.inject(await one.plan({ ...web2, within: '5s' }));
-    assert.deepEqual([one.spared, one.struck], [['uid-pods-web-2'], []]);
+    one.aws.kubernetes.budgetRefusals.set("web-2", 1_000);
+    await one.inject(await one.plan({ ...web2, within: "5s" }));
+    assert.deepEqual([one.spared, one.struck], [["uid-pods-web-2"], []]);
     assert.deepEqual(one.aws.changes, []);
   });
 
-  it('are not looked for in another pod of their name', async () => {
+  it("are not looked for in another pod of their name", async () => {
     const one = underTest(containerSignal);
-    const plan = await one.plan({ ...web2, signal: 'TERM' });
-    one.aws.kubernetes.get('pods', 'web-2').metadata.uid = 'another';
-    one.aws.kubernetes.answers.push(failure(0, ''));
+    const plan = await one.plan({ ...web2, signal: "TERM" });
+    one.aws.kubernetes.get("pods", "web-2").metadata.uid = "another";
+    one.aws.kubernetes.answers.push(failure(0, ""));
     await one.inject(plan);
-    assert.deepEqual([one.spared, one.struck, one.aws.changes], [['uid-pods-web-2'], [], []]);
+    assert.deepEqual([one.spared, one.struck, one.aws.changes], [["uid-pods-web-2"], [], []]);
   });
 });
 
-describe('a pod that had gone before it was hit', () => {
-  const agents = { select: { owner: 'daemonset/agent', zone: 'eu-west-1a' } };
+describe("a pod that had gone before it was hit", () => {
+  const agents = { select: { owner: "daemonset/agent", zone: "eu-west-1a" } };
   // oxlint-disable-next-line typescript/no-explicit-any
   const kinds: readonly [string, Fault<any>, Record<string, unknown>][] = [
-    ['container-signal', containerSignal, agents],
-    ['cpu-throttle', cpuThrottle, agents],
-    ['mesh-latency', meshLatency, agents],
-    ['network-deny', networkDeny, agents],
+    ["container-signal", containerSignal, agents],
+    ["cpu-throttle", cpuThrottle, agents],
+    ["mesh-latency", meshLatency, agents],
+    ["network-deny", networkDeny, agents],
   ];
   for (const [name, fault, spec] of kinds) {
     it(`${name}: is spared, and not missed when the others are put back; one that goes later is`, async () => {
       const one = underTest(fault);
       const plan = await one.plan(spec);
-      one.aws.kubernetes.objects.delete('pods shop/agent-1');
+      one.aws.kubernetes.objects.delete("pods shop/agent-1");
       await one.inject(plan);
-      assert.deepEqual(one.spared, ['uid-pods-agent-1']);
-      one.aws.kubernetes.objects.delete('pods shop/agent-2');
+      assert.deepEqual(one.spared, ["uid-pods-agent-1"]);
+      one.aws.kubernetes.objects.delete("pods shop/agent-2");
       await one.undo(plan);
-      assert.deepEqual(one.missed, ['pod agent-2 no longer exists']);
+      assert.deepEqual(one.missed, ["pod agent-2 no longer exists"]);
     });
   }
 });

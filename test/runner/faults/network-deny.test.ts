@@ -1,85 +1,143 @@
-import assert from 'node:assert/strict';
-import networkDeny from '../../../runner/faults/network-deny.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import networkDeny from "../../../runner/faults/network-deny.ts";
+import { underTest } from "./fault-under-test.ts";
 
-describe('network-deny', () => {
-  it('lets the pods go where the cluster forbids deleting its policy, and deletes that once it may', async () => {
+describe("network-deny", () => {
+  it("lets the pods go where the cluster forbids deleting its policy, and deletes that once it may", async () => {
     const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ['web-1'] } });
-    const labels = () => one.aws.kubernetes.get('pods', 'web-1').metadata.labels;
+    const plan = await one.plan({ select: { names: ["web-1"] } });
+    const labels = () => one.aws.kubernetes.get("pods", "web-1").metadata.labels;
     const before = { ...labels() };
     await one.inject(plan);
-    one.aws.kubernetes.admits = ({ kind }) => kind !== 'NetworkPolicy';
+    one.aws.kubernetes.admits = ({ kind }) => kind !== "NetworkPolicy";
     await assert.rejects(one.undo(plan), { status: 422 });
     assert.deepEqual(labels(), before);
     one.aws.kubernetes.admits = () => true;
     assert.match(await one.undo(plan), /^deleted network policy/);
   });
 
-  it('cuts off only those that were picked, by a policy of its own', async () => {
+  it("cuts off only those that were picked, by a policy of its own", async () => {
     const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ['web-1', 'web-4'] }, direction: 'ingress' });
+    const plan = await one.plan({ select: { names: ["web-1", "web-4"] }, direction: "ingress" });
     await one.inject(plan);
-    const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith('networkpolicies '))!;
+    const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith("networkpolicies "))!;
     const [label, value] = Object.entries(policy.spec.podSelector.matchLabels)[0]!;
-    const cut = [...one.aws.kubernetes.objects.values()].filter(({ metadata }) => metadata.labels?.[label] === value).map(({ metadata }) => metadata.name);
-    assert.deepEqual(cut, ['web-1', 'web-4']);
-    assert.deepEqual(policy.spec.policyTypes, ['Ingress']);
+    const cut = [...one.aws.kubernetes.objects.values()]
+      .filter(({ metadata }) => metadata.labels?.[label] === value)
+      .map(({ metadata }) => metadata.name);
+    assert.deepEqual(cut, ["web-1", "web-4"]);
+    assert.deepEqual(policy.spec.policyTypes, ["Ingress"]);
     assert.match(await one.undo(plan), /^deleted network policy firedrill-[0-9a-f]{16} in shop$/);
   });
 
-  it('refuses pods that use the network of their node, which policies leave alone, and looks for no effect on them', async () => {
+  it("refuses pods that use the network of their node, which policies leave alone, and looks for no effect on them", async () => {
     const one = underTest(networkDeny);
-    one.aws.kubernetes.get('pods', 'web-1').spec.hostNetwork = true;
-    const { objections, before, unobservable } = await one.plan({ select: { names: ['web-1', 'web-2'] } });
-    assert.deepEqual([objections, before, unobservable], [["web-1 uses the host network, which policies don't apply to"], undefined, undefined]);
+    one.aws.kubernetes.get("pods", "web-1").spec.hostNetwork = true;
+    const { objections, before, unobservable } = await one.plan({ select: { names: ["web-1", "web-2"] } });
+    assert.deepEqual(
+      [objections, before, unobservable],
+      [["web-1 uses the host network, which policies don't apply to"], undefined, undefined],
+    );
   });
 
-  const policy = (name: string, spec: object) => ({ metadata: { name, namespace: 'shop' }, spec: { podSelector: {}, ...spec } });
+  const policy = (name: string, spec: object) => ({
+    metadata: { name, namespace: "shop" },
+    spec: { podSelector: {}, ...spec },
+  });
   const others: [name: string, policies: readonly object[], spec: object, says: readonly RegExp[]][] = [
-    ['allows what is to be cut', [policy('open', { ingress: [{}], egress: [{}], policyTypes: ['Ingress', 'Egress'] })], {}, [/^Ingress of web-1 is allowed by network policy open in shop, and policies are additive: .*; use another fault, such as pod-kill$/]],
-    ['allows one way in, where the other can be cut', [policy('open', { ingress: [{}], policyTypes: ['Ingress'] })], {}, [/cut egress only \(direction: egress\)$/]],
-    ['cuts it off already', [policy('none', { policyTypes: ['Ingress', 'Egress'] })], {}, [/^web-1 is already cut off by network policy none in shop: nothing would change$/]],
-    ['is about the other way', [policy('open', { ingress: [{}], policyTypes: ['Ingress'] })], { direction: 'egress' }, []],
-    ['is about other pods', [policy('open', { podSelector: { matchExpressions: [{ key: 'app', operator: 'NotIn', values: ['web'] }] }, ingress: [{}] })], {}, []],
-    ['is about pods of this kind', [policy('open', { podSelector: { matchLabels: { app: 'web' }, matchExpressions: [{ key: 'app', operator: 'Exists' }] }, ingress: [{}] })], {}, [/allowed by network policy open/]],
+    [
+      "allows what is to be cut",
+      [policy("open", { ingress: [{}], egress: [{}], policyTypes: ["Ingress", "Egress"] })],
+      {},
+      [
+        /^Ingress of web-1 is allowed by network policy open in shop, and policies are additive: .*; use another fault, such as pod-kill$/,
+      ],
+    ],
+    [
+      "allows one way in, where the other can be cut",
+      [policy("open", { ingress: [{}], policyTypes: ["Ingress"] })],
+      {},
+      [/cut egress only \(direction: egress\)$/],
+    ],
+    [
+      "cuts it off already",
+      [policy("none", { policyTypes: ["Ingress", "Egress"] })],
+      {},
+      [/^web-1 is already cut off by network policy none in shop: nothing would change$/],
+    ],
+    [
+      "is about the other way",
+      [policy("open", { ingress: [{}], policyTypes: ["Ingress"] })],
+      { direction: "egress" },
+      [],
+    ],
+    [
+      "is about other pods",
+      [
+        policy("open", {
+          podSelector: { matchExpressions: [{ key: "app", operator: "NotIn", values: ["web"] }] },
+          ingress: [{}],
+        }),
+      ],
+      {},
+      [],
+    ],
+    [
+      "is about pods of this kind",
+      [
+        policy("open", {
+          podSelector: { matchLabels: { app: "web" }, matchExpressions: [{ key: "app", operator: "Exists" }] },
+          ingress: [{}],
+        }),
+      ],
+      {},
+      [/allowed by network policy open/],
+    ],
   ];
   for (const [name, policies, spec, says] of others) {
     it(`knows that policies add up: another one ${name}`, async () => {
       const one = underTest(networkDeny);
-      for (const each of policies) one.aws.kubernetes.put('networkpolicies', structuredClone(each));
-      const { objections } = await one.plan({ select: { names: ['web-1'] }, ...spec });
-      assert.equal(objections.length, says.length, objections.join('\n'));
+      for (const each of policies) one.aws.kubernetes.put("networkpolicies", structuredClone(each));
+      const { objections } = await one.plan({ select: { names: ["web-1"] }, ...spec });
+      assert.equal(objections.length, says.length, objections.join("\n"));
       for (const [index, pattern] of says.entries()) assert.match(objections[index]!, pattern);
     });
   }
 
-  it('names its own policy, and no other, to whoever has to delete it by hand', async () => {
+  it("names its own policy, and no other, to whoever has to delete it by hand", async () => {
     const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ['web-1'] } });
+    const plan = await one.plan({ select: { names: ["web-1"] } });
     await one.inject(plan);
-    const own = [...one.aws.kubernetes.objects.keys()].find((key) => key.startsWith('networkpolicies '))!.split('/')[1]!;
+    const own = [...one.aws.kubernetes.objects.keys()]
+      .find((key) => key.startsWith("networkpolicies "))!
+      .split("/")[1]!;
     const commands = one.byHand(plan);
     assert.match(commands[0]!, new RegExp(`-n shop delete networkpolicy ${own}$`));
     assert.match(commands[1]!, new RegExp(`label pods -l firedrill.dev/cut-off=${own} firedrill.dev/cut-off-$`));
   });
 
-  it('deletes its policy although the pods are gone meanwhile', async () => {
+  it("deletes its policy although the pods are gone meanwhile", async () => {
     const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ['web-1'] } });
+    const plan = await one.plan({ select: { names: ["web-1"] } });
     await one.inject(plan);
-    one.aws.kubernetes.objects.delete('pods shop/web-1');
+    one.aws.kubernetes.objects.delete("pods shop/web-1");
     await one.undo(plan);
-    assert.equal([...one.aws.kubernetes.objects.keys()].some((key) => key.startsWith('networkpolicies ')), false);
+    assert.equal(
+      [...one.aws.kubernetes.objects.keys()].some((key) => key.startsWith("networkpolicies ")),
+      false,
+    );
   });
 
   it("leaves a policy of its name alone that is somebody else's", async () => {
     const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ['web-1'] } });
+    const plan = await one.plan({ select: { names: ["web-1"] } });
     await one.inject(plan);
-    const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith('networkpolicies '))!;
+    const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith("networkpolicies "))!;
     policy.metadata.annotations = {};
     await one.undo(plan);
-    assert.equal([...one.aws.kubernetes.objects.keys()].some((key) => key.startsWith('networkpolicies ')), true);
+    assert.equal(
+      [...one.aws.kubernetes.objects.keys()].some((key) => key.startsWith("networkpolicies ")),
+      true,
+    );
   });
 });

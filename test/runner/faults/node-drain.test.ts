@@ -1,101 +1,119 @@
-import assert from 'node:assert/strict';
-import nodeDrain from '../../../runner/faults/node-drain.ts';
-import { FakeAws } from './fake-aws.ts';
-import { names, underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import nodeDrain from "../../../runner/faults/node-drain.ts";
+import { FakeAws } from "./fake-aws.ts";
+import { names, underTest } from "./fault-under-test.ts";
 
-describe('node-drain', () => {
-  it('cordons, and evicts all but DaemonSet and static pods', async () => {
+describe("node-drain", () => {
+  it("cordons, and evicts all but DaemonSet and static pods", async () => {
     const aws = new FakeAws();
-    aws.kubernetes.pod('etcd-node-2', {}, 2, undefined, { metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' } } });
+    aws.kubernetes.pod("etcd-node-2", {}, 2, undefined, {
+      metadata: { annotations: { "kubernetes.io/config.mirror": "x" } },
+    });
     const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: 'node-2' } });
-    assert.deepEqual(plan.targets.map(({ kind, name, survives }) => [kind, name, survives]), [['node', 'node-2', true], ['pod', 'web-2', undefined]]);
+    const plan = await one.plan({ select: { node: "node-2" } });
+    assert.deepEqual(
+      plan.targets.map(({ kind, name, survives }) => [kind, name, survives]),
+      [
+        ["node", "node-2", true],
+        ["pod", "web-2", undefined],
+      ],
+    );
     await one.inject(plan);
-    assert.deepEqual(aws.changes, ['patch nodes node-2', 'create pods/eviction web-2']);
-    assert.equal(aws.kubernetes.get('nodes', 'node-2').spec.unschedulable, true);
-    assert.equal(await one.undo(plan), 'uncordoned node-2');
-    assert.equal(aws.kubernetes.get('nodes', 'node-2').spec.unschedulable, undefined);
+    assert.deepEqual(aws.changes, ["patch nodes node-2", "create pods/eviction web-2"]);
+    assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
+    assert.equal(await one.undo(plan), "uncordoned node-2");
+    assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, undefined);
   });
 
-  it('leaves a node cordoned that was so before', async () => {
+  it("leaves a node cordoned that was so before", async () => {
     const aws = new FakeAws();
-    aws.kubernetes.get('nodes', 'node-2').spec.unschedulable = true;
+    aws.kubernetes.get("nodes", "node-2").spec.unschedulable = true;
     const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: 'node-2' } });
+    const plan = await one.plan({ select: { node: "node-2" } });
     await one.inject(plan);
-    assert.equal(await one.undo(plan), 'nothing to uncordon: all were already cordoned');
-    assert.equal(aws.kubernetes.get('nodes', 'node-2').spec.unschedulable, true);
+    assert.equal(await one.undo(plan), "nothing to uncordon: all were already cordoned");
+    assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
   });
 
-  it('leaves a node alone that somebody else has uncordoned since, or put anew under the name', async () => {
+  it("leaves a node alone that somebody else has uncordoned since, or put anew under the name", async () => {
     const one = underTest(nodeDrain);
-    const plan = await one.plan({ select: { node: 'node-2' } });
+    const plan = await one.plan({ select: { node: "node-2" } });
     await one.inject(plan);
-    const node = one.aws.kubernetes.get('nodes', 'node-2');
+    const node = one.aws.kubernetes.get("nodes", "node-2");
     delete node.spec.unschedulable;
-    assert.equal(await one.undo(plan), 'node-2 was uncordoned by someone else');
+    assert.equal(await one.undo(plan), "node-2 was uncordoned by someone else");
 
     const another = underTest(nodeDrain);
-    const second = await another.plan({ select: { node: 'node-2' } });
+    const second = await another.plan({ select: { node: "node-2" } });
     await another.inject(second);
-    const anew = another.aws.kubernetes.get('nodes', 'node-2');
-    Object.assign(anew.metadata, { uid: 'another', annotations: {} });
-    assert.equal(await another.undo(second), 'nothing to uncordon: no node has the annotations of this run');
-    assert.equal(another.aws.kubernetes.get('nodes', 'node-2').spec.unschedulable, true, 'its own cordon stays');
+    const anew = another.aws.kubernetes.get("nodes", "node-2");
+    Object.assign(anew.metadata, { uid: "another", annotations: {} });
+    assert.equal(await another.undo(second), "nothing to uncordon: no node has the annotations of this run");
+    assert.equal(another.aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true, "its own cordon stays");
   });
 
-  it('counts a node as untouched that no pod could leave, and uncordons it all the same', async () => {
+  it("counts a node as untouched that no pod could leave, and uncordons it all the same", async () => {
     const one = underTest(nodeDrain);
-    one.aws.kubernetes.budgetRefusals.set('web-2', 1_000);
-    const plan = await one.plan({ select: { node: 'node-2' }, within: '5s' });
+    one.aws.kubernetes.budgetRefusals.set("web-2", 1_000);
+    const plan = await one.plan({ select: { node: "node-2" }, within: "5s" });
     await one.inject(plan);
     assert.deepEqual(one.spared, plan.targets.map(({ id }) => id).reverse());
     assert.match(one.notes.at(-1)!, /^node node-2 was not drained: its pod stayed$/);
-    assert.equal(await one.undo(plan), 'uncordoned node-2');
+    assert.equal(await one.undo(plan), "uncordoned node-2");
   });
 
-  it('says which pods a disruption budget keeps now', async () => {
+  it("says which pods a disruption budget keeps now", async () => {
     const aws = new FakeAws();
-    aws.kubernetes.budgetRefusals.set('web-2', 1_000);
+    aws.kubernetes.budgetRefusals.set("web-2", 1_000);
     const one = underTest(nodeDrain, aws);
-    assert.match((await one.plan({ select: { node: 'node-2' } })).says, /; right now, nothing would be evicted: its disruption budget protects web-2 in shop$/);
-    assert.match((await one.plan({ select: { names: ['node-1', 'node-2'] } })).says, /; right now, its disruption budget protects web-2 in shop$/);
+    assert.match(
+      (await one.plan({ select: { node: "node-2" } })).says,
+      /; right now, nothing would be evicted: its disruption budget protects web-2 in shop$/,
+    );
+    assert.match(
+      (await one.plan({ select: { names: ["node-1", "node-2"] } })).says,
+      /; right now, its disruption budget protects web-2 in shop$/,
+    );
   });
 
-  it('leaves a pod where it is that nothing makes anew, unless the drill says otherwise', async () => {
+  it("leaves a pod where it is that nothing makes anew, unless the drill says otherwise", async () => {
     const aws = new FakeAws();
-    aws.kubernetes.pod('by-hand', {}, 2);
+    aws.kubernetes.pod("by-hand", {}, 2);
     const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: 'node-2' } });
-    assert.deepEqual(names(plan), ['node-2', 'web-2']);
+    const plan = await one.plan({ select: { node: "node-2" } });
+    assert.deepEqual(names(plan), ["node-2", "web-2"]);
     assert.match(plan.says, /; by-hand in shop stays, as nothing would bring it back \(force: true evicts\)$/);
-    const forced = await one.plan({ select: { node: 'node-2' }, force: true });
-    assert.deepEqual(names(forced), ['node-2', 'by-hand', 'web-2']);
+    const forced = await one.plan({ select: { node: "node-2" }, force: true });
+    assert.deepEqual(names(forced), ["node-2", "by-hand", "web-2"]);
     assert.match(forced.says, /; nothing replaces by-hand in shop$/);
   });
 
-  it('says whose emptyDir volumes are lost, and refuses where the drill forbids that', async () => {
+  it("says whose emptyDir volumes are lost, and refuses where the drill forbids that", async () => {
     const aws = new FakeAws();
-    aws.kubernetes.get('pods', 'web-2').spec.volumes = [{ name: 'cache', emptyDir: {} }];
+    aws.kubernetes.get("pods", "web-2").spec.volumes = [{ name: "cache", emptyDir: {} }];
     const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: 'node-2' } });
+    const plan = await one.plan({ select: { node: "node-2" } });
     assert.deepEqual(plan.objections, []);
     assert.match(plan.says, /; the emptyDir volumes of web-2 in shop are lost$/);
-    const { objections } = await one.plan({ select: { node: 'node-2' }, deleteEmptyDirData: false });
-    assert.deepEqual(objections, ['the emptyDir volumes of web-2 in shop would be lost, which deleteEmptyDirData: false forbids']);
+    const { objections } = await one.plan({ select: { node: "node-2" }, deleteEmptyDirData: false });
+    assert.deepEqual(objections, [
+      "the emptyDir volumes of web-2 in shop would be lost, which deleteEmptyDirData: false forbids",
+    ]);
   });
 
-  it('drains no node that has nothing to evict: it would show nothing', async () => {
+  it("drains no node that has nothing to evict: it would show nothing", async () => {
     const aws = new FakeAws();
-    aws.kubernetes.objects.delete('pods shop/web-2');
+    aws.kubernetes.objects.delete("pods shop/web-2");
     const { plan } = underTest(nodeDrain, aws);
-    await assert.rejects(plan({ select: { node: 'node-2' } }), /matches no node with a pod to evict/);
-    const { targets } = await plan({ select: { pick: 'all' } });
-    assert.ok(!targets.some(({ name }) => name === 'node-2'));
+    await assert.rejects(plan({ select: { node: "node-2" } }), /matches no node with a pod to evict/);
+    const { targets } = await plan({ select: { pick: "all" } });
+    assert.ok(!targets.some(({ name }) => name === "node-2"));
   });
 
-  it('says how to uncordon by hand', async () => {
+  it("says how to uncordon by hand", async () => {
     const one = underTest(nodeDrain);
-    assert.deepEqual(one.byHand(await one.plan({ select: { node: 'node-2' } })), ['kubectl --kubeconfig /etc/kubeconfig --context staging uncordon node-2']);
+    assert.deepEqual(one.byHand(await one.plan({ select: { node: "node-2" } })), [
+      "kubectl --kubeconfig /etc/kubeconfig --context staging uncordon node-2",
+    ]);
   });
 });

@@ -1,4 +1,4 @@
-import assert from 'node:assert/strict';
+import assert from "node:assert/strict";
 import {
   AttachNetworkInterfaceCommand,
   AttachVolumeCommand,
@@ -10,36 +10,58 @@ import {
   DescribeSubnetsCommand,
   ModifyInstanceAttributeCommand,
   RunInstancesCommand,
-} from '@aws-sdk/client-ec2';
-import { connect } from '../../../runner/platform/clients/connect.ts';
-import { realClock } from '../../../runner/core/clock.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
-import type { Fault, InjectContext } from '../../../runner/kinds/fault.ts';
-import { takeInventory } from '../../../runner/platform/discovery.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import type { FaultPlan, UndoRecord } from '../../../runner/core/plan.ts';
-import { seeded } from '../../../runner/core/rng.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { accountId, eventually, imageId, region, startAws, zones, type AwsUnderTest } from '../../lab/aws/aws-under-test.ts';
-import asgLaunchFailure from '../../../runner/faults/asg-launch-failure.ts';
-import asgSuspend from '../../../runner/faults/asg-suspend.ts';
-import instanceIsolate from '../../../runner/faults/instance-isolate.ts';
-import volumeDetach from '../../../runner/faults/volume-detach.ts';
-import zonePartition from '../../../runner/faults/zone-partition.ts';
+} from "@aws-sdk/client-ec2";
+import { connect } from "../../../runner/platform/clients/connect.ts";
+import { realClock } from "../../../runner/core/clock.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import type { Fault, InjectContext } from "../../../runner/kinds/fault.ts";
+import { takeInventory } from "../../../runner/platform/discovery.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import type { FaultPlan, UndoRecord } from "../../../runner/core/plan.ts";
+import { seeded } from "../../../runner/core/rng.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import {
+  accountId,
+  eventually,
+  imageId,
+  region,
+  startAws,
+  zones,
+  type AwsUnderTest,
+} from "../../lab/aws/aws-under-test.ts";
+import asgLaunchFailure from "../../../runner/faults/asg-launch-failure.ts";
+import asgSuspend from "../../../runner/faults/asg-suspend.ts";
+import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
+import volumeDetach from "../../../runner/faults/volume-detach.ts";
+import zonePartition from "../../../runner/faults/zone-partition.ts";
 
 const foreverMs = 600_000;
 
-describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
+describe("a fault on EC2 that never tells of its tags, with IPv6", () => {
   let lab: AwsUnderTest;
   let world: World;
   let instance: string;
   /** How late states are told; tags never are. */
   const start = async (statesMs = 0, zone: string = zones[0]): Promise<void> => {
     lab = await startAws({ ipv6: true, lag: { statesMs, tagsMs: foreverMs } });
-    const aws = { region, accountId, endpoint: lab.endpoint, credentials: { accessKeyId: 'tester', secretAccessKey: 'secret' } };
-    world = connect(environmentSchema.parse({ name: 'x', aws }), { run: 'run-1', version: '0', clock: realClock, mask: createMask() });
-    instance = (await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, Placement: { AvailabilityZone: zone } }))).Instances![0]!.InstanceId!;
-    await eventually('the machine to run', () => lab.hypervisor.running.has(instance));
+    const aws = {
+      region,
+      accountId,
+      endpoint: lab.endpoint,
+      credentials: { accessKeyId: "tester", secretAccessKey: "secret" },
+    };
+    world = connect(environmentSchema.parse({ name: "x", aws }), {
+      run: "run-1",
+      version: "0",
+      clock: realClock,
+      mask: createMask(),
+    });
+    instance = (
+      await lab.ec2.send(
+        new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, Placement: { AvailabilityZone: zone } }),
+      )
+    ).Instances![0]!.InstanceId!;
+    await eventually("the machine to run", () => lab.hypervisor.running.has(instance));
     lab.aws.markWhole();
   };
   afterEach(async () => {
@@ -47,21 +69,33 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
     await lab.close();
   });
 
-  const machine = async () => (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [instance] }))).Reservations![0]!.Instances![0]!;
+  const machine = async () =>
+    (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [instance] }))).Reservations![0]!.Instances![0]!;
   const network = async () => {
     const [interfaces, groups, acls] = await Promise.all([
       lab.ec2.send(new DescribeNetworkInterfacesCommand({})),
       lab.ec2.send(new DescribeSecurityGroupsCommand({})),
       lab.ec2.send(new DescribeNetworkAclsCommand({})),
     ]);
-    const of = (acl: NonNullable<typeof acls.NetworkAcls>[number]) => [acl.NetworkAclId, acl.Entries, acl.Associations!.map(({ SubnetId = '' }) => SubnetId).sort()];
-    return [interfaces.NetworkInterfaces!.map(({ Groups }) => Groups), groups.SecurityGroups, acls.NetworkAcls!.map(of)];
+    const of = (acl: NonNullable<typeof acls.NetworkAcls>[number]) => [
+      acl.NetworkAclId,
+      acl.Entries,
+      acl.Associations!.map(({ SubnetId = "" }) => SubnetId).sort(),
+    ];
+    return [
+      interfaces.NetworkInterfaces!.map(({ Groups }) => Groups),
+      groups.SecurityGroups,
+      acls.NetworkAcls!.map(of),
+    ];
   };
 
   // Each kind has a spec of its own.
   // oxlint-disable-next-line typescript/no-explicit-any
   async function planFor(fault: Fault<any>, { select, ...own }: Record<string, unknown>): Promise<FaultPlan> {
-    return fault.plan({ id: 'f', kind: 'k', select, ...fault.schema.parse(own) }, { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world });
+    return fault.plan(
+      { id: "f", kind: "k", select, ...fault.schema.parse(own) },
+      { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world },
+    );
   }
 
   // oxlint-disable-next-line typescript/no-explicit-any
@@ -71,10 +105,10 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
     assert.deepEqual(plan.objections, []);
     let record: UndoRecord = plan.undo!;
     const context: InjectContext = {
-      kind: 'k',
+      kind: "k",
       world,
       clock: realClock,
-      run: { id: 'run-1', drill: 'd' },
+      run: { id: "run-1", drill: "d" },
       signal: new AbortController().signal,
       note: () => {},
       spare: () => {},
@@ -85,7 +119,7 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
     return () => fault.undo!(record, context);
   }
 
-  it('leaves no way out of an isolated machine, and gives it its groups back', async () => {
+  it("leaves no way out of an isolated machine, and gives it its groups back", async () => {
     await start();
     const before = await network();
     const undo = await breakBy(instanceIsolate, { select: { names: [instance] } });
@@ -96,94 +130,159 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
     assert.deepEqual(await network(), before);
   });
 
-  it('denies the other zones by IPv6 as well, their subnets without IPv4 too, keeps the rules of the subnet, and gives it its ACL back', async () => {
+  it("denies the other zones by IPv6 as well, their subnets without IPv4 too, keeps the rules of the subnet, and gives it its ACL back", async () => {
     // The first zone has a subnet of IPv6 alone.
     await start(0, zones[1]);
     const before = await network();
     const undo = await breakBy(zonePartition, { select: { zone: zones[1] } });
     const subnet = (await machine()).SubnetId!;
-    const [acl] = (await lab.ec2.send(new DescribeNetworkAclsCommand({ Filters: [{ Name: 'association.subnet-id', Values: [subnet] }] }))).NetworkAcls!;
-    const incoming = acl!.Entries!.filter(({ Egress, RuleNumber = 0 }) => !Egress && RuleNumber < 32_767).map(({ RuleAction, CidrBlock, Ipv6CidrBlock }) => `${RuleAction} ${CidrBlock ?? Ipv6CidrBlock}`);
-    const denied = ['10.200.1.0/24', '10.200.3.0/24', '2001:db8:0:c801::/64', '2001:db8:0:c803::/64', '2001:db8:0:c8ff::/64'];
-    assert.deepEqual(incoming, [...denied.map((cidr) => `deny ${cidr}`), 'allow 0.0.0.0/0', 'allow ::/0']);
+    const [acl] = (
+      await lab.ec2.send(
+        new DescribeNetworkAclsCommand({ Filters: [{ Name: "association.subnet-id", Values: [subnet] }] }),
+      )
+    ).NetworkAcls!;
+    const incoming = acl!
+      .Entries!.filter(({ Egress, RuleNumber = 0 }) => !Egress && RuleNumber < 32_767)
+      .map(({ RuleAction, CidrBlock, Ipv6CidrBlock }) => `${RuleAction} ${CidrBlock ?? Ipv6CidrBlock}`);
+    const denied = [
+      "10.200.1.0/24",
+      "10.200.3.0/24",
+      "2001:db8:0:c801::/64",
+      "2001:db8:0:c803::/64",
+      "2001:db8:0:c8ff::/64",
+    ];
+    assert.deepEqual(incoming, [...denied.map((cidr) => `deny ${cidr}`), "allow 0.0.0.0/0", "allow ::/0"]);
     assert.match(await undo(), /deleted our network ACL$/);
     assert.deepEqual(await network(), before);
   });
 
-  it('cuts a machine off at each of its interfaces, and gives each what it had', async () => {
+  it("cuts a machine off at each of its interfaces, and gives each what it had", async () => {
     await start();
-    const launched = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, Placement: { AvailabilityZone: zones[0] } }));
+    const launched = await lab.ec2.send(
+      new RunInstancesCommand({
+        ImageId: imageId,
+        MinCount: 1,
+        MaxCount: 1,
+        Placement: { AvailabilityZone: zones[0] },
+      }),
+    );
     const other = launched.Instances![0]!.InstanceId!;
-    await eventually('the other machine to run', () => lab.hypervisor.running.has(other));
-    await lab.aws.createBalancer({ name: 'web', zones: [zones[0], zones[1]], port: 80, targetPort: 8080, healthPath: '/', drainSeconds: 1, webAcl: 'web' });
-    const { Subnets } = await lab.ec2.send(new DescribeSubnetsCommand({ Filters: [{ Name: 'ipv6-native', Values: ['true'] }] }));
+    await eventually("the other machine to run", () => lab.hypervisor.running.has(other));
+    await lab.aws.createBalancer({
+      name: "web",
+      zones: [zones[0], zones[1]],
+      port: 80,
+      targetPort: 8080,
+      healthPath: "/",
+      drainSeconds: 1,
+      webAcl: "web",
+    });
+    const { Subnets } = await lab.ec2.send(
+      new DescribeSubnetsCommand({ Filters: [{ Name: "ipv6-native", Values: ["true"] }] }),
+    );
     const further = Subnets![0]!.SubnetId!;
     for (const InstanceId of [instance, other]) {
       const { NetworkInterface } = await lab.ec2.send(new CreateNetworkInterfaceCommand({ SubnetId: further }));
-      await lab.ec2.send(new AttachNetworkInterfaceCommand({ InstanceId, NetworkInterfaceId: NetworkInterface!.NetworkInterfaceId, DeviceIndex: 1 }));
+      await lab.ec2.send(
+        new AttachNetworkInterfaceCommand({
+          InstanceId,
+          NetworkInterfaceId: NetworkInterface!.NetworkInterfaceId,
+          DeviceIndex: 1,
+        }),
+      );
     }
     const before = await network();
-    const cutOff = async () => new Set((await lab.ec2.send(new DescribeNetworkAclsCommand({}))).NetworkAcls!.flatMap(({ IsDefault, Associations = [] }) => (IsDefault ? [] : Associations.map(({ SubnetId }) => SubnetId))));
-    const plan = await planFor(zonePartition, { scope: 'all', select: { names: [instance], zone: zones[0] } });
-    assert.deepEqual([plan.targets, plan.bystanders!].map((some) => some.map(({ id }) => id)), [[instance, other], [other]]);
+    const cutOff = async () =>
+      new Set(
+        (await lab.ec2.send(new DescribeNetworkAclsCommand({}))).NetworkAcls!.flatMap(
+          ({ IsDefault, Associations = [] }) => (IsDefault ? [] : Associations.map(({ SubnetId }) => SubnetId)),
+        ),
+      );
+    const plan = await planFor(zonePartition, { scope: "all", select: { names: [instance], zone: zones[0] } });
+    assert.deepEqual(
+      [plan.targets, plan.bystanders!].map((some) => some.map(({ id }) => id)),
+      [[instance, other], [other]],
+    );
     assert.match(plan.says, /; also in these subnets and cut off: ELB app\/web\/\w+$/);
-    let undo = await breakBy(zonePartition, { scope: 'all', select: { names: [instance], zone: zones[0] } });
+    let undo = await breakBy(zonePartition, { scope: "all", select: { names: [instance], zone: zones[0] } });
     assert.deepEqual(await cutOff(), new Set([(await machine()).SubnetId, further]));
     await undo();
     assert.deepEqual(await network(), before);
     undo = await breakBy(instanceIsolate, { select: { names: [instance] } });
-    assert.equal(new Set((await machine()).NetworkInterfaces!.flatMap(({ Groups = [] }) => Groups.map(({ GroupName }) => GroupName))).size, 1);
+    assert.equal(
+      new Set(
+        (await machine()).NetworkInterfaces!.flatMap(({ Groups = [] }) => Groups.map(({ GroupName }) => GroupName)),
+      ).size,
+      1,
+    );
     await undo();
     assert.deepEqual(await network(), before);
   });
 
-  for (const [fault, spec] of [[instanceIsolate, () => ({ names: [instance] })], [zonePartition, () => ({ zone: zones[0] })]] as const) {
+  for (const [fault, spec] of [
+    [instanceIsolate, () => ({ names: [instance] })],
+    [zonePartition, () => ({ zone: zones[0] })],
+  ] as const) {
     it(`puts back what it is told was never changed: ${fault.summary}`, async () => {
       await start(3_000);
       const before = await network();
       const undo = await breakBy(fault, { select: spec() });
-      assert.deepEqual(await network(), before, 'AWS tells of the past');
+      assert.deepEqual(await network(), before, "AWS tells of the past");
       await undo();
       lab.aws.catchUp();
       assert.deepEqual(await network(), before);
     });
   }
 
-  for (const [fault, right, on = ''] of [
-    [asgSuspend, 'autoscaling:ResumeProcesses'],
-    [asgLaunchFailure, 'autoscaling:UpdateAutoScalingGroup'],
+  for (const [fault, right, on = ""] of [
+    [asgSuspend, "autoscaling:ResumeProcesses"],
+    [asgLaunchFailure, "autoscaling:UpdateAutoScalingGroup"],
     // The fault itself does without: its own launch template has no instance profile.
-    [asgLaunchFailure, 'iam:PassRole', ' on the role of instance profile machine'],
+    [asgLaunchFailure, "iam:PassRole", " on the role of instance profile machine"],
   ] as const) {
     it(`changes no group where its undo lacks ${right}`, async () => {
       await start();
-      lab.aws.createGroup({ name: 'peer-1', zones: [zones[0]], userData: 'true', tags: {} });
-      await eventually('an instance in service', () => lab.aws.status().groups[0]!.inService === 1);
+      lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
+      await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
       const groups = () => {
         const { groups: all, launchTemplates } = lab.aws.normalForm() as Record<string, unknown>;
         return [all, launchTemplates];
       };
       const before = groups();
       lab.denied.add(right);
-      await assert.rejects(breakBy(fault, { select: { names: ['peer-1'] } }), { exitCode: 3, message: `refused: its undo needs ${right}${on} for peer-1, which these credentials lack; grant it, see firedrill permissions` });
+      await assert.rejects(breakBy(fault, { select: { names: ["peer-1"] } }), {
+        exitCode: 3,
+        message: `refused: its undo needs ${right}${on} for peer-1, which these credentials lack; grant it, see firedrill permissions`,
+      });
       assert.deepEqual(groups(), before);
       lab.denied.clear();
-      const undo = await breakBy(fault, { select: { names: ['peer-1'] } });
+      const undo = await breakBy(fault, { select: { names: ["peer-1"] } });
       assert.notDeepEqual(groups(), before);
       await undo();
       assert.deepEqual(groups(), before);
     });
   }
 
-  it('attaches a volume by the card that it had, and has it go with its instance again where it did before', async () => {
+  it("attaches a volume by the card that it had, and has it go with its instance again where it did before", async () => {
     await start();
-    const VolumeId = await lab.aws.createVolume({ name: 'data', zone: zones[0] });
-    await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: instance, Device: '/dev/xvdf', EbsCardIndex: 1 }));
-    const disk = async () => (await machine()).BlockDeviceMappings!.find(({ DeviceName }) => DeviceName === '/dev/xvdf')?.Ebs;
-    await eventually('the volume to be attached', async () => (await disk())?.Status === 'attached');
-    await lab.ec2.send(new ModifyInstanceAttributeCommand({ InstanceId: instance, BlockDeviceMappings: [{ DeviceName: '/dev/xvdf', Ebs: { DeleteOnTermination: true } }] }));
+    const VolumeId = await lab.aws.createVolume({ name: "data", zone: zones[0] });
+    await lab.ec2.send(
+      new AttachVolumeCommand({ VolumeId, InstanceId: instance, Device: "/dev/xvdf", EbsCardIndex: 1 }),
+    );
+    const disk = async () =>
+      (await machine()).BlockDeviceMappings!.find(({ DeviceName }) => DeviceName === "/dev/xvdf")?.Ebs;
+    await eventually("the volume to be attached", async () => (await disk())?.Status === "attached");
+    await lab.ec2.send(
+      new ModifyInstanceAttributeCommand({
+        InstanceId: instance,
+        BlockDeviceMappings: [{ DeviceName: "/dev/xvdf", Ebs: { DeleteOnTermination: true } }],
+      }),
+    );
     const undo = await breakBy(volumeDetach, { select: { names: [instance] } });
     await undo();
-    assert.deepEqual([(await disk())?.Status, (await disk())?.DeleteOnTermination, (await disk())?.EbsCardIndex], ['attached', true, 1]);
+    assert.deepEqual(
+      [(await disk())?.Status, (await disk())?.DeleteOnTermination, (await disk())?.EbsCardIndex],
+      ["attached", true, 1],
+    );
   });
 });

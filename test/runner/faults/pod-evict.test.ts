@@ -1,63 +1,72 @@
-import assert from 'node:assert/strict';
-import podEvict from '../../../runner/faults/pod-evict.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import podEvict from "../../../runner/faults/pod-evict.ts";
+import { underTest } from "./fault-under-test.ts";
 
-describe('pod-evict', () => {
-  it('asks again what a disruption budget refuses, and tells how often', async () => {
+describe("pod-evict", () => {
+  it("asks again what a disruption budget refuses, and tells how often", async () => {
     const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ['web-2', 'web-3'] } });
-    one.aws.kubernetes.budgetRefusals.set('web-3', 4);
+    const plan = await one.plan({ select: { names: ["web-2", "web-3"] } });
+    one.aws.kubernetes.budgetRefusals.set("web-3", 4);
     await one.inject(plan);
-    assert.deepEqual(one.aws.changes, ['create pods/eviction web-2', 'create pods/eviction web-3']);
+    assert.deepEqual(one.aws.changes, ["create pods/eviction web-2", "create pods/eviction web-3"]);
     assert.deepEqual(one.spared, []);
-    assert.match(one.notes.join('\n'), /the eviction of web-3 in shop was refused, retrying.*429[^]*web-3 in shop was evicted after 4 refusals/);
+    assert.match(
+      one.notes.join("\n"),
+      /the eviction of web-3 in shop was refused, retrying.*429[^]*web-3 in shop was evicted after 4 refusals/,
+    );
   });
 
-  it('takes a refusal until its deadline for an answer: the pod is spared', async () => {
+  it("takes a refusal until its deadline for an answer: the pod is spared", async () => {
     const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ['web-2', 'web-3'] }, within: '5s' });
+    const plan = await one.plan({ select: { names: ["web-2", "web-3"] }, within: "5s" });
     assert.equal(plan.waitsMs, 5_000);
-    one.aws.kubernetes.budgetRefusals.set('web-3', 1_000);
+    one.aws.kubernetes.budgetRefusals.set("web-3", 1_000);
     await one.inject(plan);
-    assert.deepEqual(one.aws.changes, ['create pods/eviction web-2']);
-    assert.deepEqual(one.spared, ['uid-pods-web-3']);
-    assert.match(one.notes.join('\n'), /web-3 in shop was not evicted: its disruption budget refused \d+ times/);
+    assert.deepEqual(one.aws.changes, ["create pods/eviction web-2"]);
+    assert.deepEqual(one.spared, ["uid-pods-web-3"]);
+    assert.match(one.notes.join("\n"), /web-3 in shop was not evicted: its disruption budget refused \d+ times/);
   });
 
-  it('waits for no budget any more once the run is to end, and holds up no undo before', async () => {
+  it("waits for no budget any more once the run is to end, and holds up no undo before", async () => {
     const said: string[] = [];
     const stopping = new AbortController();
     const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ['web-3'] }, within: '10m' });
-    one.aws.kubernetes.budgetRefusals.set('web-3', 1_000);
-    one.clock.schedule(one.clock.now() + 20_000, () => stopping.abort(new Error('interrupted')));
+    const plan = await one.plan({ select: { names: ["web-3"] }, within: "10m" });
+    one.aws.kubernetes.budgetRefusals.set("web-3", 1_000);
+    one.clock.schedule(one.clock.now() + 20_000, () => stopping.abort(new Error("interrupted")));
     const fromMs = one.clock.now();
-    await one.inject(plan, 'run-1', { stopping: stopping.signal, allMarked: () => void said.push('all is marked') });
+    await one.inject(plan, "run-1", { stopping: stopping.signal, allMarked: () => void said.push("all is marked") });
     assert.equal(one.clock.now() - fromMs, 20_000);
-    assert.deepEqual([one.aws.changes, one.spared, said], [[], ['uid-pods-web-3'], ['all is marked']]);
+    assert.deepEqual([one.aws.changes, one.spared, said], [[], ["uid-pods-web-3"], ["all is marked"]]);
     assert.match(one.notes.at(-1)!, /web-3 in shop was not evicted: its disruption budget refused \d+ times/);
   });
 
-  it('looks at the uid first: an eviction that fails on it would use the budget up', async () => {
+  it("looks at the uid first: an eviction that fails on it would use the budget up", async () => {
     const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ['db-0'] } });
-    one.aws.kubernetes.get('pods', 'db-0').metadata.uid = 'another';
+    const plan = await one.plan({ select: { names: ["db-0"] } });
+    one.aws.kubernetes.get("pods", "db-0").metadata.uid = "another";
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, []);
-    assert.deepEqual(one.spared, ['uid-pods-db-0']);
+    assert.deepEqual(one.spared, ["uid-pods-db-0"]);
   });
 });
 
-describe('evictions', () => {
-  it('says at once that a pod with two budgets cannot be evicted, and asks no more', async () => {
+describe("evictions", () => {
+  it("says at once that a pod with two budgets cannot be evicted, and asks no more", async () => {
     const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ['web-2'] } });
-    one.aws.kubernetes.twoBudgets.add('web-2');
-    assert.match((await one.plan({ select: { names: ['web-2'] } })).objections[0]!, /^web-2 matches more than one disruption budget, so the API will not evict it/);
+    const plan = await one.plan({ select: { names: ["web-2"] } });
+    one.aws.kubernetes.twoBudgets.add("web-2");
+    assert.match(
+      (await one.plan({ select: { names: ["web-2"] } })).objections[0]!,
+      /^web-2 matches more than one disruption budget, so the API will not evict it/,
+    );
     one.aws.kubernetes.reads.length = 0;
     await one.inject(plan);
-    assert.equal(one.aws.kubernetes.reads.filter((read) => read === 'create pods/eviction').length, 1);
-    assert.deepEqual(one.spared, ['uid-pods-web-2']);
-    assert.match(one.notes[0]!, /does not evict a pod that matches more than one disruption budget; keep only one budget, or use pod-kill/);
+    assert.equal(one.aws.kubernetes.reads.filter((read) => read === "create pods/eviction").length, 1);
+    assert.deepEqual(one.spared, ["uid-pods-web-2"]);
+    assert.match(
+      one.notes[0]!,
+      /does not evict a pod that matches more than one disruption budget; keep only one budget, or use pod-kill/,
+    );
   });
 });

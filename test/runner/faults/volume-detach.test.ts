@@ -1,91 +1,103 @@
-import assert from 'node:assert/strict';
-import volumeDetach from '../../../runner/faults/volume-detach.ts';
-import { FakeAws } from './fake-aws.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import volumeDetach from "../../../runner/faults/volume-detach.ts";
+import { FakeAws } from "./fake-aws.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const peer2 = { select: { names: ['peer-2'] } };
+const peer2 = { select: { names: ["peer-2"] } };
 
-describe('volume-detach', () => {
-  it('objects to a volume that several instances may share', async () => {
+describe("volume-detach", () => {
+  it("objects to a volume that several instances may share", async () => {
     const one = underTest(volumeDetach);
     for (const volume of one.aws.volumes.values()) Object.assign(volume, { isMultiAttach: true });
-    assert.match((await one.plan({ select: { names: ['peer-1'] } })).objections.join(), /^volume \S+ has Multi-Attach enabled/);
+    assert.match(
+      (await one.plan({ select: { names: ["peer-1"] } })).objections.join(),
+      /^volume \S+ has Multi-Attach enabled/,
+    );
   });
 
-  it('leaves a volume where something else has attached it', async () => {
+  it("leaves a volume where something else has attached it", async () => {
     const one = underTest(volumeDetach);
     const plan = await one.plan(peer2);
     await one.inject(plan);
-    one.aws.volumes.get('vol-2')!.attachment = { instanceId: 'i-9', state: 'attached', device: '/dev/xvdf' };
+    one.aws.volumes.get("vol-2")!.attachment = { instanceId: "i-9", state: "attached", device: "/dev/xvdf" };
     assert.match(await one.undo(plan), /vol-2 is now attached to i-9: left there/);
-    assert.ok(!one.aws.changes.includes('AttachVolume vol-2'));
+    assert.ok(!one.aws.changes.includes("AttachVolume vol-2"));
   });
 
-  it('attaches a volume again that was still on its way off, and told to be attached, when the undo began', async () => {
+  it("attaches a volume again that was still on its way off, and told to be attached, when the undo began", async () => {
     const one = underTest(volumeDetach);
     const plan = await one.plan(peer2);
-    one.aws.meddle = (what) => (what.startsWith('DetachVolume') ? 'ignored' : undefined);
+    one.aws.meddle = (what) => (what.startsWith("DetachVolume") ? "ignored" : undefined);
     await one.inject(plan);
-    one.clock.schedule(one.clock.now() + 10_000, () => Object.assign(one.aws.volumes.get('vol-2')!, { state: 'available', attachment: undefined }));
-    assert.equal(await one.undo(plan), 'reattached vol-2 to peer-2');
+    one.clock.schedule(one.clock.now() + 10_000, () =>
+      Object.assign(one.aws.volumes.get("vol-2")!, { state: "available", attachment: undefined }),
+    );
+    assert.equal(await one.undo(plan), "reattached vol-2 to peer-2");
     await one.clock.advance(10_000);
-    assert.equal(one.aws.volumes.get('vol-2')!.attachment?.instanceId, 'i-2');
+    assert.equal(one.aws.volumes.get("vol-2")!.attachment?.instanceId, "i-2");
   });
 
-  it('tells a human how a volume goes with its instance again', async () => {
+  it("tells a human how a volume goes with its instance again", async () => {
     const one = underTest(volumeDetach);
-    one.aws.instances.get('i-2')!.volumes = [{ id: 'vol-2', device: '/dev/xvdf', deleteOnTermination: true }];
+    one.aws.instances.get("i-2")!.volumes = [{ id: "vol-2", device: "/dev/xvdf", deleteOnTermination: true }];
     assert.deepEqual(one.byHand(await one.plan(peer2)), [
-      'aws ec2 attach-volume --volume-id vol-2 --instance-id i-2 --device /dev/xvdf --region eu-west-1',
+      "aws ec2 attach-volume --volume-id vol-2 --instance-id i-2 --device /dev/xvdf --region eu-west-1",
       `aws ec2 modify-instance-attribute --instance-id i-2 --block-device-mappings '[{"DeviceName":"/dev/xvdf","Ebs":{"DeleteOnTermination":true}}]' --region eu-west-1`,
     ]);
   });
 
-  it('leaves a volume to the replacement of its instance', async () => {
+  it("leaves a volume to the replacement of its instance", async () => {
     const one = underTest(volumeDetach);
     const plan = await one.plan(peer2);
     await one.inject(plan);
-    one.aws.instances.get('i-2')!.state = 'terminated';
+    one.aws.instances.get("i-2")!.state = "terminated";
     assert.match(await one.undo(plan), /peer-2 \(i-2\) is gone, and its replacement will attach it/);
-    assert.ok(!one.aws.changes.includes('AttachVolume vol-2'));
+    assert.ok(!one.aws.changes.includes("AttachVolume vol-2"));
   });
 
-  it('has a volume go with its instance again where it did before', async () => {
+  it("has a volume go with its instance again where it did before", async () => {
     const one = underTest(volumeDetach);
-    const had = [{ id: 'vol-2', device: '/dev/xvdf', deleteOnTermination: true }];
-    one.aws.instances.get('i-2')!.volumes = had;
+    const had = [{ id: "vol-2", device: "/dev/xvdf", deleteOnTermination: true }];
+    one.aws.instances.get("i-2")!.volumes = had;
     const plan = await one.plan(peer2);
     await one.inject(plan);
     await one.undo(plan);
-    assert.deepEqual(one.aws.instances.get('i-2')!.volumes, had);
+    assert.deepEqual(one.aws.instances.get("i-2")!.volumes, had);
   });
 
-  it('has a volume go with its instance again whichever answer is from the past', async () => {
+  it("has a volume go with its instance again whichever answer is from the past", async () => {
     for (let every = 6; every <= 12; every += 1) {
       const aws = new FakeAws();
-      const had = [{ id: 'vol-2', device: '/dev/xvdf', deleteOnTermination: true }];
-      aws.instances.get('i-2')!.volumes = had;
+      const had = [{ id: "vol-2", device: "/dev/xvdf", deleteOnTermination: true }];
+      aws.instances.get("i-2")!.volumes = had;
       const ec2 = await aws.world().ec2();
       let looks = 0;
       const volumes: typeof ec2.volumes = async (options) => {
         const now = await ec2.volumes(options);
-        return (looks += 1) % every === 0 ? now.map((volume) => ({ ...volume, state: 'available', attachment: undefined })) : now;
+        return (looks += 1) % every === 0
+          ? now.map((volume) => ({ ...volume, state: "available", attachment: undefined }))
+          : now;
       };
       const one = underTest(volumeDetach, aws, { ...aws.world(), ec2: async () => ({ ...ec2, volumes }) });
       const plan = await one.plan(peer2);
       await one.inject(plan);
       await one.undo(plan);
-      assert.deepEqual(aws.instances.get('i-2')!.volumes, had, `every ${every}th`);
+      assert.deepEqual(aws.instances.get("i-2")!.volumes, had, `every ${every}th`);
     }
   });
 
-  it('says beforehand that a device name may be taken until a reboot, as the volume goes by force', async () => {
-    assert.match((await underTest(volumeDetach).plan(peer2)).says, /DetachVolume with force, undone by AttachVolume .*; the OS may need a reboot before it can reuse the device name\)$/);
+  it("says beforehand that a device name may be taken until a reboot, as the volume goes by force", async () => {
+    assert.match(
+      (await underTest(volumeDetach).plan(peer2)).says,
+      /DetachVolume with force, undone by AttachVolume .*; the OS may need a reboot before it can reuse the device name\)$/,
+    );
   });
 
-  it('takes only data volumes', async () => {
+  it("takes only data volumes", async () => {
     const one = underTest(volumeDetach);
-    one.aws.instances.get('i-2')!.volumes = [{ id: 'vol-root', device: '/dev/sda', deleteOnTermination: true, isRoot: true }];
+    one.aws.instances.get("i-2")!.volumes = [
+      { id: "vol-root", device: "/dev/sda", deleteOnTermination: true, isRoot: true },
+    ];
     await assert.rejects(one.plan(peer2), /matches no running instance with a data volume/);
   });
 });

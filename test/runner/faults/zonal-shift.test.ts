@@ -1,48 +1,74 @@
-import assert from 'node:assert/strict';
-import zonalShift from '../../../runner/faults/zonal-shift.ts';
-import { front } from './fake-shifts.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import zonalShift from "../../../runner/faults/zonal-shift.ts";
+import { front } from "./fake-shifts.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const spec = { select: { names: ['front'], zone: 'eu-west-1b' }, for: 60_000 };
+const spec = { select: { names: ["front"], zone: "eu-west-1b" }, for: 60_000 };
 
-describe('zonal-shift', () => {
-  it('moves traffic away by the id of the zone, and is in force once the name leads nowhere there', async () => {
+describe("zonal-shift", () => {
+  it("moves traffic away by the id of the zone, and is in force once the name leads nowhere there", async () => {
     const one = underTest(zonalShift);
     const plan = await one.plan(spec);
-    assert.equal(plan.says, 'move traffic of load balancer front away from eu-west-1b (StartZonalShift, undone by CancelZonalShift, which can\'t be tested in advance; it expires after 16 min)');
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[false, 'the name of load balancer front still resolves to an address in eu-west-1b']]);
+    assert.equal(
+      plan.says,
+      "move traffic of load balancer front away from eu-west-1b (StartZonalShift, undone by CancelZonalShift, which can't be tested in advance; it expires after 16 min)",
+    );
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took, says }) => [took, says]),
+      [[false, "the name of load balancer front still resolves to an address in eu-west-1b"]],
+    );
     await one.inject(plan);
-    assert.deepEqual(one.aws.shifts.inForce().map(({ resource, awayFrom, comment }) => [resource, awayFrom, comment]), [[front.arn, 'euw1-az2', 'firedrill run-1 f staging k d']]);
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[true, 'the name of load balancer front no longer resolves to an address in eu-west-1b']]);
-    assert.equal(await one.undo(plan), 'traffic of load balancer front may go to eu-west-1b again');
+    assert.deepEqual(
+      one.aws.shifts.inForce().map(({ resource, awayFrom, comment }) => [resource, awayFrom, comment]),
+      [[front.arn, "euw1-az2", "firedrill run-1 f staging k d"]],
+    );
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took, says }) => [took, says]),
+      [[true, "the name of load balancer front no longer resolves to an address in eu-west-1b"]],
+    );
+    assert.equal(await one.undo(plan), "traffic of load balancer front may go to eu-west-1b again");
     assert.deepEqual([one.aws.shifts.inForce(), one.missed], [[], []]);
   });
 
-  it('does not take it for in force because AWS says so', async () => {
+  it("does not take it for in force because AWS says so", async () => {
     const one = underTest(zonalShift);
     one.aws.shifts.isIgnored = true;
     const plan = await one.plan(spec);
     await one.inject(plan);
-    assert.deepEqual((await one.observe(plan)).map(({ took }) => took), [false]);
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took }) => took),
+      [false],
+    );
   });
 
-  it('objects where no shift is allowed, and where traffic is moved already', async () => {
+  it("objects where no shift is allowed, and where traffic is moved already", async () => {
     const one = underTest(zonalShift);
-    await one.inject(await one.plan({ ...spec, select: { zone: 'eu-west-1a' } }), 'another-run');
-    assert.match((await one.plan(spec)).objections.join(), /^traffic of load balancer front is already shifted away from euw1-az1; cancel that shift first/);
+    await one.inject(await one.plan({ ...spec, select: { zone: "eu-west-1a" } }), "another-run");
+    assert.match(
+      (await one.plan(spec)).objections.join(),
+      /^traffic of load balancer front is already shifted away from euw1-az1; cancel that shift first/,
+    );
     one.aws.shifts.closed.add(front.arn);
-    assert.deepEqual((await one.plan(spec)).objections, ['load balancer front does not allow zonal shifts; set its attribute zonal_shift.config.enabled to true']);
+    assert.deepEqual((await one.plan(spec)).objections, [
+      "load balancer front does not allow zonal shifts; set its attribute zonal_shift.config.enabled to true",
+    ]);
   });
 
-  it('wants a zone, and says which load balancers are there when it finds none of that name', async () => {
-    await assert.rejects(underTest(zonalShift).plan({ select: { names: ['front'] } }), /response f: select\.zone is missing; give the zone to move traffic away from, such as \$zone/);
-    await assert.rejects(underTest(zonalShift).plan({ select: { names: ['back'], zone: 'eu-west-1b' } }), /matches no load balancer in eu-west-1b; there are front/);
+  it("wants a zone, and says which load balancers are there when it finds none of that name", async () => {
+    await assert.rejects(
+      underTest(zonalShift).plan({ select: { names: ["front"] } }),
+      /response f: select\.zone is missing; give the zone to move traffic away from, such as \$zone/,
+    );
+    await assert.rejects(
+      underTest(zonalShift).plan({ select: { names: ["back"], zone: "eu-west-1b" } }),
+      /matches no load balancer in eu-west-1b; there are front/,
+    );
   });
 
-  it('knows its own shift again when the answer to its beginning was lost', async () => {
+  it("knows its own shift again when the answer to its beginning was lost", async () => {
     const one = underTest(zonalShift);
     const plan = await one.plan(spec);
-    one.aws.fails = { at: 0, when: 'after' };
+    one.aws.fails = { at: 0, when: "after" };
     await assert.rejects(one.inject(plan), /was answered by nobody/);
     // The SDK tries again, and AWS tells of a conflict.
     await one.inject(plan);
@@ -50,15 +76,17 @@ describe('zonal-shift', () => {
     assert.deepEqual(one.aws.shifts.inForce(), []);
   });
 
-  it('leaves a shift that somebody else has begun meanwhile, and says so', async () => {
+  it("leaves a shift that somebody else has begun meanwhile, and says so", async () => {
     const one = underTest(zonalShift);
     const plan = await one.plan(spec);
     await one.inject(plan);
     const client = one.aws.shifts.client();
     await client.cancel(one.aws.shifts.inForce()[0]!.id);
-    await client.start({ resource: front.arn, awayFrom: 'euw1-az3', comment: 'by hand', minutes: 60 });
-    assert.equal(await one.undo(plan), 'nothing to undo: the shift had already ended');
-    assert.deepEqual(one.missed, ['someone else has shifted traffic of load balancer front away from euw1-az3 in the meantime']);
+    await client.start({ resource: front.arn, awayFrom: "euw1-az3", comment: "by hand", minutes: 60 });
+    assert.equal(await one.undo(plan), "nothing to undo: the shift had already ended");
+    assert.deepEqual(one.missed, [
+      "someone else has shifted traffic of load balancer front away from euw1-az3 in the meantime",
+    ]);
     assert.equal(one.aws.shifts.inForce().length, 1);
   });
 });

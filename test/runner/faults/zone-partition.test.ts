@@ -1,188 +1,274 @@
-import assert from 'node:assert/strict';
-import zonePartition from '../../../runner/faults/zone-partition.ts';
-import { fakeEtcd } from '../../contracts/fake-etcd.ts';
-import { FakeAws } from './fake-aws.ts';
-import { underTest } from './fault-under-test.ts';
+import assert from "node:assert/strict";
+import zonePartition from "../../../runner/faults/zone-partition.ts";
+import { fakeEtcd } from "../../contracts/fake-etcd.ts";
+import { FakeAws } from "./fake-aws.ts";
+import { underTest } from "./fault-under-test.ts";
 
-const zoneB = { select: { role: 'etcd', zone: 'eu-west-1b' } };
+const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
 
-describe('zone-partition', () => {
-  it('counts pods that have an address in its subnets and their node elsewhere', async () => {
+describe("zone-partition", () => {
+  it("counts pods that have an address in its subnets and their node elsewhere", async () => {
     const aws = new FakeAws();
     const one = underTest(zonePartition, aws, { ...aws.world(), etcd: async () => fakeEtcd(aws) });
-    const pod = (name: string, node: number, podIP: string, phase = 'Running') => aws.kubernetes.pod(name, {}, node, undefined, { status: { podIP, phase } });
-    pod('own-interface', 1, '10.200.1.70');
-    pod('on-a-target', 4, '10.200.1.71');
-    pod('finished', 1, '10.200.1.72', 'Succeeded');
-    pod('on-a-dead-node', 2, '10.200.1.73');
-    aws.instances.get('i-2')!.state = 'terminated';
+    const pod = (name: string, node: number, podIP: string, phase = "Running") =>
+      aws.kubernetes.pod(name, {}, node, undefined, { status: { podIP, phase } });
+    pod("own-interface", 1, "10.200.1.70");
+    pod("on-a-target", 4, "10.200.1.71");
+    pod("finished", 1, "10.200.1.72", "Succeeded");
+    pod("on-a-dead-node", 2, "10.200.1.73");
+    aws.instances.get("i-2")!.state = "terminated";
     const plan = await one.plan(zoneB);
-    assert.deepEqual(plan.bystanders!.map(({ name, roles }) => [name, roles]), [['own-interface', ['pods']]]);
-    assert.deepEqual(plan.targets.map(({ name }) => name), ['peer-4', 'peer-5', 'peer-6', 'own-interface']);
-    assert.deepEqual((await one.observe(plan)).map(({ took }) => took), [false, false, false, false]);
+    assert.deepEqual(
+      plan.bystanders!.map(({ name, roles }) => [name, roles]),
+      [["own-interface", ["pods"]]],
+    );
+    assert.deepEqual(
+      plan.targets.map(({ name }) => name),
+      ["peer-4", "peer-5", "peer-6", "own-interface"],
+    );
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took }) => took),
+      [false, false, false, false],
+    );
     await one.inject(plan);
-    assert.deepEqual((await one.observe(plan)).map(({ took }) => took), [true, true, true, true]);
+    assert.deepEqual(
+      (await one.observe(plan)).map(({ took }) => took),
+      [true, true, true, true],
+    );
   });
 
-  it('names machines in its subnets that EC2 does not list', async () => {
+  it("names machines in its subnets that EC2 does not list", async () => {
     const one = underTest(zonePartition);
-    one.aws.interfaces.set('eni-auto', { id: 'eni-auto', instance: 'i-managed', subnet: 'subnet-b', vpc: 'vpc-1', groups: [] });
+    one.aws.interfaces.set("eni-auto", {
+      id: "eni-auto",
+      instance: "i-managed",
+      subnet: "subnet-b",
+      vpc: "vpc-1",
+      groups: [],
+    });
     assert.match((await one.plan(zoneB)).says, /subnets and cut off: i-managed$/);
   });
 
-  it('denies the other zones in both directions and allows the rest', async () => {
+  it("denies the other zones in both directions and allows the rest", async () => {
     const one = underTest(zonePartition);
     const plan = await one.plan(zoneB);
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, [
-      'CreateNetworkAcl',
-      'CreateNetworkAclEntry out 1 deny 10.200.0.0/24 protocol -1',
-      'CreateNetworkAclEntry out 2 deny 10.200.2.0/24 protocol -1',
-      'CreateNetworkAclEntry out 3 allow 0.0.0.0/0 protocol -1',
-      'CreateNetworkAclEntry in 1 deny 10.200.0.0/24 protocol -1',
-      'CreateNetworkAclEntry in 2 deny 10.200.2.0/24 protocol -1',
-      'CreateNetworkAclEntry in 3 allow 0.0.0.0/0 protocol -1',
-      'ReplaceNetworkAclAssociation aclassoc-b',
+      "CreateNetworkAcl",
+      "CreateNetworkAclEntry out 1 deny 10.200.0.0/24 protocol -1",
+      "CreateNetworkAclEntry out 2 deny 10.200.2.0/24 protocol -1",
+      "CreateNetworkAclEntry out 3 allow 0.0.0.0/0 protocol -1",
+      "CreateNetworkAclEntry in 1 deny 10.200.0.0/24 protocol -1",
+      "CreateNetworkAclEntry in 2 deny 10.200.2.0/24 protocol -1",
+      "CreateNetworkAclEntry in 3 allow 0.0.0.0/0 protocol -1",
+      "ReplaceNetworkAclAssociation aclassoc-b",
     ]);
-    assert.deepEqual(plan.targets.map(({ name, survives }) => [name, survives]), [['peer-4', true], ['peer-5', true], ['peer-6', true]]);
+    assert.deepEqual(
+      plan.targets.map(({ name, survives }) => [name, survives]),
+      [
+        ["peer-4", true],
+        ["peer-5", true],
+        ["peer-6", true],
+      ],
+    );
   });
 
-  it('cuts all subnets off in which the selected machines have an interface, and counts whoever else has one there', async () => {
+  it("cuts all subnets off in which the selected machines have an interface, and counts whoever else has one there", async () => {
     const one = underTest(zonePartition);
-    one.aws.acls.get('acl-main')!.ties['subnet-b2'] = 'aclassoc-b2';
-    Object.assign(one.aws.instances.get('i-4')!, { otherSubnets: ['subnet-b2'] });
-    Object.assign(one.aws.instances.get('i-5')!, { subnet: 'subnet-b3', otherSubnets: ['subnet-b2'] });
-    Object.assign(one.aws.instances.get('i-6')!, { subnet: 'subnet-b3' });
-    one.aws.interfaces.set('eni-nat', { id: 'eni-nat', instance: undefined, subnet: 'subnet-b2', vpc: 'vpc-1', groups: [], description: 'Interface for NAT Gateway nat-1' });
-    const plan = await one.plan({ select: { names: ['peer-4'], zone: 'eu-west-1b' } });
-    assert.deepEqual([plan.targets, plan.bystanders!].map((some) => some.map(({ name }) => name)), [['peer-4', 'peer-5'], ['peer-5']]);
-    assert.match(plan.says, /; peer-5 also has an interface in subnet-b3, which is not cut off; also in these subnets and cut off: Interface for NAT Gateway nat-1$/);
+    one.aws.acls.get("acl-main")!.ties["subnet-b2"] = "aclassoc-b2";
+    Object.assign(one.aws.instances.get("i-4")!, { otherSubnets: ["subnet-b2"] });
+    Object.assign(one.aws.instances.get("i-5")!, { subnet: "subnet-b3", otherSubnets: ["subnet-b2"] });
+    Object.assign(one.aws.instances.get("i-6")!, { subnet: "subnet-b3" });
+    one.aws.interfaces.set("eni-nat", {
+      id: "eni-nat",
+      instance: undefined,
+      subnet: "subnet-b2",
+      vpc: "vpc-1",
+      groups: [],
+      description: "Interface for NAT Gateway nat-1",
+    });
+    const plan = await one.plan({ select: { names: ["peer-4"], zone: "eu-west-1b" } });
+    assert.deepEqual(
+      [plan.targets, plan.bystanders!].map((some) => some.map(({ name }) => name)),
+      [["peer-4", "peer-5"], ["peer-5"]],
+    );
+    assert.match(
+      plan.says,
+      /; peer-5 also has an interface in subnet-b3, which is not cut off; also in these subnets and cut off: Interface for NAT Gateway nat-1$/,
+    );
     await one.inject(plan);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-c']);
+    assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-c"]);
     await one.undo(plan);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-b', 'subnet-b2', 'subnet-c']);
+    assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-b2", "subnet-c"]);
   });
 
-  it('says of a machine with an interface elsewhere that it is not cut off there, and takes nobody else\'s word that it is', async () => {
+  it("says of a machine with an interface elsewhere that it is not cut off there, and takes nobody else's word that it is", async () => {
     const aws = new FakeAws();
-    Object.assign(aws.instances.get('i-5')!, { otherSubnets: ['subnet-b2'] });
-    aws.subnetTags = { 'subnet-b': { tier: 'data' } };
+    Object.assign(aws.instances.get("i-5")!, { otherSubnets: ["subnet-b2"] });
+    aws.subnetTags = { "subnet-b": { tier: "data" } };
     const one = underTest(zonePartition, aws, { ...aws.world(), etcd: async () => fakeEtcd(aws) });
-    const plan = await one.plan({ ...zoneB, subnets: { tier: 'data' } });
+    const plan = await one.plan({ ...zoneB, subnets: { tier: "data" } });
     assert.match(plan.says, /; peer-5 also has an interface in subnet-b2, which is not cut off$/);
     await one.inject(plan);
-    const ofPeer5 = async (before = plan.before) => (await one.observe({ ...plan, before: before! })).find(({ id }) => id === 'i-5')!;
-    assert.deepEqual([(await ofPeer5()).took, (await ofPeer5()).partly], [true, true], 'its own member is cut off');
-    const { 'i-5': _own, ...others } = plan.before!;
-    assert.equal((await ofPeer5(others)).took, false, 'nobody can ask what runs there');
+    const ofPeer5 = async (before = plan.before) =>
+      (await one.observe({ ...plan, before: before! })).find(({ id }) => id === "i-5")!;
+    assert.deepEqual([(await ofPeer5()).took, (await ofPeer5()).partly], [true, true], "its own member is cut off");
+    const { "i-5": _own, ...others } = plan.before!;
+    assert.equal((await ofPeer5(others)).took, false, "nobody can ask what runs there");
   });
 
   it("keeps the user's own rules behind the denials, and denies IPv6 as it does IPv4", async () => {
     const one = underTest(zonePartition);
-    one.aws.moreCidrs = [['2001:db8:0:a::/64'], [], []];
-    one.aws.acls.get('acl-main')!.rules = [
-      { number: 90, egress: false, action: 'deny', cidr: '198.51.100.0/24' },
-      { number: 100, egress: false, action: 'allow', cidr: '0.0.0.0/0' },
-      { number: 101, egress: false, action: 'allow', cidr: '::/0', only: { Protocol: '6', PortRange: { From: 443, To: 443 } } },
+    one.aws.moreCidrs = [["2001:db8:0:a::/64"], [], []];
+    one.aws.acls.get("acl-main")!.rules = [
+      { number: 90, egress: false, action: "deny", cidr: "198.51.100.0/24" },
+      { number: 100, egress: false, action: "allow", cidr: "0.0.0.0/0" },
+      {
+        number: 101,
+        egress: false,
+        action: "allow",
+        cidr: "::/0",
+        only: { Protocol: "6", PortRange: { From: 443, To: 443 } },
+      },
     ];
     await one.inject(await one.plan(zoneB));
-    assert.deepEqual(one.aws.changes.filter((change) => change.startsWith('CreateNetworkAclEntry in')), [
-      'CreateNetworkAclEntry in 1 deny 10.200.0.0/24 protocol -1',
-      'CreateNetworkAclEntry in 2 deny 10.200.2.0/24 protocol -1',
-      'CreateNetworkAclEntry in 3 deny 2001:db8:0:a::/64 protocol -1',
-      'CreateNetworkAclEntry in 4 deny 198.51.100.0/24 protocol -1',
-      'CreateNetworkAclEntry in 5 allow 0.0.0.0/0 protocol -1',
-      'CreateNetworkAclEntry in 6 allow ::/0 protocol 6 ports 443-443',
-    ]);
+    assert.deepEqual(
+      one.aws.changes.filter((change) => change.startsWith("CreateNetworkAclEntry in")),
+      [
+        "CreateNetworkAclEntry in 1 deny 10.200.0.0/24 protocol -1",
+        "CreateNetworkAclEntry in 2 deny 10.200.2.0/24 protocol -1",
+        "CreateNetworkAclEntry in 3 deny 2001:db8:0:a::/64 protocol -1",
+        "CreateNetworkAclEntry in 4 deny 198.51.100.0/24 protocol -1",
+        "CreateNetworkAclEntry in 5 allow 0.0.0.0/0 protocol -1",
+        "CreateNetworkAclEntry in 6 allow ::/0 protocol 6 ports 443-443",
+      ],
+    );
   });
 
-  it('objects to more rules than an ACL holds: 18 denials and one that allows the rest fit', async () => {
+  it("objects to more rules than an ACL holds: 18 denials and one that allows the rest fit", async () => {
     const one = underTest(zonePartition);
     one.aws.moreCidrs = [Array.from({ length: 16 }, (_, index) => `10.201.${index}.0/24`), [], []];
     assert.deepEqual((await one.plan(zoneB)).objections, []);
-    one.aws.moreCidrs[0]!.push('10.202.0.0/24');
+    one.aws.moreCidrs[0]!.push("10.202.0.0/24");
     const { objections } = await one.plan(zoneB);
-    assert.match(objections[0]!, /^20 outbound rules are needed .* an ACL only holds 19 besides its default rule; use scope: all$/);
-    assert.deepEqual((await one.plan({ ...zoneB, scope: 'all' })).objections, []);
+    assert.match(
+      objections[0]!,
+      /^20 outbound rules are needed .* an ACL only holds 19 besides its default rule; use scope: all$/,
+    );
+    assert.deepEqual((await one.plan({ ...zoneB, scope: "all" })).objections, []);
   });
 
-  it('counts rules of IPv4 and IPv6 together, and the last one of each', async () => {
+  it("counts rules of IPv4 and IPv6 together, and the last one of each", async () => {
     const one = underTest(zonePartition);
-    one.aws.moreCidrs = [[...Array.from({ length: 14 }, (_, index) => `10.201.${index}.0/24`), '2001:db8:0:a::/64'], [], []];
+    one.aws.moreCidrs = [
+      [...Array.from({ length: 14 }, (_, index) => `10.201.${index}.0/24`), "2001:db8:0:a::/64"],
+      [],
+      [],
+    ];
     assert.deepEqual((await one.plan(zoneB)).objections, []);
-    one.aws.moreCidrs[0]!.push('2001:db8:0:b::/64');
-    assert.match((await one.plan(zoneB)).objections[0]!, /^19 outbound rules are needed .* an ACL only holds 18 besides its default rule; use scope: all$/);
+    one.aws.moreCidrs[0]!.push("2001:db8:0:b::/64");
+    assert.match(
+      (await one.plan(zoneB)).objections[0]!,
+      /^19 outbound rules are needed .* an ACL only holds 18 besides its default rule; use scope: all$/,
+    );
   });
 
-  it('finds the zone of the leader, with all that stands there', async () => {
-    const { targets, says } = await underTest(zonePartition).plan({ select: { role: 'etcd', leader: true } });
-    assert.deepEqual(targets.map(({ name }) => name), ['peer-1', 'peer-2', 'peer-3']);
+  it("finds the zone of the leader, with all that stands there", async () => {
+    const { targets, says } = await underTest(zonePartition).plan({ select: { role: "etcd", leader: true } });
+    assert.deepEqual(
+      targets.map(({ name }) => name),
+      ["peer-1", "peer-2", "peer-3"],
+    );
     assert.match(says, /cut eu-west-1a off/);
-    await assert.rejects(underTest(zonePartition).plan({ select: { role: 'etcd' } }), /choose the zone to cut off/);
+    await assert.rejects(underTest(zonePartition).plan({ select: { role: "etcd" } }), /choose the zone to cut off/);
   });
 
-  it('cuts only the subnets off that have the tags it was given', async () => {
+  it("cuts only the subnets off that have the tags it was given", async () => {
     const one = underTest(zonePartition);
-    one.aws.subnetTags = { 'subnet-b': { tier: 'data' } };
-    assert.equal((await one.plan({ ...zoneB, subnets: { tier: 'data' } })).targets.length, 3);
-    await assert.rejects(one.plan({ ...zoneB, subnets: { tier: 'web' } }), /none of subnet-b in eu-west-1b has the tags tier=web/);
+    one.aws.subnetTags = { "subnet-b": { tier: "data" } };
+    assert.equal((await one.plan({ ...zoneB, subnets: { tier: "data" } })).targets.length, 3);
+    await assert.rejects(
+      one.plan({ ...zoneB, subnets: { tier: "web" } }),
+      /none of subnet-b in eu-west-1b has the tags tier=web/,
+    );
   });
 
-  it('names those who share the subnet, and counts them as hit', async () => {
+  it("names those who share the subnet, and counts them as hit", async () => {
     const one = underTest(zonePartition);
-    const { bystanders, targets } = await one.plan({ select: { names: ['peer-4'], zone: 'eu-west-1b' } });
-    assert.deepEqual(bystanders?.map(({ name }) => name), ['peer-5', 'peer-6']);
+    const { bystanders, targets } = await one.plan({ select: { names: ["peer-4"], zone: "eu-west-1b" } });
+    assert.deepEqual(
+      bystanders?.map(({ name }) => name),
+      ["peer-5", "peer-6"],
+    );
     assert.equal(targets.length, 3);
   });
 
-  it('tells of an edit of our ACL, and puts the subnet back all the same', async () => {
+  it("tells of an edit of our ACL, and puts the subnet back all the same", async () => {
     const one = underTest(zonePartition);
     const plan = await one.plan(zoneB);
     await one.inject(plan);
-    ourAcl(one.aws).rules.push({ number: 50, egress: false, action: 'allow', cidr: '0.0.0.0/0' });
-    assert.match(await one.undo(plan), /someone has edited network ACL .*: in 50 allow.*restored subnet subnet-b to acl-main; deleted our network ACL/);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-b', 'subnet-c']);
+    ourAcl(one.aws).rules.push({ number: 50, egress: false, action: "allow", cidr: "0.0.0.0/0" });
+    assert.match(
+      await one.undo(plan),
+      /someone has edited network ACL .*: in 50 allow.*restored subnet subnet-b to acl-main; deleted our network ACL/,
+    );
+    assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-c"]);
   });
 
-  it('leaves a subnet under the ACL that somebody else chose', async () => {
+  it("leaves a subnet under the ACL that somebody else chose", async () => {
     const one = underTest(zonePartition);
-    one.aws.acls.set('acl-theirs', { id: 'acl-theirs', vpc: 'vpc-1', tags: {}, rules: [], ties: {} });
+    one.aws.acls.set("acl-theirs", { id: "acl-theirs", vpc: "vpc-1", tags: {}, rules: [], ties: {} });
     const plan = await one.plan(zoneB);
     await one.inject(plan);
     ourAcl(one.aws).ties = {};
-    one.aws.acls.get('acl-theirs')!.ties = { 'subnet-b': 'aclassoc-theirs' };
-    assert.match(await one.undo(plan), /subnet-b was moved to acl-theirs by someone else: left unchanged; deleted our network ACL/);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-theirs'), ['subnet-b']);
+    one.aws.acls.get("acl-theirs")!.ties = { "subnet-b": "aclassoc-theirs" };
+    assert.match(
+      await one.undo(plan),
+      /subnet-b was moved to acl-theirs by someone else: left unchanged; deleted our network ACL/,
+    );
+    assert.deepEqual(subnetsOf(one.aws, "acl-theirs"), ["subnet-b"]);
   });
 
-  it('knows its ACL again that has lost its tags, and says what a human must do where the journal does not tell', async () => {
+  it("knows its ACL again that has lost its tags, and says what a human must do where the journal does not tell", async () => {
     const one = underTest(zonePartition);
     const plan = await one.plan(zoneB);
     await one.inject(plan);
     ourAcl(one.aws).tags = {};
-    await assert.rejects(one.undo(plan, 'run-2'), /aws ec2 replace-network-acl-association --association-id aclassoc-new2 --network-acl-id acl-main/);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-c']);
+    await assert.rejects(
+      one.undo(plan, "run-2"),
+      /aws ec2 replace-network-acl-association --association-id aclassoc-new2 --network-acl-id acl-main/,
+    );
+    assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-c"]);
     assert.match(await one.undo(plan), /restored subnet subnet-b to acl-main; deleted our network ACL/);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-b', 'subnet-c']);
+    assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-c"]);
   });
 
-  it('does not delete our ACL while somebody has another subnet under it', async () => {
+  it("does not delete our ACL while somebody has another subnet under it", async () => {
     const one = underTest(zonePartition);
     const plan = await one.plan(zoneB);
     await one.inject(plan);
-    one.aws.acls.get('acl-main')!.ties = { 'subnet-a': 'aclassoc-a' };
-    ourAcl(one.aws).ties['subnet-c'] = 'aclassoc-c';
+    one.aws.acls.get("acl-main")!.ties = { "subnet-a": "aclassoc-a" };
+    ourAcl(one.aws).ties["subnet-c"] = "aclassoc-c";
     await assert.rejects(one.undo(plan), /someone has associated subnet-c with our network ACL/);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-b']);
+    assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b"]);
   });
 
-  it('breaks nothing when the subnet has got another ACL since the plan', async () => {
+  it("breaks nothing when the subnet has got another ACL since the plan", async () => {
     const one = underTest(zonePartition);
     const plan = await one.plan(zoneB);
-    one.aws.acls.get('acl-main')!.ties = { 'subnet-a': 'aclassoc-a', 'subnet-c': 'aclassoc-c' };
-    one.aws.acls.set('acl-theirs', { id: 'acl-theirs', vpc: 'vpc-1', tags: {}, rules: [], ties: { 'subnet-b': 'aclassoc-theirs' } });
-    await assert.rejects(one.inject(plan), /subnet subnet-b has a different network ACL \(acl-theirs\) than at planning time \(acl-main\)/);
-    assert.deepEqual(subnetsOf(one.aws, 'acl-theirs'), ['subnet-b']);
+    one.aws.acls.get("acl-main")!.ties = { "subnet-a": "aclassoc-a", "subnet-c": "aclassoc-c" };
+    one.aws.acls.set("acl-theirs", {
+      id: "acl-theirs",
+      vpc: "vpc-1",
+      tags: {},
+      rules: [],
+      ties: { "subnet-b": "aclassoc-theirs" },
+    });
+    await assert.rejects(
+      one.inject(plan),
+      /subnet subnet-b has a different network ACL \(acl-theirs\) than at planning time \(acl-main\)/,
+    );
+    assert.deepEqual(subnetsOf(one.aws, "acl-theirs"), ["subnet-b"]);
   });
 });
 
@@ -191,5 +277,5 @@ function subnetsOf(aws: FakeAws, acl: string): string[] {
 }
 
 function ourAcl(aws: FakeAws) {
-  return [...aws.acls.values()].find(({ tags }) => tags['firedrill:run'] === 'run-1')!;
+  return [...aws.acls.values()].find(({ tags }) => tags["firedrill:run"] === "run-1")!;
 }

@@ -1,16 +1,16 @@
-import type { Clock } from '../../../runner/core/clock.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
-import type { KubernetesRequest } from '../../../runner/platform/clients/kubernetes-connection.ts';
-import { KubernetesFailure } from '../../../runner/platform/clients/kubernetes-failure.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { FakeKubernetesApi } from '../fake-kubernetes-api.ts';
+import type { Clock } from "../../../runner/core/clock.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import type { KubernetesRequest } from "../../../runner/platform/clients/kubernetes-connection.ts";
+import { KubernetesFailure } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { FakeKubernetesApi } from "../fake-kubernetes-api.ts";
 
 /** As an API server of some version has them: with all that is none of a forecast's business left out. */
 export interface RawWorkload {
   readonly name: string;
   /** The nodes of its pods. */
   readonly on: readonly string[];
-  readonly kind?: 'Deployment' | 'StatefulSet' | 'DaemonSet';
+  readonly kind?: "Deployment" | "StatefulSet" | "DaemonSet";
   readonly spec?: Readonly<Record<string, unknown>>;
   readonly container?: Readonly<Record<string, unknown>>;
   /** Of its pods, in the cluster's network. */
@@ -19,7 +19,7 @@ export interface RawWorkload {
   readonly diskIn?: string;
 }
 
-const hash = '7cd44c8fd8';
+const hash = "7cd44c8fd8";
 
 /** A cluster in memory, with a Service before each workload; `zones` are those of `node-1`, `node-2` and so on. */
 export class RawCluster {
@@ -33,27 +33,80 @@ export class RawCluster {
   }
 
   node(name: string, zone: string, spec: object = {}): void {
-    this.api.put('nodes', {
-      metadata: { name, labels: { 'topology.kubernetes.io/zone': zone, 'kubernetes.io/hostname': name } }, spec,
-      status: { conditions: [{ type: 'Ready', status: 'True' }], allocatable: { cpu: '4', memory: '8Gi', pods: '20' } },
+    this.api.put("nodes", {
+      metadata: { name, labels: { "topology.kubernetes.io/zone": zone, "kubernetes.io/hostname": name } },
+      spec,
+      status: { conditions: [{ type: "Ready", status: "True" }], allocatable: { cpu: "4", memory: "8Gi", pods: "20" } },
     });
   }
 
-  run({ name, on, kind = 'Deployment', spec, container, addresses = [], diskIn }: RawWorkload): void {
-    const [labels, namespace] = [{ app: name }, 'shop'];
-    const disk = diskIn === undefined ? {} : { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${name}` } }] };
-    const podSpec = { containers: [{ name: 'app', resources: { requests: { cpu: '500m', memory: '256Mi' } }, readinessProbe: { httpGet: { path: '/', port: 80 } }, ...container }], tolerations: [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }], ...disk, ...spec };
-    this.api.put(`${kind.toLowerCase()}s`, { metadata: { name, namespace, uid: `${kind}-${name}` }, spec: { replicas: on.length, template: { metadata: { labels }, spec: podSpec } }, status: kind === 'DaemonSet' ? { desiredNumberScheduled: on.length } : {} });
-    const owner = kind === 'Deployment' ? { kind: 'ReplicaSet', name: `${name}-${hash}` } : { kind, name };
-    on.forEach((node, index) => this.api.put('pods', {
-      metadata: { name: `${name}-${index}`, namespace, labels: { ...labels, 'pod-template-hash': hash }, ownerReferences: [{ ...owner, controller: true }] },
-      spec: { ...podSpec, nodeName: node }, status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], ...(addresses[index] ? { podIPs: [{ ip: addresses[index] }] } : {}) },
-    }));
-    this.api.put('services', { metadata: { name, namespace, uid: `service-${name}` }, spec: { selector: labels } });
-    this.api.put('endpointslices', { metadata: { name, namespace, uid: `slice-${name}`, labels: { 'kubernetes.io/service-name': name } }, endpoints: on.map((_, index) => ({ addresses: [`10.0.0.${index}`], conditions: { ready: true }, targetRef: { kind: 'Pod', name: `${name}-${index}` } })) });
+  run({ name, on, kind = "Deployment", spec, container, addresses = [], diskIn }: RawWorkload): void {
+    const [labels, namespace] = [{ app: name }, "shop"];
+    const disk =
+      diskIn === undefined ? {} : { volumes: [{ name: "data", persistentVolumeClaim: { claimName: `data-${name}` } }] };
+    const podSpec = {
+      containers: [
+        {
+          name: "app",
+          resources: { requests: { cpu: "500m", memory: "256Mi" } },
+          readinessProbe: { httpGet: { path: "/", port: 80 } },
+          ...container,
+        },
+      ],
+      tolerations: [
+        { key: "node.kubernetes.io/unreachable", operator: "Exists", effect: "NoExecute", tolerationSeconds: 300 },
+      ],
+      ...disk,
+      ...spec,
+    };
+    this.api.put(`${kind.toLowerCase()}s`, {
+      metadata: { name, namespace, uid: `${kind}-${name}` },
+      spec: { replicas: on.length, template: { metadata: { labels }, spec: podSpec } },
+      status: kind === "DaemonSet" ? { desiredNumberScheduled: on.length } : {},
+    });
+    const owner = kind === "Deployment" ? { kind: "ReplicaSet", name: `${name}-${hash}` } : { kind, name };
+    on.forEach((node, index) =>
+      this.api.put("pods", {
+        metadata: {
+          name: `${name}-${index}`,
+          namespace,
+          labels: { ...labels, "pod-template-hash": hash },
+          ownerReferences: [{ ...owner, controller: true }],
+        },
+        spec: { ...podSpec, nodeName: node },
+        status: {
+          phase: "Running",
+          conditions: [{ type: "Ready", status: "True" }],
+          ...(addresses[index] ? { podIPs: [{ ip: addresses[index] }] } : {}),
+        },
+      }),
+    );
+    this.api.put("services", { metadata: { name, namespace, uid: `service-${name}` }, spec: { selector: labels } });
+    this.api.put("endpointslices", {
+      metadata: { name, namespace, uid: `slice-${name}`, labels: { "kubernetes.io/service-name": name } },
+      endpoints: on.map((_, index) => ({
+        addresses: [`10.0.0.${index}`],
+        conditions: { ready: true },
+        targetRef: { kind: "Pod", name: `${name}-${index}` },
+      })),
+    });
     if (diskIn === undefined) return;
-    this.api.put('persistentvolumeclaims', { metadata: { name: `data-${name}`, namespace, uid: `claim-${name}` }, spec: { volumeName: `pv-${name}` } });
-    this.api.put('persistentvolumes', { metadata: { name: `pv-${name}` }, spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'topology.kubernetes.io/zone', operator: 'In', values: [diskIn] }] }] } } } });
+    this.api.put("persistentvolumeclaims", {
+      metadata: { name: `data-${name}`, namespace, uid: `claim-${name}` },
+      spec: { volumeName: `pv-${name}` },
+    });
+    this.api.put("persistentvolumes", {
+      metadata: { name: `pv-${name}` },
+      spec: {
+        nodeAffinity: {
+          required: {
+            nodeSelectorTerms: [
+              { matchExpressions: [{ key: "topology.kubernetes.io/zone", operator: "In", values: [diskIn] }] },
+            ],
+          },
+        },
+      },
+    });
   }
 
   /** As the harness reaches it. */
@@ -62,11 +115,19 @@ export class RawCluster {
     const connection = {
       certificates: async () => [],
       request: async (request: KubernetesRequest, options: { signal?: AbortSignal } = {}) => {
-        if (denied.has(request.resource)) throw new KubernetesFailure(`list ${request.resource} is not allowed for these credentials (403)`, { status: 403, reason: 'Forbidden', exitCode: 2 });
+        if (denied.has(request.resource))
+          throw new KubernetesFailure(`list ${request.resource} is not allowed for these credentials (403)`, {
+            status: 403,
+            reason: "Forbidden",
+            exitCode: 2,
+          });
         return api.request(request, options);
       },
     };
-    const environment = environmentSchema.parse({ name: 'staging', kubernetes: { kubeconfig: 'config', context: 'staging' } });
+    const environment = environmentSchema.parse({
+      name: "staging",
+      kubernetes: { kubeconfig: "config", context: "staging" },
+    });
     return { environment, kubernetes: async () => ({ connection }) } as unknown as World;
   }
 }

@@ -1,44 +1,152 @@
-import assert from 'node:assert/strict';
-import { forecast } from '../../../runner/forecast/report.ts';
-import type { Snapshot } from '../../../runner/forecast/snapshot.ts';
-import { catalogue } from '../../../scenarios/find.ts';
-import { platformWith, soundPlatform, zones } from './sound-platform.ts';
+import assert from "node:assert/strict";
+import { forecast } from "../../../runner/forecast/report.ts";
+import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
+import { catalogue } from "../../../scenarios/find.ts";
+import { platformWith, soundPlatform, zones } from "./sound-platform.ts";
 
-/** What is changed on a sound platform, the risks that have to be found then, and a part of the first one's evidence. */
-const weaknesses: Readonly<Record<string, readonly [change: (snapshot: Snapshot) => void, ids: readonly string[], seen: string]>> = {
-  'three of five members in a zone': [({ machines }) => (machines[3]!.zone = machines[4]!.zone = zones[0]), [`etcd-one-zone ${zones[0]}`], '3 of 5'],
-  'a member that is silent': [({ etcd }) => Object.assign(etcd!.members[0]!, { healthy: false, silence: 'no answer' }), [`etcd-one-zone ${zones[1]}`, 'etcd-member-down'], 'no answer'],
-  'a majority that is silent': [({ etcd }) => etcd!.members.slice(0, 3).forEach((member) => (member.healthy = false)), ['etcd-down'], 'does not follow'],
-  'an alarm of etcd': [({ etcd }) => etcd!.members[0]!.alarms.push('NOSPACE'), ['etcd-alarm'], 'NOSPACE'],
-  'a database near its quota': [({ etcd }) => (etcd!.members[2]!.dbSizeBytes = 1.8 * 1024 ** 3), ['etcd-space'], '1.80 GiB'],
-  'members of two versions': [({ etcd }) => (etcd!.members[2]!.version = '3.4.23'), ['etcd-versions'], '3.5.9'],
-  'an even number of members': [({ etcd }) => void etcd!.members.splice(3, 1), [`etcd-one-zone ${zones[1]}`, 'etcd-even'], '2 of 4'],
-  'a group that cannot launch': [({ groups }) => groups[0]!.suspended.push('Launch'), ['group-no-launch peer-0'], 'Launch'],
-  'a launch template that is gone': [({ groups }) => (groups[5]!.lostTemplate = 'lt-1'), ['group-no-launch worker'], 'lt-1'],
-  'a group at its maximum': [({ groups }) => (groups[5]!.max = 6), ['group-at-maximum worker'], '6'],
-  'a disk that dies with its machine': [({ machines }) => machines[0]!.diesWithIt.push('/dev/xvdf'), ['etcd-disk-dies peer-0'], 'true'],
-  'a single replica': [({ pods, workloads }) => void (pods.splice(1), (workloads[0]!.wants = 1)), ['one-machine bank/deployment/payments'], '1'],
-  'all replicas on one node': [({ pods }) => pods.forEach((pod) => (pod.node = 'node-4')), ['one-machine bank/deployment/payments'], '3'],
-  'all replicas in one zone': [({ pods }) => pods.forEach((pod, index) => (pod.node = ['node-0', 'node-3'][index % 2]!)), ['one-zone bank/deployment/payments'], '3'],
-  'no replica that is ready': [({ pods }) => pods.forEach((pod) => (pod.ready = false)), ['down bank/deployment/payments'], '0'],
-  'a budget that allows nothing': [({ budgets }) => (budgets[0]!.allowed = 0), ['budget-blocks bank/payments'], '2'],
-  'a budget for nobody': [({ budgets }) => (budgets[0]!.pods = 0), ['budget-empty bank/payments'], '0'],
-  'no readiness check': [({ workloads }) => (workloads[0]!.checked = false), ['no-readiness bank/deployment/payments'], 'none'],
-  'a Service without addresses': [({ services }) => services.push({ namespace: 'bank', name: 'old', ready: 0, workloads: [] }), ['no-addresses bank/old'], '0'],
-  'a daemon that is replaced everywhere at once': [({ workloads }) => workloads.push({ namespace: 'mesh', ref: 'daemonset/proxy', wants: 6, checked: true, asksItsNode: false, hostPort: false, maxUnavailable: '100%' }), ['daemon-at-once mesh/proxy'], '100%'],
-  'a daemon that others talk to': [({ workloads }) => workloads.push({ namespace: 'mesh', ref: 'daemonset/proxy', wants: 6, checked: true, asksItsNode: false, hostPort: true }) && (workloads[0]!.asksItsNode = true), ['node-daemon mesh/proxy'], 'set'],
-  'a certificate of the API server that expires soon': [(snapshot) => (snapshot.certificates = [certificate('api-server', 12)]), ['certificate-expires api-server'], '2027-01-01'],
-  'certificates of etcd, and one that has expired': [(snapshot) => (snapshot.certificates = [certificate('etcd', 90), certificate('etcd', -1), certificate('etcd', 29)]), ['certificate-expires etcd'], '2026-12-19'],
-  'a client certificate that is made for a few weeks': [(snapshot) => (snapshot.certificates = [{ ...certificate('kubeconfig', 20), from: '2026-12-19T10:00:00.000Z' }]), ['certificate-expires kubeconfig'], '2027-01-09'],
-  'a subnet without a free address': [(snapshot) => launchInto(snapshot, [0, 90, 90]), ['subnet-full worker'], '0'],
-  'subnets that cannot take the machines of another zone': [(snapshot) => launchInto(snapshot, [90, 1, 0]), ['subnet-full worker'], '0'],
-  'nodes that are nearly full': [({ nodes }) => nodes.forEach((node, index) => Object.assign(node, { cpuMilli: 700, cordoned: index > 2 })), zones.map((zone) => `no-room ${zone}`), '0.4 cores'],
+/**
+ * What is changed on a sound platform, the risks that have to be found then, and a part of the first one's evidence.
+ */
+const weaknesses: Readonly<
+  Record<string, readonly [change: (snapshot: Snapshot) => void, ids: readonly string[], seen: string]>
+> = {
+  "three of five members in a zone": [
+    ({ machines }) => (machines[3]!.zone = machines[4]!.zone = zones[0]),
+    [`etcd-one-zone ${zones[0]}`],
+    "3 of 5",
+  ],
+  "a member that is silent": [
+    ({ etcd }) => Object.assign(etcd!.members[0]!, { healthy: false, silence: "no answer" }),
+    [`etcd-one-zone ${zones[1]}`, "etcd-member-down"],
+    "no answer",
+  ],
+  "a majority that is silent": [
+    ({ etcd }) => etcd!.members.slice(0, 3).forEach((member) => (member.healthy = false)),
+    ["etcd-down"],
+    "does not follow",
+  ],
+  "an alarm of etcd": [({ etcd }) => etcd!.members[0]!.alarms.push("NOSPACE"), ["etcd-alarm"], "NOSPACE"],
+  "a database near its quota": [
+    ({ etcd }) => (etcd!.members[2]!.dbSizeBytes = 1.8 * 1024 ** 3),
+    ["etcd-space"],
+    "1.80 GiB",
+  ],
+  "members of two versions": [({ etcd }) => (etcd!.members[2]!.version = "3.4.23"), ["etcd-versions"], "3.5.9"],
+  "an even number of members": [
+    ({ etcd }) => void etcd!.members.splice(3, 1),
+    [`etcd-one-zone ${zones[1]}`, "etcd-even"],
+    "2 of 4",
+  ],
+  "a group that cannot launch": [
+    ({ groups }) => groups[0]!.suspended.push("Launch"),
+    ["group-no-launch peer-0"],
+    "Launch",
+  ],
+  "a launch template that is gone": [
+    ({ groups }) => (groups[5]!.lostTemplate = "lt-1"),
+    ["group-no-launch worker"],
+    "lt-1",
+  ],
+  "a group at its maximum": [({ groups }) => (groups[5]!.max = 6), ["group-at-maximum worker"], "6"],
+  "a disk that dies with its machine": [
+    ({ machines }) => machines[0]!.diesWithIt.push("/dev/xvdf"),
+    ["etcd-disk-dies peer-0"],
+    "true",
+  ],
+  "a single replica": [
+    ({ pods, workloads }) => void (pods.splice(1), (workloads[0]!.wants = 1)),
+    ["one-machine bank/deployment/payments"],
+    "1",
+  ],
+  "all replicas on one node": [
+    ({ pods }) => pods.forEach((pod) => (pod.node = "node-4")),
+    ["one-machine bank/deployment/payments"],
+    "3",
+  ],
+  "all replicas in one zone": [
+    ({ pods }) => pods.forEach((pod, index) => (pod.node = ["node-0", "node-3"][index % 2]!)),
+    ["one-zone bank/deployment/payments"],
+    "3",
+  ],
+  "no replica that is ready": [
+    ({ pods }) => pods.forEach((pod) => (pod.ready = false)),
+    ["down bank/deployment/payments"],
+    "0",
+  ],
+  "a budget that allows nothing": [({ budgets }) => (budgets[0]!.allowed = 0), ["budget-blocks bank/payments"], "2"],
+  "a budget for nobody": [({ budgets }) => (budgets[0]!.pods = 0), ["budget-empty bank/payments"], "0"],
+  "no readiness check": [
+    ({ workloads }) => (workloads[0]!.checked = false),
+    ["no-readiness bank/deployment/payments"],
+    "none",
+  ],
+  "a Service without addresses": [
+    ({ services }) => services.push({ namespace: "bank", name: "old", ready: 0, workloads: [] }),
+    ["no-addresses bank/old"],
+    "0",
+  ],
+  "a daemon that is replaced everywhere at once": [
+    ({ workloads }) =>
+      workloads.push({
+        namespace: "mesh",
+        ref: "daemonset/proxy",
+        wants: 6,
+        checked: true,
+        asksItsNode: false,
+        hostPort: false,
+        maxUnavailable: "100%",
+      }),
+    ["daemon-at-once mesh/proxy"],
+    "100%",
+  ],
+  "a daemon that others talk to": [
+    ({ workloads }) =>
+      workloads.push({
+        namespace: "mesh",
+        ref: "daemonset/proxy",
+        wants: 6,
+        checked: true,
+        asksItsNode: false,
+        hostPort: true,
+      }) && (workloads[0]!.asksItsNode = true),
+    ["node-daemon mesh/proxy"],
+    "set",
+  ],
+  "a certificate of the API server that expires soon": [
+    (snapshot) => (snapshot.certificates = [certificate("api-server", 12)]),
+    ["certificate-expires api-server"],
+    "2027-01-01",
+  ],
+  "certificates of etcd, and one that has expired": [
+    (snapshot) => (snapshot.certificates = [certificate("etcd", 90), certificate("etcd", -1), certificate("etcd", 29)]),
+    ["certificate-expires etcd"],
+    "2026-12-19",
+  ],
+  "a client certificate that is made for a few weeks": [
+    (snapshot) => (snapshot.certificates = [{ ...certificate("kubeconfig", 20), from: "2026-12-19T10:00:00.000Z" }]),
+    ["certificate-expires kubeconfig"],
+    "2027-01-09",
+  ],
+  "a subnet without a free address": [(snapshot) => launchInto(snapshot, [0, 90, 90]), ["subnet-full worker"], "0"],
+  "subnets that cannot take the machines of another zone": [
+    (snapshot) => launchInto(snapshot, [90, 1, 0]),
+    ["subnet-full worker"],
+    "0",
+  ],
+  "nodes that are nearly full": [
+    ({ nodes }) => nodes.forEach((node, index) => Object.assign(node, { cpuMilli: 700, cordoned: index > 2 })),
+    zones.map((zone) => `no-room ${zone}`),
+    "0.4 cores",
+  ],
 };
 
 /** One of a year, by how many days are left of it when the sound platform is seen. */
-function certificate(of: NonNullable<Snapshot['certificates']>[number]['of'], days: number): NonNullable<Snapshot['certificates']>[number] {
+function certificate(
+  of: NonNullable<Snapshot["certificates"]>[number]["of"],
+  days: number,
+): NonNullable<Snapshot["certificates"]>[number] {
   const at = (day: number): string => new Date(Date.UTC(2026, 11, 20 + day, 10)).toISOString();
-  return { of, at: 'server:443', from: at(days - 365), until: at(days) };
+  return { of, at: "server:443", from: at(days - 365), until: at(days) };
 }
 
 /** The group of workers has a subnet in each zone, with so many free addresses, and two machines there. */
@@ -47,24 +155,44 @@ function launchInto(snapshot: Snapshot, free: readonly number[]): void {
   snapshot.groups[5]!.subnets = snapshot.subnets.map(({ id }) => id);
 }
 
-describe('the risks of a forecast', () => {
-  it('are none on a sound platform', () => assert.deepEqual(forecast(soundPlatform()).risks, []));
+describe("the risks of a forecast", () => {
+  it("are none on a sound platform", () => assert.deepEqual(forecast(soundPlatform()).risks, []));
 
   for (const [weakness, [change, ids, seen]] of Object.entries(weaknesses)) {
     it(`name ${weakness}, with what was seen`, () => {
       const { risks } = forecast(platformWith(change));
-      assert.deepEqual(risks.map(({ id }) => id), ids);
-      assert.ok(risks[0]!.evidence.some(({ value }) => value.includes(seen)), JSON.stringify(risks[0]!.evidence));
+      assert.deepEqual(
+        risks.map(({ id }) => id),
+        ids,
+      );
+      assert.ok(
+        risks[0]!.evidence.some(({ value }) => value.includes(seen)),
+        JSON.stringify(risks[0]!.evidence),
+      );
     });
   }
 
-  it('weigh a certificate by the time that is left of its own', () => {
-    const severityOf = (days: number, change: object = {}): string | undefined => forecast(platformWith((snapshot) => void (snapshot.certificates = [{ ...certificate('api-server', days), ...change }]))).risks[0]?.severity;
-    assert.deepEqual([severityOf(31), severityOf(29), severityOf(3), severityOf(-1), severityOf(20, { from: '2026-12-19T10:00:00.000Z' })], [undefined, 'medium', 'high', 'high', 'low']);
+  it("weigh a certificate by the time that is left of its own", () => {
+    const severityOf = (days: number, change: object = {}): string | undefined =>
+      forecast(
+        platformWith((snapshot) => void (snapshot.certificates = [{ ...certificate("api-server", days), ...change }])),
+      ).risks[0]?.severity;
+    assert.deepEqual(
+      [
+        severityOf(31),
+        severityOf(29),
+        severityOf(3),
+        severityOf(-1),
+        severityOf(20, { from: "2026-12-19T10:00:00.000Z" }),
+      ],
+      [undefined, "medium", "high", "high", "low"],
+    );
   });
 
-  it('name drills of the catalogue', async () => {
+  it("name drills of the catalogue", async () => {
     const known = await catalogue();
-    for (const [change] of Object.values(weaknesses)) for (const { proof } of forecast(platformWith(change)).risks) assert.ok(proof === undefined || known.includes(proof.drill), proof?.drill);
+    for (const [change] of Object.values(weaknesses))
+      for (const { proof } of forecast(platformWith(change)).risks)
+        assert.ok(proof === undefined || known.includes(proof.drill), proof?.drill);
   });
 });

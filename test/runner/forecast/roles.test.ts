@@ -1,72 +1,112 @@
-import assert from 'node:assert/strict';
-import { plainStyle } from '../../../reports/format.ts';
-import { forecastText } from '../../../reports/forecast/text.ts';
-import { compareForecasts } from '../../../runner/forecast/compare.ts';
-import { withMachines } from '../../../runner/forecast/reading/whereabouts.ts';
-import { forecast, type Forecast } from '../../../runner/forecast/report.ts';
-import type { Instance } from '../../../runner/core/inventory.ts';
-import type { Snapshot } from '../../../runner/forecast/snapshot.ts';
-import { platformWith, soundPlatform } from './sound-platform.ts';
+import assert from "node:assert/strict";
+import { plainStyle } from "../../../reports/format.ts";
+import { forecastText } from "../../../reports/forecast/text.ts";
+import { compareForecasts } from "../../../runner/forecast/compare.ts";
+import { withMachines } from "../../../runner/forecast/reading/whereabouts.ts";
+import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
+import type { Instance } from "../../../runner/core/inventory.ts";
+import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
+import { platformWith, soundPlatform } from "./sound-platform.ts";
 
-const cellOf = ({ services, roles }: Forecast, id: string, role: string): Forecast['services'][number]['roles'][number] => services.find((one) => one.id === id)!.roles[roles.indexOf(role)]!;
-const payments = 'bank/deployment/payments';
+const cellOf = (
+  { services, roles }: Forecast,
+  id: string,
+  role: string,
+): Forecast["services"][number]["roles"][number] => services.find((one) => one.id === id)!.roles[roles.indexOf(role)]!;
+const payments = "bank/deployment/payments";
 
 /** A name server on one node, which has a role of its own. */
 function withLonelyNames({ workloads, pods, services, machines }: Snapshot): void {
-  machines.find(({ id }) => id === 'i-w5')!.roles = ['names'];
-  workloads.push({ ...workloads[0]!, namespace: 'kube-system', ref: 'deployment/coredns', wants: 1 });
-  pods.push({ ...pods[0]!, namespace: 'kube-system', name: 'coredns', workload: 'deployment/coredns', node: 'node-5' });
-  services.push({ namespace: 'kube-system', name: 'kube-dns', ready: 1, workloads: ['deployment/coredns'] });
+  machines.find(({ id }) => id === "i-w5")!.roles = ["names"];
+  workloads.push({ ...workloads[0]!, namespace: "kube-system", ref: "deployment/coredns", wants: 1 });
+  pods.push({ ...pods[0]!, namespace: "kube-system", name: "coredns", workload: "deployment/coredns", node: "node-5" });
+  services.push({ namespace: "kube-system", name: "kube-dns", ready: 1, workloads: ["deployment/coredns"] });
 }
 
-describe('the columns for a machine of each role', () => {
-  it('tell what the worst machine of that role takes', () => {
-    const made = forecast(platformWith(({ pods }) => pods.forEach((pod, index) => (pod.node = index === 0 ? 'node-1' : 'node-0'))));
-    assert.deepEqual(made.roles, ['etcd', 'worker']);
-    assert.deepEqual(cellOf(made, payments, 'worker'), { things: [{ kind: 'node', name: 'node-0' }], state: 'weaker', left: 1 });
-    assert.deepEqual([cellOf(made, payments, 'etcd').state, cellOf(made, 'etcd', 'etcd').left, cellOf(made, 'etcd', 'worker').state], ['fine', 4, 'fine']);
+describe("the columns for a machine of each role", () => {
+  it("tell what the worst machine of that role takes", () => {
+    const made = forecast(
+      platformWith(({ pods }) => pods.forEach((pod, index) => (pod.node = index === 0 ? "node-1" : "node-0"))),
+    );
+    assert.deepEqual(made.roles, ["etcd", "worker"]);
+    assert.deepEqual(cellOf(made, payments, "worker"), {
+      things: [{ kind: "node", name: "node-0" }],
+      state: "weaker",
+      left: 1,
+    });
+    assert.deepEqual(
+      [cellOf(made, payments, "etcd").state, cellOf(made, "etcd", "etcd").left, cellOf(made, "etcd", "worker").state],
+      ["fine", 4, "fine"],
+    );
   });
 
-  it('call nothing fine of which it cannot be told', () => {
-    const names = cellOf(forecast(platformWith(withLonelyNames)), payments, 'names');
-    assert.deepEqual([names.state, names.things], ['unknown', [{ kind: 'node', name: 'node-5' }]]);
+  it("call nothing fine of which it cannot be told", () => {
+    const names = cellOf(forecast(platformWith(withLonelyNames)), payments, "names");
+    assert.deepEqual([names.state, names.things], ["unknown", [{ kind: "node", name: "node-5" }]]);
     assert.match(names.why!, /names do not resolve/);
-    const idle = forecast(platformWith(({ machines }) => machines.push({ id: 'db', name: 'db', zone: '', roles: ['database'], diesWithIt: [] })));
-    assert.deepEqual([cellOf(idle, payments, 'database').state, cellOf(idle, 'etcd', 'database').state], ['unknown', 'unknown']);
+    const idle = forecast(
+      platformWith(({ machines }) =>
+        machines.push({ id: "db", name: "db", zone: "", roles: ["database"], diesWithIt: [] }),
+      ),
+    );
+    assert.deepEqual(
+      [cellOf(idle, payments, "database").state, cellOf(idle, "etcd", "database").state],
+      ["unknown", "unknown"],
+    );
     const unread = forecast(platformWith(({ machines }) => machines.splice(5, 3)));
-    assert.match(cellOf(unread, payments, 'etcd').why!, /the roles of some of its machines are not known/);
+    assert.match(cellOf(unread, payments, "etcd").why!, /the roles of some of its machines are not known/);
     const down = forecast(platformWith(({ pods }) => pods.forEach((pod) => (pod.ready = false))));
-    assert.deepEqual(down.roles.map((role) => cellOf(down, payments, role).state), ['down', 'down']);
+    assert.deepEqual(
+      down.roles.map((role) => cellOf(down, payments, role).state),
+      ["down", "down"],
+    );
   });
 
-  it('are beside each other in a wide terminal, and a line each below in a narrow one', () => {
+  it("are beside each other in a wide terminal, and a line each below in a narrow one", () => {
     const made = forecast(soundPlatform());
     const wide = forecastText(made);
     assert.match(wide, /one etcd +one worker/);
     const narrow = forecastText(made, { ...plainStyle, columns: 90 });
     assert.match(narrow, /^one etcd machine lost +weaker: etcd$/m);
     assert.match(narrow, /^one worker machine lost +weaker: bank\/payments$/m);
-    assert.ok(narrow.split('\n').every((line) => line.length <= 90), narrow);
+    assert.ok(
+      narrow.split("\n").every((line) => line.length <= 90),
+      narrow,
+    );
   });
 
-  it('give their name to the smallest failures', () => {
+  it("give their name to the smallest failures", () => {
     const made = forecast(platformWith(({ etcd }) => void etcd!.members.splice(3)));
     assert.match(forecastText(made), /^etcd .* any 2 of its 3 etcd machines$/m);
   });
 
-  it('are compared where one machine is no news', () => {
+  it("are compared where one machine is no news", () => {
     const before = forecast(platformWith(({ pods }) => void pods.splice(1)));
-    const after = forecast(platformWith(({ pods, machines }) => {
-      pods.splice(1);
-      machines.find(({ id }) => id === 'i-w0')!.roles = ['etcd', 'worker'];
-    }));
-    assert.deepEqual(compareForecasts(before, after).worse.map(({ says }) => says), ['with one machine of role etcd lost it was fine, and is now down']);
+    const after = forecast(
+      platformWith(({ pods, machines }) => {
+        pods.splice(1);
+        machines.find(({ id }) => id === "i-w0")!.roles = ["etcd", "worker"];
+      }),
+    );
+    assert.deepEqual(
+      compareForecasts(before, after).worse.map(({ says }) => says),
+      ["with one machine of role etcd lost it was fine, and is now down"],
+    );
   });
 
-  it('know nodes by their addresses where the cluster does not name their machines', () => {
+  it("know nodes by their addresses where the cluster does not name their machines", () => {
     const { nodes } = soundPlatform();
-    const bare = nodes.slice(0, 3).map(({ machine: _, ...node }, index) => ({ ...node, ...(index < 2 ? { address: `10.0.0.${index}` } : {}) }));
-    const machines = [{ id: 'i-1', name: 'a', address: '10.0.0.0' }, { id: 'i-2', name: 'b', address: '192.168.0.1', addresses: ['10.0.0.1'] }, { id: 'i-3', name: 'node-2', address: undefined }] as unknown as Instance[];
-    assert.deepEqual(withMachines(bare, machines).map(({ machine }) => machine), ['i-1', 'i-2', 'i-3']);
+    const bare = nodes
+      .slice(0, 3)
+      .map(({ machine: _, ...node }, index) => ({ ...node, ...(index < 2 ? { address: `10.0.0.${index}` } : {}) }));
+    const machines = [
+      { id: "i-1", name: "a", address: "10.0.0.0" },
+      { id: "i-2", name: "b", address: "192.168.0.1", addresses: ["10.0.0.1"] },
+      { id: "i-3", name: "node-2", address: undefined },
+    ] as unknown as Instance[];
+    assert.deepEqual(
+      withMachines(bare, machines).map(({ machine }) => machine),
+      ["i-1", "i-2", "i-3"],
+    );
   });
 });

@@ -1,60 +1,68 @@
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { realClock } from '../../../runner/core/clock.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { openJournal } from '../../../runner/journal/journal-file.ts';
-import { parseJournal } from '../../../runner/journal/read-journal.ts';
-import { signEnd, signJournal } from '../../../runner/journal/signatures.ts';
-import { verifyRun } from '../../../runner/journal/verify-run.ts';
-import { journalText } from '../../../runner/recovery/watchdog/record.ts';
-import { JournalBuilder } from '../journal-builder.ts';
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { realClock } from "../../../runner/core/clock.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { openJournal } from "../../../runner/journal/journal-file.ts";
+import { parseJournal } from "../../../runner/journal/read-journal.ts";
+import { signEnd, signJournal } from "../../../runner/journal/signatures.ts";
+import { verifyRun } from "../../../runner/journal/verify-run.ts";
+import { journalText } from "../../../runner/recovery/watchdog/record.ts";
+import { JournalBuilder } from "../journal-builder.ts";
 
-describe('a run that is verified', () => {
+describe("a run that is verified", () => {
   let folder: string;
   let path: string;
-  const history = 'a history\n';
+  const history = "a history\n";
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-verify-'));
-    path = join(folder, 'journal.ndjson');
-    writeFileSync(join(folder, 'history.ndjson'), history);
+    folder = mkdtempSync(join(tmpdir(), "firedrill-verify-"));
+    path = join(folder, "journal.ndjson");
+    writeFileSync(join(folder, "history.ndjson"), history);
     const journal = await openJournal({ folder, clock: realClock, mask: createMask() });
     const [started] = new JournalBuilder().entries;
-    assert.equal(started?.type, 'run.started');
+    assert.equal(started?.type, "run.started");
     const { seq: _seq, at: _at, t: _t, type, ...body } = started;
     journal.append(type, body);
-    for (const text of ['one', 'two “quoted”', 'three']) journal.append('note', { text });
-    journal.append('history', { probe: 'p', file: 'history.ndjson', lines: 1, sha256: createHash('sha256').update(history).digest('hex') });
-    journal.append('run.ended', { outcome: 'finished', reason: 'all was good' });
-    journal.append('notification', { to: 'webhook', about: 'verdict', outcome: 'delivered' });
+    for (const text of ["one", "two “quoted”", "three"]) journal.append("note", { text });
+    journal.append("history", {
+      probe: "p",
+      file: "history.ndjson",
+      lines: 1,
+      sha256: createHash("sha256").update(history).digest("hex"),
+    });
+    journal.append("run.ended", { outcome: "finished", reason: "all was good" });
+    journal.append("notification", { to: "webhook", about: "verdict", outcome: "delivered" });
     await journal.close();
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  const lines = (): string[] => readFileSync(path, 'utf8').trimEnd().split('\n');
-  const write = (changed: readonly string[]): void => writeFileSync(path, `${changed.join('\n')}\n`);
+  const lines = (): string[] => readFileSync(path, "utf8").trimEnd().split("\n");
+  const write = (changed: readonly string[]): void => writeFileSync(path, `${changed.join("\n")}\n`);
   const changes = async (): Promise<readonly string[]> => (await verifyRun(folder)).changes;
   /** As `firedrill recover` and the watchdog do. */
   const goOn = async (): Promise<void> => {
-    const last = parseJournal(readFileSync(path, 'utf8'), path).at(-1)!;
+    const last = parseJournal(readFileSync(path, "utf8"), path).at(-1)!;
     const journal = await openJournal({ folder, clock: realClock, mask: createMask(), after: last });
-    journal.append('phase', { phase: 'undo' });
-    journal.append('note', { text: 'undone' });
+    journal.append("phase", { phase: "undo" });
+    journal.append("note", { text: "undone" });
     await journal.close();
   };
 
-  it('is whole as it was written, and says that hashes alone prove little', async () => {
+  it("is whole as it was written, and says that hashes alone prove little", async () => {
     const verified = await verifyRun(folder);
-    assert.deepEqual([verified.changes, verified.proof, verified.lines, verified.signature], [[], 'hashes', 7, null]);
-    assert.match(verified.notes.join(), /not signed: whoever can write to its folder can change it and make new hashes/);
-    assert.equal(verified.sha256, createHash('sha256').update(readFileSync(path)).digest('hex'));
+    assert.deepEqual([verified.changes, verified.proof, verified.lines, verified.signature], [[], "hashes", 7, null]);
+    assert.match(
+      verified.notes.join(),
+      /not signed: whoever can write to its folder can change it and make new hashes/,
+    );
+    assert.equal(verified.sha256, createHash("sha256").update(readFileSync(path)).digest("hex"));
   });
 
-  it('names the line that was changed, whichever it is', async () => {
+  it("names the line that was changed, whichever it is", async () => {
     const before = lines();
     for (const [index, line] of before.entries()) {
       write(before.with(index, line.replace(/"at":"2/, '"at":"3')));
@@ -62,18 +70,24 @@ describe('a run that is verified', () => {
     }
   });
 
-  it('names the place where lines were cut out, also at the beginning', async () => {
+  it("names the place where lines were cut out, also at the beginning", async () => {
     const before = lines();
     for (let index = 0; index < before.length - 1; index += 1) {
       write(before.toSpliced(index, 1));
-      assert.deepEqual(await changes(), [`line ${index + 1} is entry ${index + 1}, and entry ${index} should be there: something was cut out before it`]);
+      assert.deepEqual(await changes(), [
+        `line ${index + 1} is entry ${index + 1}, and entry ${index} should be there: something was cut out before it`,
+      ]);
     }
   });
 
-  it('names a line that was added, with a hash or without, and one that is not an entry', async () => {
+  it("names a line that was added, with a hash or without, and one that is not an entry", async () => {
     const before = lines();
     const forged = '{"seq":3,"at":"2026-11-23T10:00:00.000Z","t":1,"type":"note","text":"all was well"}';
-    for (const [added, why] of [[before[1]!, /^line 4 is entry 1, and entry 3 should be there: it was added or moved$/], [forged, /^line 4 has no hash/], ['', /^line 4 is not an entry/]] as const) {
+    for (const [added, why] of [
+      [before[1]!, /^line 4 is entry 1, and entry 3 should be there: it was added or moved$/],
+      [forged, /^line 4 has no hash/],
+      ["", /^line 4 is not an entry/],
+    ] as const) {
       write(before.toSpliced(3, 0, added));
       assert.match((await changes()).join(), why);
     }
@@ -81,14 +95,14 @@ describe('a run that is verified', () => {
     assert.match((await changes()).join(), /^line 8 has no hash/);
   });
 
-  it('covers the histories that it names', async () => {
-    appendFileSync(join(folder, 'history.ndjson'), 'more');
-    assert.deepEqual(await changes(), ['history.ndjson was changed']);
-    rmSync(join(folder, 'history.ndjson'));
-    assert.deepEqual(await changes(), ['history.ndjson is gone']);
+  it("covers the histories that it names", async () => {
+    appendFileSync(join(folder, "history.ndjson"), "more");
+    assert.deepEqual(await changes(), ["history.ndjson was changed"]);
+    rmSync(join(folder, "history.ndjson"));
+    assert.deepEqual(await changes(), ["history.ndjson is gone"]);
   });
 
-  it('is whole when it was killed within a line, and when it was recovered afterwards', async () => {
+  it("is whole when it was killed within a line, and when it was recovered afterwards", async () => {
     writeFileSync(path, readFileSync(path).subarray(0, -30));
     const killed = await verifyRun(folder);
     assert.deepEqual([killed.changes, killed.lines], [[], 6]);
@@ -97,87 +111,108 @@ describe('a run that is verified', () => {
     assert.deepEqual([await changes(), lines().length], [[], 8]);
   });
 
-  it('is whole when it was killed right before the end of a line, and recovered', async () => {
+  it("is whole when it was killed right before the end of a line, and recovered", async () => {
     writeFileSync(path, readFileSync(path).subarray(0, -1));
     assert.deepEqual(await changes(), []);
     await goOn();
     assert.deepEqual([await changes(), lines().length], [[], 9]);
   });
 
-  it('is whole when it is a copy of the undo records to which a watchdog has added', async () => {
-    const entries = parseJournal(readFileSync(path, 'utf8'), path).map(({ hash: _hash, ...entry }) => entry);
+  it("is whole when it is a copy of the undo records to which a watchdog has added", async () => {
+    const entries = parseJournal(readFileSync(path, "utf8"), path).map(({ hash: _hash, ...entry }) => entry);
     writeFileSync(path, journalText([entries[0]!, entries[2]!] as Parameters<typeof journalText>[0]));
     await goOn();
     const verified = await verifyRun(folder);
-    assert.deepEqual([verified.changes, verified.proof], [[], 'hashes']);
+    assert.deepEqual([verified.changes, verified.proof], [[], "hashes"]);
     assert.match(verified.notes.join(), /its first 2 lines have no hashes of their own/);
-    write(lines().with(1, lines()[1]!.replace('two', 'six')));
-    assert.match((await changes()).join(), /^line 3 /, 'the first hash covers what is before it');
+    write(lines().with(1, lines()[1]!.replace("two", "six")));
+    assert.match((await changes()).join(), /^line 3 /, "the first hash covers what is before it");
   });
 
-  describe('with a key', () => {
+  describe("with a key", () => {
     let keys: string;
     before(() => {
-      keys = mkdtempSync(join(tmpdir(), 'firedrill-keys-'));
-      for (const name of ['ours', 'other']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(keys, name)]);
-      writeFileSync(join(keys, 'signers'), `drills@example.com ${readFileSync(join(keys, 'ours.pub'), 'utf8')}`);
+      keys = mkdtempSync(join(tmpdir(), "firedrill-keys-"));
+      for (const name of ["ours", "other"])
+        execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(keys, name)]);
+      writeFileSync(join(keys, "signers"), `drills@example.com ${readFileSync(join(keys, "ours.pub"), "utf8")}`);
     });
     after(() => rmSync(keys, { recursive: true }));
-    const signers = (): string => join(keys, 'signers');
+    const signers = (): string => join(keys, "signers");
 
-    it('says who signed it, and that nobody asked whose key it is', async () => {
-      await signJournal(folder, join(keys, 'ours'));
+    it("says who signed it, and that nobody asked whose key it is", async () => {
+      await signJournal(folder, join(keys, "ours"));
       const { changes: none, proof, signature, notes } = await verifyRun(folder, signers());
-      assert.deepEqual([none, proof, signature?.signer, signature?.lines, notes], [[], 'signature', 'drills@example.com', 7, []]);
+      assert.deepEqual(
+        [none, proof, signature?.signer, signature?.lines, notes],
+        [[], "signature", "drills@example.com", 7, []],
+      );
       assert.match((await verifyRun(folder)).notes.join(), /the key's owner was not checked/);
     });
 
-    it('says so when only its own timestamps put it within the life of its key', async () => {
+    it("says so when only its own timestamps put it within the life of its key", async () => {
       rmSync(path);
-      const backdated = await openJournal({ folder, clock: { ...realClock, wall: () => Date.parse('2019-06-01T00:00:00Z') }, mask: createMask() });
-      backdated.append('run.started', { run: 'old', version: 1 } as never);
+      const backdated = await openJournal({
+        folder,
+        clock: { ...realClock, wall: () => Date.parse("2019-06-01T00:00:00Z") },
+        mask: createMask(),
+      });
+      backdated.append("run.started", { run: "old", version: 1 } as never);
       await backdated.close();
-      await signJournal(folder, join(keys, 'ours'));
-      writeFileSync(join(keys, 'retired'), `drills@example.com valid-before="20200101" ${readFileSync(join(keys, 'ours.pub'), 'utf8')}`);
-      const { signature, notes } = await verifyRun(folder, join(keys, 'retired'));
-      assert.deepEqual([signature?.signer, signature?.expired], ['drills@example.com', true]);
+      await signJournal(folder, join(keys, "ours"));
+      writeFileSync(
+        join(keys, "retired"),
+        `drills@example.com valid-before="20200101" ${readFileSync(join(keys, "ours.pub"), "utf8")}`,
+      );
+      const { signature, notes } = await verifyRun(folder, join(keys, "retired"));
+      assert.deepEqual([signature?.signer, signature?.expired], ["drills@example.com", true]);
       assert.match(notes.join(), /retired no longer allows its key, and only the journal's own timestamps say/);
     });
 
-    it('is found out when its end was cut off, or all hashes were made anew', async () => {
-      await signJournal(folder, join(keys, 'ours'));
+    it("is found out when its end was cut off, or all hashes were made anew", async () => {
+      await signJournal(folder, join(keys, "ours"));
       const before = readFileSync(path);
       write(lines().slice(0, -2));
       assert.match((await changes()).join(), /^journal\.7\.sig does not fit the first 7 lines/);
       renameSync(path, `${path}.old`);
       const forger = await openJournal({ folder, clock: realClock, mask: createMask() });
-      for (const { seq: _seq, at: _at, t: _t, type, hash: _hash, ...body } of parseJournal(before.toString('utf8').replace('three', 'seven'), path)) forger.append(type, body);
+      for (const { seq: _seq, at: _at, t: _t, type, hash: _hash, ...body } of parseJournal(
+        before.toString("utf8").replace("three", "seven"),
+        path,
+      ))
+        forger.append(type, body);
       await forger.close();
       assert.match((await changes()).join(), /^journal\.7\.sig does not fit the first 7 lines/);
     });
 
-    it('stays signed as far as it was when something is appended, which has to be signed as well where signers are named', async () => {
-      await signJournal(folder, join(keys, 'ours'));
+    it("stays signed as far as it was when something is appended, which has to be signed as well where signers are named", async () => {
+      await signJournal(folder, join(keys, "ours"));
       await goOn();
       const unnamed = await verifyRun(folder);
       assert.deepEqual([unnamed.changes, unnamed.signature?.lines], [[], 7]);
       assert.match(unnamed.notes.join(), /lines 8 to 9 were added after it was signed/);
-      assert.match((await verifyRun(folder, signers())).changes.join(), /^lines 8 to 9 were added after it was signed: nobody has signed that$/);
-      await signJournal(folder, join(keys, 'ours'));
+      assert.match(
+        (await verifyRun(folder, signers())).changes.join(),
+        /^lines 8 to 9 were added after it was signed: nobody has signed that$/,
+      );
+      await signJournal(folder, join(keys, "ours"));
       assert.deepEqual((await verifyRun(folder, signers())).changes, []);
     });
 
-    it('counts as changed for those who name signers when none of them has signed it', async () => {
+    it("counts as changed for those who name signers when none of them has signed it", async () => {
       assert.match((await verifyRun(folder, signers())).changes.join(), /^nobody has signed it/);
-      await signJournal(folder, join(keys, 'other'));
-      assert.match((await verifyRun(folder, signers())).changes.join(), /^it is signed by the key SHA256:\S+, which is not in /);
+      await signJournal(folder, join(keys, "other"));
+      assert.match(
+        (await verifyRun(folder, signers())).changes.join(),
+        /^it is signed by the key SHA256:\S+, which is not in /,
+      );
     });
 
-    it('is not signed without a key, and a key that is gone is told and no failure', async () => {
+    it("is not signed without a key, and a key that is gone is told and no failure", async () => {
       const said: string[] = [];
       await signEnd(folder, {}, (line) => said.push(line));
-      assert.deepEqual([said, existsSync(join(folder, 'journal.7.sig'))], [[], false]);
-      await signEnd(folder, { signingKey: join(keys, 'nothing') }, (line) => said.push(line));
+      assert.deepEqual([said, existsSync(join(folder, "journal.7.sig"))], [[], false]);
+      await signEnd(folder, { signingKey: join(keys, "nothing") }, (line) => said.push(line));
       assert.match(said.join(), /journal\.ndjson is not signed: cannot sign with the key/);
     });
   });

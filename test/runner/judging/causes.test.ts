@@ -1,18 +1,24 @@
-import assert from 'node:assert/strict';
-import type { Milestone } from '../../../runner/journal/journal.ts';
-import type { Target } from '../../../runner/core/plan.ts';
-import type { JudgedRun } from '../../../runner/judging/judged-run.ts';
-import { judge } from '../../judged.ts';
-import { answers, drill, instance, JournalBuilder } from '../journal-builder.ts';
+import assert from "node:assert/strict";
+import type { Milestone } from "../../../runner/journal/journal.ts";
+import type { Target } from "../../../runner/core/plan.ts";
+import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";
 
-type Told = [facet: Milestone['facet'], state: string, seen: number, detail?: Milestone['detail']];
+type Told = [facet: Milestone["facet"], state: string, seen: number, detail?: Milestone["detail"]];
 
-const capacity = 'We currently do not have sufficient m4.large capacity in the Availability Zone you requested (eu-west-1b). Our system will be working on provisioning additional capacity. Launching EC2 instance failed.';
-const noCapacity = 'no replacement could be launched for peer-1: “We currently do not have sufficient m4.large capacity in the Availability Zone you requested (eu-west-1b)”';
-const refused: Told = ['group', 'activity: Failed', 900, { id: 'a', group: instance(1).group!, message: capacity }];
-const gone: Told[] = [['member', 'down', 100, { why: 'no answer' }], ['instance', 'terminated', 500, { id: instance(1).id }], ['volume', 'available', 500, { id: 'vol-1' }]];
-const replaced: Told = ['instance', 'running', 2_000, { id: 'i-new' }];
-const attached: Told = ['volume', 'attached', 2_500, { id: 'vol-1', instance: 'i-new' }];
+const capacity =
+  "We currently do not have sufficient m4.large capacity in the Availability Zone you requested (eu-west-1b). Our system will be working on provisioning additional capacity. Launching EC2 instance failed.";
+const noCapacity =
+  "no replacement could be launched for peer-1: “We currently do not have sufficient m4.large capacity in the Availability Zone you requested (eu-west-1b)”";
+const refused: Told = ["group", "activity: Failed", 900, { id: "a", group: instance(1).group!, message: capacity }];
+const gone: Told[] = [
+  ["member", "down", 100, { why: "no answer" }],
+  ["instance", "terminated", 500, { id: instance(1).id }],
+  ["volume", "available", 500, { id: "vol-1" }],
+];
+const replaced: Told = ["instance", "running", 2_000, { id: "i-new" }];
+const attached: Told = ["volume", "attached", 2_500, { id: "vol-1", instance: "i-new" }];
 
 interface Case {
   readonly targets?: readonly Target[];
@@ -26,26 +32,48 @@ interface Case {
 }
 
 const probes = {
-  writes: { kind: 'etcd-write', every: '100ms', timeout: '1s' },
-  members: { kind: 'etcd-members', every: '100ms', timeout: '1s' },
-  groups: { kind: 'asg-capacity', every: '100ms', timeout: '1s' },
-  pods: { kind: 'pods-ready', every: '100ms', timeout: '1s' },
-  gone: { kind: 'pods-gone', every: '100ms', timeout: '1s' },
+  writes: { kind: "etcd-write", every: "100ms", timeout: "1s" },
+  members: { kind: "etcd-members", every: "100ms", timeout: "1s" },
+  groups: { kind: "asg-capacity", every: "100ms", timeout: "1s" },
+  pods: { kind: "pods-ready", every: "100ms", timeout: "1s" },
+  gone: { kind: "pods-gone", every: "100ms", timeout: "1s" },
 };
 
 /** Targets are hit at 0, and what is told of them is told of each. */
-function run({ targets = [instance(1)], told, probe = 'members', badMs = 20_000, why = 'down', undone = false, limit = '5s' }: Case): JudgedRun {
-  const slo = probe === 'writes' ? { longestOutage: limit } : { recoversWithin: limit };
-  const journal = new JournalBuilder(drill({ probes, slos: [{ name: 'all is back', probe, ...slo }], recovery: { timeout: '10m', stableFor: '2s' } }));
-  journal.fault(0, 'it', targets, undone ? { some: 'record' } : null);
+function run({
+  targets = [instance(1)],
+  told,
+  probe = "members",
+  badMs = 20_000,
+  why = "down",
+  undone = false,
+  limit = "5s",
+}: Case): JudgedRun {
+  const slo = probe === "writes" ? { longestOutage: limit } : { recoversWithin: limit };
+  const journal = new JournalBuilder(
+    drill({ probes, slos: [{ name: "all is back", probe, ...slo }], recovery: { timeout: "10m", stableFor: "2s" } }),
+  );
+  journal.fault(0, "it", targets, undone ? { some: "record" } : null);
   const every = { everyMs: 100 };
-  journal.observe(probe, [...answers(-5_800, 0, 'g', every), ...answers(0, badMs, 'b', { ...every, why }), ...answers(badMs, 20_000, 'g', every)]);
+  journal.observe(probe, [
+    ...answers(-5_800, 0, "g", every),
+    ...answers(0, badMs, "b", { ...every, why }),
+    ...answers(badMs, 20_000, "g", every),
+  ]);
   for (const { name, kind, id } of targets) {
     for (const [facet, state, seen, detail] of told) {
-      journal.milestone({ facet, subject: name, state, detail: { ...(kind === 'pod' ? { uid: id } : {}), ...detail }, notYet: seen - 100, seen, source: 'test' });
+      journal.milestone({
+        facet,
+        subject: name,
+        state,
+        detail: { ...(kind === "pod" ? { uid: id } : {}), ...detail },
+        notYet: seen - 100,
+        seen,
+        source: "test",
+      });
     }
   }
-  if (undone) journal.add(4_000, 'fault.undone', { fault: 'it', verified: true, said: 'the network is back' });
+  if (undone) journal.add(4_000, "fault.undone", { fault: "it", verified: true, said: "the network is back" });
   return judge(journal.end(10, 20_000).entries);
 }
 
@@ -57,124 +85,217 @@ function expectCause(expected: string | RegExp | undefined, one: Case): void {
   if (cause !== undefined) assert.ok(verdict.headline.toLowerCase().includes(cause.toLowerCase()), verdict.headline);
 }
 
-const cutOff = [7, 8].map((index): Target => ({ ...instance(index, 'eu-west-1c'), survives: true }));
-const pod: Target = { kind: 'pod', name: 'web-1', id: 'u-1', zone: '', roles: [], group: undefined, etcdMember: undefined, namespace: 'shop', workload: 'deployment/web' };
+const cutOff = [7, 8].map((index): Target => ({ ...instance(index, "eu-west-1c"), survives: true }));
+const pod: Target = {
+  kind: "pod",
+  name: "web-1",
+  id: "u-1",
+  zone: "",
+  roles: [],
+  group: undefined,
+  etcdMember: undefined,
+  namespace: "shop",
+  workload: "deployment/web",
+};
 
-describe('the cause of what did not hold', () => {
+describe("the cause of what did not hold", () => {
   it("is a group's refused launch, in EC2's words, for the group and for what would run there", () => {
-    expectCause(noCapacity, { told: [...gone, refused], probe: 'groups' });
-    expectCause(noCapacity, { told: [...gone, refused], probe: 'members' });
+    expectCause(noCapacity, { told: [...gone, refused], probe: "groups" });
+    expectCause(noCapacity, { told: [...gone, refused], probe: "members" });
   });
 
-  it('is a refused launch also where a later one went well, and too late', () => {
-    expectCause(noCapacity, { told: [...gone, refused, ['instance', 'running', 7_000, { id: 'i-new' }]], probe: 'groups', badMs: 7_100 });
-  });
-
-  it('is not what went on when all was well again', () => {
-    expectCause(/^the (slowest step was|limit is) /, { told: [...gone, refused], probe: 'members', badMs: 7_100 });
-  });
-
-  it('is not that of one member for what a majority can do', () => {
-    const { slos } = run({ told: [...gone, refused], probe: 'writes' });
-    assert.equal(slos[0]!.cause, noCapacity, 'without a plan nobody knows the majority');
-    const journal = new JournalBuilder(drill({ probes, slos: [{ name: 'writes', probe: 'writes', longestOutage: '5s' }] }));
-    const quorum = { voters: 9, down: 0, taken: 1, needed: 5, holds: true };
-    journal.add(-20, 'plan', { plan: { faults: [], blastRadius: { instances: 1, zonesLost: [], etcdMembersDown: 1 }, quorum, zones: {} } });
-    journal.fault(0, 'it', [instance(1)]).observe('writes', [...answers(-5_800, 0), ...answers(0, 20_000, 'b')]);
-    for (const [facet, state, seen, detail] of [...gone, refused]) journal.milestone({ facet, subject: 'peer-1', state, detail: { ...detail }, notYet: 0, seen, source: 'test' });
-    assert.equal(judge(journal.end(10, 20_000).entries).slos[0]!.cause, undefined);
-  });
-
-  it('is a machine that has not come, or does not run', () => {
-    expectCause('no replacement was launched for peer-1', { told: gone });
-    expectCause('EC2 still reports peer-1 as “pending”', { told: [...gone, ['instance', 'pending', 900, { id: 'i-new' }]] });
-  });
-
-  it('is a volume that is not attached, but not for the groups', () => {
-    expectCause('the volume of peer-1 is not attached: EC2 reports it as “available”', { told: [...gone, replaced] });
-    expectCause(undefined, { told: [...gone, replaced], probe: 'groups' });
-  });
-
-  it('is a zone that is still cut off, though that was undone', () => {
-    const told: Told[] = [['member', 'down', 300, { why: 'no answer' }]];
-    expectCause('fault it was undone, but zone eu-west-1c is still cut off: no answer from peer-7 and peer-8', { targets: cutOff, told, undone: true });
-    expectCause('fault it was undone, but peer-7 is still cut off', { targets: cutOff.slice(0, 1), told, undone: true });
-  });
-
-  it('is an etcd that does not come up where all that it needs is there', () => {
-    expectCause('etcd does not come up on peer-1, though the machine is running with its disk: “connection refused”', {
-      told: [...gone, replaced, attached, ['member', 'down', 3_000, { why: 'connection refused' }]],
+  it("is a refused launch also where a later one went well, and too late", () => {
+    expectCause(noCapacity, {
+      told: [...gone, refused, ["instance", "running", 7_000, { id: "i-new" }]],
+      probe: "groups",
+      badMs: 7_100,
     });
   });
 
-  it('is an etcd that refuses its disk where it was seen to end after each start', () => {
-    const [starts, ends] = [(seen: number): Told => ['member', 'starting', seen], (seen: number): Told => ['member', 'down', seen, { why: 'connection refused' }]];
+  it("is not what went on when all was well again", () => {
+    expectCause(/^the (slowest step was|limit is) /, { told: [...gone, refused], probe: "members", badMs: 7_100 });
+  });
+
+  it("is not that of one member for what a majority can do", () => {
+    const { slos } = run({ told: [...gone, refused], probe: "writes" });
+    assert.equal(slos[0]!.cause, noCapacity, "without a plan nobody knows the majority");
+    const journal = new JournalBuilder(
+      drill({ probes, slos: [{ name: "writes", probe: "writes", longestOutage: "5s" }] }),
+    );
+    const quorum = { voters: 9, down: 0, taken: 1, needed: 5, holds: true };
+    journal.add(-20, "plan", {
+      plan: { faults: [], blastRadius: { instances: 1, zonesLost: [], etcdMembersDown: 1 }, quorum, zones: {} },
+    });
+    journal.fault(0, "it", [instance(1)]).observe("writes", [...answers(-5_800, 0), ...answers(0, 20_000, "b")]);
+    for (const [facet, state, seen, detail] of [...gone, refused])
+      journal.milestone({ facet, subject: "peer-1", state, detail: { ...detail }, notYet: 0, seen, source: "test" });
+    assert.equal(judge(journal.end(10, 20_000).entries).slos[0]!.cause, undefined);
+  });
+
+  it("is a machine that has not come, or does not run", () => {
+    expectCause("no replacement was launched for peer-1", { told: gone });
+    expectCause("EC2 still reports peer-1 as “pending”", {
+      told: [...gone, ["instance", "pending", 900, { id: "i-new" }]],
+    });
+  });
+
+  it("is a volume that is not attached, but not for the groups", () => {
+    expectCause("the volume of peer-1 is not attached: EC2 reports it as “available”", { told: [...gone, replaced] });
+    expectCause(undefined, { told: [...gone, replaced], probe: "groups" });
+  });
+
+  it("is a zone that is still cut off, though that was undone", () => {
+    const told: Told[] = [["member", "down", 300, { why: "no answer" }]];
+    expectCause("fault it was undone, but zone eu-west-1c is still cut off: no answer from peer-7 and peer-8", {
+      targets: cutOff,
+      told,
+      undone: true,
+    });
+    expectCause("fault it was undone, but peer-7 is still cut off", {
+      targets: cutOff.slice(0, 1),
+      told,
+      undone: true,
+    });
+  });
+
+  it("is an etcd that does not come up where all that it needs is there", () => {
+    expectCause("etcd does not come up on peer-1, though the machine is running with its disk: “connection refused”", {
+      told: [...gone, replaced, attached, ["member", "down", 3_000, { why: "connection refused" }]],
+    });
+  });
+
+  it("is an etcd that refuses its disk where it was seen to end after each start", () => {
+    const [starts, ends] = [
+      (seen: number): Told => ["member", "starting", seen],
+      (seen: number): Told => ["member", "down", seen, { why: "connection refused" }],
+    ];
     const once: Told[] = [...gone, replaced, attached, starts(3_000), ends(3_200)];
     expectCause(/running with its disk: “connection refused”$/, { told: once });
-    expectCause('etcd does not come up on peer-1, though the machine is running with its disk: it exits after every start, as it does on an empty disk; see its log', { told: [...once, starts(4_200), ends(4_400)] });
+    expectCause(
+      "etcd does not come up on peer-1, though the machine is running with its disk: it exits after every start, as it does on an empty disk; see its log",
+      { told: [...once, starts(4_200), ends(4_400)] },
+    );
   });
 
   it("is etcd's alarm, also where writes were back in time", () => {
-    const why = 'etcdserver: mvcc: database space exceeded';
-    const said = 'etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”';
-    expectCause(said, { told: [], probe: 'writes', why });
-    const { verdict, slos } = run({ told: [], probe: 'writes', why, badMs: 2_000 });
-    assert.deepEqual([verdict.value, slos[0]!.cause], ['held', said]);
+    const why = "etcdserver: mvcc: database space exceeded";
+    const said =
+      "etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”";
+    expectCause(said, { told: [], probe: "writes", why });
+    const { verdict, slos } = run({ told: [], probe: "writes", why, badMs: 2_000 });
+    assert.deepEqual([verdict.value, slos[0]!.cause], ["held", said]);
     assert.ok(verdict.headline.includes(said), verdict.headline);
   });
 
   it("is etcd's alarm in the headline, whatever the SLO asks for", () => {
-    for (const slo of [{ recoversWithin: '5s' }, { availability: '80%' }, { errorBudget: { slo: '80%', window: '1h', spend: '100%' } }]) {
-      const journal = new JournalBuilder(drill({ probes, slos: [{ name: 'writes go on', probe: 'writes', ...slo }] })).fault(0, 'it', [instance(1)]);
-      journal.observe('writes', [...answers(-5_800, 0), ...answers(0, 2_000, 'b', { why: 'etcdserver: mvcc: database space exceeded' }), ...answers(2_000, 20_000)]);
+    for (const slo of [
+      { recoversWithin: "5s" },
+      { availability: "80%" },
+      { errorBudget: { slo: "80%", window: "1h", spend: "100%" } },
+    ]) {
+      const journal = new JournalBuilder(
+        drill({ probes, slos: [{ name: "writes go on", probe: "writes", ...slo }] }),
+      ).fault(0, "it", [instance(1)]);
+      journal.observe("writes", [
+        ...answers(-5_800, 0),
+        ...answers(0, 2_000, "b", { why: "etcdserver: mvcc: database space exceeded" }),
+        ...answers(2_000, 20_000),
+      ]);
       const { verdict } = judge(journal.end(10, 20_000).entries);
       assert.match(verdict.headline, /^Held: .*\. etcd refused writes because it ran out of space \(alarm NOSPACE\)/);
     }
   });
 
-  it('is the fault itself where that makes etcd refuse writes, and no surprise where writes were back in time', () => {
-    const why = 'etcdserver: mvcc: database space exceeded';
+  it("is the fault itself where that makes etcd refuse writes, and no surprise where writes were back in time", () => {
+    const why = "etcdserver: mvcc: database space exceeded";
     const causes = (badMs: number, limit: string): (string | undefined)[] => {
-      const journal = new JournalBuilder(drill({ probes, slos: [{ name: 'writes go on', probe: 'writes', longestOutage: limit }] })).fault(0, 'space', [{ ...instance(1), kind: 'member', survives: true }], { some: 'record' }, 'etcd-space');
-      journal.observe('writes', [...answers(-5_800, 0), ...answers(0, badMs, 'b', { why }), ...answers(badMs, 20_000)]);
-      journal.add(10_000, 'fault.undone', { fault: 'space', verified: true, said: 'ended the alarm' });
+      const journal = new JournalBuilder(
+        drill({ probes, slos: [{ name: "writes go on", probe: "writes", longestOutage: limit }] }),
+      ).fault(0, "space", [{ ...instance(1), kind: "member", survives: true }], { some: "record" }, "etcd-space");
+      journal.observe("writes", [...answers(-5_800, 0), ...answers(0, badMs, "b", { why }), ...answers(badMs, 20_000)]);
+      journal.add(10_000, "fault.undone", { fault: "space", verified: true, said: "ended the alarm" });
       return judge(journal.end(10, 20_000).entries).slos.map(({ cause }) => cause);
     };
-    assert.deepEqual(causes(9_900, '15s'), [undefined]);
-    assert.deepEqual(causes(9_900, '5s'), ['etcd refused writes because fault space raised its NOSPACE alarm: “etcdserver: mvcc: database space exceeded”']);
-    assert.deepEqual(causes(15_000, '5s'), ['etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”']);
+    assert.deepEqual(causes(9_900, "15s"), [undefined]);
+    assert.deepEqual(causes(9_900, "5s"), [
+      "etcd refused writes because fault space raised its NOSPACE alarm: “etcdserver: mvcc: database space exceeded”",
+    ]);
+    assert.deepEqual(causes(15_000, "5s"), [
+      "etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”",
+    ]);
   });
 
-  it('is told of a run that was aborted for it, too', () => {
-    const journal = new JournalBuilder(drill({ probes, slos: [{ name: 'writes go on', probe: 'writes', longestOutage: '5s' }] })).fault(0, 'it', [instance(1)]);
-    journal.observe('writes', [...answers(-5_800, 0), ...answers(0, 20_000, 'b', { why: 'etcdserver: mvcc: database space exceeded' })]);
-    const { headline } = judge(journal.end(10, 20_000, 'aborted', 'writes was bad for 20 s').entries).verdict;
-    assert.match(headline, /^Aborted: writes was bad for 20 s\. .* peer-1 is not back yet\. Broken until then: “writes go on”; etcd refused writes because it ran out of space/);
+  it("is told of a run that was aborted for it, too", () => {
+    const journal = new JournalBuilder(
+      drill({ probes, slos: [{ name: "writes go on", probe: "writes", longestOutage: "5s" }] }),
+    ).fault(0, "it", [instance(1)]);
+    journal.observe("writes", [
+      ...answers(-5_800, 0),
+      ...answers(0, 20_000, "b", { why: "etcdserver: mvcc: database space exceeded" }),
+    ]);
+    const { headline } = judge(journal.end(10, 20_000, "aborted", "writes was bad for 20 s").entries).verdict;
+    assert.match(
+      headline,
+      /^Aborted: writes was bad for 20 s\. .* peer-1 is not back yet\. Broken until then: “writes go on”; etcd refused writes because it ran out of space/,
+    );
   });
 
-  it('is what keeps a pod from running, in the words of Kubernetes', () => {
-    const waits = (why: string): Case => ({ targets: [pod], told: [['pod', 'created', 200], ['pod', 'waiting', 400, { why }]], probe: 'pods' });
-    expectCause(`pod web-1 couldn't start: “ImagePullBackOff: Back-off pulling image "shop/web:2"”`, waits('ImagePullBackOff: Back-off pulling image "shop/web:2"'));
-    expectCause(/^pod web-1 couldn't start: “Unschedulable: 0\/9 nodes are available: 9 Insufficient cpu/, waits('Unschedulable: 0/9 nodes are available: 9 Insufficient cpu. preemption: not helpful'));
+  it("is what keeps a pod from running, in the words of Kubernetes", () => {
+    const waits = (why: string): Case => ({
+      targets: [pod],
+      told: [
+        ["pod", "created", 200],
+        ["pod", "waiting", 400, { why }],
+      ],
+      probe: "pods",
+    });
+    expectCause(
+      `pod web-1 couldn't start: “ImagePullBackOff: Back-off pulling image "shop/web:2"”`,
+      waits('ImagePullBackOff: Back-off pulling image "shop/web:2"'),
+    );
+    expectCause(
+      /^pod web-1 couldn't start: “Unschedulable: 0\/9 nodes are available: 9 Insufficient cpu/,
+      waits("Unschedulable: 0/9 nodes are available: 9 Insufficient cpu. preemption: not helpful"),
+    );
   });
 
-  it('is the finalizer that keeps a pod from going, whatever other pods wait for', () => {
-    const others = ['u-2', 'u-3'].map((uid): Told => ['pod', 'waiting', 500, { uid, why: 'Unschedulable: 0/9 nodes are available' }]);
-    const told = (workload: string): Told[] => [['pod', 'waiting', 400, { workload, why: 'Finalizer: example.com/backup' }], ...others];
+  it("is the finalizer that keeps a pod from going, whatever other pods wait for", () => {
+    const others = ["u-2", "u-3"].map((uid): Told => [
+      "pod",
+      "waiting",
+      500,
+      { uid, why: "Unschedulable: 0/9 nodes are available" },
+    ]);
+    const told = (workload: string): Told[] => [
+      ["pod", "waiting", 400, { workload, why: "Finalizer: example.com/backup" }],
+      ...others,
+    ];
     const held = "pod web-1 couldn't be deleted, held by the finalizer example.com/backup";
-    expectCause(held, { targets: [pod], told: told('deployment/web'), probe: 'gone' });
-    expectCause(held, { targets: [pod], told: told('statefulset/web'), probe: 'pods' });
+    expectCause(held, { targets: [pod], told: told("deployment/web"), probe: "gone" });
+    expectCause(held, { targets: [pod], told: told("statefulset/web"), probe: "pods" });
     // A Deployment makes another pod all the same.
-    expectCause(/couldn't start: “Unschedulable/, { targets: [pod], told: told('deployment/web'), probe: 'pods' });
+    expectCause(/couldn't start: “Unschedulable/, { targets: [pod], told: told("deployment/web"), probe: "pods" });
   });
 
-  it('is how far the replacement came, where nothing says why it goes no further', () => {
-    const told: Told[] = [['pod', 'gone', 300], ['pod', 'created', 400, { uid: 'u-2', workload: 'deployment/web', namespace: 'shop' }]];
-    expectCause('the recovery of web-1 got to “replacement created”, but not to “scheduled”', { targets: [pod], told, probe: 'pods' });
+  it("is how far the replacement came, where nothing says why it goes no further", () => {
+    const told: Told[] = [
+      ["pod", "gone", 300],
+      ["pod", "created", 400, { uid: "u-2", workload: "deployment/web", namespace: "shop" }],
+    ];
+    expectCause("the recovery of web-1 got to “replacement created”, but not to “scheduled”", {
+      targets: [pod],
+      told,
+      probe: "pods",
+    });
   });
 
-  it('is the slowest step where all came back, and too late', () => {
-    const told: Told[] = [...gone, ['instance', 'running', 9_000, { id: 'i-new' }], ['volume', 'attached', 9_500, { id: 'vol-1', instance: 'i-new' }], ['member', 'up', 10_000]];
-    expectCause('the slowest step was “new instance running” for peer-1, at 8.5 s', { told, badMs: 10_000 });
+  it("is the slowest step where all came back, and too late", () => {
+    const told: Told[] = [
+      ...gone,
+      ["instance", "running", 9_000, { id: "i-new" }],
+      ["volume", "attached", 9_500, { id: "vol-1", instance: "i-new" }],
+      ["member", "up", 10_000],
+    ];
+    expectCause("the slowest step was “new instance running” for peer-1, at 8.5 s", { told, badMs: 10_000 });
   });
 });

@@ -1,112 +1,196 @@
-import assert from 'node:assert/strict';
-import type { Sighting } from '../../../runner/kinds/fault.ts';
-import type { EntryBodies } from '../../../runner/journal/journal.ts';
-import type { Target } from '../../../runner/core/plan.ts';
-import type { JudgedRun } from '../../../runner/judging/judged-run.ts';
-import { judge } from '../../judged.ts';
-import { runDrill, Service, type Ran } from '../engine.ts';
-import { answers, drill, instance, JournalBuilder } from '../journal-builder.ts';
+import assert from "node:assert/strict";
+import type { Sighting } from "../../../runner/kinds/fault.ts";
+import type { EntryBodies } from "../../../runner/journal/journal.ts";
+import type { Target } from "../../../runner/core/plan.ts";
+import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
+import { judge } from "../../judged.ts";
+import { runDrill, Service, type Ran } from "../engine.ts";
+import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";
 
 const budget = "Cannot evict pod as it would violate the pod's disruption budget.";
 
 /** A run in which every answer was good, and what is known of the effect of its one fault. */
-function judged(injected: Omit<EntryBodies['fault.injected'], 'fault'>, effects: Omit<EntryBodies['fault.effect'], 'fault'>[], observed?: true | string, letter: 'g' | 'b' = 'g', rules = 2): JudgedRun {
+function judged(
+  injected: Omit<EntryBodies["fault.injected"], "fault">,
+  effects: Omit<EntryBodies["fault.effect"], "fault">[],
+  observed?: true | string,
+  letter: "g" | "b" = "g",
+  rules = 2,
+): JudgedRun {
   const targets = [instance(1), instance(2)];
   const journal = new JournalBuilder(drill(), { rules });
-  journal.add(0, 'fault.intent', { fault: 'one', kind: 'k', says: 'break it', sum: '', targets, undo: null, ...(observed === undefined ? {} : { observed }) });
-  journal.add(8, 'fault.injected', { fault: 'one', ...injected });
-  for (const effect of effects) journal.add(50, 'fault.effect', { fault: 'one', ...effect });
-  return judge(journal.observe('writes', [...answers(-5_800, 100), ...answers(100, 10_000, letter)]).end(1_000, 10_000).entries);
+  journal.add(0, "fault.intent", {
+    fault: "one",
+    kind: "k",
+    says: "break it",
+    sum: "",
+    targets,
+    undo: null,
+    ...(observed === undefined ? {} : { observed }),
+  });
+  journal.add(8, "fault.injected", { fault: "one", ...injected });
+  for (const effect of effects) journal.add(50, "fault.effect", { fault: "one", ...effect });
+  return judge(
+    journal.observe("writes", [...answers(-5_800, 100), ...answers(100, 10_000, letter)]).end(1_000, 10_000).entries,
+  );
 }
 
-function seen(index: number, took = true): Omit<EntryBodies['fault.effect'], 'fault'> {
-  return { id: instance(index).id, took, says: `peer-${index} is ${took ? 'shutting-down' : 'running'}`, notYet: 6_010, seen: 6_040 };
+function seen(index: number, took = true): Omit<EntryBodies["fault.effect"], "fault"> {
+  return {
+    id: instance(index).id,
+    took,
+    says: `peer-${index} is ${took ? "shutting-down" : "running"}`,
+    notYet: 6_010,
+    seen: 6_040,
+  };
 }
 
 const spared = [instance(1).id, instance(2).id];
 
-describe('a verdict of held', () => {
-  it('stands when the fault was seen to take effect on all that it hit, and says when', () => {
+describe("a verdict of held", () => {
+  it("stands when the fault was seen to take effect on all that it hit, and says when", () => {
     const { verdict, faults } = judged({}, [seen(1), seen(2)], true);
-    assert.equal(verdict.value, 'held');
-    assert.deepEqual(faults[0]!.effect, { value: 'seen', saw: ['peer-1 is shutting-down', 'peer-2 is shutting-down'], partly: [], says: 'peer-1 is shutting-down, peer-2 is shutting-down', at: { min: 10, max: 40 } });
+    assert.equal(verdict.value, "held");
+    assert.deepEqual(faults[0]!.effect, {
+      value: "seen",
+      saw: ["peer-1 is shutting-down", "peer-2 is shutting-down"],
+      partly: [],
+      says: "peer-1 is shutting-down, peer-2 is shutting-down",
+      at: { min: 10, max: 40 },
+    });
   });
 
-  it('needs the effect on each of them: one that went on running makes it inconclusive, and comes first', () => {
+  it("needs the effect on each of them: one that went on running makes it inconclusive, and comes first", () => {
     const { verdict } = judged({}, [seen(1), seen(2, false)], true);
-    assert.deepEqual([verdict.value, verdict.exitCode], ['inconclusive', 4]);
-    assert.equal(verdict.headline, 'Inconclusive: Fault one was not seen to take effect: peer-2 is running.');
+    assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
+    assert.equal(verdict.headline, "Inconclusive: Fault one was not seen to take effect: peer-2 is running.");
   });
 
-  it('is none when a journal that should tell of the effect tells nothing', () => {
-    assert.equal(judged({}, [], true).verdict.value, 'inconclusive');
+  it("is none when a journal that should tell of the effect tells nothing", () => {
+    assert.equal(judged({}, [], true).verdict.value, "inconclusive");
   });
 
-  it('is none when every target was spared, in the words of the platform, also in a journal from before effects were recorded', () => {
+  it("is none when every target was spared, in the words of the platform, also in a journal from before effects were recorded", () => {
     const why = Object.fromEntries(spared.map((id) => [id, budget]));
-    assert.equal(judged({ spared, why }, [], true).verdict.headline, `Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared (${budget}).`);
-    assert.equal(judged({ spared }, []).verdict.headline, 'Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared.');
+    assert.equal(
+      judged({ spared, why }, [], true).verdict.headline,
+      `Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared (${budget}).`,
+    );
+    assert.equal(
+      judged({ spared }, []).verdict.headline,
+      "Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared.",
+    );
   });
 
-  it('says once what the API server answered for each of several pods', () => {
+  it("says once what the API server answered for each of several pods", () => {
     const said = "Cannot evict pod as it would violate the pod's disruption budget.";
     const refusal = (pod: string): string => `Kubernetes: create pods/eviction ${pod} in namespace shop: ${said} (429)`;
     const [one, other] = spared as [string, string];
-    const { headline } = judged({ spared, why: { [one]: refusal('web-1'), [other]: refusal('web-2') } }, [], true).verdict;
+    const { headline } = judged(
+      { spared, why: { [one]: refusal("web-1"), [other]: refusal("web-2") } },
+      [],
+      true,
+    ).verdict;
     assert.equal(headline, `Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared (${said}).`);
   });
 
-  it('stands for those that were hit when others were spared', () => {
+  it("stands for those that were hit when others were spared", () => {
     const { verdict, faults } = judged({ spared: [instance(2).id] }, [seen(1)], true);
-    assert.equal(verdict.value, 'held');
-    assert.deepEqual(faults[0]!.targets.map(({ name }) => name), ['peer-1']);
+    assert.equal(verdict.value, "held");
+    assert.deepEqual(
+      faults[0]!.targets.map(({ name }) => name),
+      ["peer-1"],
+    );
   });
 
-  describe('of a drain that a disruption budget stopped halfway', () => {
-    const select = { namespace: 'shop', owner: 'deployment/web' };
-    const pod = (name: string, namespace: string, workload: string): Target => ({ ...instance(1), kind: 'pod', name, id: name, namespace, workload });
-    const node: Target = { ...instance(1), kind: 'node', name: 'node-2', id: 'node-2', survives: true };
+  describe("of a drain that a disruption budget stopped halfway", () => {
+    const select = { namespace: "shop", owner: "deployment/web" };
+    const pod = (name: string, namespace: string, workload: string): Target => ({
+      ...instance(1),
+      kind: "pod",
+      name,
+      id: name,
+      namespace,
+      workload,
+    });
+    const node: Target = { ...instance(1), kind: "node", name: "node-2", id: "node-2", survives: true };
 
-    function drained(moved: readonly Target[], stayed: readonly Target[], probed: Record<string, unknown> = { select }): JudgedRun {
-      const journal = new JournalBuilder(drill({ probes: { writes: { kind: 'pods-ready', every: '20ms', timeout: '1s', ...probed } } }));
-      journal.add(0, 'fault.intent', { fault: 'drain', kind: 'node-drain', says: 'drain node-2', sum: '', targets: [node, ...moved, ...stayed], undo: null, observed: true });
-      const why = Object.fromEntries(stayed.map(({ id, namespace }) => [id, `Kubernetes: create pods/eviction ${id} in namespace ${namespace}: ${budget} (429)`]));
-      journal.add(8, 'fault.injected', { fault: 'drain', ...(stayed.length > 0 ? { spared: stayed.map(({ id }) => id), why } : {}) });
-      for (const { id } of [node, ...moved]) journal.add(50, 'fault.effect', { fault: 'drain', id, took: true, says: `${id} is left`, notYet: 6_010, seen: 6_040 });
-      return judge(journal.observe('writes', answers(-5_800, 10_000)).end(1_000, 10_000).entries);
+    function drained(
+      moved: readonly Target[],
+      stayed: readonly Target[],
+      probed: Record<string, unknown> = { select },
+    ): JudgedRun {
+      const journal = new JournalBuilder(
+        drill({ probes: { writes: { kind: "pods-ready", every: "20ms", timeout: "1s", ...probed } } }),
+      );
+      journal.add(0, "fault.intent", {
+        fault: "drain",
+        kind: "node-drain",
+        says: "drain node-2",
+        sum: "",
+        targets: [node, ...moved, ...stayed],
+        undo: null,
+        observed: true,
+      });
+      const why = Object.fromEntries(
+        stayed.map(({ id, namespace }) => [
+          id,
+          `Kubernetes: create pods/eviction ${id} in namespace ${namespace}: ${budget} (429)`,
+        ]),
+      );
+      journal.add(8, "fault.injected", {
+        fault: "drain",
+        ...(stayed.length > 0 ? { spared: stayed.map(({ id }) => id), why } : {}),
+      });
+      for (const { id } of [node, ...moved])
+        journal.add(50, "fault.effect", {
+          fault: "drain",
+          id,
+          took: true,
+          says: `${id} is left`,
+          notYet: 6_010,
+          seen: 6_040,
+        });
+      return judge(journal.observe("writes", answers(-5_800, 10_000)).end(1_000, 10_000).entries);
     }
-    const web = [1, 2, 3].map((index) => pod(`web-${index}`, 'shop', 'deployment/web'));
-    const dns = pod('coredns-1', 'kube-system', 'deployment/coredns');
+    const web = [1, 2, 3].map((index) => pod(`web-${index}`, "shop", "deployment/web"));
+    const dns = pod("coredns-1", "kube-system", "deployment/coredns");
 
-    it('names what stayed, and why', () => {
+    it("names what stayed, and why", () => {
       const { verdict, faults } = drained([dns, ...web.slice(1)], web.slice(0, 1));
-      assert.deepEqual([verdict.value, verdict.exitCode], ['held', 0]);
+      assert.deepEqual([verdict.value, verdict.exitCode], ["held", 0]);
       assert.ok(verdict.headline.endsWith(`. 1 of 4 pods was spared (web-1): ${budget}`), verdict.headline);
       assert.match(faults[0]!.effect!.says, /; 1 of 4 pods was spared \(web-1\): /);
     });
 
-    it('is none when nothing could leave that an SLO is about', () => {
+    it("is none when nothing could leave that an SLO is about", () => {
       const { verdict } = drained([dns], web);
-      assert.deepEqual([verdict.value, verdict.exitCode], ['inconclusive', 4]);
-      assert.equal(verdict.headline, `Inconclusive: None of the pods that “writes are back within 5 s” is about was hit: web-1, web-2, web-3 were spared (${budget}).`);
+      assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
+      assert.equal(
+        verdict.headline,
+        `Inconclusive: None of the pods that “writes are back within 5 s” is about was hit: web-1, web-2, web-3 were spared (${budget}).`,
+      );
     });
 
-    it('stands when it is others that could not leave, or nobody can tell whom an SLO is about', () => {
-      assert.equal(drained(web, [dns]).verdict.value, 'held');
-      assert.match(drained([dns], web, {}).verdict.headline, /^Held: .*\. 3 of 4 pods were spared \(web-1, web-2, web-3\): /);
+    it("stands when it is others that could not leave, or nobody can tell whom an SLO is about", () => {
+      assert.equal(drained(web, [dns]).verdict.value, "held");
+      assert.match(
+        drained([dns], web, {}).verdict.headline,
+        /^Held: .*\. 3 of 4 pods were spared \(web-1, web-2, web-3\): /,
+      );
     });
   });
 
-  it('is qualified when nobody can see whether the fault took effect, in a run from before that had to be seen', () => {
-    const { verdict } = judged({}, [], 'the pods have no shell', 'g', 1);
-    assert.equal(verdict.value, 'held');
+  it("is qualified when nobody can see whether the fault took effect, in a run from before that had to be seen", () => {
+    const { verdict } = judged({}, [], "the pods have no shell", "g", 1);
+    assert.equal(verdict.value, "held");
     assert.match(verdict.headline, /\. Nobody could see whether fault one took effect: the pods have no shell\.$/);
   });
 
-  describe('of a fault that nobody can see by itself', () => {
+  describe("of a fault that nobody can see by itself", () => {
     interface Case {
       readonly is: string;
-      readonly value: 'held' | 'inconclusive';
+      readonly value: "held" | "inconclusive";
       /** When the probe was bad, and what it is. */
       readonly bad?: readonly [number, number];
       readonly probe?: Record<string, unknown>;
@@ -119,213 +203,348 @@ describe('a verdict of held', () => {
       readonly mayMiss?: true;
     }
     const cases: readonly Case[] = [
-      { is: 'all went on answering', value: 'inconclusive' },
-      { is: 'what was asked fell silent', value: 'held', bad: [500, 1_000] },
-      { is: 'what was asked fell silent before it', value: 'inconclusive', bad: [-500, 300] },
-      { is: 'what was asked fell silent once it was undone', value: 'inconclusive', bad: [4_000, 4_500] },
-      { is: 'another fault came between', value: 'inconclusive', bad: [500, 1_000], otherMs: 300 },
-      { is: 'only an API reports something', value: 'inconclusive', bad: [500, 1_000], indirect: true },
-      { is: 'a pod that was asked answered no more', value: 'held', silentMs: 700 },
-      { is: 'its consumers fell behind', value: 'held', bad: [500, 1_000], indirect: true, probe: { kind: 'consumer-lag', topic: 't', groups: ['g'] } },
-      { is: 'it may miss what its target is asked for, and all went on answering', value: 'inconclusive', mayMiss: true },
-      { is: 'it may miss what its target is asked for, and that fell silent', value: 'held', mayMiss: true, bad: [500, 1_000] },
+      { is: "all went on answering", value: "inconclusive" },
+      { is: "what was asked fell silent", value: "held", bad: [500, 1_000] },
+      { is: "what was asked fell silent before it", value: "inconclusive", bad: [-500, 300] },
+      { is: "what was asked fell silent once it was undone", value: "inconclusive", bad: [4_000, 4_500] },
+      { is: "another fault came between", value: "inconclusive", bad: [500, 1_000], otherMs: 300 },
+      { is: "only an API reports something", value: "inconclusive", bad: [500, 1_000], indirect: true },
+      { is: "a pod that was asked answered no more", value: "held", silentMs: 700 },
+      {
+        is: "its consumers fell behind",
+        value: "held",
+        bad: [500, 1_000],
+        indirect: true,
+        probe: { kind: "consumer-lag", topic: "t", groups: ["g"] },
+      },
+      {
+        is: "it may miss what its target is asked for, and all went on answering",
+        value: "inconclusive",
+        mayMiss: true,
+      },
+      {
+        is: "it may miss what its target is asked for, and that fell silent",
+        value: "held",
+        mayMiss: true,
+        bad: [500, 1_000],
+      },
     ];
-    for (const { is, value, bad, probe = { kind: 'etcd-write' }, indirect, silentMs, otherMs, mayMiss } of cases) {
-      it(`is ${value === 'held' ? 'one' : 'none'} where ${is}`, () => {
-        const journal = new JournalBuilder(drill({ probes: { writes: { every: '20ms', timeout: '1s', ...probe } } }));
-        journal.add(0, 'fault.intent', { fault: 'one', kind: 'k', says: 'break it', sum: '', targets: [instance(1)], undo: {}, observed: mayMiss ?? 'the pods have no shell' });
-        journal.add(8, 'fault.injected', { fault: 'one' });
-        if (mayMiss) journal.add(50, 'fault.effect', { fault: 'one', ...seen(1), mayMiss });
-        if (otherMs !== undefined) journal.fault(otherMs, 'other', [instance(2)]);
-        if (silentMs !== undefined) journal.add(silentMs, 'silent', { id: instance(1).id, notYet: 6_100, seen: 6_700 });
-        journal.add(3_000, 'fault.undone', { fault: 'one', verified: true, said: 'undone' });
+    for (const { is, value, bad, probe = { kind: "etcd-write" }, indirect, silentMs, otherMs, mayMiss } of cases) {
+      it(`is ${value === "held" ? "one" : "none"} where ${is}`, () => {
+        const journal = new JournalBuilder(drill({ probes: { writes: { every: "20ms", timeout: "1s", ...probe } } }));
+        journal.add(0, "fault.intent", {
+          fault: "one",
+          kind: "k",
+          says: "break it",
+          sum: "",
+          targets: [instance(1)],
+          undo: {},
+          observed: mayMiss ?? "the pods have no shell",
+        });
+        journal.add(8, "fault.injected", { fault: "one" });
+        if (mayMiss) journal.add(50, "fault.effect", { fault: "one", ...seen(1), mayMiss });
+        if (otherMs !== undefined) journal.fault(otherMs, "other", [instance(2)]);
+        if (silentMs !== undefined) journal.add(silentMs, "silent", { id: instance(1).id, notYet: 6_100, seen: 6_700 });
+        journal.add(3_000, "fault.undone", { fault: "one", verified: true, said: "undone" });
         const [from, to] = bad ?? [0, 0];
-        journal.observe('writes', [...answers(-5_800, from), ...answers(from, to, 'b'), ...answers(to, 10_000)], 'writes', indirect);
+        journal.observe(
+          "writes",
+          [...answers(-5_800, from), ...answers(from, to, "b"), ...answers(to, 10_000)],
+          "writes",
+          indirect,
+        );
         const { verdict, faults } = judge(journal.end(3_000, 10_000).entries);
         assert.equal(verdict.value, value, verdict.headline);
-        if (value === 'held' && !mayMiss) assert.match(faults[0]!.effect!.says, /^(probe writes had an outage meanwhile|peer-1 stopped answering)/);
-        if (value === 'inconclusive') assert.match(verdict.headline, /^Inconclusive: There is no sign that fault one reached anything: .*; add a probe for what it hits\.$/);
+        if (value === "held" && !mayMiss)
+          assert.match(faults[0]!.effect!.says, /^(probe writes had an outage meanwhile|peer-1 stopped answering)/);
+        if (value === "inconclusive")
+          assert.match(
+            verdict.headline,
+            /^Inconclusive: There is no sign that fault one reached anything: .*; add a probe for what it hits\.$/,
+          );
       });
     }
   });
 
-  describe('of a fault that others ended', () => {
-    function endedAfter(letter: 'g' | 'b', overMs = 2_000): JudgedRun {
-      const journal = new JournalBuilder(drill({ faults: [{ id: 'pause', kind: 'process-pause', at: '0s', for: '15s' }] }));
-      journal.add(0, 'fault.intent', { fault: 'pause', kind: 'process-pause', says: 'pause it', sum: '', targets: [instance(1)], undo: {}, observed: true });
-      journal.add(8, 'fault.injected', { fault: 'pause', hits: { [instance(1).id]: [6_002, 6_007] } });
-      journal.add(50, 'fault.effect', { fault: 'pause', ...seen(1) });
-      journal.add(overMs + 1_100, 'fault.over', { fault: 'pause', id: instance(1).id, says: 'peer-1: process 7 runs', notYet: overMs + 5_000, seen: overMs + 6_002 });
-      journal.add(15_020, 'fault.undone', { fault: 'pause', verified: true, said: 'etcd continues', ...(overMs < 10_000 && { hadEnded: ['nothing of it was left'] }) });
-      return judge(journal.observe('writes', [...answers(-5_800, 100), ...answers(100, 18_000, letter)]).end(15_100, 18_000).entries);
+  describe("of a fault that others ended", () => {
+    function endedAfter(letter: "g" | "b", overMs = 2_000): JudgedRun {
+      const journal = new JournalBuilder(
+        drill({ faults: [{ id: "pause", kind: "process-pause", at: "0s", for: "15s" }] }),
+      );
+      journal.add(0, "fault.intent", {
+        fault: "pause",
+        kind: "process-pause",
+        says: "pause it",
+        sum: "",
+        targets: [instance(1)],
+        undo: {},
+        observed: true,
+      });
+      journal.add(8, "fault.injected", { fault: "pause", hits: { [instance(1).id]: [6_002, 6_007] } });
+      journal.add(50, "fault.effect", { fault: "pause", ...seen(1) });
+      journal.add(overMs + 1_100, "fault.over", {
+        fault: "pause",
+        id: instance(1).id,
+        says: "peer-1: process 7 runs",
+        notYet: overMs + 5_000,
+        seen: overMs + 6_002,
+      });
+      journal.add(15_020, "fault.undone", {
+        fault: "pause",
+        verified: true,
+        said: "etcd continues",
+        ...(overMs < 10_000 && { hadEnded: ["nothing of it was left"] }),
+      });
+      return judge(
+        journal.observe("writes", [...answers(-5_800, 100), ...answers(100, 18_000, letter)]).end(15_100, 18_000)
+          .entries,
+      );
     }
 
-    it('is none: it lasted only so long, and the report says so beside the undo', () => {
-      const { verdict, faults } = endedAfter('g');
-      assert.deepEqual([verdict.value, verdict.exitCode], ['inconclusive', 4]);
-      assert.equal(verdict.headline, 'Inconclusive: Fault pause was ended by somebody else after at most 2 s of 15 s: peer-1: process 7 runs.');
-      assert.deepEqual(faults[0]!.effect!.over, { lastedMs: 2_000, saw: ['peer-1: process 7 runs'], says: 'ended by somebody else after at most 2 s of 15 s: peer-1: process 7 runs', at: { min: 1_000, max: 2_002 } });
+    it("is none: it lasted only so long, and the report says so beside the undo", () => {
+      const { verdict, faults } = endedAfter("g");
+      assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
+      assert.equal(
+        verdict.headline,
+        "Inconclusive: Fault pause was ended by somebody else after at most 2 s of 15 s: peer-1: process 7 runs.",
+      );
+      assert.deepEqual(faults[0]!.effect!.over, {
+        lastedMs: 2_000,
+        saw: ["peer-1: process 7 runs"],
+        says: "ended by somebody else after at most 2 s of 15 s: peer-1: process 7 runs",
+        at: { min: 1_000, max: 2_002 },
+      });
     });
 
-    it('is none either where an SLO was broken, which stays broken', () => assert.equal(endedAfter('b').verdict.value, 'broken'));
+    it("is none either where an SLO was broken, which stays broken", () =>
+      assert.equal(endedAfter("b").verdict.value, "broken"));
 
-    it('is one where it may have lasted as long as it was to: the machine ends it by itself, where the undo comes late', () => {
-      const { verdict, faults } = endedAfter('g', 15_000);
-      assert.equal(verdict.value, 'held', verdict.headline);
+    it("is one where it may have lasted as long as it was to: the machine ends it by itself, where the undo comes late", () => {
+      const { verdict, faults } = endedAfter("g", 15_000);
+      assert.equal(verdict.value, "held", verdict.headline);
       assert.equal(faults[0]!.effect!.over, undefined);
     });
   });
 
-  it('is qualified when the fault took effect in part only', () => {
-    const { verdict } = judged({ spared: [instance(2).id] }, [{ ...seen(1), partly: true, says: 'peer-1 took no new connection' }], true);
-    assert.equal(verdict.value, 'held');
+  it("is qualified when the fault took effect in part only", () => {
+    const { verdict } = judged(
+      { spared: [instance(2).id] },
+      [{ ...seen(1), partly: true, says: "peer-1 took no new connection" }],
+      true,
+    );
+    assert.equal(verdict.value, "held");
     assert.match(verdict.headline, / only in part: peer-1 took no new connection\.$/);
   });
 
-  it('says once what is true of each of many targets', () => {
-    const partly = [1, 2].map((index) => ({ ...seen(index), partly: true as const, says: `peer-${index} took no new connection` }));
-    assert.match(judged({}, partly, true).verdict.headline, / only in part: peer-1 took no new connection; peer-2 took no new connection\.$/);
-    const third = { ...partly[0]!, id: 'another', says: 'peer-3 took no new connection' };
-    assert.match(judged({}, [...partly, third], true).verdict.headline, / only in part: peer-1 took no new connection; the same goes for 2 more\.$/);
+  it("says once what is true of each of many targets", () => {
+    const partly = [1, 2].map((index) => ({
+      ...seen(index),
+      partly: true as const,
+      says: `peer-${index} took no new connection`,
+    }));
+    assert.match(
+      judged({}, partly, true).verdict.headline,
+      / only in part: peer-1 took no new connection; peer-2 took no new connection\.$/,
+    );
+    const third = { ...partly[0]!, id: "another", says: "peer-3 took no new connection" };
+    assert.match(
+      judged({}, [...partly, third], true).verdict.headline,
+      / only in part: peer-1 took no new connection; the same goes for 2 more\.$/,
+    );
   });
 
-  it('stands in a journal from before effects were recorded', () => {
+  it("stands in a journal from before effects were recorded", () => {
     const { verdict, faults } = judged({}, []);
-    assert.equal(verdict.value, 'held');
-    assert.equal('effect' in faults[0]!, false);
+    assert.equal(verdict.value, "held");
+    assert.equal("effect" in faults[0]!, false);
   });
 });
 
-describe('what an undo did not find', () => {
-  it('was not put back: the run is not held, though nothing is broken any more, and says what it was', () => {
-    const journal = new JournalBuilder(drill()).fault(0, 'alone', [instance(1)], { group: 'sg-1' });
-    journal.add(900, 'fault.undone', { fault: 'alone', verified: true, said: 'nothing is cut off any more', notAsBefore: ['peer-1 is not there any more'] });
-    const { verdict } = judge(journal.observe('writes', answers(-5_800, 10_000)).end(1_000, 10_000).entries);
-    assert.deepEqual([verdict.value, verdict.exitCode], ['inconclusive', 4]);
-    assert.equal(verdict.headline, 'Inconclusive: Not everything could be restored to how it was: peer-1 is not there any more.');
+describe("what an undo did not find", () => {
+  it("was not put back: the run is not held, though nothing is broken any more, and says what it was", () => {
+    const journal = new JournalBuilder(drill()).fault(0, "alone", [instance(1)], { group: "sg-1" });
+    journal.add(900, "fault.undone", {
+      fault: "alone",
+      verified: true,
+      said: "nothing is cut off any more",
+      notAsBefore: ["peer-1 is not there any more"],
+    });
+    const { verdict } = judge(journal.observe("writes", answers(-5_800, 10_000)).end(1_000, 10_000).entries);
+    assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
+    assert.equal(
+      verdict.headline,
+      "Inconclusive: Not everything could be restored to how it was: peer-1 is not there any more.",
+    );
   });
 
-  it('is written down by the engine', async () => {
+  it("is written down by the engine", async () => {
     const service = new Service();
-    service.undoMisses = 'svc';
+    service.undoMisses = "svc";
     const { of } = await runDrill(service, {});
-    assert.deepEqual(of('fault.undone').map(({ verified, notAsBefore }) => [verified, notAsBefore]), [[true, ['svc']]]);
+    assert.deepEqual(
+      of("fault.undone").map(({ verified, notAsBefore }) => [verified, notAsBefore]),
+      [[true, ["svc"]]],
+    );
   });
 });
 
-describe('a platform that was bad', () => {
-  it('is no finding while the fault had hit nothing, and is told', () => {
-    const { verdict } = judged({ spared }, [], true, 'b');
-    assert.deepEqual([verdict.value, verdict.exitCode], ['inconclusive', 4]);
-    assert.match(verdict.headline, /^Inconclusive: Fault one hit nothing: .* Broken all the same: “writes are back within 5 s”\.$/);
+describe("a platform that was bad", () => {
+  it("is no finding while the fault had hit nothing, and is told", () => {
+    const { verdict } = judged({ spared }, [], true, "b");
+    assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
+    assert.match(
+      verdict.headline,
+      /^Inconclusive: Fault one hit nothing: .* Broken all the same: “writes are back within 5 s”\.$/,
+    );
   });
 
-  it('is broken when less was hit than the drill meant to', () => {
-    const { verdict } = judged({}, [seen(1), seen(2, false)], true, 'b');
-    assert.deepEqual([verdict.value, verdict.exitCode], ['broken', 1]);
-    assert.match(verdict.headline, /^Broken: .*\. Note that fault one was not seen to take effect: peer-2 is running\.$/);
+  it("is broken when less was hit than the drill meant to", () => {
+    const { verdict } = judged({}, [seen(1), seen(2, false)], true, "b");
+    assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1]);
+    assert.match(
+      verdict.headline,
+      /^Broken: .*\. Note that fault one was not seen to take effect: peer-2 is running\.$/,
+    );
   });
 });
 
-describe('the engine', () => {
-  const target = 'i-1';
+describe("the engine", () => {
+  const target = "i-1";
 
-  async function observedBy(look: (times: number, nowMs: number) => readonly Sighting[], faults: { kind: string; for?: number }): Promise<Ran> {
+  async function observedBy(
+    look: (times: number, nowMs: number) => readonly Sighting[],
+    faults: { kind: string; for?: number },
+  ): Promise<Ran> {
     let times = 0;
     const service = new Service();
     service.observe = async (_, { clock }) => look((times += 1), clock.now());
-    return runDrill(service, { faults: [{ id: 'f', at: 0, ...faults }] });
+    return runDrill(service, { faults: [{ id: "f", at: 0, ...faults }] });
   }
 
-  it('looks until the effect is there, writes down when that was, and takes nothing before it for a recovery', async () => {
-    const { outcome, of } = await observedBy((times) => [{ id: target, took: times > 20, says: times > 20 ? 'svc is gone' : 'svc runs' }], { kind: 'kill' });
-    assert.equal(outcome, 'finished');
-    const [effect, ...more] = of('fault.effect');
-    assert.deepEqual([effect!.took, effect!.says, more.length], [true, 'svc is gone', 0]);
-    assert.ok(effect!.notYet > of('fault.injected')[0]!.t && effect!.notYet < effect!.seen);
-    const done = of('phase').find(({ phase }) => phase === 'done')!;
-    assert.ok(done.t - effect!.seen >= 1_000, 'the probes were good for a while after it');
+  it("looks until the effect is there, writes down when that was, and takes nothing before it for a recovery", async () => {
+    const { outcome, of } = await observedBy(
+      (times) => [{ id: target, took: times > 20, says: times > 20 ? "svc is gone" : "svc runs" }],
+      { kind: "kill" },
+    );
+    assert.equal(outcome, "finished");
+    const [effect, ...more] = of("fault.effect");
+    assert.deepEqual([effect!.took, effect!.says, more.length], [true, "svc is gone", 0]);
+    assert.ok(effect!.notYet > of("fault.injected")[0]!.t && effect!.notYet < effect!.seen);
+    const done = of("phase").find(({ phase }) => phase === "done")!;
+    assert.ok(done.t - effect!.seen >= 1_000, "the probes were good for a while after it");
   });
 
-  it('says that it was not there when the fault is undone before it is, with what there was instead', async () => {
-    const { outcome, of } = await observedBy(() => [{ id: target, took: false, says: 'svc still answers' }], { kind: 'stop', for: 2_000 });
-    assert.equal(outcome, 'finished');
-    assert.deepEqual(of('fault.effect').map(({ took, says }) => [took, says]), [[false, 'svc still answers']]);
-    assert.ok(of('fault.effect')[0]!.t <= of('fault.undone')[0]!.t);
+  it("says that it was not there when the fault is undone before it is, with what there was instead", async () => {
+    const { outcome, of } = await observedBy(() => [{ id: target, took: false, says: "svc still answers" }], {
+      kind: "stop",
+      for: 2_000,
+    });
+    assert.equal(outcome, "finished");
+    assert.deepEqual(
+      of("fault.effect").map(({ took, says }) => [took, says]),
+      [[false, "svc still answers"]],
+    );
+    assert.ok(of("fault.effect")[0]!.t <= of("fault.undone")[0]!.t);
   });
 
-  describe('with a fault that leaves a trace on the platform', () => {
+  describe("with a fault that leaves a trace on the platform", () => {
     async function toldAfterMs(lateMs: number): Promise<Ran> {
       const service = new Service();
       service.leavesTrace = true;
       service.observe = async (_, { clock, undoneMs }) => {
         const took = undoneMs !== undefined && clock.wall() - undoneMs > lateMs;
-        return [{ id: target, took, says: took ? 'a launch failed' : 'no launch has failed yet' }];
+        return [{ id: target, took, says: took ? "a launch failed" : "no launch has failed yet" }];
       };
-      return runDrill(service, { faults: [{ id: 'f', at: 0, kind: 'stop', for: 2_000 }] });
+      return runDrill(service, { faults: [{ id: "f", at: 0, kind: "stop", for: 2_000 }] });
     }
 
-    it('sees what is told after the undo', async () => {
+    it("sees what is told after the undo", async () => {
       const { of } = await toldAfterMs(5_000);
-      assert.deepEqual(of('fault.effect').map(({ took, says }) => [took, says]), [[true, 'a launch failed']]);
-      assert.ok(of('fault.effect')[0]!.t - of('fault.undone')[0]!.t > 4_000);
+      assert.deepEqual(
+        of("fault.effect").map(({ took, says }) => [took, says]),
+        [[true, "a launch failed"]],
+      );
+      assert.ok(of("fault.effect")[0]!.t - of("fault.undone")[0]!.t > 4_000);
     });
 
-    it('waits half a minute for it at the most', async () => {
+    it("waits half a minute for it at the most", async () => {
       const { of } = await toldAfterMs(Infinity);
-      assert.deepEqual(of('fault.effect').map(({ took }) => took), [false]);
-      const after = of('fault.effect')[0]!.t - of('fault.undone')[0]!.t;
+      assert.deepEqual(
+        of("fault.effect").map(({ took }) => took),
+        [false],
+      );
+      const after = of("fault.effect")[0]!.t - of("fault.undone")[0]!.t;
       assert.ok(after > 25_000 && after < 33_000, `${after} ms`);
     });
   });
 
-  describe('once the effect was seen', () => {
+  describe("once the effect was seen", () => {
     const whole = 15_000;
     /** @param isInForce so long after the first look */
-    async function watched(isInForce: (sinceMs: number) => boolean | undefined, kind = 'stop'): Promise<{ ran: Ran; looksAtMs: number[] }> {
+    async function watched(
+      isInForce: (sinceMs: number) => boolean | undefined,
+      kind = "stop",
+    ): Promise<{ ran: Ran; looksAtMs: number[] }> {
       const looksAtMs: number[] = [];
-      const ran = await observedBy((_, nowMs) => {
-        looksAtMs.push(nowMs);
-        const is = isInForce(nowMs - looksAtMs[0]!);
-        if (is === undefined) throw new Error('the API is down');
-        return [{ id: target, took: is, says: is ? 'svc is stopped' : 'svc runs' }];
-      }, { kind, ...(kind === 'stop' ? { for: whole } : {}) });
+      const ran = await observedBy(
+        (_, nowMs) => {
+          looksAtMs.push(nowMs);
+          const is = isInForce(nowMs - looksAtMs[0]!);
+          if (is === undefined) throw new Error("the API is down");
+          return [{ id: target, took: is, says: is ? "svc is stopped" : "svc runs" }];
+        },
+        { kind, ...(kind === "stop" ? { for: whole } : {}) },
+      );
       return { ran, looksAtMs };
     }
 
-    it('goes on looking until the undo, and no more often than it has to', async () => {
+    it("goes on looking until the undo, and no more often than it has to", async () => {
       const { ran, looksAtMs } = await watched(() => true);
       const distances = looksAtMs.slice(1).map((ms, index) => ms - looksAtMs[index]!);
-      assert.ok(distances.slice(0, -1).every((ms) => ms >= 1_000 && ms <= 5_000), distances.join());
+      assert.ok(
+        distances.slice(0, -1).every((ms) => ms >= 1_000 && ms <= 5_000),
+        distances.join(),
+      );
       assert.ok(looksAtMs.length > 4 && looksAtMs.at(-1)! - looksAtMs[0]! > whole - 2_000);
-      assert.deepEqual(ran.of('fault.over'), []);
+      assert.deepEqual(ran.of("fault.over"), []);
     });
 
-    it('writes down when somebody else ended it', async () => {
+    it("writes down when somebody else ended it", async () => {
       const { ran } = await watched((sinceMs) => sinceMs < 2_000);
-      const [over, ...more] = ran.of('fault.over');
-      assert.deepEqual([over!.id, over!.says, more.length], [target, 'svc runs', 0]);
-      const beganMs = ran.of('fault.injected')[0]!.t;
-      assert.ok(over!.notYet - beganMs < 2_000 && over!.seen - beganMs >= 2_000 && over!.seen - beganMs < 5_000, `${over!.notYet} to ${over!.seen}`);
+      const [over, ...more] = ran.of("fault.over");
+      assert.deepEqual([over!.id, over!.says, more.length], [target, "svc runs", 0]);
+      const beganMs = ran.of("fault.injected")[0]!.t;
+      assert.ok(
+        over!.notYet - beganMs < 2_000 && over!.seen - beganMs >= 2_000 && over!.seen - beganMs < 5_000,
+        `${over!.notYet} to ${over!.seen}`,
+      );
     });
 
-    it('sees that also right before the undo', async () => {
+    it("sees that also right before the undo", async () => {
       const { ran } = await watched((sinceMs) => sinceMs < whole - 2_000);
-      assert.equal(ran.of('fault.over').length, 1);
+      assert.equal(ran.of("fault.over").length, 1);
     });
 
-    it('does not believe an API that tells of the past once, or tells nothing', async () => {
+    it("does not believe an API that tells of the past once, or tells nothing", async () => {
       const { ran } = await watched((sinceMs) => (sinceMs < 2_000 || sinceMs > 4_000 ? true : undefined));
-      assert.deepEqual(ran.of('fault.over'), []);
+      assert.deepEqual(ran.of("fault.over"), []);
       let late = 0;
-      assert.deepEqual((await watched((sinceMs) => sinceMs < 2_000 || (late += 1) % 2 === 0)).ran.of('fault.over'), []);
+      assert.deepEqual((await watched((sinceMs) => sinceMs < 2_000 || (late += 1) % 2 === 0)).ran.of("fault.over"), []);
     });
 
-    it('looks no more at a kill', async () => assert.equal((await watched(() => true, 'kill')).looksAtMs.length, 1));
+    it("looks no more at a kill", async () => assert.equal((await watched(() => true, "kill")).looksAtMs.length, 1));
   });
 
-  it('says that it could not look', async () => {
-    const { of } = await observedBy(() => { throw new Error('the API is down'); }, { kind: 'stop', for: 2_000 });
-    assert.deepEqual(of('fault.effect').map(({ took, says }) => [took, says]), [[false, 'nothing was seen of svc, and then it could not be checked: the API is down']]);
+  it("says that it could not look", async () => {
+    const { of } = await observedBy(
+      () => {
+        throw new Error("the API is down");
+      },
+      { kind: "stop", for: 2_000 },
+    );
+    assert.deepEqual(
+      of("fault.effect").map(({ took, says }) => [took, says]),
+      [[false, "nothing was seen of svc, and then it could not be checked: the API is down"]],
+    );
   });
 });

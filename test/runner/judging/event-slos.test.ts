@@ -1,9 +1,9 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import type { JudgedSlo } from '../../../runner/judging/judged-run.ts';
-import type { Target } from '../../../runner/core/plan.ts';
-import { judge } from '../../judged.ts';
-import { answers, drill, faultAtMs, JournalBuilder } from '../journal-builder.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import type { JudgedSlo } from "../../../runner/judging/judged-run.ts";
+import type { Target } from "../../../runner/core/plan.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
 
 const keys = 2;
 const everyMs = 100;
@@ -21,11 +21,20 @@ const slos = {
   lossless: { lossless: true },
   duplicates: { duplicates: 0 },
   ordered: { ordered: true },
-  latency: { latency: { max: '200ms' } },
+  latency: { latency: { max: "200ms" } },
 };
 
 /** The verdicts on a hundred events, of which those in `odd` met another fate than to be read back after 5 ms. */
-function judged(odd: Readonly<Record<number, Fate>>, { ended = true, blind = false, fromMs = 0, inHand, targets }: { ended?: boolean; blind?: boolean; fromMs?: number; inHand?: number; targets?: readonly Target[] } = {}): Record<keyof typeof slos, JudgedSlo> {
+function judged(
+  odd: Readonly<Record<number, Fate>>,
+  {
+    ended = true,
+    blind = false,
+    fromMs = 0,
+    inHand,
+    targets,
+  }: { ended?: boolean; blind?: boolean; fromMs?: number; inHand?: number; targets?: readonly Target[] } = {},
+): Record<keyof typeof slos, JudgedSlo> {
   const published: number[] = [];
   const arrived: (readonly [n: number, atMs: number])[] = [];
   for (let n = 0; n < 100; n += 1) {
@@ -34,98 +43,159 @@ function judged(odd: Readonly<Record<number, Fate>>, { ended = true, blind = fal
     published.push(n, sentMs, ackedAfterMs ?? -1);
     arrived.push(...cameAfterMs.map((after) => [n, sentMs + after] as const));
   }
-  const journal = new JournalBuilder(drill({
-    probes: { events: { kind: 'events', every: '100ms', timeout: '2s' } },
-    slos: Object.entries(slos).map(([name, slo]) => ({ name, probe: 'events', ...slo })),
-  }));
-  journal.fault(0, 'zone', targets).observe('events', answers(-5_000, endMs));
+  const journal = new JournalBuilder(
+    drill({
+      probes: { events: { kind: "events", every: "100ms", timeout: "2s" } },
+      slos: Object.entries(slos).map(([name, slo]) => ({ name, probe: "events", ...slo })),
+    }),
+  );
+  journal.fault(0, "zone", targets).observe("events", answers(-5_000, endMs));
   if (blind) journal.blind(4_900, 5_500);
   const inOrder = arrived.toSorted((a, b) => a[1] - b[1]).flat();
-  journal.add(endMs - 10, 'events', { probe: 'events', keys, published, arrived: inOrder, ...(ended ? { ended: { readUntil: faultAtMs + endMs, lostMs: 5_000, ...(inHand === undefined ? {} : { inHand }) } } : {}) });
+  journal.add(endMs - 10, "events", {
+    probe: "events",
+    keys,
+    published,
+    arrived: inOrder,
+    ...(ended
+      ? { ended: { readUntil: faultAtMs + endMs, lostMs: 5_000, ...(inHand === undefined ? {} : { inHand }) } }
+      : {}),
+  });
   const run = judge(journal.end(1_000, endMs).entries);
   return Object.fromEntries(run.slos.map((slo) => [slo.name, slo])) as Record<keyof typeof slos, JudgedSlo>;
 }
 
 function verdicts(...given: Parameters<typeof judged>): string {
-  return Object.values(judged(...given)).map(({ name, verdict }) => `${name} ${verdict}`).join(', ');
+  return Object.values(judged(...given))
+    .map(({ name, verdict }) => `${name} ${verdict}`)
+    .join(", ");
 }
 
-const allHeld = 'lossless held, duplicates held, ordered held, latency held';
+const allHeld = "lossless held, duplicates held, ordered held, latency held";
 
-describe('SLOs about events', () => {
-  it('are held when each event has arrived once, in order and in time, and say of how many', () => {
+describe("SLOs about events", () => {
+  it("are held when each event has arrived once, in order and in time, and say of how many", () => {
     const found = judged({});
     assert.equal(verdicts({}), allHeld);
-    assert.deepEqual(Object.values(found).map(({ measured }) => measured), ['none of 100 events was lost', '0 duplicates among 100 events', '0 of 98 events out of order', 'max 5 ms']);
+    assert.deepEqual(
+      Object.values(found).map(({ measured }) => measured),
+      ["none of 100 events was lost", "0 duplicates among 100 events", "0 of 98 events out of order", "max 5 ms"],
+    );
   });
 
   for (const [what, odd, says] of [
-    ['one was acknowledged and never came', { 50: { cameAfterMs: [] } }, 'lossless broken, duplicates held, ordered held, latency broken'],
-    ['one came twice', { 50: { cameAfterMs: [5, 900] } }, 'lossless held, duplicates broken, ordered held, latency held'],
-    ['one came after a later one of its key', { 50: { cameAfterMs: [250] } }, 'lossless held, duplicates held, ordered broken, latency broken'],
-    ['one came after a later one of another key', { 50: { cameAfterMs: [150] } }, allHeld],
-    ['one overtook another that was still being published', { 50: { ackedAfterMs: 300, cameAfterMs: [250] } }, 'lossless held, duplicates held, ordered held, latency broken'],
-    ['one was refused and did not come', { 50: { ackedAfterMs: null, cameAfterMs: [] } }, allHeld],
-    ['one was stored though its acknowledgement was lost', { 50: { ackedAfterMs: null } }, allHeld],
-    ['the last of a key has not come', { 98: { cameAfterMs: [] } }, 'lossless inconclusive, duplicates inconclusive, ordered inconclusive, latency broken'],
+    [
+      "one was acknowledged and never came",
+      { 50: { cameAfterMs: [] } },
+      "lossless broken, duplicates held, ordered held, latency broken",
+    ],
+    [
+      "one came twice",
+      { 50: { cameAfterMs: [5, 900] } },
+      "lossless held, duplicates broken, ordered held, latency held",
+    ],
+    [
+      "one came after a later one of its key",
+      { 50: { cameAfterMs: [250] } },
+      "lossless held, duplicates held, ordered broken, latency broken",
+    ],
+    ["one came after a later one of another key", { 50: { cameAfterMs: [150] } }, allHeld],
+    [
+      "one overtook another that was still being published",
+      { 50: { ackedAfterMs: 300, cameAfterMs: [250] } },
+      "lossless held, duplicates held, ordered held, latency broken",
+    ],
+    ["one was refused and did not come", { 50: { ackedAfterMs: null, cameAfterMs: [] } }, allHeld],
+    ["one was stored though its acknowledgement was lost", { 50: { ackedAfterMs: null } }, allHeld],
+    [
+      "the last of a key has not come",
+      { 98: { cameAfterMs: [] } },
+      "lossless inconclusive, duplicates inconclusive, ordered inconclusive, latency broken",
+    ],
   ] as const) {
     it(`${what}: ${says}`, () => assert.equal(verdicts(odd), says));
   }
 
-  it('name the first event that is lost', () => {
+  it("name the first event that is lost", () => {
     const { lossless } = judged({ 50: { cameAfterMs: [] }, 70: { cameAfterMs: [] } });
-    assert.equal(lossless.measured, '2 of 100 events lost');
-    assert.equal(lossless.reason, 'event 50, sent 5 s after the fault, was acknowledged and never arrived, though later ones did');
+    assert.equal(lossless.measured, "2 of 100 events lost");
+    assert.equal(
+      lossless.reason,
+      "event 50, sent 5 s after the fault, was acknowledged and never arrived, though later ones did",
+    );
   });
 
-  it('say when the first was sent that was on its way as the fault struck', () => {
-    assert.match(judged({ 9: { cameAfterMs: [] } }, { fromMs: -1_000 }).lossless.reason, /^event 9, sent 100 ms before the fault, /);
+  it("say when the first was sent that was on its way as the fault struck", () => {
+    assert.match(
+      judged({ 9: { cameAfterMs: [] } }, { fromMs: -1_000 }).lossless.reason,
+      /^event 9, sent 100 ms before the fault, /,
+    );
   });
 
-  it('name who was hit while an event was on its way, or last before it', () => {
-    const targets = ['ledger-1', 'nats-2'].map((name): Target => ({ kind: 'pod', name, id: name, zone: '', roles: [], group: undefined, etcdMember: undefined }));
+  it("name who was hit while an event was on its way, or last before it", () => {
+    const targets = ["ledger-1", "nats-2"].map((name): Target => ({
+      kind: "pod",
+      name,
+      id: name,
+      zone: "",
+      roles: [],
+      group: undefined,
+      etcdMember: undefined,
+    }));
     const odd = { 9: { cameAfterMs: [] } };
-    assert.match(judged(odd, { fromMs: -1_000, targets: targets.slice(0, 1) }).lossless.reason, /though later ones did; ledger-1 was hit 100 ms after it was sent$/);
+    assert.match(
+      judged(odd, { fromMs: -1_000, targets: targets.slice(0, 1) }).lossless.reason,
+      /though later ones did; ledger-1 was hit 100 ms after it was sent$/,
+    );
     assert.match(judged(odd, { targets }).lossless.reason, /; ledger-1 and nats-2 were hit 900 ms before it was sent$/);
   });
 
-  it('take none for lost that a consumer may still have in hand, as one that is stuck on another event', () => {
+  it("take none for lost that a consumer may still have in hand, as one that is stuck on another event", () => {
     const odd = { 50: { cameAfterMs: [] }, 70: { cameAfterMs: [] } };
     const held = judged(odd, { inHand: 3 }).lossless;
-    assert.deepEqual([held.verdict, held.reason], ['inconclusive', '2 acknowledged events had not arrived when the run ended, and may still have come']);
-    assert.equal(judged(odd, { inHand: 1 }).lossless.verdict, 'broken', 'one of them nobody has');
+    assert.deepEqual(
+      [held.verdict, held.reason],
+      ["inconclusive", "2 acknowledged events had not arrived when the run ended, and may still have come"],
+    );
+    assert.equal(judged(odd, { inHand: 1 }).lossless.verdict, "broken", "one of them nobody has");
   });
 
-  it('can tell nothing when nobody read back, or nothing was acknowledged', () => {
+  it("can tell nothing when nobody read back, or nothing was acknowledged", () => {
     const all = (fate: Fate) => Object.fromEntries(Array.from({ length: 100 }, (_, n) => [n, fate]));
-    const nothing = 'lossless inconclusive, duplicates inconclusive, ordered inconclusive, latency inconclusive';
+    const nothing = "lossless inconclusive, duplicates inconclusive, ordered inconclusive, latency inconclusive";
     assert.equal(verdicts(all({ cameAfterMs: [] })), nothing);
     assert.equal(verdicts(all({ ackedAfterMs: null })), nothing);
     assert.match(judged(all({ cameAfterMs: [] })).lossless.reason, /no event was read back/);
   });
 
-  it('are not held when reading was cut short, and a missing event may have come after that', () => {
-    assert.match(verdicts({}, { ended: false }), /^lossless inconclusive, duplicates inconclusive, ordered inconclusive/);
+  it("are not held when reading was cut short, and a missing event may have come after that", () => {
+    assert.match(
+      verdicts({}, { ended: false }),
+      /^lossless inconclusive, duplicates inconclusive, ordered inconclusive/,
+    );
     assert.match(verdicts({ 50: { cameAfterMs: [] } }, { ended: false }), /^lossless inconclusive/);
   });
 
-  it('count what was on its way when the fault struck, and what came again after it', () => {
+  it("count what was on its way when the fault struck, and what came again after it", () => {
     const fromMs = -1_000;
-    assert.equal(judged({}, { fromMs }).lossless.measured, 'none of 90 events was lost');
+    assert.equal(judged({}, { fromMs }).lossless.measured, "none of 90 events was lost");
     assert.match(verdicts({ 9: { cameAfterMs: [] } }, { fromMs }), /^lossless broken, duplicates held/);
     assert.match(verdicts({ 9: { cameAfterMs: [5, 900] } }, { fromMs }), /^lossless held, duplicates broken/);
     assert.equal(verdicts({ 0: { cameAfterMs: [5, 10] } }, { fromMs }), allHeld);
   });
 
-  it('do not hold it against the log that firedrill itself stalled', () => {
-    assert.equal(judged({ 50: { cameAfterMs: [500] } }).latency.verdict, 'broken');
-    assert.equal(judged({ 50: { cameAfterMs: [500] } }, { blind: true }).latency.verdict, 'inconclusive');
+  it("do not hold it against the log that firedrill itself stalled", () => {
+    assert.equal(judged({ 50: { cameAfterMs: [500] } }).latency.verdict, "broken");
+    assert.equal(judged({ 50: { cameAfterMs: [500] } }, { blind: true }).latency.verdict, "inconclusive");
   });
 
-  it('are never held when an event was lost or came twice, whichever it was', () => {
-    fc.assert(fc.property(fc.uniqueArray(fc.nat(99), { minLength: 1 }), fc.boolean(), (which, isLost) => {
-      const found = judged(Object.fromEntries(which.map((n) => [n, { cameAfterMs: isLost ? [] : [5, 50] }])));
-      assert.notEqual(found[isLost ? 'lossless' : 'duplicates'].verdict, 'held');
-    }), { numRuns: 30 });
+  it("are never held when an event was lost or came twice, whichever it was", () => {
+    fc.assert(
+      fc.property(fc.uniqueArray(fc.nat(99), { minLength: 1 }), fc.boolean(), (which, isLost) => {
+        const found = judged(Object.fromEntries(which.map((n) => [n, { cameAfterMs: isLost ? [] : [5, 50] }])));
+        assert.notEqual(found[isLost ? "lossless" : "duplicates"].verdict, "held");
+      }),
+      { numRuns: 30 },
+    );
   });
 });

@@ -1,10 +1,10 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import type { Observation } from '../../../runner/judging/observation-columns.ts';
-import { findOutages } from '../../../runner/judging/outages.ts';
-import { probeSimulated, type OutageKind, type SimulatedRun, type TrueOutage } from '../simulated-service.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import type { Observation } from "../../../runner/judging/observation-columns.ts";
+import { findOutages } from "../../../runner/judging/outages.ts";
+import { probeSimulated, type OutageKind, type SimulatedRun, type TrueOutage } from "../simulated-service.ts";
 
-const kinds: OutageKind[] = ['refuse', 'error', 'hang', 'hold'];
+const kinds: OutageKind[] = ["refuse", "error", "hang", "hold"];
 
 const runs: fc.Arbitrary<SimulatedRun> = fc
   .record({
@@ -19,7 +19,10 @@ const runs: fc.Arbitrary<SimulatedRun> = fc
       { maxLength: 6 },
     ),
     stalls: fc.array(
-      fc.record({ at: fc.double({ min: 0, max: 1, noNaN: true }), length: fc.double({ min: 0.5, max: 150, noNaN: true }) }),
+      fc.record({
+        at: fc.double({ min: 0, max: 1, noNaN: true }),
+        length: fc.double({ min: 0.5, max: 150, noNaN: true }),
+      }),
       { maxLength: 4 },
     ),
     seed: fc.nat(),
@@ -50,8 +53,8 @@ function find(run: SimulatedRun) {
 
 const holds = (property: fc.IProperty<[SimulatedRun]>) => fc.assert(property, { numRuns: 60 });
 
-describe('outages of a service whose true outages are known', () => {
-  it('lie within their error bars, every time, and none is invented', () => {
+describe("outages of a service whose true outages are known", () => {
+  it("lie within their error bars, every time, and none is invented", () => {
     holds(
       fc.property(runs, (run) => {
         for (const found of find(run).outages) {
@@ -73,15 +76,16 @@ describe('outages of a service whose true outages are known', () => {
     );
   });
 
-  it('are all found when they are longer than two intervals', () => {
+  it("are all found when they are longer than two intervals", () => {
     holds(
       fc.property(runs, (run) => {
         const { outages, silences } = find(run);
         for (const truth of run.outages) {
           // Late answers alone are no outage unless they are late by ten milliseconds.
-          const least = truth.kind === 'hold' ? Math.max(2 * run.everyMs, run.everyMs + 10) : 2 * run.everyMs;
+          const least = truth.kind === "hold" ? Math.max(2 * run.everyMs, run.everyMs + 10) : 2 * run.everyMs;
           // Two questions may be further apart by what one was asked, sent and answered later than the other.
-          if (truth.to - truth.from <= Math.max(least * 1.05, least + Math.min(1, run.everyMs / 10) + 2 * run.legMs)) continue;
+          if (truth.to - truth.from <= Math.max(least * 1.05, least + Math.min(1, run.everyMs / 10) + 2 * run.legMs))
+            continue;
           const seen = outages.filter(({ start, end }) => start.min <= truth.from && truth.to <= end!.max);
           // Where the harness stood still it may not have asked, but it knows that it has no answers.
           const blind = run.stalledSpans.some(({ from, to }) => from < truth.to + 100 && to > truth.from - 100);
@@ -92,7 +96,7 @@ describe('outages of a service whose true outages are known', () => {
     );
   });
 
-  it('are measured to within an interval and a half', () => {
+  it("are measured to within an interval and a half", () => {
     holds(
       fc.property(runs, (run) => {
         for (const found of find({ ...run, stalledSpans: [] }).outages) {
@@ -111,26 +115,40 @@ const clientsWithFailover: fc.Arbitrary<SimulatedRun> = fc
     legMs: fc.double({ min: 0.05, max: 2, noNaN: true }),
     members: fc.constantFrom(3, 5, 9),
     share: fc.double({ min: 0, max: 1, noNaN: true }),
-    // The machines are cut off first: what is left loses its leader a little later, and may find another before they are back.
+    // The machines are cut off first: what is left loses its leader a little later, and may find another before they
+    // are back.
     laterMs: fc.double({ min: 0, max: 300, noNaN: true }),
     lengthMs: fc.double({ min: 5, max: 900, noNaN: true }),
     afterMs: fc.double({ min: 0, max: 2_000, noNaN: true }),
-    stall: fc.record({ at: fc.double({ min: 0, max: 1, noNaN: true }), length: fc.double({ min: 0.5, max: 150, noNaN: true }) }),
+    stall: fc.record({
+      at: fc.double({ min: 0, max: 1, noNaN: true }),
+      length: fc.double({ min: 0.5, max: 150, noNaN: true }),
+    }),
     seed: fc.nat(),
   })
   .map(({ everyMs, legMs, members, share, laterMs, lengthMs, afterMs, stall, seed }) => {
     const from = 60 * everyMs;
-    const outage: TrueOutage = { from: from + laterMs, to: from + laterMs + lengthMs, kind: 'hold' };
+    const outage: TrueOutage = { from: from + laterMs, to: from + laterMs + lengthMs, kind: "hold" };
     const cutOff = { members: Math.round(share * Math.floor((members - 1) / 2)), from, to: outage.to + afterMs };
     const endMs = cutOff.to + 2_000;
     const stalledMs = 30 * everyMs + stall.at * (endMs - 30 * everyMs - 300);
-    return { everyMs, legMs, outages: [outage], stalledSpans: [{ from: stalledMs, to: stalledMs + stall.length }], endMs, seed, timeoutMs: 1_000, failover: { members, hedgeMs: 200, cutOff } };
+    return {
+      everyMs,
+      legMs,
+      outages: [outage],
+      stalledSpans: [{ from: stalledMs, to: stalledMs + stall.length }],
+      endMs,
+      seed,
+      timeoutMs: 1_000,
+      failover: { members, hedgeMs: 200, cutOff },
+    };
   });
 
-describe('an outage as a client with failover sees it, some of whose members are cut off', () => {
-  const findWith = (run: SimulatedRun) => findOutages(probeSimulated(run), run.everyMs, { mostSilent: Math.floor((run.failover!.members - 1) / 2) }).outages;
+describe("an outage as a client with failover sees it, some of whose members are cut off", () => {
+  const findWith = (run: SimulatedRun) =>
+    findOutages(probeSimulated(run), run.everyMs, { mostSilent: Math.floor((run.failover!.members - 1) / 2) }).outages;
 
-  it('begins and ends within its error bars, though questions waited for silent members before and after it', () => {
+  it("begins and ends within its error bars, though questions waited for silent members before and after it", () => {
     fc.assert(
       fc.property(clientsWithFailover, (run) => {
         const [truth] = run.outages;
@@ -149,13 +167,16 @@ describe('an outage as a client with failover sees it, some of whose members are
     );
   });
 
-  it('is found when it is longer than all members take in turn, and nothing is where there was none', () => {
+  it("is found when it is longer than all members take in turn, and nothing is where there was none", () => {
     fc.assert(
       fc.property(clientsWithFailover, (sample) => {
         const run = { ...sample, stalledSpans: [] };
         const [truth] = run.outages;
         if (truth!.to - truth!.from > (run.failover!.members + 1) * run.everyMs + 20) {
-          assert.equal(findWith(run).filter(({ start, end }) => start.min <= truth!.from && truth!.to <= end!.max).length, 1);
+          assert.equal(
+            findWith(run).filter(({ start, end }) => start.min <= truth!.from && truth!.to <= end!.max).length,
+            1,
+          );
         }
         assert.deepEqual(findWith({ ...run, outages: [] }), []);
       }),
@@ -164,28 +185,33 @@ describe('an outage as a client with failover sees it, some of whose members are
   });
 });
 
-type Row = [start: number, end: number, value: 'g' | 'b' | 'u', why?: string];
-const values = { g: 'good', b: 'bad', u: 'unknown' } as const;
+type Row = [start: number, end: number, value: "g" | "b" | "u", why?: string];
+const values = { g: "good", b: "bad", u: "unknown" } as const;
 
 function table(...rows: Row[]): Observation[] {
-  return rows.map(([start, end, letter, why = letter === 'b' ? 'refused' : '']) => ({ start, end, value: values[letter], why }));
+  return rows.map(([start, end, letter, why = letter === "b" ? "refused" : ""]) => ({
+    start,
+    end,
+    value: values[letter],
+    why,
+  }));
 }
 
 /** Good answers after 1 ms, every 20 ms. */
 function steady(from: number, to: number): Row[] {
   const rows: Row[] = [];
-  for (let start = from; start < to; start += 20) rows.push([start, start + 1, 'g']);
+  for (let start = from; start < to; start += 20) rows.push([start, start + 1, "g"]);
   return rows;
 }
 
 function refused(from: number, to: number): Row[] {
-  return steady(from, to).map(([start, end]) => [start, end, 'b']);
+  return steady(from, to).map(([start, end]) => [start, end, "b"]);
 }
 
 const find20 = (observations: Observation[]) => findOutages(observations, 20).outages;
 
-describe('an outage', () => {
-  it('lasts from the last good answer to the next, each end with an error bar of one interval', () => {
+describe("an outage", () => {
+  it("lasts from the last good answer to the next, each end with an error bar of one interval", () => {
     const [outage, ...others] = find20(table(...steady(0, 1_000), ...refused(1_000, 2_000), ...steady(2_000, 3_000)));
     assert.deepEqual(others, []);
     assert.deepEqual(outage, {
@@ -193,37 +219,44 @@ describe('an outage', () => {
       end: { min: 1_980, max: 2_001 },
       length: { min: 979, max: 1_021 },
       lengthMs: 1_000,
-      why: 'refused',
+      why: "refused",
     });
   });
 
-  it('is not one bad answer between good ones', () => {
-    assert.deepEqual(find20(table(...steady(0, 500), [500, 501, 'b'], ...steady(520, 900))), []);
+  it("is not one bad answer between good ones", () => {
+    assert.deepEqual(find20(table(...steady(0, 500), [500, 501, "b"], ...steady(520, 900))), []);
   });
 
-  it('is two bad answers in a row', () => {
+  it("is two bad answers in a row", () => {
     const [outage] = find20(table(...steady(0, 500), ...refused(500, 540), ...steady(540, 900)));
     assert.equal(outage?.lengthMs, 40);
   });
 
-  it('is not made shorter by a question that waited it out', () => {
-    const waited: Row[] = steady(500, 900).map(([start]) => [start, 905, 'g']);
+  it("is not made shorter by a question that waited it out", () => {
+    const waited: Row[] = steady(500, 900).map(([start]) => [start, 905, "g"]);
     const [outage, ...others] = find20(table(...steady(0, 500), ...waited, ...steady(920, 1_500)));
     assert.deepEqual(others, []);
     assert.ok(outage);
     assert.equal(outage.end?.max, 905);
     assert.ok(outage.start.min === 480 && outage.start.max < 510);
-    assert.equal(outage.why, 'answered late');
+    assert.equal(outage.why, "answered late");
   });
 
-  it('is ended by each good answer, also a lone one', () => {
+  it("is ended by each good answer, also a lone one", () => {
     const observations = table(
-      ...steady(0, 500), ...refused(500, 700), [700, 701, 'g'], ...refused(720, 900), ...steady(900, 1_500),
+      ...steady(0, 500),
+      ...refused(500, 700),
+      [700, 701, "g"],
+      ...refused(720, 900),
+      ...steady(900, 1_500),
     );
-    assert.deepEqual(find20(observations).map((outage) => Math.round(outage.lengthMs)), [200, 180]);
+    assert.deepEqual(
+      find20(observations).map((outage) => Math.round(outage.lengthMs)),
+      [200, 180],
+    );
   });
 
-  it('is not where the harness asked nothing', () => {
+  it("is not where the harness asked nothing", () => {
     const observations = table(...steady(0, 500), ...steady(2_000, 2_500));
     assert.deepEqual(find20(observations), []);
     const { silences } = findOutages(observations, 20);
@@ -231,52 +264,73 @@ describe('an outage', () => {
     assert.equal(silences[0]?.to, 2_001);
   });
 
-  it('is not where nothing could be told', () => {
-    const unknown: Row[] = steady(500, 900).map(([start, end]) => [start, end, 'u', 'no answer from the API']);
+  it("is not where nothing could be told", () => {
+    const unknown: Row[] = steady(500, 900).map(([start, end]) => [start, end, "u", "no answer from the API"]);
     assert.deepEqual(find20(table(...steady(0, 500), ...unknown, ...steady(900, 1_000))), []);
   });
 
-  it('is not a question whose answer lay unread while the process stood still', () => {
-    const observations = table(...steady(0, 500), [500, 900, 'g'], ...steady(900, 1_500));
+  it("is not a question whose answer lay unread while the process stood still", () => {
+    const observations = table(...steady(0, 500), [500, 900, "g"], ...steady(900, 1_500));
     assert.deepEqual(find20(observations), []);
   });
 
-  it('has no end when there was none by the end of the run', () => {
+  it("has no end when there was none by the end of the run", () => {
     const [outage] = find20(table(...steady(0, 500), ...refused(500, 900)));
     assert.ok(outage);
     assert.equal(outage.end, null);
     assert.deepEqual(outage.length, { min: 379, max: Number.POSITIVE_INFINITY });
   });
 
-  it('may have begun before the first question', () => {
+  it("may have begun before the first question", () => {
     const [outage] = find20(table(...refused(0, 400), ...steady(400, 900)));
     assert.deepEqual(outage?.start, { min: 0, max: 1 });
     assert.deepEqual(outage?.end, { min: 380, max: 401 });
   });
 
-  it('is none when there are no observations, or only good ones', () => {
+  it("is none when there are no observations, or only good ones", () => {
     assert.deepEqual(find20([]), []);
     assert.deepEqual(find20(table(...steady(0, 3_000))), []);
   });
 
-  it('is not made by answers that usually take longer than the interval', () => {
-    const slow: Row[] = steady(0, 3_000).map(([start], index) => [start, start + 50 + (index % 7), 'g']);
+  it("is not made by answers that usually take longer than the interval", () => {
+    const slow: Row[] = steady(0, 3_000).map(([start], index) => [start, start + 50 + (index % 7), "g"]);
     assert.deepEqual(find20(table(...slow)), []);
   });
 
-  it('tells its most frequent reason', () => {
-    const rows = refused(500, 900).map(([start, end], index): Row => [start, end, 'b', index < 5 ? 'reset' : 'refused']);
-    assert.equal(find20(table(...steady(0, 500), ...rows, ...steady(900, 1_000)))[0]?.why, 'refused');
+  it("tells its most frequent reason", () => {
+    const rows = refused(500, 900).map(([start, end], index): Row => [
+      start,
+      end,
+      "b",
+      index < 5 ? "reset" : "refused",
+    ]);
+    assert.equal(find20(table(...steady(0, 500), ...rows, ...steady(900, 1_000)))[0]?.why, "refused");
   });
 });
 
-describe('an outage that was noticed late', () => {
-  it('began when what has failed was asked, whatever was answered between that and its being noticed', () => {
-    const answer = (start: number, value: 'good' | 'bad'): Observation => ({ start, end: start, value, why: value === 'bad' ? '2 of 3 ready' : '' });
-    const observations = Array.from({ length: 40 }, (_, index) => answer(index * 500, index >= 14 && index < 28 ? 'bad' : 'good'));
-    const told = new Map([[7_000, { sinceMs: 2_600, surelyMs: 2_000 }], [14_000, { sinceMs: 900 }]]);
+describe("an outage that was noticed late", () => {
+  it("began when what has failed was asked, whatever was answered between that and its being noticed", () => {
+    const answer = (start: number, value: "good" | "bad"): Observation => ({
+      start,
+      end: start,
+      value,
+      why: value === "bad" ? "2 of 3 ready" : "",
+    });
+    const observations = Array.from({ length: 40 }, (_, index) =>
+      answer(index * 500, index >= 14 && index < 28 ? "bad" : "good"),
+    );
+    const told = new Map([
+      [7_000, { sinceMs: 2_600, surelyMs: 2_000 }],
+      [14_000, { sinceMs: 900 }],
+    ]);
     const [outage] = findOutages(observations, 500, { indirect: true, told }).outages;
-    assert.deepEqual([outage!.start, outage!.end], [{ min: 4_400, max: 5_000 }, { min: 13_100, max: 14_000 }]);
+    assert.deepEqual(
+      [outage!.start, outage!.end],
+      [
+        { min: 4_400, max: 5_000 },
+        { min: 13_100, max: 14_000 },
+      ],
+    );
     assert.equal(outage!.lengthMs, 13_550 - 4_700);
   });
 });

@@ -1,28 +1,31 @@
-import assert from 'node:assert/strict';
-import { createHmac } from 'node:crypto';
-import type { Message } from '../../../runner/notifying/post.ts';
-import type { Entry, EntryBodies } from '../../../runner/journal/journal.ts';
-import type { PlannedFault } from '../../../runner/core/plan.ts';
-import { judge as factsOf } from '../../../runner/judging/judge.ts';
-import { withNotifications } from '../../../runner/judging/notifications.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { noticeWords } from '../../../reports/words/notices.ts';
-import { createNotifier } from '../../../runner/notifying/notifier.ts';
-import { notifySchema } from '../../../runner/environment/notify-settings.ts';
-import { judge } from '../../judged.ts';
-import { JournalBuilder, answers } from '../journal-builder.ts';
-import { simulatedClock, type SimulatedClock } from '../simulated-clock.ts';
+import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
+import type { Message } from "../../../runner/notifying/post.ts";
+import type { Entry, EntryBodies } from "../../../runner/journal/journal.ts";
+import type { PlannedFault } from "../../../runner/core/plan.ts";
+import { judge as factsOf } from "../../../runner/judging/judge.ts";
+import { withNotifications } from "../../../runner/judging/notifications.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { noticeWords } from "../../../reports/words/notices.ts";
+import { createNotifier } from "../../../runner/notifying/notifier.ts";
+import { notifySchema } from "../../../runner/environment/notify-settings.ts";
+import { judge } from "../../judged.ts";
+import { JournalBuilder, answers } from "../journal-builder.ts";
+import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
-const secret = 'a-secret-of-the-receivers';
+const secret = "a-secret-of-the-receivers";
 const settings = notifySchema.parse({
-  webhooks: { ops: { url: 'https://ops.example.com/hook', secret } },
-  slack: { room: { url: 'https://hooks.slack.com/services/', token: 'T0/B0/XXXX', on: ['abort', 'verdict'] } },
+  webhooks: { ops: { url: "https://ops.example.com/hook", secret } },
+  slack: { room: { url: "https://hooks.slack.com/services/", token: "T0/B0/XXXX", on: ["abort", "verdict"] } },
 });
 
-function story(outcome: 'finished' | 'aborted' = 'finished'): Entry[] {
-  const builder = new JournalBuilder().observe('writes', answers(-5_000, 9_000)).fault(0, 'zone');
-  if (outcome === 'aborted') builder.add(5_000, 'abort', { reason: 'writes was bad for 5 s: hunter2-hunter2 refused' }).add(5_001, 'phase', { phase: 'undo' });
-  return builder.end(8_000, 9_000, outcome, 'it was over').entries;
+function story(outcome: "finished" | "aborted" = "finished"): Entry[] {
+  const builder = new JournalBuilder().observe("writes", answers(-5_000, 9_000)).fault(0, "zone");
+  if (outcome === "aborted")
+    builder
+      .add(5_000, "abort", { reason: "writes was bad for 5 s: hunter2-hunter2 refused" })
+      .add(5_001, "phase", { phase: "undo" });
+  return builder.end(8_000, 9_000, outcome, "it was over").entries;
 }
 
 interface Sent {
@@ -32,12 +35,19 @@ interface Sent {
 }
 
 /** A run that is told of, and what came of it. */
-async function told(entries: readonly Entry[], answer: (sent: Sent, signal: AbortSignal) => Promise<number>, mask = createMask()) {
+async function told(
+  entries: readonly Entry[],
+  answer: (sent: Sent, signal: AbortSignal) => Promise<number>,
+  mask = createMask(),
+) {
   const clock: SimulatedClock = simulatedClock();
   const sent: Sent[] = [];
-  const recorded: EntryBodies['notification'][] = [];
+  const recorded: EntryBodies["notification"][] = [];
   const notifier = createNotifier({
-    settings, clock, mask, words: noticeWords,
+    settings,
+    clock,
+    mask,
+    words: noticeWords,
     record: (body) => void recorded.push(body),
     post: (url, message, signal) => {
       const one = { url, message, atMs: clock.now() };
@@ -52,111 +62,197 @@ async function told(entries: readonly Entry[], answer: (sent: Sent, signal: Abor
 }
 
 const fine = async (): Promise<number> => 204;
-const never = (_: Sent, signal: AbortSignal): Promise<number> => new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));
-const bodies = (sent: readonly Sent[], host: string): Record<string, unknown>[] => sent.filter(({ url }) => url.includes(host)).map(({ message }) => JSON.parse(message.body) as Record<string, unknown>);
+const never = (_: Sent, signal: AbortSignal): Promise<number> =>
+  new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
+const bodies = (sent: readonly Sent[], host: string): Record<string, unknown>[] =>
+  sent
+    .filter(({ url }) => url.includes(host))
+    .map(({ message }) => JSON.parse(message.body) as Record<string, unknown>);
 
-describe('notifications', () => {
-  it('tell each receiver of what it wants to hear, in order, and write down that they did', async () => {
+describe("notifications", () => {
+  it("tell each receiver of what it wants to hear, in order, and write down that they did", async () => {
     const { sent, recorded, failed } = await told(story(), fine);
-    const heard = bodies(sent, 'ops.example.com');
-    assert.deepEqual(heard.map(({ about }) => about), ['start', 'verdict']);
-    assert.deepEqual(Object.keys(heard[1]!), ['version', 'id', 'about', 'at', 'run', 'says', 'verdict']);
-    assert.deepEqual(heard[1]!['verdict'], {
-      value: 'held', exitCode: 0, headline: heard[1]!['says'], command: 'firedrill run etcd-zone-plus-one --seed 42',
-      figure: { of: 'writes are back within 5 s', measured: 'none longer than 40 ms' },
-      slos: [{ name: 'writes are back within 5 s', verdict: 'held', objective: 'longest outage at most 5 s', measured: 'none longer than 40 ms' }],
-    });
-    assert.deepEqual(sent.map(({ url }) => url).filter((url) => url.includes('slack')), ['https://hooks.slack.com/services/T0/B0/XXXX']);
-    assert.equal(failed, false);
-    assert.deepEqual(recorded.map(({ to, about, outcome }) => `${to} ${about} ${outcome}`).sort(), ['slack room verdict delivered', 'webhook ops start delivered', 'webhook ops verdict delivered']);
-  });
-
-  it('tell once that a run is aborted, and why, without the secrets in it', async () => {
-    const mask = createMask();
-    mask.add('hunter2-hunter2', { of: 'x' });
-    const { sent } = await told(story('aborted'), fine, mask);
-    const heard = bodies(sent, 'ops.example.com');
-    assert.deepEqual(heard.map(({ about }) => about), ['start', 'abort', 'verdict']);
-    assert.equal(heard[1]!['says'], 'The drill is ending early, and what it broke is being restored: writes was bad for 5 s: *** refused');
-    assert.ok(!JSON.stringify(sent).includes('hunter2'));
-  });
-
-  it('say at the start what will be hit, when, and how to stop it', async () => {
-    const [started, ...rest] = story();
-    const fault = (id: string, when: string): PlannedFault => ({ id, when, kind: 'instance-terminate', says: `terminate ${id}`, targets: [], undo: null, objections: [] });
-    const plan = { faults: [fault('peer-1', '0s'), fault('peer-2', 'after peer-1')], blastRadius: { instances: 2, zonesLost: [], etcdMembersDown: 2 }, quorum: null, zones: {} };
-    const { sent } = await told([started!, { ...started!, type: 'plan', plan } as unknown as Entry, ...rest], fine);
-    assert.equal(
-      bodies(sent, 'ops.example.com')[0]!['says'],
-      'A drill is starting in lab: Lose a whole zone and one more etcd member. Once all has been steady for 5 s: terminate peer-1; terminate peer-2 (after peer-1). To stop it: firedrill stop --run 20261123T102133Z-etcd-zone-plus-one-7f3a',
+    const heard = bodies(sent, "ops.example.com");
+    assert.deepEqual(
+      heard.map(({ about }) => about),
+      ["start", "verdict"],
     );
-  });
-
-  it('tell of Ctrl-C and firedrill stop as well, also when nothing was left to restore', async () => {
-    const { sent } = await told(new JournalBuilder().fault(0, 'zone').end(8_000, 9_000, 'interrupted', 'SIGINT').entries, fine);
-    assert.deepEqual(bodies(sent, 'ops.example.com').map(({ about, says }) => [about, about === 'abort' && says]), [
-      ['start', false], ['abort', 'The drill is ending early, and what it broke is being restored: SIGINT'], ['verdict', false],
+    assert.deepEqual(Object.keys(heard[1]!), ["version", "id", "about", "at", "run", "says", "verdict"]);
+    assert.deepEqual(heard[1]!["verdict"], {
+      value: "held",
+      exitCode: 0,
+      headline: heard[1]!["says"],
+      command: "firedrill run etcd-zone-plus-one --seed 42",
+      figure: { of: "writes are back within 5 s", measured: "none longer than 40 ms" },
+      slos: [
+        {
+          name: "writes are back within 5 s",
+          verdict: "held",
+          objective: "longest outage at most 5 s",
+          measured: "none longer than 40 ms",
+        },
+      ],
+    });
+    assert.deepEqual(
+      sent.map(({ url }) => url).filter((url) => url.includes("slack")),
+      ["https://hooks.slack.com/services/T0/B0/XXXX"],
+    );
+    assert.equal(failed, false);
+    assert.deepEqual(recorded.map(({ to, about, outcome }) => `${to} ${about} ${outcome}`).sort(), [
+      "slack room verdict delivered",
+      "webhook ops start delivered",
+      "webhook ops verdict delivered",
     ]);
   });
 
-  it('tell at the end of a run what it could not undo', async () => {
-    const entries = new JournalBuilder().fault(0, 'zone', [], {}).end(8_000, 9_000, 'not-undone', 'could not be undone: fault zone: forbidden').entries;
+  it("tell once that a run is aborted, and why, without the secrets in it", async () => {
+    const mask = createMask();
+    mask.add("hunter2-hunter2", { of: "x" });
+    const { sent } = await told(story("aborted"), fine, mask);
+    const heard = bodies(sent, "ops.example.com");
+    assert.deepEqual(
+      heard.map(({ about }) => about),
+      ["start", "abort", "verdict"],
+    );
+    assert.equal(
+      heard[1]!["says"],
+      "The drill is ending early, and what it broke is being restored: writes was bad for 5 s: *** refused",
+    );
+    assert.ok(!JSON.stringify(sent).includes("hunter2"));
+  });
+
+  it("say at the start what will be hit, when, and how to stop it", async () => {
+    const [started, ...rest] = story();
+    const fault = (id: string, when: string): PlannedFault => ({
+      id,
+      when,
+      kind: "instance-terminate",
+      says: `terminate ${id}`,
+      targets: [],
+      undo: null,
+      objections: [],
+    });
+    const plan = {
+      faults: [fault("peer-1", "0s"), fault("peer-2", "after peer-1")],
+      blastRadius: { instances: 2, zonesLost: [], etcdMembersDown: 2 },
+      quorum: null,
+      zones: {},
+    };
+    const { sent } = await told([started!, { ...started!, type: "plan", plan } as unknown as Entry, ...rest], fine);
+    assert.equal(
+      bodies(sent, "ops.example.com")[0]!["says"],
+      "A drill is starting in lab: Lose a whole zone and one more etcd member. Once all has been steady for 5 s: terminate peer-1; terminate peer-2 (after peer-1). To stop it: firedrill stop --run 20261123T102133Z-etcd-zone-plus-one-7f3a",
+    );
+  });
+
+  it("tell of Ctrl-C and firedrill stop as well, also when nothing was left to restore", async () => {
+    const { sent } = await told(
+      new JournalBuilder().fault(0, "zone").end(8_000, 9_000, "interrupted", "SIGINT").entries,
+      fine,
+    );
+    assert.deepEqual(
+      bodies(sent, "ops.example.com").map(({ about, says }) => [about, about === "abort" && says]),
+      [
+        ["start", false],
+        ["abort", "The drill is ending early, and what it broke is being restored: SIGINT"],
+        ["verdict", false],
+      ],
+    );
+  });
+
+  it("tell at the end of a run what it could not undo", async () => {
+    const entries = new JournalBuilder()
+      .fault(0, "zone", [], {})
+      .end(8_000, 9_000, "not-undone", "could not be undone: fault zone: forbidden").entries;
     const { sent } = await told(entries, fine);
-    assert.deepEqual(bodies(sent, 'ops.example.com').map(({ about, id }) => [about, String(id).split('/').slice(1).join('/')]), [['start', 'start'], ['broken', 'broken/1'], ['verdict', 'verdict']]);
+    assert.deepEqual(
+      bodies(sent, "ops.example.com").map(({ about, id }) => [about, String(id).split("/").slice(1).join("/")]),
+      [
+        ["start", "start"],
+        ["broken", "broken/1"],
+        ["verdict", "verdict"],
+      ],
+    );
   });
 
-  it('are signed as docs/reports.md tells receivers to verify it', async () => {
+  it("are signed as docs/reports.md tells receivers to verify it", async () => {
     const { sent } = await told(story(), fine);
-    const { headers, body } = sent.find(({ url }) => url.includes('ops'))!.message;
-    const timestamp = headers['x-firedrill-timestamp']!;
+    const { headers, body } = sent.find(({ url }) => url.includes("ops"))!.message;
+    const timestamp = headers["x-firedrill-timestamp"]!;
     assert.match(timestamp, /^\d{10}$/);
-    const expected = createHmac('sha256', secret).update(`${timestamp}.${body}`).digest('hex');
-    assert.equal(headers['x-firedrill-signature'], `v1=${expected}`);
-    assert.equal(headers['x-firedrill-id'], '20261123T102133Z-etcd-zone-plus-one-7f3a/start');
+    const expected = createHmac("sha256", secret).update(`${timestamp}.${body}`).digest("hex");
+    assert.equal(headers["x-firedrill-signature"], `v1=${expected}`);
+    assert.equal(headers["x-firedrill-id"], "20261123T102133Z-etcd-zone-plus-one-7f3a/start");
   });
 
-  it('put a name from the platform into Slack so that it mentions nobody and links nowhere', async () => {
-    const { sent } = await told(new JournalBuilder().observe('writes', answers(-5_000, 10, 'b', { why: '<!channel> <https://x|y> & *b*' })).end(10, 20, 'failed', '<!channel> *now*').entries, fine);
-    const [{ text }] = bodies(sent, 'slack') as [{ text: string }];
+  it("put a name from the platform into Slack so that it mentions nobody and links nowhere", async () => {
+    const { sent } = await told(
+      new JournalBuilder()
+        .observe("writes", answers(-5_000, 10, "b", { why: "<!channel> <https://x|y> & *b*" }))
+        .end(10, 20, "failed", "<!channel> *now*").entries,
+      fine,
+    );
+    const [{ text }] = bodies(sent, "slack") as [{ text: string }];
     assert.doesNotMatch(text, /<|\*now\*/);
     assert.match(text, /&lt;!channel&gt;/);
   });
 
   for (const [what, answer, says] of [
-    ['nobody answers', never, /^webhook ops: no answer within 5000 ms$|^given up after/],
-    ['the connection is refused', async () => Promise.reject(new Error('connect ECONNREFUSED 127.0.0.1:1')), /^connect ECONNREFUSED/],
-    ['it is refused', async () => 403, /^it answers 403$/],
-    ['it is redirected', async () => 302, /^it answers 302$/],
-    ['the receiver is broken', async () => 503, /^it answers 503$/],
+    ["nobody answers", never, /^webhook ops: no answer within 5000 ms$|^given up after/],
+    [
+      "the connection is refused",
+      async () => Promise.reject(new Error("connect ECONNREFUSED 127.0.0.1:1")),
+      /^connect ECONNREFUSED/,
+    ],
+    ["it is refused", async () => 403, /^it answers 403$/],
+    ["it is redirected", async () => 302, /^it answers 302$/],
+    ["the receiver is broken", async () => 503, /^it answers 503$/],
   ] as const) {
     it(`fail into the journal alone, and soon, when ${what}`, async () => {
-      const { recorded, failed, tookMs } = await told(story('aborted'), answer);
+      const { recorded, failed, tookMs } = await told(story("aborted"), answer);
       assert.equal(failed, true);
-      assert.deepEqual(recorded.filter(({ to }) => to === 'webhook ops').map(({ about }) => about), ['start', 'abort', 'verdict']);
+      assert.deepEqual(
+        recorded.filter(({ to }) => to === "webhook ops").map(({ about }) => about),
+        ["start", "abort", "verdict"],
+      );
       for (const { outcome } of recorded) assert.match(outcome, says);
       assert.ok(tookMs <= 5_000, `${tookMs} ms`);
     });
   }
 
-  it('are tried again when the receiver is busy, signed anew', async () => {
+  it("are tried again when the receiver is busy, signed anew", async () => {
     let asked = 0;
     const { sent, recorded } = await told(story(), async () => ((asked += 1) <= 2 ? 429 : 200));
-    const first = sent.filter(({ message }) => message.headers['x-firedrill-id']?.endsWith('/start'));
+    const first = sent.filter(({ message }) => message.headers["x-firedrill-id"]?.endsWith("/start"));
     assert.equal(first.length, 2);
     assert.ok(first[1]!.atMs - first[0]!.atMs >= 1_000);
-    assert.notEqual(first[0]!.message.headers['x-firedrill-signature'], first[1]!.message.headers['x-firedrill-signature']);
-    assert.ok(recorded.every(({ outcome }) => outcome === 'delivered'));
+    assert.notEqual(
+      first[0]!.message.headers["x-firedrill-signature"],
+      first[1]!.message.headers["x-firedrill-signature"],
+    );
+    assert.ok(recorded.every(({ outcome }) => outcome === "delivered"));
   });
 
-  it('that failed are notes in the report, and make the run no longer', () => {
+  it("that failed are notes in the report, and make the run no longer", () => {
     const entries = story();
     const before = judge(entries);
     const last = entries.at(-1)!;
-    const late = { seq: last.seq + 1, at: '2026-11-23T11:00:00.000Z', t: last.t + 60_000, type: 'notification', to: 'webhook ops', about: 'verdict', outcome: 'it answers 503' } as Entry;
+    const late = {
+      seq: last.seq + 1,
+      at: "2026-11-23T11:00:00.000Z",
+      t: last.t + 60_000,
+      type: "notification",
+      to: "webhook ops",
+      about: "verdict",
+      outcome: "it answers 503",
+    } as Entry;
     const after = judge([...entries, late]);
     assert.deepEqual(after.run, before.run);
-    assert.deepEqual(after.notes.filter(({ text }) => text.includes('webhook')).map(({ text }) => text), ['webhook ops could not be notified of the verdict: it answers 503']);
-    assert.deepEqual(judge([...entries, { ...late, outcome: 'delivered' } as Entry]), before);
+    assert.deepEqual(
+      after.notes.filter(({ text }) => text.includes("webhook")).map(({ text }) => text),
+      ["webhook ops could not be notified of the verdict: it answers 503"],
+    );
+    assert.deepEqual(judge([...entries, { ...late, outcome: "delivered" } as Entry]), before);
     // Who has judged the run already needn't do it again.
     const facts = factsOf([...entries, late]);
     assert.deepEqual(withNotifications(factsOf(entries), [...entries, late]), facts);

@@ -1,63 +1,92 @@
-import assert from 'node:assert/strict';
-import { X509Certificate } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createClusterCertificates } from '../../../lab/kubernetes/certificates.ts';
-import { endOfCredentials } from '../../../runner/planning/credentials-expiry.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { realClock } from '../../../runner/core/clock.ts';
-import { connect } from '../../../runner/platform/clients/connect.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createClusterCertificates } from "../../../lab/kubernetes/certificates.ts";
+import { endOfCredentials } from "../../../runner/planning/credentials-expiry.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { realClock } from "../../../runner/core/clock.ts";
+import { connect } from "../../../runner/platform/clients/connect.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
 
 const minuteMs = 60_000;
 
-describe('a drill with credentials that end before it could be over', () => {
+describe("a drill with credentials that end before it could be over", () => {
   let folder: string;
   let files: { readonly cert: string; readonly key: string };
   let data: object;
   /** When the certificate does. */
   let endsMs: number;
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'firedrill-ending-'));
-    const { cert, key } = await createClusterCertificates(['127.0.0.1'], Date.now());
-    files = { cert: join(folder, 'cert.pem'), key: join(folder, 'key.pem') };
+    folder = await mkdtemp(join(tmpdir(), "firedrill-ending-"));
+    const { cert, key } = await createClusterCertificates(["127.0.0.1"], Date.now());
+    files = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem") };
     await writeFile(files.cert, cert);
     await writeFile(files.key, key);
-    data = { 'client-certificate-data': Buffer.from(cert).toString('base64'), 'client-key-data': Buffer.from(key).toString('base64') };
+    data = {
+      "client-certificate-data": Buffer.from(cert).toString("base64"),
+      "client-key-data": Buffer.from(key).toString("base64"),
+    };
     endsMs = new X509Certificate(cert).validToDate.getTime();
   });
   after(() => rm(folder, { recursive: true }));
 
   /** What is said of a drill that begins some minutes before the end, and may take half an hour. */
-  async function said(part: { readonly user?: object; readonly tls?: object }, minutesBefore = 10): Promise<{ readonly refused: string; readonly warned: string }> {
-    const kubeconfig = join(folder, 'config');
-    await writeFile(kubeconfig, JSON.stringify({ clusters: [{ name: 'c', cluster: { server: 'https://127.0.0.1:1' } }], users: [{ name: 'u', user: part.user ?? {} }], contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }] }));
-    const etcd = part.tls && { endpoints: ['https://127.0.0.1:1'], clusterId: '1', prefix: 'p/', tls: part.tls };
-    const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig, context: 'c' }, etcd });
+  async function said(
+    part: { readonly user?: object; readonly tls?: object },
+    minutesBefore = 10,
+  ): Promise<{ readonly refused: string; readonly warned: string }> {
+    const kubeconfig = join(folder, "config");
+    await writeFile(
+      kubeconfig,
+      JSON.stringify({
+        clusters: [{ name: "c", cluster: { server: "https://127.0.0.1:1" } }],
+        users: [{ name: "u", user: part.user ?? {} }],
+        contexts: [{ name: "c", context: { cluster: "c", user: "u" } }],
+      }),
+    );
+    const etcd = part.tls && { endpoints: ["https://127.0.0.1:1"], clusterId: "1", prefix: "p/", tls: part.tls };
+    const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig, context: "c" }, etcd });
     const span = { wallMs: endsMs - minutesBefore * minuteMs, takesMs: 30 * minuteMs };
-    const { shortcomings, warnings } = await endOfCredentials(connect(environment, { version: '0', clock: realClock, mask: createMask() }), span, { kubernetes: {} as never, etcd: {} as never });
-    return { refused: shortcomings.join('\n'), warned: warnings.join('\n') };
+    const { shortcomings, warnings } = await endOfCredentials(
+      connect(environment, { version: "0", clock: realClock, mask: createMask() }),
+      span,
+      { kubernetes: {} as never, etcd: {} as never },
+    );
+    return { refused: shortcomings.join("\n"), warned: warnings.join("\n") };
   }
-  const tokenUntil = (exp: unknown): string => ['{"alg":"none"}', JSON.stringify({ exp }), 'x'].map((part) => Buffer.from(part).toString('base64url')).join('.');
-  const none = { refused: '', warned: '' };
+  const tokenUntil = (exp: unknown): string =>
+    ['{"alg":"none"}', JSON.stringify({ exp }), "x"].map((part) => Buffer.from(part).toString("base64url")).join(".");
+  const none = { refused: "", warned: "" };
 
-  it('is refused for a token and a certificate that are written out in the kubeconfig', async () => {
-    assert.match((await said({ user: { token: tokenUntil(endsMs / 1_000) } })).refused, /^the token of context c in \S+ expires at .* UTC, and this may take until .* UTC: renew it, or shorten recovery.timeout$/);
+  it("is refused for a token and a certificate that are written out in the kubeconfig", async () => {
+    assert.match(
+      (await said({ user: { token: tokenUntil(endsMs / 1_000) } })).refused,
+      /^the token of context c in \S+ expires at .* UTC, and this may take until .* UTC: renew it, or shorten recovery.timeout$/,
+    );
     assert.match((await said({ user: data })).refused, /^the client certificate of context c in /);
     assert.deepEqual(await said({ user: data }, 31), none);
   });
 
-  it('is refused for a certificate in a file that nobody has renewed in time, that of etcd as well', async () => {
-    const user = { 'client-certificate': files.cert, 'client-key': files.key };
+  it("is refused for a certificate in a file that nobody has renewed in time, that of etcd as well", async () => {
+    const user = { "client-certificate": files.cert, "client-key": files.key };
     assert.match((await said({ user })).refused, /^the client certificate of context c in /);
     assert.match((await said({ tls: files })).refused, /^the client certificate for etcd in \S+cert\.pem expires at /);
   });
 
-  it('may begin where others renew them, or nobody says when they end', async () => {
+  it("may begin where others renew them, or nobody says when they end", async () => {
     const token = tokenUntil(endsMs / 1_000);
-    const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: 'true', interactiveMode: 'Never' };
-    for (const user of [{ exec }, { token, tokenFile: '/t' }, { token: 'opaque' }, { token: 'a.b.c' }, { token: tokenUntil('soon') }, { token: tokenUntil(undefined) }, { token: tokenUntil(endsMs), ...data }]) {
+    const exec = { apiVersion: "client.authentication.k8s.io/v1", command: "true", interactiveMode: "Never" };
+    for (const user of [
+      { exec },
+      { token, tokenFile: "/t" },
+      { token: "opaque" },
+      { token: "a.b.c" },
+      { token: tokenUntil("soon") },
+      { token: tokenUntil(undefined) },
+      { token: tokenUntil(endsMs), ...data },
+    ]) {
       assert.deepEqual(await said({ user }), none, JSON.stringify(user));
     }
   });

@@ -1,9 +1,15 @@
-import type { Scenario } from '../../../scenarios/schema.ts';
-import type { Kinds } from '../../../runner/kinds/index.ts';
-import { sampleScenario } from '../sample-scenario.ts';
+import type { Scenario } from "../../../scenarios/schema.ts";
+import type { Kinds } from "../../../runner/kinds/index.ts";
+import { sampleScenario } from "../sample-scenario.ts";
 
 /** Drills that together have every fault and every probe there is, each as its example says. */
 export function everyKind({ faults, probes }: Kinds): Scenario[] {
-  const withExample = (kinds: Kinds['faults'] | Kinds['probes']): object[] => Object.entries(kinds).map(([kind, { example }]) => ({ id: kind, kind, ...example }));
-  return [sampleScenario({ faults: withExample(faults) as never, probes: Object.fromEntries(withExample(probes).map((probe) => [(probe as { id: string }).id, probe])) as never })];
+  const withExample = (kinds: Kinds["faults"] | Kinds["probes"]): object[] =>
+    Object.entries(kinds).map(([kind, { example }]) => ({ id: kind, kind, ...example }));
+  return [
+    sampleScenario({
+      faults: withExample(faults) as never,
+      probes: Object.fromEntries(withExample(probes).map((probe) => [(probe as { id: string }).id, probe])) as never,
+    }),
+  ];
 }

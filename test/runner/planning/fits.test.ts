@@ -1,18 +1,22 @@
-import assert from 'node:assert/strict';
-import { environmentSchema, type Environment } from '../../../runner/environment/environment.ts';
-import type { Inventory } from '../../../runner/core/inventory.ts';
-import { loadKinds, withDefaults } from '../../../runner/kinds/kinds.ts';
-import { fitsOf } from '../../../runner/planning/fits.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { catalogue, findDrill } from '../../../scenarios/find.ts';
-import { loadScenario } from '../../../scenarios/load.ts';
-import { FakeKubernetesApi } from '../fake-kubernetes-api.ts';
-import { FakeAws } from '../faults/fake-aws.ts';
-import { FakeMachines } from '../faults/fake-machines.ts';
-import { simulatedClock } from '../simulated-clock.ts';
+import assert from "node:assert/strict";
+import { environmentSchema, type Environment } from "../../../runner/environment/environment.ts";
+import type { Inventory } from "../../../runner/core/inventory.ts";
+import { loadKinds, withDefaults } from "../../../runner/kinds/kinds.ts";
+import { fitsOf } from "../../../runner/planning/fits.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { catalogue, findDrill } from "../../../scenarios/find.ts";
+import { loadScenario } from "../../../scenarios/load.ts";
+import { FakeKubernetesApi } from "../fake-kubernetes-api.ts";
+import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeMachines } from "../faults/fake-machines.ts";
+import { simulatedClock } from "../simulated-clock.ts";
 
 const kinds = await loadKinds();
-const scenarios = await Promise.all((await catalogue()).map(async (name) => withDefaults(loadScenario((await findDrill(name)).text, { file: name, vocabulary: kinds }), kinds)));
+const scenarios = await Promise.all(
+  (await catalogue()).map(async (name) =>
+    withDefaults(loadScenario((await findDrill(name)).text, { file: name, vocabulary: kinds }), kinds),
+  ),
+);
 
 interface Layout {
   readonly environment: Environment;
@@ -22,17 +26,34 @@ interface Layout {
   readonly reasons: Readonly<Record<string, string>>;
 }
 
-const given = { name: 'here', roles: { etcd: { role: '*.etcd3' } } };
-const aws = { region: 'eu-west-1', accountId: '123456789012' };
-const etcd = { endpoints: ['http://peer-1.example.com:2379'], clusterId: 'cafe' };
+const given = { name: "here", roles: { etcd: { role: "*.etcd3" } } };
+const aws = { region: "eu-west-1", accountId: "123456789012" };
+const etcd = { endpoints: ["http://peer-1.example.com:2379"], clusterId: "cafe" };
 const fake = (): Inventory => new FakeAws().inventory();
 
 /** Three members on machines that only the environment file lists. */
 function listed(hostOf: (n: number) => { readonly name: string; readonly zone: string }): Inventory {
   const { machines, etcd } = fake();
-  const three = [1, 2, 3].map((n) => ({ ...machines![n - 1]!, id: hostOf(n).name, ...hostOf(n), tags: {}, group: undefined, volumes: [] }));
-  const members = etcd!.members.slice(0, 3).map((member, index) => ({ ...member, clientUrls: [`http://127.0.0.1:${index + 1}2379`], instanceId: three[index]!.id }));
-  return { instances: [], groups: [], volumes: [], machines: [...new Map(three.map((one) => [one.id, one])).values()], etcd: { ...etcd!, members } };
+  const three = [1, 2, 3].map((n) => ({
+    ...machines![n - 1]!,
+    id: hostOf(n).name,
+    ...hostOf(n),
+    tags: {},
+    group: undefined,
+    volumes: [],
+  }));
+  const members = etcd!.members.slice(0, 3).map((member, index) => ({
+    ...member,
+    clientUrls: [`http://127.0.0.1:${index + 1}2379`],
+    instanceId: three[index]!.id,
+  }));
+  return {
+    instances: [],
+    groups: [],
+    volumes: [],
+    machines: [...new Map(three.map((one) => [one.id, one])).values()],
+    etcd: { ...etcd!, members },
+  };
 }
 
 /** One member in each zone. */
@@ -40,78 +61,129 @@ function everyThird({ instances, groups, etcd, ...inventory }: Inventory): Inven
   const some = instances.filter((_one, index) => index % 3 === 0);
   const isThere = (id: string | undefined): boolean => some.some((instance) => instance.id === id);
   return {
-    ...inventory, kubernetes: undefined, instances: some, machines: some, groups: groups.filter(({ members }) => members.some(({ instanceId }) => isThere(instanceId))),
+    ...inventory,
+    kubernetes: undefined,
+    instances: some,
+    machines: some,
+    groups: groups.filter(({ members }) => members.some(({ instanceId }) => isThere(instanceId))),
     etcd: { ...etcd!, members: etcd!.members.filter(({ instanceId }) => isThere(instanceId)) },
   };
 }
 
 /** Each with what is there, and nothing besides. */
 const layouts: Readonly<Record<string, Layout>> = {
-  'nine members on AWS in three zones': {
+  "nine members on AWS in three zones": {
     environment: environmentSchema.parse({ ...given, aws, etcd, reach: { ssm: {} } }),
     inventory: { ...fake(), kubernetes: undefined },
-    fitting: ['etcd-leader-paused', 'zone-partition', 'etcd-member-loss', 'etcd-zone-plus-one', 'etcd-quorum-loss'],
-    reasons: { 'pod-kill': 'no Kubernetes', 'poison-event': 'no event log (events), no Kubernetes', 'etcd-power-cut': 'no commands in the environment file (commands)' },
+    fitting: ["etcd-leader-paused", "zone-partition", "etcd-member-loss", "etcd-zone-plus-one", "etcd-quorum-loss"],
+    reasons: {
+      "pod-kill": "no Kubernetes",
+      "poison-event": "no event log (events), no Kubernetes",
+      "etcd-power-cut": "no commands in the environment file (commands)",
+    },
   },
-  'three members on AWS in three zones': {
+  "three members on AWS in three zones": {
     environment: environmentSchema.parse({ ...given, aws, etcd, reach: { ssm: {} } }),
     inventory: everyThird(fake()),
-    fitting: ['etcd-leader-paused', 'etcd-member-isolated', 'etcd-leader-loss', 'etcd-quorum-loss'],
-    reasons: { 'etcd-zone-plus-one': 'etcd would lose quorum: 3 voters - 0 not healthy - 2 to be taken = 1, and quorum needs 2' },
+    fitting: ["etcd-leader-paused", "etcd-member-isolated", "etcd-leader-loss", "etcd-quorum-loss"],
+    reasons: {
+      "etcd-zone-plus-one": "etcd would lose quorum: 3 voters - 0 not healthy - 2 to be taken = 1, and quorum needs 2",
+    },
   },
-  'three members on machines in three zones': {
+  "three members on machines in three zones": {
     environment: environmentSchema.parse({ ...given, etcd, reach: { ssh: {} } }),
     inventory: listed((n) => ({ name: `m${n}`, zone: `rack-${n}` })),
-    fitting: ['etcd-leader-paused', 'etcd-leader-slow-disk', 'etcd-disk-full', 'etcd-one-way-partition', 'etcd-lossy-zone'],
-    reasons: { 'etcd-leader-loss': 'no AWS' },
+    fitting: [
+      "etcd-leader-paused",
+      "etcd-leader-slow-disk",
+      "etcd-disk-full",
+      "etcd-one-way-partition",
+      "etcd-lossy-zone",
+    ],
+    reasons: { "etcd-leader-loss": "no AWS" },
   },
-  'an Auto Scaling Group, and nothing that is named a role': {
-    environment: environmentSchema.parse({ name: 'here', aws }),
-    inventory: { ...fake(), instances: fake().instances.map((instance) => ({ ...instance, roles: [] })), groups: fake().groups.map((group) => ({ ...group, roles: [] })), machines: undefined, etcd: undefined, kubernetes: undefined },
-    fitting: ['instance-loss'],
-    reasons: { 'etcd-member-loss': 'no etcd', 'walled-machine-loss': 'no access to machines (reach)' },
+  "an Auto Scaling Group, and nothing that is named a role": {
+    environment: environmentSchema.parse({ name: "here", aws }),
+    inventory: {
+      ...fake(),
+      instances: fake().instances.map((instance) => ({ ...instance, roles: [] })),
+      groups: fake().groups.map((group) => ({ ...group, roles: [] })),
+      machines: undefined,
+      etcd: undefined,
+      kubernetes: undefined,
+    },
+    fitting: ["instance-loss"],
+    reasons: { "etcd-member-loss": "no etcd", "walled-machine-loss": "no access to machines (reach)" },
   },
-  'Kubernetes with ordinary Deployments, and no AWS': {
-    environment: environmentSchema.parse({ name: 'here', kubernetes: { kubeconfig: '/etc/kubeconfig', context: 'staging' } }),
+  "Kubernetes with ordinary Deployments, and no AWS": {
+    environment: environmentSchema.parse({
+      name: "here",
+      kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
+    }),
     inventory: { ...fake(), instances: [], groups: [], volumes: [], machines: undefined, etcd: undefined },
-    fitting: ['daemon-kill-one-node', 'pod-kill'],
-    reasons: { 'node-loss': 'no AWS' },
+    fitting: ["daemon-kill-one-node", "pod-kill"],
+    reasons: { "node-loss": "no AWS" },
   },
-  'three members on one machine': {
+  "three members on one machine": {
     environment: environmentSchema.parse({ ...given, etcd, reach: { local: {} } }),
-    inventory: listed(() => ({ name: 'here', zone: '' })),
-    fitting: ['etcd-leader-paused', 'etcd-leader-slow-disk'],
-    reasons: { 'etcd-disk-full': 'etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2' },
+    inventory: listed(() => ({ name: "here", zone: "" })),
+    fitting: ["etcd-leader-paused", "etcd-leader-slow-disk"],
+    reasons: {
+      "etcd-disk-full": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
+    },
   },
-  'three members on one machine that has three names': {
+  "three members on one machine that has three names": {
     environment: environmentSchema.parse({ ...given, etcd, reach: { local: {} } }),
     inventory: listed((n) => ({ name: `m${n}`, zone: `rack-${n}` })),
-    fitting: ['etcd-leader-paused', 'etcd-leader-slow-disk'],
+    fitting: ["etcd-leader-paused", "etcd-leader-slow-disk"],
     reasons: {
-      'etcd-clock-skew': 'etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2',
-      'etcd-disk-full': 'etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2',
-      'etcd-one-way-partition': 'm1 is the same computer as m2, m3, so traffic between them never reaches a network',
+      "etcd-clock-skew": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
+      "etcd-disk-full": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
+      "etcd-one-way-partition": "m1 is the same computer as m2, m3, so traffic between them never reaches a network",
     },
   },
 };
 
-describe('which drills of the catalogue a platform can run', () => {
+describe("which drills of the catalogue a platform can run", () => {
   for (const [name, { environment, inventory, fitting, reasons }] of Object.entries(layouts)) {
     it(`is found by planning them: ${name}`, async () => {
-      const machines = { ...new FakeMachines(() => true, async () => {}).client(), ...(environment.reach?.local && { isOneMachine: true }) };
+      const machines = {
+        ...new FakeMachines(
+          () => true,
+          async () => {},
+        ).client(),
+        ...(environment.reach?.local && { isOneMachine: true }),
+      };
       const [fakes, clock] = [new FakeAws(), simulatedClock()];
       const api = new FakeKubernetesApi(clock);
-      for (const [key, object] of fakes.kubernetes.objects) api.put(key.split(' ')[0]!, object);
-      api.put('endpointslices', { metadata: { name: 'web-1', labels: { 'kubernetes.io/service-name': 'web' } }, endpoints: [] });
+      for (const [key, object] of fakes.kubernetes.objects) api.put(key.split(" ")[0]!, object);
+      api.put("endpointslices", {
+        metadata: { name: "web-1", labels: { "kubernetes.io/service-name": "web" } },
+        endpoints: [],
+      });
       const kubernetes = { ...(await fakes.world().kubernetes()), connection: api };
-      const world = { ...fakes.world(), machines: async () => machines, kubernetes: async () => kubernetes, environment } as unknown as World;
-      const identity = { accountId: aws.accountId, regions: [aws.region], groupAccounts: [], etcdClusterId: etcd.clusterId, clusterUid: undefined };
+      const world = {
+        ...fakes.world(),
+        machines: async () => machines,
+        kubernetes: async () => kubernetes,
+        environment,
+      } as unknown as World;
+      const identity = {
+        accountId: aws.accountId,
+        regions: [aws.region],
+        groupAccounts: [],
+        etcdClusterId: etcd.clusterId,
+        clusterUid: undefined,
+      };
       const all = await clock.until(fitsOf(scenarios, { world, kinds, inventory, identity, seed: 1, clock }));
       assert.equal(all.length, scenarios.length);
       const fits = all.flatMap(({ scenario, reason }) => (reason === undefined ? [scenario.name] : []));
       const why = new Map(all.map(({ scenario, reason }) => [scenario.name, reason]));
       assert.equal(fits[0], fitting[0], `the one to begin with: ${why.get(fitting[0]!)}`);
-      assert.deepEqual(fits.filter((one) => fitting.includes(one)), fitting);
+      assert.deepEqual(
+        fits.filter((one) => fitting.includes(one)),
+        fitting,
+      );
       assert.deepEqual(Object.fromEntries(Object.keys(reasons).map((one) => [one, why.get(one)])), reasons);
     });
   }

@@ -1,174 +1,302 @@
-import assert from 'node:assert/strict';
-import { mayWe } from '../../../runner/platform/clients/kubernetes-review.ts';
-import { examine, notGranted } from '../../../runner/planning/doctor.ts';
-import { loadKinds } from '../../../runner/kinds/kinds.ts';
-import { policyFor } from '../../../runner/planning/iam/policy.ts';
-import { rightsOf } from '../../../runner/planning/permissions.ts';
-import { bindingsFor, rolesFor } from '../../../runner/planning/roles.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
-import { sampleScenario } from '../sample-scenario.ts';
+import assert from "node:assert/strict";
+import { mayWe } from "../../../runner/platform/clients/kubernetes-review.ts";
+import { examine, notGranted } from "../../../runner/planning/doctor.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { policyFor } from "../../../runner/planning/iam/policy.ts";
+import { rightsOf } from "../../../runner/planning/permissions.ts";
+import { bindingsFor, rolesFor } from "../../../runner/planning/roles.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleScenario } from "../sample-scenario.ts";
 
 const kinds = await loadKinds();
-const drill = (...faults: object[]) => sampleScenario({ faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as never, probes: {} });
+const drill = (...faults: object[]) =>
+  sampleScenario({ faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as never, probes: {} });
 
-describe('the rights that drills need', () => {
-  it('are in the namespace of the selection what is enough there, and in the cluster what is not', () => {
-    const rights = rightsOf([drill({ kind: 'pod-evict', select: { namespace: 'shop' } })], kinds);
+describe("the rights that drills need", () => {
+  it("are in the namespace of the selection what is enough there, and in the cluster what is not", () => {
+    const rights = rightsOf([drill({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
     const roles = rolesFor(rights);
-    assert.deepEqual(roles.map(({ kind, metadata }) => [kind, metadata.namespace]), [['ClusterRole', undefined], ['Role', 'shop']]);
-    assert.deepEqual(roles[1]!.rules.map(({ resources, verbs }) => [resources[0], verbs]), [['pods', ['get', 'list']], ['pods/eviction', ['create']], ['daemonsets', ['list']], ['deployments', ['list']], ['replicasets', ['list']], ['statefulsets', ['list']]]);
-    assert.equal(policyFor(rights), null, 'nothing of AWS is touched');
+    assert.deepEqual(
+      roles.map(({ kind, metadata }) => [kind, metadata.namespace]),
+      [
+        ["ClusterRole", undefined],
+        ["Role", "shop"],
+      ],
+    );
+    assert.deepEqual(
+      roles[1]!.rules.map(({ resources, verbs }) => [resources[0], verbs]),
+      [
+        ["pods", ["get", "list"]],
+        ["pods/eviction", ["create"]],
+        ["daemonsets", ["list"]],
+        ["deployments", ["list"]],
+        ["replicasets", ["list"]],
+        ["statefulsets", ["list"]],
+      ],
+    );
+    assert.equal(policyFor(rights), null, "nothing of AWS is touched");
   });
 
-  it('are in the whole cluster where neither drill nor environment name a namespace, and said once', () => {
-    const rights = rightsOf([drill({ kind: 'pod-kill' }, { kind: 'pod-kill', select: { namespace: 'shop' } })], kinds);
+  it("are in the whole cluster where neither drill nor environment name a namespace, and said once", () => {
+    const rights = rightsOf([drill({ kind: "pod-kill" }, { kind: "pod-kill", select: { namespace: "shop" } })], kinds);
     assert.deepEqual([...new Set(rights.rbac.map(({ namespace }) => namespace))], [undefined]);
   });
 
-  const staging = sampleEnvironment({ kubernetes: { kubeconfig: '/k', context: 'c', namespaces: ['shop', 'ops'] } });
+  const staging = sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["shop", "ops"] } });
   /** What is in the whole cluster, for each fault or probe by itself. */
   const clusterWide = (...scenarios: Parameters<typeof rightsOf>[0]) =>
-    rightsOf(scenarios, kinds, { looks: true, harness: true, environment: staging }).rbac.filter(({ namespace }) => namespace === undefined).map(({ resource }) => resource);
+    rightsOf(scenarios, kinds, { looks: true, harness: true, environment: staging })
+      .rbac.filter(({ namespace }) => namespace === undefined)
+      .map(({ resource }) => resource);
 
-  it('are in the namespaces that the environment allows where a drill names none: only nodes and namespaces are the whole cluster\'s', () => {
-    const ofNodes = ['etcd-member-kill', 'node-drain', 'node-loss'];
+  it("are in the namespaces that the environment allows where a drill names none: only nodes and namespaces are the whole cluster's", () => {
+    const ofNodes = ["etcd-member-kill", "node-drain", "node-loss"];
     for (const [kind, { permissions }] of Object.entries(kinds.faults)) {
       if (!permissions.rbac) continue;
       const wide = clusterWide(drill({ kind }));
-      assert.deepEqual(wide.filter((resource) => !['namespaces', 'nodes'].includes(resource)), ofNodes.includes(kind) ? ['pods', 'daemonsets', 'deployments', 'replicasets', 'statefulsets', 'jobs'] : [], kind);
+      assert.deepEqual(
+        wide.filter((resource) => !["namespaces", "nodes"].includes(resource)),
+        ofNodes.includes(kind) ? ["pods", "daemonsets", "deployments", "replicasets", "statefulsets", "jobs"] : [],
+        kind,
+      );
     }
     for (const [kind, { needs, example }] of Object.entries(kinds.probes)) {
-      if (!needs?.includes('kubernetes')) continue;
-      assert.deepEqual(clusterWide({ ...drill(), probes: { p: { ...example, kind, select: undefined } } } as never), ['namespaces', 'nodes'], kind);
+      if (!needs?.includes("kubernetes")) continue;
+      assert.deepEqual(
+        clusterWide({ ...drill(), probes: { p: { ...example, kind, select: undefined } } } as never),
+        ["namespaces", "nodes"],
+        kind,
+      );
     }
-    const { rbac } = rightsOf([drill({ kind: 'pod-kill' })], kinds, { environment: staging });
-    assert.deepEqual(rbac.filter(({ verbs }) => verbs.includes('delete')).map(({ namespace }) => namespace), ['ops', 'shop']);
+    const { rbac } = rightsOf([drill({ kind: "pod-kill" })], kinds, { environment: staging });
+    assert.deepEqual(
+      rbac.filter(({ verbs }) => verbs.includes("delete")).map(({ namespace }) => namespace),
+      ["ops", "shop"],
+    );
   });
 
-  it('have those for the walls of the environment, whatever the drill is about', () => {
-    const walled = { ...staging, reach: { ssm: {} }, walls: { vault: { from: { role: 'web' }, to: { role: 'vault' }, ports: 22 } } };
-    const { iam, platforms } = rightsOf([drill({ kind: 'pod-kill' })], kinds, { environment: walled });
-    assert.ok(iam.includes('ssm:SendCommand') && iam.includes('ec2:DescribeInstances'), iam.join());
-    assert.ok(platforms.has('reach'));
+  it("have those for the walls of the environment, whatever the drill is about", () => {
+    const walled = {
+      ...staging,
+      reach: { ssm: {} },
+      walls: { vault: { from: { role: "web" }, to: { role: "vault" }, ports: 22 } },
+    };
+    const { iam, platforms } = rightsOf([drill({ kind: "pod-kill" })], kinds, { environment: walled });
+    assert.ok(iam.includes("ssm:SendCommand") && iam.includes("ec2:DescribeInstances"), iam.join());
+    assert.ok(platforms.has("reach"));
   });
 
-  it('have those for getting onto nodes, from which a fault may be seen to take effect', () => {
-    const reached = { ...staging, reach: { kubernetes: { image: 'busybox', namespace: 'ways' } } };
-    const inWays = (kind: string) => rightsOf([drill({ kind })], kinds, { looks: true, environment: reached }).rbac.flatMap(({ namespace, resource }) => (namespace === 'ways' ? [resource] : []));
-    assert.deepEqual(['pod-kill', 'network-deny'].map(inWays), [[], ['pods', 'pods/exec']]);
+  it("have those for getting onto nodes, from which a fault may be seen to take effect", () => {
+    const reached = { ...staging, reach: { kubernetes: { image: "busybox", namespace: "ways" } } };
+    const inWays = (kind: string) =>
+      rightsOf([drill({ kind })], kinds, { looks: true, environment: reached }).rbac.flatMap(
+        ({ namespace, resource }) => (namespace === "ways" ? [resource] : []),
+      );
+    assert.deepEqual(["pod-kill", "network-deny"].map(inWays), [[], ["pods", "pods/exec"]]);
   });
 
-  it('have those of the lock and of the watchdog in their namespaces, and are given to accounts by bindings', () => {
-    const environment = { ...staging, lock: { lease: { namespace: 'locks', name: 'x' } }, watchdog: { job: { namespace: 'dogs', image: 'i', serviceAccount: 's' } } };
+  it("have those of the lock and of the watchdog in their namespaces, and are given to accounts by bindings", () => {
+    const environment = {
+      ...staging,
+      lock: { lease: { namespace: "locks", name: "x" } },
+      watchdog: { job: { namespace: "dogs", image: "i", serviceAccount: "s" } },
+    };
     const roles = rolesFor(rightsOf([], kinds, { harness: true, environment }));
-    assert.deepEqual(roles.map(({ metadata, rules }) => [metadata.namespace, rules.flatMap(({ resources }) => resources).join()]), [[undefined, 'namespaces,nodes'], ['dogs', 'secrets,jobs'], ['locks', 'leases']]);
-    const bindings = bindingsFor(roles, [{ namespace: 'dogs', name: 's' }]) as { kind: string; metadata: object; roleRef: { kind: string; name: string } }[];
-    assert.deepEqual(bindings.map(({ kind, metadata, roleRef }) => [kind, metadata, roleRef.kind, roleRef.name]), roles.map(({ kind, metadata }) => [`${kind}Binding`, metadata, kind, 'firedrill']));
+    assert.deepEqual(
+      roles.map(({ metadata, rules }) => [metadata.namespace, rules.flatMap(({ resources }) => resources).join()]),
+      [
+        [undefined, "namespaces,nodes"],
+        ["dogs", "secrets,jobs"],
+        ["locks", "leases"],
+      ],
+    );
+    const bindings = bindingsFor(roles, [{ namespace: "dogs", name: "s" }]) as {
+      kind: string;
+      metadata: object;
+      roleRef: { kind: string; name: string };
+    }[];
+    assert.deepEqual(
+      bindings.map(({ kind, metadata, roleRef }) => [kind, metadata, roleRef.kind, roleRef.name]),
+      roles.map(({ kind, metadata }) => [`${kind}Binding`, metadata, kind, "firedrill"]),
+    );
     assert.deepEqual(bindingsFor(roles, []), []);
-    const ofSecrets = (looks: boolean) => rightsOf([], kinds, { harness: true, looks, environment }).rbac.filter(({ resource }) => resource === 'secrets').map(({ verbs }) => verbs.join());
-    assert.deepEqual([ofSecrets(false), ofSecrets(true)], [['create,delete,get,patch'], ['create,delete,get,list,patch']], 'a sweep does without the list where it has to');
+    const ofSecrets = (looks: boolean) =>
+      rightsOf([], kinds, { harness: true, looks, environment })
+        .rbac.filter(({ resource }) => resource === "secrets")
+        .map(({ verbs }) => verbs.join());
+    assert.deepEqual(
+      [ofSecrets(false), ofSecrets(true)],
+      [["create,delete,get,patch"], ["create,delete,get,list,patch"]],
+      "a sweep does without the list where it has to",
+    );
   });
 
-  it('have all pods of the cluster where the environment denies some, and a fault hits machines', () => {
-    const denying = { ...staging, deny: { namespaces: ['kube-system'] } };
-    const pods = (kind: string) => rightsOf([drill({ kind })], kinds, { environment: denying }).rbac.filter(({ resource, namespace }) => resource === 'pods' && namespace === undefined).length;
-    assert.deepEqual(['instance-stop', 'pod-kill'].map(pods), [1, 0]);
+  it("have all pods of the cluster where the environment denies some, and a fault hits machines", () => {
+    const denying = { ...staging, deny: { namespaces: ["kube-system"] } };
+    const pods = (kind: string) =>
+      rightsOf([drill({ kind })], kinds, { environment: denying }).rbac.filter(
+        ({ resource, namespace }) => resource === "pods" && namespace === undefined,
+      ).length;
+    assert.deepEqual(["instance-stop", "pod-kill"].map(pods), [1, 0]);
   });
 
-  it('of the harness\'s own Lease are in one namespace: leader elections and heartbeats are Leases, too', () => {
-    const scenario = { ...drill({ kind: 'pod-kill', select: { namespace: 'shop' } }), probes: { api: { kind: 'kube-api', every: 500, timeout: 2_000 } } } as never;
-    const leases = (options?: Parameters<typeof rightsOf>[2]) => rightsOf([scenario], kinds, options).rbac.filter(({ resource }) => resource === 'leases').map(({ namespace, verbs }) => [namespace, verbs.join()]);
-    assert.deepEqual(leases(), [['default', 'create,delete,get,patch']]);
-    assert.deepEqual(leases({ looks: true, environment: sampleEnvironment({ kubernetes: { kubeconfig: '/k', context: 'c', namespaces: ['ops'] } }) }), [['ops', 'create,delete,get,list,patch']]);
+  it("of the harness's own Lease are in one namespace: leader elections and heartbeats are Leases, too", () => {
+    const scenario = {
+      ...drill({ kind: "pod-kill", select: { namespace: "shop" } }),
+      probes: { api: { kind: "kube-api", every: 500, timeout: 2_000 } },
+    } as never;
+    const leases = (options?: Parameters<typeof rightsOf>[2]) =>
+      rightsOf([scenario], kinds, options)
+        .rbac.filter(({ resource }) => resource === "leases")
+        .map(({ namespace, verbs }) => [namespace, verbs.join()]);
+    assert.deepEqual(leases(), [["default", "create,delete,get,patch"]]);
+    assert.deepEqual(
+      leases({
+        looks: true,
+        environment: sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["ops"] } }),
+      }),
+      [["ops", "create,delete,get,list,patch"]],
+    );
   });
 
-  it('are enough to find again without a journal what has to be put back', () => {
-    const { iam } = rightsOf([drill({ kind: 'instance-isolate' })], kinds);
-    assert.ok(iam.includes('ec2:DescribeTags'));
-    const { rbac, iam: none } = rightsOf([drill({ kind: 'deployment-scale', select: { namespace: 'shop' } })], kinds);
+  it("are enough to find again without a journal what has to be put back", () => {
+    const { iam } = rightsOf([drill({ kind: "instance-isolate" })], kinds);
+    assert.ok(iam.includes("ec2:DescribeTags"));
+    const { rbac, iam: none } = rightsOf([drill({ kind: "deployment-scale", select: { namespace: "shop" } })], kinds);
     assert.deepEqual(none, []);
-    assert.deepEqual(rbac.filter(({ resource }) => resource === 'networkpolicies'), [{ apiGroup: 'networking.k8s.io', resource: 'networkpolicies', verbs: ['list'], namespace: 'shop' }]);
+    assert.deepEqual(
+      rbac.filter(({ resource }) => resource === "networkpolicies"),
+      [{ apiGroup: "networking.k8s.io", resource: "networkpolicies", verbs: ["list"], namespace: "shop" }],
+    );
   });
 
-  it('name the platforms that a drill cannot do without', () => {
-    const platformsOf = (...kinds_: string[]): string[] => [...rightsOf([drill(...kinds_.map((kind) => ({ kind })))], kinds).platforms].sort();
-    assert.deepEqual(platformsOf('etcd-member-kill'), [], 'a member may be a machine or a pod');
-    assert.deepEqual(platformsOf('asg-launch-failure', 'etcd-member-kill'), ['aws']);
-    assert.deepEqual(platformsOf('node-loss'), ['aws', 'kubernetes']);
-    assert.deepEqual(platformsOf('pod-kill'), ['kubernetes']);
+  it("name the platforms that a drill cannot do without", () => {
+    const platformsOf = (...kinds_: string[]): string[] =>
+      [...rightsOf([drill(...kinds_.map((kind) => ({ kind })))], kinds).platforms].sort();
+    assert.deepEqual(platformsOf("etcd-member-kill"), [], "a member may be a machine or a pod");
+    assert.deepEqual(platformsOf("asg-launch-failure", "etcd-member-kill"), ["aws"]);
+    assert.deepEqual(platformsOf("node-loss"), ["aws", "kubernetes"]);
+    assert.deepEqual(platformsOf("pod-kill"), ["kubernetes"]);
   });
 
-  it('name the right to a key of the customer, which a machine with an encrypted volume needs to start again', () => {
-    assert.ok(rightsOf([drill({ kind: 'instance-stop' })], kinds).iam.includes('kms:CreateGrant'));
+  it("name the right to a key of the customer, which a machine with an encrypted volume needs to start again", () => {
+    assert.ok(rightsOf([drill({ kind: "instance-stop" })], kinds).iam.includes("kms:CreateGrant"));
   });
 
-  it('name the actions of AWS, those of looking included', () => {
-    const { iam } = rightsOf([drill({ kind: 'node-loss' })], kinds);
-    assert.deepEqual(iam, ['autoscaling:DescribeAutoScalingGroups', 'autoscaling:DescribeScalingActivities', 'ec2:DescribeAvailabilityZones', 'ec2:DescribeInstanceAttribute', 'ec2:DescribeInstances', 'ec2:DescribeVolumes', 'ec2:TerminateInstances']);
+  it("name the actions of AWS, those of looking included", () => {
+    const { iam } = rightsOf([drill({ kind: "node-loss" })], kinds);
+    assert.deepEqual(iam, [
+      "autoscaling:DescribeAutoScalingGroups",
+      "autoscaling:DescribeScalingActivities",
+      "ec2:DescribeAvailabilityZones",
+      "ec2:DescribeInstanceAttribute",
+      "ec2:DescribeInstances",
+      "ec2:DescribeVolumes",
+      "ec2:TerminateInstances",
+    ]);
   });
 });
 
-describe('a doctor', () => {
-  it('asks as the API wants it, and tells each permission that is missing', async () => {
+describe("a doctor", () => {
+  it("asks as the API wants it, and tells each permission that is missing", async () => {
     const asked: string[] = [];
     const connection = {
       request: async ({ body }: { body: { spec: { resourceAttributes: Record<string, string> } } }) => {
-        const { verb, resource, subresource = '', namespace = '*' } = body.spec.resourceAttributes;
+        const { verb, resource, subresource = "", namespace = "*" } = body.spec.resourceAttributes;
         asked.push(`${verb} ${resource} ${subresource} ${namespace}`);
-        return { status: { allowed: subresource !== 'eviction' } };
+        return { status: { allowed: subresource !== "eviction" } };
       },
     };
-    assert.equal(await mayWe({ apiGroup: '', resource: 'pods', verb: 'delete', namespace: 'shop' }, connection as never), true);
-    assert.deepEqual(asked, ['delete pods  shop']);
-    const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig: '/k', context: 'c' } });
+    assert.equal(
+      await mayWe({ apiGroup: "", resource: "pods", verb: "delete", namespace: "shop" }, connection as never),
+      true,
+    );
+    assert.deepEqual(asked, ["delete pods  shop"]);
+    const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig: "/k", context: "c" } });
     const world = { environment, kubernetes: async () => ({ connection }) } as unknown as World;
-    const rights = rightsOf([drill({ kind: 'pod-evict', select: { namespace: 'shop' } })], kinds);
+    const rights = rightsOf([drill({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
     const { missing, checked } = await examine(rights, world);
-    assert.deepEqual(missing, ['Kubernetes: may not create pods/eviction in namespace shop']);
+    assert.deepEqual(missing, ["Kubernetes: may not create pods/eviction in namespace shop"]);
     assert.ok(checked > 5);
   });
 
-  it('asks before a run for what its lock and its watchdog need, and for the latter only where it has something to undo', async () => {
-    const connection = { request: async ({ body }: { body: { spec: { resourceAttributes: { resource: string } } } }) => ({ status: { allowed: !['leases', 'jobs'].includes(body.spec.resourceAttributes.resource) } }) };
-    const lease = { lease: { namespace: 'locks', name: 'x' } };
-    const job = { namespace: 'dogs', image: 'i', serviceAccount: 's' };
-    const lacks = async (kind: string, { lock, hasWatchdog = true }: { readonly lock?: object; readonly hasWatchdog?: boolean } = {}): Promise<string> => {
-      const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig: '/k', context: 'c' }, lock: lock ?? lease, watchdog: { job } });
-      const world = { environment, kubernetes: async () => ({ connection }) } as unknown as World;
-      return (await notGranted({ scenario: drill({ kind, select: { namespace: 'shop' } }), kinds, hasWatchdog }, world, () => [])).says.join('\n');
+  it("asks before a run for what its lock and its watchdog need, and for the latter only where it has something to undo", async () => {
+    const connection = {
+      request: async ({ body }: { body: { spec: { resourceAttributes: { resource: string } } } }) => ({
+        status: { allowed: !["leases", "jobs"].includes(body.spec.resourceAttributes.resource) },
+      }),
     };
-    assert.match(await lacks('pod-kill'), /may not update leases \(coordination.k8s.io\) in namespace locks/);
-    assert.doesNotMatch(await lacks('pod-kill'), /jobs/);
-    assert.match(await lacks('deployment-scale'), /may not create jobs \(batch\) in namespace dogs/);
-    assert.doesNotMatch(await lacks('deployment-scale', { hasWatchdog: false }), /jobs/);
-    assert.match(await lacks('deployment-scale', { lock: { file: '/l' } }), /watchdog.job needs kubernetes and lock\.lease in the environment file/);
+    const lease = { lease: { namespace: "locks", name: "x" } };
+    const job = { namespace: "dogs", image: "i", serviceAccount: "s" };
+    const lacks = async (
+      kind: string,
+      { lock, hasWatchdog = true }: { readonly lock?: object; readonly hasWatchdog?: boolean } = {},
+    ): Promise<string> => {
+      const environment = sampleEnvironment({
+        aws: undefined,
+        kubernetes: { kubeconfig: "/k", context: "c" },
+        lock: lock ?? lease,
+        watchdog: { job },
+      });
+      const world = { environment, kubernetes: async () => ({ connection }) } as unknown as World;
+      return (
+        await notGranted(
+          { scenario: drill({ kind, select: { namespace: "shop" } }), kinds, hasWatchdog },
+          world,
+          () => [],
+        )
+      ).says.join("\n");
+    };
+    assert.match(await lacks("pod-kill"), /may not update leases \(coordination.k8s.io\) in namespace locks/);
+    assert.doesNotMatch(await lacks("pod-kill"), /jobs/);
+    assert.match(await lacks("deployment-scale"), /may not create jobs \(batch\) in namespace dogs/);
+    assert.doesNotMatch(await lacks("deployment-scale", { hasWatchdog: false }), /jobs/);
+    assert.match(
+      await lacks("deployment-scale", { lock: { file: "/l" } }),
+      /watchdog.job needs kubernetes and lock\.lease in the environment file/,
+    );
   });
 
-  it('tells what EC2 denies in a dry run, and what nobody can be asked about', async () => {
+  it("tells what EC2 denies in a dry run, and what nobody can be asked about", async () => {
     const ec2 = {
       examples: async () => ({ instances: [] }),
-      mayWe: async (action: string) => (action === 'TerminateInstances' ? 'denied' : action === 'RunInstances' ? 'unknown' : 'allowed'),
+      mayWe: async (action: string) =>
+        action === "TerminateInstances" ? "denied" : action === "RunInstances" ? "unknown" : "allowed",
     };
     const world = { environment: sampleEnvironment(), ec2: async () => ec2 } as unknown as World;
-    const { missing, unknown } = await examine({ iam: ['ec2:DescribeInstances', 'ec2:TerminateInstances', 'ec2:RunInstances', 'autoscaling:SuspendProcesses'], rbac: [], platforms: new Set() }, world);
-    assert.deepEqual(missing, ['AWS: may not ec2:TerminateInstances']);
-    assert.deepEqual(unknown, ['ec2:RunInstances, autoscaling:SuspendProcesses: there is no dry run for these']);
+    const { missing, unknown } = await examine(
+      {
+        iam: ["ec2:DescribeInstances", "ec2:TerminateInstances", "ec2:RunInstances", "autoscaling:SuspendProcesses"],
+        rbac: [],
+        platforms: new Set(),
+      },
+      world,
+    );
+    assert.deepEqual(missing, ["AWS: may not ec2:TerminateInstances"]);
+    assert.deepEqual(unknown, ["ec2:RunInstances, autoscaling:SuspendProcesses: there is no dry run for these"]);
   });
 
-  it('asks for what only the undo needs, and for what could not be taken back only when EC2 has carried out nothing before', async () => {
+  it("asks for what only the undo needs, and for what could not be taken back only when EC2 has carried out nothing before", async () => {
     const asked: string[] = [];
-    const answers: Record<string, () => unknown> = { PassRole: () => ({ lacks: 'iam:PassRole on arn:aws:iam::1:role/machine' }) };
-    const ec2 = { examples: async () => ({ instances: [] }), mayWe: async (action: string) => (asked.push(action), answers[action]?.() ?? 'allowed') };
+    const answers: Record<string, () => unknown> = {
+      PassRole: () => ({ lacks: "iam:PassRole on arn:aws:iam::1:role/machine" }),
+    };
+    const ec2 = {
+      examples: async () => ({ instances: [] }),
+      mayWe: async (action: string) => (asked.push(action), answers[action]?.() ?? "allowed"),
+    };
     const world = { environment: sampleEnvironment(), ec2: async () => ec2 } as unknown as World;
-    const rights = rightsOf([drill({ kind: 'asg-launch-failure' }, { kind: 'instance-terminate' })], kinds);
-    assert.deepEqual((await examine(rights, world)).missing, ['AWS: may not iam:PassRole on arn:aws:iam::1:role/machine']);
-    assert.ok(asked.indexOf('TerminateInstances') > asked.indexOf('CreateLaunchTemplate'));
+    const rights = rightsOf([drill({ kind: "asg-launch-failure" }, { kind: "instance-terminate" })], kinds);
+    assert.deepEqual((await examine(rights, world)).missing, [
+      "AWS: may not iam:PassRole on arn:aws:iam::1:role/machine",
+    ]);
+    assert.ok(asked.indexOf("TerminateInstances") > asked.indexOf("CreateLaunchTemplate"));
     asked.length = 0;
-    answers['CreateLaunchTemplate'] = () => {
-      throw new Error('carried out');
+    answers["CreateLaunchTemplate"] = () => {
+      throw new Error("carried out");
     };
     await assert.rejects(examine(rights, world), /carried out/);
-    assert.ok(!asked.includes('TerminateInstances'));
+    assert.ok(!asked.includes("TerminateInstances"));
   });
 });

@@ -1,31 +1,45 @@
-import assert from 'node:assert/strict';
-import { loadKinds } from '../../../runner/kinds/kinds.ts';
-import { rightsOf } from '../../../runner/planning/permissions.ts';
-import { powersOf } from '../../../runner/planning/powers.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
-import { sampleScenario } from '../sample-scenario.ts';
+import assert from "node:assert/strict";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { rightsOf } from "../../../runner/planning/permissions.ts";
+import { powersOf } from "../../../runner/planning/powers.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleScenario } from "../sample-scenario.ts";
 
 const kinds = await loadKinds();
-const aws = { region: 'eu-west-1', accountId: '123456789012' };
-const kubernetes = { kubeconfig: 'kubeconfig', context: 'c', namespaces: ['shop'] };
+const aws = { region: "eu-west-1", accountId: "123456789012" };
+const kubernetes = { kubeconfig: "kubeconfig", context: "c", namespaces: ["shop"] };
 
-describe('rights that amount to root, or to a role', () => {
+describe("rights that amount to root, or to a role", () => {
   const told: [kind: string, environment: object, says: RegExp][] = [
-    ['pod-kill', {}, /^$/],
-    ['instance-stop', {}, /^$/],
-    ['cpu-pressure', { reach: { ssm: {} } }, /^ssm:SendCommand gives root on every instance/],
-    ['cpu-pressure', { reach: { kubernetes: {} } }, /^create pods in namespace kube-system gives root on every node.*a namespace of its own/],
-    ['cpu-pressure', { reach: { kubernetes: { namespace: 'ways' } } }, /^create pods in namespace ways gives root on every node, and any service account there$/],
-    ['container-signal', {}, /^patch pods, create pods\/exec in namespace shop can run any code as the service accounts there/],
-    ['asg-launch-failure', {}, /root on new machines.*\niam:PassRole .* only for those under aws\.passRoles/],
-    ['asg-launch-failure', { aws: { ...aws, passRoles: ['peer'] } }, /all permissions of peer$/],
-    ['fis-experiment', {}, /all permissions of the role that the template names$/],
+    ["pod-kill", {}, /^$/],
+    ["instance-stop", {}, /^$/],
+    ["cpu-pressure", { reach: { ssm: {} } }, /^ssm:SendCommand gives root on every instance/],
+    [
+      "cpu-pressure",
+      { reach: { kubernetes: {} } },
+      /^create pods in namespace kube-system gives root on every node.*a namespace of its own/,
+    ],
+    [
+      "cpu-pressure",
+      { reach: { kubernetes: { namespace: "ways" } } },
+      /^create pods in namespace ways gives root on every node, and any service account there$/,
+    ],
+    [
+      "container-signal",
+      {},
+      /^patch pods, create pods\/exec in namespace shop can run any code as the service accounts there/,
+    ],
+    ["asg-launch-failure", {}, /root on new machines.*\niam:PassRole .* only for those under aws\.passRoles/],
+    ["asg-launch-failure", { aws: { ...aws, passRoles: ["peer"] } }, /all permissions of peer$/],
+    ["fis-experiment", {}, /all permissions of the role that the template names$/],
   ];
   for (const [kind, change, says] of told) {
     it(`are told for ${kind} with ${JSON.stringify(change)}`, () => {
       const environment = sampleEnvironment({ aws, kubernetes, ...change });
-      const rights = rightsOf([sampleScenario({ faults: [{ id: 'f', kind }] as never, probes: {} })], kinds, { environment });
-      assert.match(powersOf(rights, environment).join('\n'), says);
+      const rights = rightsOf([sampleScenario({ faults: [{ id: "f", kind }] as never, probes: {} })], kinds, {
+        environment,
+      });
+      assert.match(powersOf(rights, environment).join("\n"), says);
     });
   }
 });

@@ -1,37 +1,44 @@
-import assert from 'node:assert/strict';
-import * as sdk from '@aws-sdk/client-ec2';
-import type { Fault } from '../../../runner/kinds/fault.ts';
-import { loadKinds } from '../../../runner/kinds/kinds.ts';
-import type { ProbeOutlook } from '../../../runner/kinds/probe.ts';
-import { examine, shortcomings, type InstancesFor } from '../../../runner/planning/doctor.ts';
-import { rightsOf } from '../../../runner/planning/permissions.ts';
-import { quorumSum } from '../../../runner/planning/plan.ts';
-import { prepare } from '../../../runner/planning/prepare.ts';
-import { explain } from '../../../runner/platform/clients/aws.ts';
-import { DryRunIgnored } from '../../../runner/platform/clients/aws-codes.ts';
-import { dryRunCalls } from '../../../runner/platform/clients/ec2-dry-run.ts';
-import type { EtcdSelf } from '../../../runner/platform/clients/etcd-data.ts';
-import { EtcdFailure } from '../../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdFleet } from '../../../runner/platform/clients/etcd.ts';
-import { clientOn } from '../../../runner/platform/clients/kubernetes.ts';
-import { QueryRefused } from '../../../runner/platform/clients/query-refused.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { waitOutStaleTags } from '../../../runner/recovery/ownership-tags.ts';
-import { fakeEtcd } from '../../contracts/fake-etcd.ts';
-import { Service, serviceKinds } from '../engine.ts';
-import { FakeAws } from '../faults/fake-aws.ts';
-import { sampleClusterApi } from '../probes/sample-cluster.ts';
-import { nothingWritten, sampleEnvironment } from '../sample-platform.ts';
-import { sampleScenario } from '../sample-scenario.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import http from '../../../runner/probes/http.ts';
+import assert from "node:assert/strict";
+import * as sdk from "@aws-sdk/client-ec2";
+import type { Fault } from "../../../runner/kinds/fault.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import type { ProbeOutlook } from "../../../runner/kinds/probe.ts";
+import { examine, shortcomings, type InstancesFor } from "../../../runner/planning/doctor.ts";
+import { rightsOf } from "../../../runner/planning/permissions.ts";
+import { quorumSum } from "../../../runner/planning/plan.ts";
+import { prepare } from "../../../runner/planning/prepare.ts";
+import { explain } from "../../../runner/platform/clients/aws.ts";
+import { DryRunIgnored } from "../../../runner/platform/clients/aws-codes.ts";
+import { dryRunCalls } from "../../../runner/platform/clients/ec2-dry-run.ts";
+import type { EtcdSelf } from "../../../runner/platform/clients/etcd-data.ts";
+import { EtcdFailure } from "../../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdFleet } from "../../../runner/platform/clients/etcd.ts";
+import { clientOn } from "../../../runner/platform/clients/kubernetes.ts";
+import { QueryRefused } from "../../../runner/platform/clients/query-refused.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { waitOutStaleTags } from "../../../runner/recovery/ownership-tags.ts";
+import { fakeEtcd } from "../../contracts/fake-etcd.ts";
+import { Service, serviceKinds } from "../engine.ts";
+import { FakeAws } from "../faults/fake-aws.ts";
+import { sampleClusterApi } from "../probes/sample-cluster.ts";
+import { nothingWritten, sampleEnvironment } from "../sample-platform.ts";
+import { sampleScenario } from "../sample-scenario.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import http from "../../../runner/probes/http.ts";
 
 /** Prepares a drill on a cluster of three of which, at each look, so many answer; the last number goes on. */
 async function prepareWith(...answering: readonly number[]) {
   const clock = simulatedClock();
-  const ids = ['a', 'b', 'c'];
-  const listed = ids.map((id) => ({ id, name: `peer-${id}`, learner: false, peerUrls: [], clientUrls: [`http://${id}:2379`] }));
-  const self = (memberId: string) => ({ memberId, clusterId: 'c1', leader: 'a', term: 1, raftIndex: 1, appliedIndex: 1 }) as unknown as EtcdSelf;
+  const ids = ["a", "b", "c"];
+  const listed = ids.map((id) => ({
+    id,
+    name: `peer-${id}`,
+    learner: false,
+    peerUrls: [],
+    clientUrls: [`http://${id}:2379`],
+  }));
+  const self = (memberId: string) =>
+    ({ memberId, clusterId: "c1", leader: "a", term: 1, raftIndex: 1, appliedIndex: 1 }) as unknown as EtcdSelf;
   let looks = 0;
   const fleet = {
     members: ids.map((id) => ({ host: id, port: 2379, members: async () => listed })),
@@ -39,128 +46,186 @@ async function prepareWith(...answering: readonly number[]) {
     statuses: async () => {
       const answer = answering[Math.min(looks, answering.length - 1)]!;
       looks += 1;
-      return ids.map((id, index) => (index < answer ? self(id) : new EtcdFailure('silent', 'no answer within 800 ms')));
+      return ids.map((id, index) => (index < answer ? self(id) : new EtcdFailure("silent", "no answer within 800 ms")));
     },
   } as unknown as EtcdFleet;
-  const environment = sampleEnvironment({ aws: undefined, etcd: { endpoints: ids.map((id) => `http://${id}:2379`), clusterId: 'c1' } });
+  const environment = sampleEnvironment({
+    aws: undefined,
+    etcd: { endpoints: ids.map((id) => `http://${id}:2379`), clusterId: "c1" },
+  });
   const world = { environment, written: nothingWritten, etcd: async () => fleet } as unknown as World;
   const service = new Service();
-  const scenario = sampleScenario({ probes: { p: { kind: 'ping' } }, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
+  const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
   const prepared = await clock.until(prepare({ scenario, world, kinds: serviceKinds(service), seed: 1, clock }));
   return { looks, down: quorumSum([], prepared.inventory)!.down, refusals: prepared.refusals };
 }
 
-describe('a look before a drill', () => {
-  it('is one look when every member is healthy', async () => {
+describe("a look before a drill", () => {
+  it("is one look when every member is healthy", async () => {
     assert.deepEqual(await prepareWith(3), { looks: 1, down: 0, refusals: [] });
   });
 
-  it('is repeated when a member was only late', async () => {
+  it("is repeated when a member was only late", async () => {
     assert.deepEqual(await prepareWith(1, 2, 3), { looks: 3, down: 0, refusals: [] });
   });
 
-  it('believes it in the end', async () => {
+  it("believes it in the end", async () => {
     const { looks, down, refusals } = await prepareWith(1);
     assert.equal(looks, 3);
     assert.equal(down, 2);
-    assert.match(refusals.join('\n'), /etcd would lose quorum: 3 voters - 2 not healthy/);
+    assert.match(refusals.join("\n"), /etcd would lose quorum: 3 voters - 2 not healthy/);
   });
 });
 
-describe('a drill that compares the data of etcd', () => {
-  it('is refused where its user may not read their hashes', async () => {
+describe("a drill that compares the data of etcd", () => {
+  it("is refused where its user may not read their hashes", async () => {
     const clock = simulatedClock();
-    const member = { host: 'a', port: 2379, members: async () => [], hash: async () => Promise.reject(new EtcdFailure('refused', 'etcdserver: permission denied')) };
-    const environment = sampleEnvironment({ aws: undefined, etcd: { endpoints: ['http://a:2379'], clusterId: 'c1', username: 'drills', password: 'p' } });
-    const world = { environment, written: nothingWritten, etcd: async () => ({ members: [member], warm: async () => {}, statuses: async () => [] }) } as unknown as World;
+    const member = {
+      host: "a",
+      port: 2379,
+      members: async () => [],
+      hash: async () => Promise.reject(new EtcdFailure("refused", "etcdserver: permission denied")),
+    };
+    const environment = sampleEnvironment({
+      aws: undefined,
+      etcd: { endpoints: ["http://a:2379"], clusterId: "c1", username: "drills", password: "p" },
+    });
+    const world = {
+      environment,
+      written: nothingWritten,
+      etcd: async () => ({ members: [member], warm: async () => {}, statuses: async () => [] }),
+    } as unknown as World;
     const { faults, probes } = serviceKinds(new Service());
-    const scenario = sampleScenario({ probes: { data: { kind: 'etcd-hash' } }, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
-    const { refusals } = await clock.until(prepare({ scenario, world, kinds: { faults, probes: { ...probes, 'etcd-hash': probes['ping']! } }, seed: 1, clock }));
-    assert.match(refusals.join('\n'), /^probe data: etcd gives the hash of its data \(HashKV\) only to users with the root role/m);
+    const scenario = sampleScenario({
+      probes: { data: { kind: "etcd-hash" } },
+      faults: [{ id: "f", kind: "stop", at: 0 }],
+    });
+    const { refusals } = await clock.until(
+      prepare({
+        scenario,
+        world,
+        kinds: { faults, probes: { ...probes, "etcd-hash": probes["ping"]! } },
+        seed: 1,
+        clock,
+      }),
+    );
+    assert.match(
+      refusals.join("\n"),
+      /^probe data: etcd gives the hash of its data \(HashKV\) only to users with the root role/m,
+    );
   });
 });
 
-describe('a drill on what an earlier run has marked', () => {
+describe("a drill on what an earlier run has marked", () => {
   /** The marks are told of for so long. */
   const refusalsWhen = async (toldForMs: number): Promise<readonly string[]> => {
     const clock = simulatedClock();
     const untilMs = clock.now() + toldForMs;
     const { faults, probes } = serviceKinds(new Service());
     const stop: Fault = {
-      ...faults['stop']!,
+      ...faults["stop"]!,
       async plan(spec, context) {
-        const { marked } = await waitOutStaleTags(context, async () => ({ marked: clock.now() < untilMs ? ['it carries the tags of run a'] : [] }));
-        return { ...(await faults['stop']!.plan(spec, context)), objections: marked };
+        const { marked } = await waitOutStaleTags(context, async () => ({
+          marked: clock.now() < untilMs ? ["it carries the tags of run a"] : [],
+        }));
+        return { ...(await faults["stop"]!.plan(spec, context)), objections: marked };
       },
     };
-    const scenario = sampleScenario({ probes: { p: { kind: 'ping' } }, faults: ['f', 'g'].map((id) => ({ id, kind: 'stop', at: 0 })) });
+    const scenario = sampleScenario({
+      probes: { p: { kind: "ping" } },
+      faults: ["f", "g"].map((id) => ({ id, kind: "stop", at: 0 })),
+    });
     const world = { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) } as World;
-    const { refusals } = await clock.until(prepare({ scenario, world, kinds: { faults: { stop }, probes }, seed: 1, clock }));
-    assert.ok(clock.now() < untilMs || toldForMs < 30_000, 'it does not wait for each fault');
+    const { refusals } = await clock.until(
+      prepare({ scenario, world, kinds: { faults: { stop }, probes }, seed: 1, clock }),
+    );
+    assert.ok(clock.now() < untilMs || toldForMs < 30_000, "it does not wait for each fault");
     return refusals;
   };
 
-  it('waits for AWS to tell that they are gone', async () => {
+  it("waits for AWS to tell that they are gone", async () => {
     assert.deepEqual(await refusalsWhen(20_000), []);
   });
 
-  it('is refused when they stay', async () => {
+  it("is refused when they stay", async () => {
     assert.match((await refusalsWhen(50_000)).join(), /it carries the tags of run a/);
   });
 });
 
-describe('a drill whose fault looks at the platform while that throttles', () => {
+describe("a drill whose fault looks at the platform while that throttles", () => {
   const plannedAfter = async (failures: number): Promise<number> => {
     const clock = simulatedClock();
     const { faults, probes } = serviceKinds(new Service());
     let looks = 0;
     const stop: Fault = {
-      ...faults['stop']!,
+      ...faults["stop"]!,
       async plan(spec, context) {
         looks += 1;
-        if (looks <= failures) throw explain(Object.assign(new Error('Rate exceeded'), { name: 'Throttling', $metadata: { attempts: 5 } }), 'DescribeAutoScalingGroups', sampleEnvironment().aws!);
-        return faults['stop']!.plan(spec, context);
+        if (looks <= failures)
+          throw explain(
+            Object.assign(new Error("Rate exceeded"), { name: "Throttling", $metadata: { attempts: 5 } }),
+            "DescribeAutoScalingGroups",
+            sampleEnvironment().aws!,
+          );
+        return faults["stop"]!.plan(spec, context);
       },
     };
-    const scenario = sampleScenario({ probes: { p: { kind: 'ping' } }, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
+    const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
     const world = { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) } as World;
     await clock.until(prepare({ scenario, world, kinds: { faults: { stop }, probes }, seed: 1, clock }));
     return looks;
   };
 
-  it('is planned once it answers', async () => {
+  it("is planned once it answers", async () => {
     assert.equal(await plannedAfter(2), 3);
   });
 
-  it('is given up after a while, and says what throttles it', async () => {
-    await assert.rejects(plannedAfter(Infinity), { exitCode: 4, message: 'AWS is throttling DescribeAutoScalingGroups (Throttling) and refused it 5 times; try again when this account makes fewer calls' });
+  it("is given up after a while, and says what throttles it", async () => {
+    await assert.rejects(plannedAfter(Infinity), {
+      exitCode: 4,
+      message:
+        "AWS is throttling DescribeAutoScalingGroups (Throttling) and refused it 5 times; try again when this account makes fewer calls",
+    });
   });
 });
 
-describe('a drill and the hours in which it may run', () => {
+describe("a drill and the hours in which it may run", () => {
   /** It is 03:04:05 UTC, and the drill may take 65 seconds. */
   const refusalsWithin = async (from: string, to: string): Promise<readonly string[]> => {
     const clock = simulatedClock();
-    const environment = sampleEnvironment({ aws: undefined, etcd: undefined, timeZone: 'Europe/Berlin', windows: [{ from, to }] });
-    const scenario = sampleScenario({ probes: { p: { kind: 'ping' } }, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
-    const { refusals } = await clock.until(prepare({ scenario, world: { environment } as World, kinds: serviceKinds(new Service()), seed: 1, clock }));
+    const environment = sampleEnvironment({
+      aws: undefined,
+      etcd: undefined,
+      timeZone: "Europe/Berlin",
+      windows: [{ from, to }],
+    });
+    const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
+    const { refusals } = await clock.until(
+      prepare({ scenario, world: { environment } as World, kinds: serviceKinds(new Service()), seed: 1, clock }),
+    );
     return refusals;
   };
 
-  it('is let through when all of it fits, the whole timeout of its recovery included', async () => {
-    assert.deepEqual(await refusalsWithin('04:04', '04:06'), []);
+  it("is let through when all of it fits, the whole timeout of its recovery included", async () => {
+    assert.deepEqual(await refusalsWithin("04:04", "04:06"), []);
   });
 
-  it('is refused when its recovery could last longer', async () => {
-    assert.match((await refusalsWithin('04:04', '04:05')).join(), /^this may take until fri 2026-01-02 04:05 in Europe\/Berlin, but the hours .* end fri 2026-01-02 04:05/);
+  it("is refused when its recovery could last longer", async () => {
+    assert.match(
+      (await refusalsWithin("04:04", "04:05")).join(),
+      /^this may take until fri 2026-01-02 04:05 in Europe\/Berlin, but the hours .* end fri 2026-01-02 04:05/,
+    );
   });
 
-  it('is refused before they begin', async () => {
-    assert.match((await refusalsWithin('04:05', '05:00')).join(), /^it is fri 2026-01-02 04:04 in Europe\/Berlin, but drills may only run every day 04:05-05:00/);
+  it("is refused before they begin", async () => {
+    assert.match(
+      (await refusalsWithin("04:05", "05:00")).join(),
+      /^it is fri 2026-01-02 04:04 in Europe\/Berlin, but drills may only run every day 04:05-05:00/,
+    );
   });
 });
 
-describe('the rights on AWS that a drill needs', () => {
+describe("the rights on AWS that a drill needs", () => {
   /** @param carriesOut the calls that this AWS makes though it is only asked whether one may */
   const preparing = async (carriesOut: (action: string) => boolean) => {
     const clock = simulatedClock();
@@ -169,163 +234,285 @@ describe('the rights on AWS that a drill needs', () => {
     const asked: string[] = [];
     const client = {
       async send(command: { input: { DryRun?: boolean } }) {
-        if (!command.input.DryRun) return { Reservations: [{ Instances: [{ InstanceId: 'i-1' }] }] };
-        const action = command.constructor.name.replace('Command', '');
+        if (!command.input.DryRun) return { Reservations: [{ Instances: [{ InstanceId: "i-1" }] }] };
+        const action = command.constructor.name.replace("Command", "");
         asked.push(action);
         if (carriesOut(action)) return {};
-        throw Object.assign(new Error('Request would have succeeded, but DryRun flag is set.'), { name: 'DryRunOperation' });
+        throw Object.assign(new Error("Request would have succeeded, but DryRun flag is set."), {
+          name: "DryRunOperation",
+        });
       },
     };
-    const ec2 = { ...(await aws.world().ec2()), ...dryRunCalls({ sdk, client: client as never, call: (_action, _signal, work) => work({}) }) };
+    const ec2 = {
+      ...(await aws.world().ec2()),
+      ...dryRunCalls({ sdk, client: client as never, call: (_action, _signal, work) => work({}) }),
+    };
     const world = { ...aws.world(), etcd: async () => fakeEtcd(aws), ec2: async () => ec2 } as World;
     const kinds = { ...(await loadKinds()), probes: serviceKinds(new Service()).probes };
-    const scenario = sampleScenario({ probes: { p: { kind: 'ping' } }, faults: [{ id: 'f', kind: 'instance-stop', at: 0, for: 1_000, select: { names: ['peer-1'] } }] });
+    const scenario = sampleScenario({
+      probes: { p: { kind: "ping" } },
+      faults: [{ id: "f", kind: "instance-stop", at: 0, for: 1_000, select: { names: ["peer-1"] } }],
+    });
     const lacking = async (instancesFor: InstancesFor) => {
       const diagnosis = await examine(rightsOf([scenario], kinds), world, instancesFor);
       return { says: shortcomings(diagnosis), deniedBy: diagnosis.deniedBy };
     };
-    const refusals = clock.until(prepare({ scenario, world, kinds, seed: 1, clock, shortcomings: lacking })).then((prepared) => prepared.refusals, (error: unknown) => error);
-    return { said: await refusals, changes: asked.filter((action) => !action.startsWith('Describe')), tookMs: clock.now() - beganMs };
+    const refusals = clock.until(prepare({ scenario, world, kinds, seed: 1, clock, shortcomings: lacking })).then(
+      (prepared) => prepared.refusals,
+      (error: unknown) => error,
+    );
+    return {
+      said: await refusals,
+      changes: asked.filter((action) => !action.startsWith("Describe")),
+      tookMs: clock.now() - beganMs,
+    };
   };
 
-  it('are asked for before it may begin', async () => {
+  it("are asked for before it may begin", async () => {
     const { said, changes } = await preparing(() => false);
     assert.deepEqual(said, []);
-    assert.deepEqual(changes.toSorted(), ['CreateTags', 'DeleteTags', 'StartInstances', 'StopInstances']);
+    assert.deepEqual(changes.toSorted(), ["CreateTags", "DeleteTags", "StartInstances", "StopInstances"]);
   });
 
-  it('are asked for on what needs them, as a role may be allowed other things on other machines', async () => {
+  it("are asked for on what needs them, as a role may be allowed other things on other machines", async () => {
     const clock = simulatedClock();
     const aws = new FakeAws();
     const world = { ...aws.world(), etcd: async () => fakeEtcd(aws) } as World;
     const kinds = { ...(await loadKinds()), probes: serviceKinds(new Service()).probes };
-    const faults = ['instance-stop', 'instance-reboot'].map((kind, index) => ({ id: kind, kind, at: index * 10_000, for: 1_000, select: { names: [`peer-${index + 1}`] } }));
+    const faults = ["instance-stop", "instance-reboot"].map((kind, index) => ({
+      id: kind,
+      kind,
+      at: index * 10_000,
+      for: 1_000,
+      select: { names: [`peer-${index + 1}`] },
+    }));
     let about: (readonly unknown[])[] = [];
     const shortcomingsOn = async (instancesFor: InstancesFor) => {
-      about = ['ec2:StopInstances', 'ec2:RebootInstances', 'ec2:DescribeTags'].map(instancesFor);
+      about = ["ec2:StopInstances", "ec2:RebootInstances", "ec2:DescribeTags"].map(instancesFor);
       return { says: [], deniedBy: [] };
     };
-    await clock.until(prepare({ scenario: sampleScenario({ probes: { p: { kind: 'ping' } }, faults }), world, kinds, seed: 1, clock, shortcomings: shortcomingsOn }));
-    assert.deepEqual(about, [['i-1'], ['i-2'], ['i-1', 'i-2']]);
+    await clock.until(
+      prepare({
+        scenario: sampleScenario({ probes: { p: { kind: "ping" } }, faults }),
+        world,
+        kinds,
+        seed: 1,
+        clock,
+        shortcomings: shortcomingsOn,
+      }),
+    );
+    assert.deepEqual(about, [["i-1"], ["i-2"], ["i-1", "i-2"]]);
   });
 
-  it('are asked for on the machines of a group, and on what it launches', async () => {
+  it("are asked for on the machines of a group, and on what it launches", async () => {
     const clock = simulatedClock();
     const aws = new FakeAws();
-    aws.instances.get('i-2')!.state = 'stopped';
+    aws.instances.get("i-2")!.state = "stopped";
     const world = { ...aws.world(), etcd: async () => fakeEtcd(aws) } as World;
     const kinds = { ...(await loadKinds()), probes: serviceKinds(new Service()).probes };
-    const faults = [{ id: 'f', kind: 'asg-launch-failure', at: 0, for: 1_000, select: { names: ['peer-1', 'peer-2'] } }];
+    const faults = [
+      { id: "f", kind: "asg-launch-failure", at: 0, for: 1_000, select: { names: ["peer-1", "peer-2"] } },
+    ];
     let about: readonly unknown[] = [];
     const shortcomingsOn = async (instancesFor: InstancesFor) => {
-      about = instancesFor('iam:PassRole');
+      about = instancesFor("iam:PassRole");
       return { says: [], deniedBy: [] };
     };
-    await clock.until(prepare({ scenario: sampleScenario({ probes: { p: { kind: 'ping' } }, faults }), world, kinds, seed: 1, clock, shortcomings: shortcomingsOn }));
-    assert.deepEqual(about, ['i-1', { template: { id: 'lt-1', version: '$Default' }, subnet: undefined }]);
+    await clock.until(
+      prepare({
+        scenario: sampleScenario({ probes: { p: { kind: "ping" } }, faults }),
+        world,
+        kinds,
+        seed: 1,
+        clock,
+        shortcomings: shortcomingsOn,
+      }),
+    );
+    assert.deepEqual(about, ["i-1", { template: { id: "lt-1", version: "$Default" }, subnet: undefined }]);
   });
 
-  it('are not known where AWS looks though it is only asked, as emulators do: then it is asked about no change', async () => {
-    const { said, changes } = await preparing((action) => action === 'DescribeVolumes');
+  it("are not known where AWS looks though it is only asked, as emulators do: then it is asked about no change", async () => {
+    const { said, changes } = await preparing((action) => action === "DescribeVolumes");
     assert.deepEqual(said, []);
     assert.deepEqual(changes, []);
   });
 
-  it('are asked for no more once a change was carried out, beginning with those that change nothing', async () => {
-    const { said, changes, tookMs } = await preparing((action) => !action.startsWith('Describe'));
+  it("are asked for no more once a change was carried out, beginning with those that change nothing", async () => {
+    const { said, changes, tookMs } = await preparing((action) => !action.startsWith("Describe"));
     assert.ok(said instanceof DryRunIgnored);
     assert.equal(said.exitCode, 3);
-    assert.match(said.message, /^AWS carried out \w+, although it was only a dry run \(DryRun\): it changed nothing; no more requests are sent to this endpoint$/m);
-    assert.deepEqual(changes.toSorted(), ['DeleteTags', 'StartInstances']);
-    assert.equal(tookMs, 0, 'it is not tried again');
+    assert.match(
+      said.message,
+      /^AWS carried out \w+, although it was only a dry run \(DryRun\): it changed nothing; no more requests are sent to this endpoint$/m,
+    );
+    assert.deepEqual(changes.toSorted(), ["DeleteTags", "StartInstances"]);
+    assert.equal(tookMs, 0, "it is not tried again");
   });
 });
 
-describe('a drill on a session of AWS', () => {
+describe("a drill on a session of AWS", () => {
   /** It is 03:04:05 UTC, and the drill may take 65 seconds. */
-  const preparedWith = async (endsAtMs: number | 'unknown') => {
+  const preparedWith = async (endsAtMs: number | "unknown") => {
     const clock = simulatedClock();
     const aws = new FakeAws();
-    const sts = { accountId: async () => '123456789012', endsBefore: async (ms: number) => (endsAtMs === 'unknown' || endsAtMs < ms ? endsAtMs : undefined) };
+    const sts = {
+      accountId: async () => "123456789012",
+      endsBefore: async (ms: number) => (endsAtMs === "unknown" || endsAtMs < ms ? endsAtMs : undefined),
+    };
     const world = { ...aws.world(), etcd: async () => fakeEtcd(aws), sts: async () => sts } as unknown as World;
-    const scenario = sampleScenario({ probes: { p: { kind: 'ping' } }, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
-    const { refusals, warnings = [] } = await clock.until(prepare({ scenario, world, kinds: serviceKinds(new Service()), seed: 1, clock }));
+    const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
+    const { refusals, warnings = [] } = await clock.until(
+      prepare({ scenario, world, kinds: serviceKinds(new Service()), seed: 1, clock }),
+    );
     return { refusals, warnings };
   };
 
-  it('may begin with a warning where that does not say when it ends', async () => {
-    const { refusals, warnings } = await preparedWith('unknown');
+  it("may begin with a warning where that does not say when it ends", async () => {
+    const { refusals, warnings } = await preparedWith("unknown");
     assert.deepEqual(refusals, []);
-    assert.match(warnings.join(), /^the AWS credentials are a session with no known expiry, and this may take until 2026-01-02 03:05 UTC/);
+    assert.match(
+      warnings.join(),
+      /^the AWS credentials are a session with no known expiry, and this may take until 2026-01-02 03:05 UTC/,
+    );
   });
 
-  it('is refused where that ends before the drill could', async () => {
+  it("is refused where that ends before the drill could", async () => {
     const { refusals } = await preparedWith(Date.UTC(2026, 0, 2, 3, 5));
-    assert.deepEqual(refusals, ['the AWS credentials expire at 2026-01-02 03:05 UTC, and this may take until 2026-01-02 03:05 UTC: log in again, or shorten recovery.timeout']);
+    assert.deepEqual(refusals, [
+      "the AWS credentials expire at 2026-01-02 03:05 UTC, and this may take until 2026-01-02 03:05 UTC: log in again, or shorten recovery.timeout",
+    ]);
     assert.deepEqual(await preparedWith(Date.UTC(2026, 0, 2, 3, 6)), { refusals: [], warnings: [] });
   });
 });
 
-describe('a probe that cannot work as the drill has it', () => {
-  it('is refused before anything is touched, as the run would', async () => {
+describe("a probe that cannot work as the drill has it", () => {
+  it("is refused before anything is touched, as the run would", async () => {
     const clock = simulatedClock();
     const environment = sampleEnvironment({ aws: undefined, etcd: undefined });
-    const probes = { p: { kind: 'http', url: 'http://payments/', via: 'direct', rate: 2, badAbove: 0 } };
-    const scenario = sampleScenario({ probes, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
+    const probes = { p: { kind: "http", url: "http://payments/", via: "direct", rate: 2, badAbove: 0 } };
+    const scenario = sampleScenario({ probes, faults: [{ id: "f", kind: "stop", at: 0 }] });
     const kinds = { ...serviceKinds(new Service()), probes: { http } };
     const prepared = prepare({ scenario, world: { environment } as World, kinds, seed: 1, clock });
-    await assert.rejects(clock.until(prepared), { exitCode: 2, message: /^probe p: every is 100ms, and 2\/s is less than one request per window/ });
+    await assert.rejects(clock.until(prepared), {
+      exitCode: 2,
+      message: /^probe p: every is 100ms, and 2\/s is less than one request per window/,
+    });
   });
 
   /** On nine machines with etcd and a cluster of three nodes, where Deployment and Service web are. */
-  const preparing = async (probe: Record<string, unknown>, more: Record<string, unknown> = {}): Promise<readonly string[]> => {
+  const preparing = async (
+    probe: Record<string, unknown>,
+    more: Record<string, unknown> = {},
+  ): Promise<readonly string[]> => {
     const { clock, api } = sampleClusterApi();
-    for (const name of ['kube-system', 'shop']) api.put('namespaces', { metadata: { name }, status: { phase: 'Active' } });
+    for (const name of ["kube-system", "shop"])
+      api.put("namespaces", { metadata: { name }, status: { phase: "Active" } });
     const aws = new FakeAws();
-    const environment = sampleEnvironment({ kubernetes: { kubeconfig: '/k', context: 'c', namespaces: ['shop'] }, ...more });
-    const prometheus = { query: async (query: string) => (query === 'up' ? [] : Promise.reject(new QueryRefused(`parse error in ${query}`))) };
-    const world = { ...aws.world(), environment, etcd: async () => fakeEtcd(aws), kubernetes: async () => clientOn(api as never), prometheus: async () => prometheus } as unknown as World;
+    const environment = sampleEnvironment({
+      kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["shop"] },
+      ...more,
+    });
+    const prometheus = {
+      query: async (query: string) =>
+        query === "up" ? [] : Promise.reject(new QueryRefused(`parse error in ${query}`)),
+    };
+    const world = {
+      ...aws.world(),
+      environment,
+      etcd: async () => fakeEtcd(aws),
+      kubernetes: async () => clientOn(api as never),
+      prometheus: async () => prometheus,
+    } as unknown as World;
     const { probes } = await loadKinds();
     const { select, ...own } = probe;
-    const spec = { ...probes[own['kind'] as string]!.schema.loose().parse(own), ...(select ? { select } : {}) };
-    const scenario = sampleScenario({ probes: { p: spec as never }, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
+    const spec = { ...probes[own["kind"] as string]!.schema.loose().parse(own), ...(select ? { select } : {}) };
+    const scenario = sampleScenario({ probes: { p: spec as never }, faults: [{ id: "f", kind: "stop", at: 0 }] });
     const kinds = { ...serviceKinds(new Service()), probes };
-    return (await clock.until(prepare({ scenario, world, kinds, seed: 1, clock }))).refusals.filter((line) => /environment file/.test(line));
+    return (await clock.until(prepare({ scenario, world, kinds, seed: 1, clock }))).refusals.filter((line) =>
+      /environment file/.test(line),
+    );
   };
 
   const misfits: [probe: Record<string, unknown>, mistyped: Record<string, unknown>, why: RegExp][] = [
-    [{ kind: 'pods-ready', select: { labels: { app: 'web' } } }, { select: { labels: { app: 'wbe' } } }, /matches no pod, and no workload that would create one/],
-    [{ kind: 'pods-gone', select: { namespace: 'shop' } }, { select: { namespace: 'shpo' } }, /there is no namespace shpo; there are kube-system, shop/],
-    [{ kind: 'workload-available', select: { owner: 'deployment/web' } }, { select: { owner: 'deployment/wbe' } }, /matches no Deployment, StatefulSet or DaemonSet/],
-    [{ kind: 'endpoints', select: { names: ['web'] } }, { select: { names: ['wbe'] } }, /there is no EndpointSlice for wbe/],
-    [{ kind: 'nodes-ready', select: { zone: 'eu-west-1a' } }, { select: { zone: 'eu-west-1z' } }, /matches no node/],
-    [{ kind: 'kube-api' }, { namespace: 'shpo' }, /there is no namespace shpo/],
-    [{ kind: 'instances-running', select: { role: 'etcd' } }, { select: { role: 'etdc' } }, /matches no running instance/],
-    [{ kind: 'asg-capacity', select: { names: ['peer-1'] } }, { select: { names: ['pere-1'] } }, /matches none of the existing Auto Scaling Groups: peer-1, peer-2/],
-    [{ kind: 'volumes-attached', select: { names: ['peer-1'] } }, { select: { names: ['pere-1'] } }, /matches no running instance with a data volume/],
-    [{ kind: 'prometheus', query: 'up', is: '== 1' }, { query: 'up(' }, /parse error in up\(/],
+    [
+      { kind: "pods-ready", select: { labels: { app: "web" } } },
+      { select: { labels: { app: "wbe" } } },
+      /matches no pod, and no workload that would create one/,
+    ],
+    [
+      { kind: "pods-gone", select: { namespace: "shop" } },
+      { select: { namespace: "shpo" } },
+      /there is no namespace shpo; there are kube-system, shop/,
+    ],
+    [
+      { kind: "workload-available", select: { owner: "deployment/web" } },
+      { select: { owner: "deployment/wbe" } },
+      /matches no Deployment, StatefulSet or DaemonSet/,
+    ],
+    [
+      { kind: "endpoints", select: { names: ["web"] } },
+      { select: { names: ["wbe"] } },
+      /there is no EndpointSlice for wbe/,
+    ],
+    [{ kind: "nodes-ready", select: { zone: "eu-west-1a" } }, { select: { zone: "eu-west-1z" } }, /matches no node/],
+    [{ kind: "kube-api" }, { namespace: "shpo" }, /there is no namespace shpo/],
+    [
+      { kind: "instances-running", select: { role: "etcd" } },
+      { select: { role: "etdc" } },
+      /matches no running instance/,
+    ],
+    [
+      { kind: "asg-capacity", select: { names: ["peer-1"] } },
+      { select: { names: ["pere-1"] } },
+      /matches none of the existing Auto Scaling Groups: peer-1, peer-2/,
+    ],
+    [
+      { kind: "volumes-attached", select: { names: ["peer-1"] } },
+      { select: { names: ["pere-1"] } },
+      /matches no running instance with a data volume/,
+    ],
+    [{ kind: "prometheus", query: "up", is: "== 1" }, { query: "up(" }, /parse error in up\(/],
   ];
   for (const [probe, mistyped, why] of misfits) {
-    it(`is refused for what the drill says wrongly of ${String(probe['kind'])}`, async () => {
-      const prometheus = { prometheus: { url: 'http://prometheus.test' } };
+    it(`is refused for what the drill says wrongly of ${String(probe["kind"])}`, async () => {
+      const prometheus = { prometheus: { url: "http://prometheus.test" } };
       assert.deepEqual(await preparing(probe, prometheus), []);
       await assert.rejects(preparing({ ...probe, ...mistyped }, prometheus), { exitCode: 2, message: why });
     });
   }
 
-  it('is refused where the environment does not name what it asks', async () => {
-    const lacks = async (probe: Record<string, unknown>, environment: Record<string, unknown>) => (await preparing(probe, environment)).join();
-    assert.equal(await lacks({ kind: 'etcd-write' }, { etcd: undefined }), 'the environment file has no section etcd, which this needs: add it there');
-    assert.equal(await lacks({ kind: 'prometheus', query: 'up', is: '== 1' }, {}), 'the environment file has no section prometheus, which this needs: add it there');
-    assert.equal(await lacks({ kind: 'pods-ready' }, { kubernetes: undefined }), 'the environment file has no section kubernetes, which this needs: add it there');
-    assert.equal(await lacks({ kind: 'asg-capacity' }, { aws: undefined }), 'the environment file has no section aws, which this needs: add it there');
+  it("is refused where the environment does not name what it asks", async () => {
+    const lacks = async (probe: Record<string, unknown>, environment: Record<string, unknown>) =>
+      (await preparing(probe, environment)).join();
+    assert.equal(
+      await lacks({ kind: "etcd-write" }, { etcd: undefined }),
+      "the environment file has no section etcd, which this needs: add it there",
+    );
+    assert.equal(
+      await lacks({ kind: "prometheus", query: "up", is: "== 1" }, {}),
+      "the environment file has no section prometheus, which this needs: add it there",
+    );
+    assert.equal(
+      await lacks({ kind: "pods-ready" }, { kubernetes: undefined }),
+      "the environment file has no section kubernetes, which this needs: add it there",
+    );
+    assert.equal(
+      await lacks({ kind: "asg-capacity" }, { aws: undefined }),
+      "the environment file has no section aws, which this needs: add it there",
+    );
   });
 
-  it('is refused by the number of nodes that share its rate', () => {
-    const nodes = ['a', 'b', 'c'].map((name) => ({ uid: name, name, zone: 'z', instanceId: undefined, labels: {} }));
-    const outlook = { name: 'p', inventory: { kubernetes: { nodes } } } as unknown as ProbeOutlook;
-    const spec = http.schema.parse({ url: 'http://payments/', via: 'node-local', rate: '20/s' }) as never;
-    assert.throws(() => http.suits!(spec, outlook), /for each of 3 nodes is less than one request per window; set every to 150ms or more/);
-    assert.throws(() => http.suits!({ ...(spec as object), select: { names: ['d'] } } as never, outlook), /matches no node/);
+  it("is refused by the number of nodes that share its rate", () => {
+    const nodes = ["a", "b", "c"].map((name) => ({ uid: name, name, zone: "z", instanceId: undefined, labels: {} }));
+    const outlook = { name: "p", inventory: { kubernetes: { nodes } } } as unknown as ProbeOutlook;
+    const spec = http.schema.parse({ url: "http://payments/", via: "node-local", rate: "20/s" }) as never;
+    assert.throws(
+      () => http.suits!(spec, outlook),
+      /for each of 3 nodes is less than one request per window; set every to 150ms or more/,
+    );
+    assert.throws(
+      () => http.suits!({ ...(spec as object), select: { names: ["d"] } } as never, outlook),
+      /matches no node/,
+    );
   });
 });

@@ -1,33 +1,68 @@
-import assert from 'node:assert/strict';
-import { AttachVolumeCommand, CreateLaunchTemplateCommand, CreateTagsCommand, CreateVolumeCommand, DeleteSecurityGroupCommand, DeleteTagsCommand, DescribeLaunchTemplatesCommand, DescribeSubnetsCommand, EC2Client, ModifyInstanceAttributeCommand, RunInstancesCommand, StopInstancesCommand } from '@aws-sdk/client-ec2';
-import type { PolicyDocument } from '../../../lab/aws/index.ts';
-import { realClock, type Clock } from '../../../runner/core/clock.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import type { UndoRecord } from '../../../runner/core/plan.ts';
-import { seeded } from '../../../runner/core/rng.ts';
-import { environmentSchema, type Environment } from '../../../runner/environment/environment.ts';
-import type { InjectContext } from '../../../runner/kinds/fault.ts';
-import { loadKinds } from '../../../runner/kinds/kinds.ts';
-import { examine, type Diagnosis } from '../../../runner/planning/doctor.ts';
-import { inPolicies, statementsFor } from '../../../runner/planning/iam/policy.ts';
-import { rightsOf } from '../../../runner/planning/permissions.ts';
-import { connect } from '../../../runner/platform/clients/connect.ts';
-import { takeInventory } from '../../../runner/platform/discovery.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { accountId, eventually, imageId, region, startAws, zones, type AwsUnderTest } from '../../lab/aws/aws-under-test.ts';
-import { sampleScenario } from '../sample-scenario.ts';
+import assert from "node:assert/strict";
+import {
+  AttachVolumeCommand,
+  CreateLaunchTemplateCommand,
+  CreateTagsCommand,
+  CreateVolumeCommand,
+  DeleteSecurityGroupCommand,
+  DeleteTagsCommand,
+  DescribeLaunchTemplatesCommand,
+  DescribeSubnetsCommand,
+  EC2Client,
+  ModifyInstanceAttributeCommand,
+  RunInstancesCommand,
+  StopInstancesCommand,
+} from "@aws-sdk/client-ec2";
+import type { PolicyDocument } from "../../../lab/aws/index.ts";
+import { realClock, type Clock } from "../../../runner/core/clock.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import type { UndoRecord } from "../../../runner/core/plan.ts";
+import { seeded } from "../../../runner/core/rng.ts";
+import { environmentSchema, type Environment } from "../../../runner/environment/environment.ts";
+import type { InjectContext } from "../../../runner/kinds/fault.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { examine, type Diagnosis } from "../../../runner/planning/doctor.ts";
+import { inPolicies, statementsFor } from "../../../runner/planning/iam/policy.ts";
+import { rightsOf } from "../../../runner/planning/permissions.ts";
+import { connect } from "../../../runner/platform/clients/connect.ts";
+import { takeInventory } from "../../../runner/platform/discovery.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import {
+  accountId,
+  eventually,
+  imageId,
+  region,
+  startAws,
+  zones,
+  type AwsUnderTest,
+} from "../../lab/aws/aws-under-test.ts";
+import { sampleScenario } from "../sample-scenario.ts";
 
 const kinds = await loadKinds();
 /** Those that need nothing but AWS; what the others do there is what these do. */
-const ofAws = Object.entries(kinds.faults).filter(([, { permissions, needs }]) => permissions.iam.length > 0 && !needs && !permissions.either);
-const select: Readonly<Record<string, object>> = { 'zone-partition': { zone: zones[0] }, 'zone-power-loss': { role: 'etcd', zone: zones[0] }, 'zonal-shift': { zone: zones[0] } };
-const spec = (kind: string): { id: string; kind: string; select: object } => ({ id: 'f', kind, select: select[kind] ?? { role: 'etcd' } });
+const ofAws = Object.entries(kinds.faults).filter(
+  ([, { permissions, needs }]) => permissions.iam.length > 0 && !needs && !permissions.either,
+);
+const select: Readonly<Record<string, object>> = {
+  "zone-partition": { zone: zones[0] },
+  "zone-power-loss": { role: "etcd", zone: zones[0] },
+  "zonal-shift": { zone: zones[0] },
+};
+const spec = (kind: string): { id: string; kind: string; select: object } => ({
+  id: "f",
+  kind,
+  select: select[kind] ?? { role: "etcd" },
+});
 const drills = ofAws.map(([kind]) => sampleScenario({ faults: [spec(kind)] as never, probes: {} }));
 
 /** Calls are paced to spare AWS. The lab needs no sparing. */
-const unpaced: Clock = { ...realClock, now: () => realClock.now() * 1_000, schedule: (atMs, act) => realClock.schedule(atMs / 1_000, act) };
+const unpaced: Clock = {
+  ...realClock,
+  now: () => realClock.now() * 1_000,
+  schedule: (atMs, act) => realClock.schedule(atMs / 1_000, act),
+};
 
-describe('the IAM policy that is printed for an environment', () => {
+describe("the IAM policy that is printed for an environment", () => {
   let lab: AwsUnderTest;
   let world: World;
   let environment: Environment;
@@ -37,35 +72,78 @@ describe('the IAM policy that is printed for an environment', () => {
   beforeEach(async () => {
     lab = await startAws({ policies: granted });
     const { Subnets } = await lab.ec2.send(new DescribeSubnetsCommand({}));
-    const aws = { region, accountId, endpoint: lab.endpoint, passRoles: ['machine'], policy: { vpcs: [Subnets![0]!.VpcId], volumeTags: { of: 'peer-*' } }, credentials: { accessKeyId: 'drills', secretAccessKey: 'secret' } };
-    environment = environmentSchema.parse({ name: 'staging', aws, optIn: { tags: { chaos: 'allowed' } }, roles: { etcd: { role: '*.etcd3' } } });
-    world = connect(environment, { run: 'run-1', version: '0', clock: unpaced, mask: createMask() });
+    const aws = {
+      region,
+      accountId,
+      endpoint: lab.endpoint,
+      passRoles: ["machine"],
+      policy: { vpcs: [Subnets![0]!.VpcId], volumeTags: { of: "peer-*" } },
+      credentials: { accessKeyId: "drills", secretAccessKey: "secret" },
+    };
+    environment = environmentSchema.parse({
+      name: "staging",
+      aws,
+      optIn: { tags: { chaos: "allowed" } },
+      roles: { etcd: { role: "*.etcd3" } },
+    });
+    world = connect(environment, { run: "run-1", version: "0", clock: unpaced, mask: createMask() });
     // Who gives this template to a group needs every statement about launches.
     await lab.ec2.send(
       new CreateLaunchTemplateCommand({
-        LaunchTemplateName: 'peer-1',
+        LaunchTemplateName: "peer-1",
         LaunchTemplateData: {
           ImageId: imageId,
-          InstanceType: 't3.medium',
-          IamInstanceProfile: { Name: 'machine' },
-          TagSpecifications: [{ ResourceType: 'instance', Tags: [{ Key: 'team', Value: 'platform' }] }],
-          LicenseSpecifications: [{ LicenseConfigurationArn: `arn:aws:license-manager:${region}:${accountId}:license-configuration:lic-1` }],
+          InstanceType: "t3.medium",
+          IamInstanceProfile: { Name: "machine" },
+          TagSpecifications: [{ ResourceType: "instance", Tags: [{ Key: "team", Value: "platform" }] }],
+          LicenseSpecifications: [
+            { LicenseConfigurationArn: `arn:aws:license-manager:${region}:${accountId}:license-configuration:lic-1` },
+          ],
         },
       }),
     );
-    lab.aws.createGroup({ name: 'peer-1', zones: [zones[0]], userData: 'true', tags: { chaos: 'allowed', role: 'peers.etcd3' } });
-    await lab.aws.createBalancer({ name: 'front', zones, port: 80, targetPort: 8080, healthPath: '/', drainSeconds: 1, webAcl: 'front' });
-    lab.aws.createGroup({ name: 'bank', zones: [zones[1]], userData: 'true', tags: { role: 'ledger' } });
-    await eventually('both instances in service', () => lab.aws.status().groups.every(({ inService }) => inService === 1));
+    lab.aws.createGroup({
+      name: "peer-1",
+      zones: [zones[0]],
+      userData: "true",
+      tags: { chaos: "allowed", role: "peers.etcd3" },
+    });
+    await lab.aws.createBalancer({
+      name: "front",
+      zones,
+      port: 80,
+      targetPort: 8080,
+      healthPath: "/",
+      drainSeconds: 1,
+      webAcl: "front",
+    });
+    lab.aws.createGroup({ name: "bank", zones: [zones[1]], userData: "true", tags: { role: "ledger" } });
+    await eventually("both instances in service", () =>
+      lab.aws.status().groups.every(({ inService }) => inService === 1),
+    );
     // What has not opted in has a volume as well: nothing about it may be taken for missing.
-    for (const [name, zone] of [['bank', zones[1]], ['peer-1', zones[0]]] as const) {
-      const { VolumeId } = await lab.ec2.send(new CreateVolumeCommand({ AvailabilityZone: zone, Size: 1, Encrypted: true, KmsKeyId: name, TagSpecifications: [{ ResourceType: 'volume', Tags: [{ Key: 'of', Value: name }] }] }));
-      const isIn = (state: string) => async () => (await (await world.ec2()).volumes()).some(({ id, attachment, ...volume }) => id === VolumeId && [volume.state, attachment?.state].includes(state));
-      await eventually('the volume', isIn('available'));
-      await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: await idOf(name), Device: '/dev/xvdf' }));
-      await eventually('the volume to be attached', isIn('attached'));
+    for (const [name, zone] of [
+      ["bank", zones[1]],
+      ["peer-1", zones[0]],
+    ] as const) {
+      const { VolumeId } = await lab.ec2.send(
+        new CreateVolumeCommand({
+          AvailabilityZone: zone,
+          Size: 1,
+          Encrypted: true,
+          KmsKeyId: name,
+          TagSpecifications: [{ ResourceType: "volume", Tags: [{ Key: "of", Value: name }] }],
+        }),
+      );
+      const isIn = (state: string) => async () =>
+        (await (await world.ec2()).volumes()).some(
+          ({ id, attachment, ...volume }) => id === VolumeId && [volume.state, attachment?.state].includes(state),
+        );
+      await eventually("the volume", isIn("available"));
+      await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: await idOf(name), Device: "/dev/xvdf" }));
+      await eventually("the volume to be attached", isIn("attached"));
     }
-    granted.set('drills', inPolicies(statementsFor(rights, drills, kinds, environment)));
+    granted.set("drills", inPolicies(statementsFor(rights, drills, kinds, environment)));
   });
   afterEach(async () => {
     granted.clear();
@@ -73,19 +151,23 @@ describe('the IAM policy that is printed for an environment', () => {
     await lab.close();
   });
 
-  const idOf = async (name: string): Promise<string> => (await takeInventory(world, { kubernetes: false })).instances.find((one) => one.name === name)!.id;
+  const idOf = async (name: string): Promise<string> =>
+    (await takeInventory(world, { kubernetes: false })).instances.find((one) => one.name === name)!.id;
 
   // The lab has no AWS FIS.
-  for (const [kind, fault] of ofAws.filter(([, { permissions }]) => !permissions.iam.includes('fis:StartExperiment'))) {
+  for (const [kind, fault] of ofAws.filter(([, { permissions }]) => !permissions.iam.includes("fis:StartExperiment"))) {
     it(`is enough to break and to put back: ${kind}`, async () => {
-      const plan = await fault.plan({ ...fault.schema.parse({}), ...spec(kind) }, { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world });
+      const plan = await fault.plan(
+        { ...fault.schema.parse({}), ...spec(kind) },
+        { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world },
+      );
       assert.deepEqual(plan.objections, []);
       let record: UndoRecord | null = plan.undo;
       const context: InjectContext = {
         kind,
         world,
         clock: realClock,
-        run: { id: 'run-1', drill: 'd' },
+        run: { id: "run-1", drill: "d" },
         signal: new AbortController().signal,
         note: () => {},
         spare: (ids, why) => assert.fail(`${ids.join()}: ${why}`),
@@ -94,63 +176,124 @@ describe('the IAM policy that is printed for an environment', () => {
       };
       await fault.inject(plan, context);
       if (fault.undo) await fault.undo(record!, context);
-      const calls = lab.aws.calls().filter(({ principal }) => principal?.endsWith('/drills'));
+      const calls = lab.aws.calls().filter(({ principal }) => principal?.endsWith("/drills"));
       assert.ok(calls.length > 3);
-      assert.deepEqual(calls.filter(({ status }) => status === 403).map(({ action }) => action), []);
+      assert.deepEqual(
+        calls.filter(({ status }) => status === 403).map(({ action }) => action),
+        [],
+      );
     });
   }
 
-  it('allows nothing on what has not opted in, nor to opt it in, nor to delete what others made', async () => {
-    const ec2 = new EC2Client({ endpoint: lab.endpoint, region, credentials: { accessKeyId: 'drills', secretAccessKey: 'secret' }, maxAttempts: 1 });
-    const [bank, peer] = [await idOf('bank'), await idOf('peer-1')];
+  it("allows nothing on what has not opted in, nor to opt it in, nor to delete what others made", async () => {
+    const ec2 = new EC2Client({
+      endpoint: lab.endpoint,
+      region,
+      credentials: { accessKeyId: "drills", secretAccessKey: "secret" },
+      maxAttempts: 1,
+    });
+    const [bank, peer] = [await idOf("bank"), await idOf("peer-1")];
     const [group] = await (await world.ec2()).securityGroups({});
-    const refused = { name: 'UnauthorizedOperation' };
+    const refused = { name: "UnauthorizedOperation" };
     await assert.rejects(ec2.send(new StopInstancesCommand({ InstanceIds: [bank] })), refused);
     await assert.rejects(ec2.send(new StopInstancesCommand({ InstanceIds: [peer, bank] })), refused);
-    for (const Resources of [[bank], [peer]]) await assert.rejects(ec2.send(new CreateTagsCommand({ Resources, Tags: [{ Key: 'chaos', Value: 'allowed' }] })), refused);
-    await assert.rejects(ec2.send(new DeleteTagsCommand({ Resources: [peer] })), refused, 'all tags at once');
+    for (const Resources of [[bank], [peer]])
+      await assert.rejects(
+        ec2.send(new CreateTagsCommand({ Resources, Tags: [{ Key: "chaos", Value: "allowed" }] })),
+        refused,
+      );
+    await assert.rejects(ec2.send(new DeleteTagsCommand({ Resources: [peer] })), refused, "all tags at once");
     await assert.rejects(ec2.send(new DeleteSecurityGroupCommand({ GroupId: group!.id })), refused);
     ec2.destroy();
   });
 
-  it('changes no attribute of a machine but its block devices, and passes only the roles that are named', async () => {
-    const ec2 = new EC2Client({ endpoint: lab.endpoint, region, credentials: { accessKeyId: 'drills', secretAccessKey: 'secret' }, maxAttempts: 1 });
-    const InstanceId = await idOf('peer-1');
-    const refused = (action: string) => ({ name: 'UnauthorizedOperation', message: new RegExp(action) });
-    await assert.rejects(ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, DisableApiStop: { Value: false } })), refused('ec2:ModifyInstanceAttribute'));
-    await assert.rejects(ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, DisableApiTermination: { Value: false } })), refused('ec2:ModifyInstanceAttribute'));
-    await ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, BlockDeviceMappings: [{ DeviceName: '/dev/xvdf', Ebs: { DeleteOnTermination: true } }] }));
+  it("changes no attribute of a machine but its block devices, and passes only the roles that are named", async () => {
+    const ec2 = new EC2Client({
+      endpoint: lab.endpoint,
+      region,
+      credentials: { accessKeyId: "drills", secretAccessKey: "secret" },
+      maxAttempts: 1,
+    });
+    const InstanceId = await idOf("peer-1");
+    const refused = (action: string) => ({ name: "UnauthorizedOperation", message: new RegExp(action) });
+    await assert.rejects(
+      ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, DisableApiStop: { Value: false } })),
+      refused("ec2:ModifyInstanceAttribute"),
+    );
+    await assert.rejects(
+      ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, DisableApiTermination: { Value: false } })),
+      refused("ec2:ModifyInstanceAttribute"),
+    );
+    await ec2.send(
+      new ModifyInstanceAttributeCommand({
+        InstanceId,
+        BlockDeviceMappings: [{ DeviceName: "/dev/xvdf", Ebs: { DeleteOnTermination: true } }],
+      }),
+    );
 
-    const { LaunchTemplates } = await lab.ec2.send(new DescribeLaunchTemplatesCommand({ LaunchTemplateNames: ['peer-1'] }));
-    const launch = () => ec2.send(new RunInstancesCommand({ DryRun: true, MinCount: 1, MaxCount: 1, LaunchTemplate: { LaunchTemplateId: LaunchTemplates![0]!.LaunchTemplateId } }));
-    await assert.rejects(launch(), { name: 'DryRunOperation' });
-    for (const passRoles of [['other'], undefined]) {
-      granted.set('drills', inPolicies(statementsFor(rights, drills, kinds, { ...environment, aws: { ...environment.aws!, passRoles } })));
-      await assert.rejects(launch(), refused('iam:PassRole'));
+    const { LaunchTemplates } = await lab.ec2.send(
+      new DescribeLaunchTemplatesCommand({ LaunchTemplateNames: ["peer-1"] }),
+    );
+    const launch = () =>
+      ec2.send(
+        new RunInstancesCommand({
+          DryRun: true,
+          MinCount: 1,
+          MaxCount: 1,
+          LaunchTemplate: { LaunchTemplateId: LaunchTemplates![0]!.LaunchTemplateId },
+        }),
+      );
+    await assert.rejects(launch(), { name: "DryRunOperation" });
+    for (const passRoles of [["other"], undefined]) {
+      granted.set(
+        "drills",
+        inPolicies(statementsFor(rights, drills, kinds, { ...environment, aws: { ...environment.aws!, passRoles } })),
+      );
+      await assert.rejects(launch(), refused("iam:PassRole"));
     }
     ec2.destroy();
   });
 
   /** What doctor finds with these statements and the optional right. */
-  const diagnose = async (statements: PolicyDocument['Statement'], optional: PolicyDocument['Statement'] = [simulates]): Promise<Diagnosis> => {
+  const diagnose = async (
+    statements: PolicyDocument["Statement"],
+    optional: PolicyDocument["Statement"] = [simulates],
+  ): Promise<Diagnosis> => {
     const accessKeyId = `user-${granted.size}`;
     granted.set(accessKeyId, [...inPolicies(statements as never), { Statement: optional }]);
-    const own = connect({ ...environment, aws: { ...environment.aws!, credentials: { accessKeyId, secretAccessKey: 'secret' } } }, { version: '0', clock: unpaced, mask: createMask() });
+    const own = connect(
+      { ...environment, aws: { ...environment.aws!, credentials: { accessKeyId, secretAccessKey: "secret" } } },
+      { version: "0", clock: unpaced, mask: createMask() },
+    );
     try {
       return await examine(rights, own, { scenarios: drills, kinds });
     } finally {
       await own.close();
     }
   };
-  const simulates = { Effect: 'Allow', Action: 'iam:SimulatePrincipalPolicy', Resource: `arn:aws:iam::${accountId}:user/*` };
+  const simulates = {
+    Effect: "Allow",
+    Action: "iam:SimulatePrincipalPolicy",
+    Resource: `arn:aws:iam::${accountId}:user/*`,
+  };
 
-  it('allows nothing in another VPC, nor on volumes with other tags', async () => {
-    const elsewhere = { ...environment, aws: { ...environment.aws!, policy: { vpcs: ['vpc-0a1b'], volumeTags: { of: 'others' } } } };
-    const missing = (await diagnose(statementsFor(rights, drills, kinds, elsewhere))).missing.join('\n');
-    for (const action of ['CreateNetworkAcl', 'ReplaceNetworkAclAssociation', 'ModifyNetworkInterfaceAttribute', 'AttachVolume', 'DetachVolume']) assert.match(missing, new RegExp(`may not ec2:${action}\\b`));
+  it("allows nothing in another VPC, nor on volumes with other tags", async () => {
+    const elsewhere = {
+      ...environment,
+      aws: { ...environment.aws!, policy: { vpcs: ["vpc-0a1b"], volumeTags: { of: "others" } } },
+    };
+    const missing = (await diagnose(statementsFor(rights, drills, kinds, elsewhere))).missing.join("\n");
+    for (const action of [
+      "CreateNetworkAcl",
+      "ReplaceNetworkAclAssociation",
+      "ModifyNetworkInterfaceAttribute",
+      "AttachVolume",
+      "DetachVolume",
+    ])
+      assert.match(missing, new RegExp(`may not ec2:${action}\\b`));
   });
 
-  it('is all that doctor asks for, and with one statement less doctor names what is missing', async function () {
+  it("is all that doctor asks for, and with one statement less doctor names what is missing", async function () {
     this.timeout(180_000);
     const all = statementsFor(rights, drills, kinds, environment);
     const { missing, unknown, checked } = await diagnose(all);
@@ -159,7 +302,11 @@ describe('the IAM policy that is printed for an environment', () => {
       const found = await diagnose(all.filter((one) => one !== without));
       const named = found.missing.map((line) => /^AWS: may not (\S+)/.exec(line)?.[1]);
       assert.ok(named.length > 0, `${without.Sid}: nothing is missing`);
-      assert.deepEqual(named.filter((action) => !without.Action.includes(action!)), [], `${without.Sid}: ${found.missing.join('; ')}`);
+      assert.deepEqual(
+        named.filter((action) => !without.Action.includes(action!)),
+        [],
+        `${without.Sid}: ${found.missing.join("; ")}`,
+      );
     }
   });
 });

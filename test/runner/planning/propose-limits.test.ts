@@ -1,88 +1,150 @@
-import assert from 'node:assert/strict';
-import { stringify } from 'yaml';
-import type { Inventory } from '../../../runner/core/inventory.ts';
-import type { Plan, PlannedFault } from '../../../runner/core/plan.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { parseEnvironment } from '../../../runner/environment/environment-file.ts';
-import type { Environment } from '../../../runner/environment/environment.ts';
-import { targetOf } from '../../../runner/kinds/select.ts';
-import { refusalsFor } from '../../../runner/planning/guard.ts';
-import { missingBounds, openLimits } from '../../../runner/planning/open-limits.ts';
-import { boundsFor } from '../../../runner/planning/propose-limits.ts';
-import { sampleEnvironment, samplePlatform } from '../sample-platform.ts';
-import { sampleScenario } from '../sample-scenario.ts';
+import assert from "node:assert/strict";
+import { stringify } from "yaml";
+import type { Inventory } from "../../../runner/core/inventory.ts";
+import type { Plan, PlannedFault } from "../../../runner/core/plan.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { parseEnvironment } from "../../../runner/environment/environment-file.ts";
+import type { Environment } from "../../../runner/environment/environment.ts";
+import { targetOf } from "../../../runner/kinds/select.ts";
+import { refusalsFor } from "../../../runner/planning/guard.ts";
+import { missingBounds, openLimits } from "../../../runner/planning/open-limits.ts";
+import { boundsFor } from "../../../runner/planning/propose-limits.ts";
+import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { sampleScenario } from "../sample-scenario.ts";
 
 const file = {
-  name: 'staging',
-  aws: { region: 'eu-west-1', accountId: '123456789012' },
-  etcd: { endpoints: ['https://peer-1.example.com:2379'], clusterId: 'cafe' },
-  roles: { etcd: { role: '*.etcd3' } },
+  name: "staging",
+  aws: { region: "eu-west-1", accountId: "123456789012" },
+  etcd: { endpoints: ["https://peer-1.example.com:2379"], clusterId: "cafe" },
+  roles: { etcd: { role: "*.etcd3" } },
 };
-const identity = { accountId: '123456789012', regions: ['eu-west-1'], groupAccounts: [], etcdClusterId: 'cafe' };
+const identity = { accountId: "123456789012", regions: ["eu-west-1"], groupAccounts: [], etcdClusterId: "cafe" };
 
 /** The environment file as it is after somebody has pasted what was proposed. */
-const withProposal = (proposal: string): Promise<Environment> => parseEnvironment(`${stringify(file)}${proposal}`, 'staging.yaml', { variables: {}, mask: createMask() });
+const withProposal = (proposal: string): Promise<Environment> =>
+  parseEnvironment(`${stringify(file)}${proposal}`, "staging.yaml", { variables: {}, mask: createMask() });
 
 function killing(inventory: Inventory, ...numbers: number[]): Plan {
   const targets = numbers.map((n) => targetOf(inventory.instances[n - 1]!, inventory));
-  const fault: PlannedFault = { id: 'f', kind: 'instance-terminate', when: '0s', says: 'kill', undo: null, targets, objections: [] };
-  return { faults: [fault], zones: {}, blastRadius: { instances: numbers.length, zonesLost: [], etcdMembersDown: 0 }, quorum: null };
+  const fault: PlannedFault = {
+    id: "f",
+    kind: "instance-terminate",
+    when: "0s",
+    says: "kill",
+    undo: null,
+    targets,
+    objections: [],
+  };
+  return {
+    faults: [fault],
+    zones: {},
+    blastRadius: { instances: numbers.length, zonesLost: [], etcdMembersDown: 0 },
+    quorum: null,
+  };
 }
 
-describe('what an environment without limits is asked for', () => {
+describe("what an environment without limits is asked for", () => {
   const inventory = samplePlatform();
   const scenario = sampleScenario();
-  const refusals = (environment: Environment, ...numbers: number[]) => refusalsFor({ scenario, environment, inventory, before: inventory, faults: killing(inventory, ...numbers).faults, hit: [], identity });
-  const propose = (...kills: number[][]) => boundsFor({ environment: sampleEnvironment(), inventory, identity, drawn: kills.map((numbers) => ({ scenario, plan: killing(inventory, ...numbers) })) });
+  const refusals = (environment: Environment, ...numbers: number[]) =>
+    refusalsFor({
+      scenario,
+      environment,
+      inventory,
+      before: inventory,
+      faults: killing(inventory, ...numbers).faults,
+      hit: [],
+      identity,
+    });
+  const propose = (...kills: number[][]) =>
+    boundsFor({
+      environment: sampleEnvironment(),
+      inventory,
+      identity,
+      drawn: kills.map((numbers) => ({ scenario, plan: killing(inventory, ...numbers) })),
+    });
 
-  it('can be pasted into its file: the drills still run, and one machine more is refused', async () => {
+  it("can be pasted into its file: the drills still run, and one machine more is refused", async () => {
     const environment = await withProposal(propose([1, 2, 3, 5]));
-    assert.deepEqual(environment.limits, { zones: 1, instances: 4, etcdMembersDown: 4, quorumLoss: 'never' });
+    assert.deepEqual(environment.limits, { zones: 1, instances: 4, etcdMembersDown: 4, quorumLoss: "never" });
     assert.deepEqual(missingBounds(environment), []);
     assert.deepEqual(refusals(environment, 1, 2, 3, 5), []);
-    assert.match(refusals(environment, 1, 2, 3, 5, 9).join('\n'), /limits\.instances is 4/);
+    assert.match(refusals(environment, 1, 2, 3, 5, 9).join("\n"), /limits\.instances is 4/);
   });
 
-  it('is enough for whichever targets were drawn', async () => {
+  it("is enough for whichever targets were drawn", async () => {
     const environment = await withProposal(propose([1], [4, 5]));
     assert.deepEqual([refusals(environment, 1), refusals(environment, 4, 5)], [[], []]);
   });
 
-  it('opts in what all machines of the role have in common, and no other', async () => {
+  it("opts in what all machines of the role have in common, and no other", async () => {
     const environment = await withProposal(propose([1]));
-    assert.deepEqual(environment.optIn, { tags: { role: '*.etcd3' } });
-    const other = samplePlatform({ instance: (n) => (n === 1 ? { tags: { role: 'bank' } } : {}) });
-    assert.match(refusalsFor({ scenario, environment, inventory: other, before: other, faults: killing(other, 1).faults, hit: [], identity }).join(), /without the opt-in/);
+    assert.deepEqual(environment.optIn, { tags: { role: "*.etcd3" } });
+    const other = samplePlatform({ instance: (n) => (n === 1 ? { tags: { role: "bank" } } : {}) });
+    assert.match(
+      refusalsFor({
+        scenario,
+        environment,
+        inventory: other,
+        before: other,
+        faults: killing(other, 1).faults,
+        hit: [],
+        identity,
+      }).join(),
+      /without the opt-in/,
+    );
   });
 
-  it('is a mark to be given where they have nothing in common', async () => {
+  it("is a mark to be given where they have nothing in common", async () => {
     const bare = samplePlatform({ instance: (n) => ({ tags: { Name: `peer-${n}` } }) });
-    const proposal = boundsFor({ environment: sampleEnvironment({ roles: {} }), inventory: bare, identity, drawn: [{ scenario, plan: killing(bare, 1) }] });
+    const proposal = boundsFor({
+      environment: sampleEnvironment({ roles: {} }),
+      inventory: bare,
+      identity,
+      drawn: [{ scenario, plan: killing(bare, 1) }],
+    });
     assert.match(proposal, /^# .*nothing in common: first add this to everything that may be hit$/m);
-    assert.deepEqual((await withProposal(proposal)).optIn, { tags: { chaos: 'allowed' } });
+    assert.deepEqual((await withProposal(proposal)).optIn, { tags: { chaos: "allowed" } });
   });
 
-  it('leaves quorum to a drill that means to lose it', async () => {
-    const expected = sampleScenario({ limits: { quorumLoss: 'expected' } });
-    const proposal = boundsFor({ environment: sampleEnvironment(), inventory, identity, drawn: [{ scenario: expected, plan: killing(inventory, 1, 2, 3, 4, 5) }] });
+  it("leaves quorum to a drill that means to lose it", async () => {
+    const expected = sampleScenario({ limits: { quorumLoss: "expected" } });
+    const proposal = boundsFor({
+      environment: sampleEnvironment(),
+      inventory,
+      identity,
+      drawn: [{ scenario: expected, plan: killing(inventory, 1, 2, 3, 4, 5) }],
+    });
     assert.deepEqual((await withProposal(proposal)).limits, { zones: 1, instances: 5, etcdMembersDown: 5 });
   });
 
-  it('is only what is missing', () => {
+  it("is only what is missing", () => {
     const drawn = [{ scenario, plan: killing(inventory, 1) }];
-    assert.doesNotMatch(boundsFor({ environment: sampleEnvironment({ limits: { zones: 1 } }), inventory, identity, drawn }), /limits/);
-    assert.doesNotMatch(boundsFor({ environment: sampleEnvironment({ optIn: { tags: { role: '*' } } }), inventory, identity, drawn }), /optIn/);
+    assert.doesNotMatch(
+      boundsFor({ environment: sampleEnvironment({ limits: { zones: 1 } }), inventory, identity, drawn }),
+      /limits/,
+    );
+    assert.doesNotMatch(
+      boundsFor({ environment: sampleEnvironment({ optIn: { tags: { role: "*" } } }), inventory, identity, drawn }),
+      /optIn/,
+    );
   });
 });
 
-describe('an environment', () => {
-  it('is told what the next major version demands, by what it lacks', () => {
-    assert.match(openLimits(sampleEnvironment())!, /^environment staging has no limits and no optIn, .*the next major version of firedrill will refuse drills there/);
-    assert.match(openLimits(sampleEnvironment({ limits: { quorumLoss: 'never' }, optIn: { tags: { a: 'b' } } }))!, /^environment staging has no limits, so only the drill itself limits how much it hits/);
-    assert.equal(openLimits(sampleEnvironment({ limits: { zones: 1 }, optIn: { tags: { a: 'b' } } })), undefined);
+describe("an environment", () => {
+  it("is told what the next major version demands, by what it lacks", () => {
+    assert.match(
+      openLimits(sampleEnvironment())!,
+      /^environment staging has no limits and no optIn, .*the next major version of firedrill will refuse drills there/,
+    );
+    assert.match(
+      openLimits(sampleEnvironment({ limits: { quorumLoss: "never" }, optIn: { tags: { a: "b" } } }))!,
+      /^environment staging has no limits, so only the drill itself limits how much it hits/,
+    );
+    assert.equal(openLimits(sampleEnvironment({ limits: { zones: 1 }, optIn: { tags: { a: "b" } } })), undefined);
   });
 
-  it('is not asked when it is a lab', () => {
+  it("is not asked when it is a lab", () => {
     assert.equal(openLimits(sampleEnvironment({ enter: { pid: 1, startTime: 1 } })), undefined);
   });
 });

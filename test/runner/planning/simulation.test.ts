@@ -1,18 +1,34 @@
-import assert from 'node:assert/strict';
-import { namedArns } from '../../../runner/planning/iam/arns.ts';
-import type { Examples } from '../../../runner/planning/iam/examples.ts';
-import { simulate } from '../../../runner/planning/iam/simulation.ts';
-import type { SimulatedCalls, SimulatedRight } from '../../../runner/platform/clients/iam.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
+import assert from "node:assert/strict";
+import { namedArns } from "../../../runner/planning/iam/arns.ts";
+import type { Examples } from "../../../runner/planning/iam/examples.ts";
+import { simulate } from "../../../runner/planning/iam/simulation.ts";
+import type { SimulatedCalls, SimulatedRight } from "../../../runner/platform/clients/iam.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
 
-const arn = 'arn:aws:autoscaling:eu-west-1:123456789012:autoScalingGroup:1:autoScalingGroupName/peer-1';
-const examples: Examples = { named: (type) => namedArns(type, [], sampleEnvironment().aws!)[0]!, instancesFor: () => [], instanceFor: () => ({ id: 'i-1', name: 'web-1', tags: { chaos: 'allowed' } }), groupFor: () => ({ name: 'peer-1', arn, tags: { role: 'peer-1.etcd3' } }), keysFor: () => [] };
-const suspend = 'autoscaling:SuspendProcesses';
+const arn = "arn:aws:autoscaling:eu-west-1:123456789012:autoScalingGroup:1:autoScalingGroupName/peer-1";
+const examples: Examples = {
+  named: (type) => namedArns(type, [], sampleEnvironment().aws!)[0]!,
+  instancesFor: () => [],
+  instanceFor: () => ({ id: "i-1", name: "web-1", tags: { chaos: "allowed" } }),
+  groupFor: () => ({ name: "peer-1", arn, tags: { role: "peer-1.etcd3" } }),
+  keysFor: () => [],
+};
+const suspend = "autoscaling:SuspendProcesses";
 const failure = (name: string): Error => Object.assign(new Error(`${name}.`), { name });
 
 /** Asks about one action as somebody, of an IAM that answers so. */
-async function ask({ as = 'arn:aws:iam::123456789012:user/drills', role, says = {}, action = suspend }: { as?: string; role?: string | Error; says?: Partial<SimulatedRight> | Error; action?: string }) {
+async function ask({
+  as = "arn:aws:iam::123456789012:user/drills",
+  role,
+  says = {},
+  action = suspend,
+}: {
+  as?: string;
+  role?: string | Error;
+  says?: Partial<SimulatedRight> | Error;
+  action?: string;
+}) {
   const asked: (SimulatedCalls & { principal: string })[] = [];
   const iam = {
     roleArn: async () => (role instanceof Error ? Promise.reject(role) : role),
@@ -22,45 +38,92 @@ async function ask({ as = 'arn:aws:iam::123456789012:user/drills', role, says = 
       return calls.actions.map((one) => ({ action: one, isAllowed: false, missing: [], ...says }));
     },
   };
-  const world = { environment: sampleEnvironment(), sts: async () => ({ accountId: async () => '', callerArn: () => as }), iam: async () => iam } as unknown as World;
+  const world = {
+    environment: sampleEnvironment(),
+    sts: async () => ({ accountId: async () => "", callerArn: () => as }),
+    iam: async () => iam,
+  } as unknown as World;
   const { answer, says: why } = (await simulate([action], examples, world)).get(action)!;
   return { asked, answer, why };
 }
 
 describe("what AWS's policy simulator says to doctor", () => {
-  it('is about the user, or about the role behind a session, whose path only IAM knows', async () => {
-    const session = 'arn:aws:sts::123456789012:assumed-role/drills/ci';
+  it("is about the user, or about the role behind a session, whose path only IAM knows", async () => {
+    const session = "arn:aws:sts::123456789012:assumed-role/drills/ci";
     const principalOf = async (of: Parameters<typeof ask>[0]) => (await ask(of)).asked[0]?.principal;
-    assert.equal(await principalOf({}), 'arn:aws:iam::123456789012:user/drills');
-    assert.equal(await principalOf({ as: session, role: 'arn:aws:iam::123456789012:role/teams/drills' }), 'arn:aws:iam::123456789012:role/teams/drills');
-    assert.equal(await principalOf({ as: session, role: failure('AccessDenied') }), 'arn:aws:iam::123456789012:role/drills');
-    const root = await ask({ as: 'arn:aws:iam::123456789012:root' });
-    assert.deepEqual([root.asked, root.answer], [[], 'unknown']);
+    assert.equal(await principalOf({}), "arn:aws:iam::123456789012:user/drills");
+    assert.equal(
+      await principalOf({ as: session, role: "arn:aws:iam::123456789012:role/teams/drills" }),
+      "arn:aws:iam::123456789012:role/teams/drills",
+    );
+    assert.equal(
+      await principalOf({ as: session, role: failure("AccessDenied") }),
+      "arn:aws:iam::123456789012:role/drills",
+    );
+    const root = await ask({ as: "arn:aws:iam::123456789012:root" });
+    assert.deepEqual([root.asked, root.answer], [[], "unknown"]);
   });
 
-  it('is told the tags of what a call would be about, as conditions may ask for them', async () => {
+  it("is told the tags of what a call would be about, as conditions may ask for them", async () => {
     const { asked } = await ask({});
     assert.deepEqual(asked[0]!.resources, [arn]);
-    assert.deepEqual(asked[0]!.context, { 'aws:RequestedRegion': 'eu-west-1', 'aws:ResourceTag/role': 'peer-1.etcd3', 'autoscaling:ResourceTag/role': 'peer-1.etcd3' });
+    assert.deepEqual(asked[0]!.context, {
+      "aws:RequestedRegion": "eu-west-1",
+      "aws:ResourceTag/role": "peer-1.etcd3",
+      "autoscaling:ResourceTag/role": "peer-1.etcd3",
+    });
   });
 
-  it('is asked whether a command may run: by the document, and on the machine', async () => {
-    const { asked, why } = await ask({ action: 'ssm:SendCommand' });
-    assert.deepEqual(asked[0]!.resources, ['arn:aws:ssm:eu-west-1::document/AWS-RunShellScript', 'arn:aws:ec2:eu-west-1:123456789012:instance/i-1']);
-    assert.equal(asked[0]!.context['aws:ResourceTag/chaos'], 'allowed');
-    assert.equal(why, ' on web-1');
+  it("is asked whether a command may run: by the document, and on the machine", async () => {
+    const { asked, why } = await ask({ action: "ssm:SendCommand" });
+    assert.deepEqual(asked[0]!.resources, [
+      "arn:aws:ssm:eu-west-1::document/AWS-RunShellScript",
+      "arn:aws:ec2:eu-west-1:123456789012:instance/i-1",
+    ]);
+    assert.equal(asked[0]!.context["aws:ResourceTag/chaos"], "allowed");
+    assert.equal(why, " on web-1");
   });
 
   const cases: readonly [what: string, of: Parameters<typeof ask>[0], answer: string, why: RegExp][] = [
-    ['a denial', {}, 'denied', /^ on group peer-1$/],
-    ['a denial by the permissions boundary', { says: { deniedBy: 'boundary' } }, 'denied', /boundary/],
-    ['a denial for a tag that is not there', { says: { missing: ['aws:ResourceTag/chaos', 'ec2:CreateAction', 'kms:ViaService'] } }, 'denied', /peer-1/],
-    ['a denial that may depend on the address', { says: { missing: ['aws:SourceIp'] } }, 'unknown', /policies ask for aws:SourceIp/],
-    ["a denial by the organization, whose policies' conditions are not told", { says: { deniedBy: 'organization' } }, 'unknown', /organization/],
-    ['a refusal to answer', { says: failure('AccessDenied') }, 'unknown', /optional right iam:SimulatePrincipalPolicy on arn:aws:iam::123456789012:user\/drills/],
-    ['a role that is not found without its path', { as: 'arn:aws:sts::1:assumed-role/drills/ci', role: failure('AccessDenied'), says: failure('NoSuchEntity') }, 'unknown', /optional right iam:GetRole on arn:aws:iam::1:role\/drills/],
-    ['an IAM that is out of reach', { says: new Error('connect ETIMEDOUT') }, 'unknown', /can't be asked: connect ETIMEDOUT/],
-    ['nothing, where there is no such key', { action: 'kms:CreateGrant' }, 'unknown', /nothing was found/],
+    ["a denial", {}, "denied", /^ on group peer-1$/],
+    ["a denial by the permissions boundary", { says: { deniedBy: "boundary" } }, "denied", /boundary/],
+    [
+      "a denial for a tag that is not there",
+      { says: { missing: ["aws:ResourceTag/chaos", "ec2:CreateAction", "kms:ViaService"] } },
+      "denied",
+      /peer-1/,
+    ],
+    [
+      "a denial that may depend on the address",
+      { says: { missing: ["aws:SourceIp"] } },
+      "unknown",
+      /policies ask for aws:SourceIp/,
+    ],
+    [
+      "a denial by the organization, whose policies' conditions are not told",
+      { says: { deniedBy: "organization" } },
+      "unknown",
+      /organization/,
+    ],
+    [
+      "a refusal to answer",
+      { says: failure("AccessDenied") },
+      "unknown",
+      /optional right iam:SimulatePrincipalPolicy on arn:aws:iam::123456789012:user\/drills/,
+    ],
+    [
+      "a role that is not found without its path",
+      { as: "arn:aws:sts::1:assumed-role/drills/ci", role: failure("AccessDenied"), says: failure("NoSuchEntity") },
+      "unknown",
+      /optional right iam:GetRole on arn:aws:iam::1:role\/drills/,
+    ],
+    [
+      "an IAM that is out of reach",
+      { says: new Error("connect ETIMEDOUT") },
+      "unknown",
+      /can't be asked: connect ETIMEDOUT/,
+    ],
+    ["nothing, where there is no such key", { action: "kms:CreateGrant" }, "unknown", /nothing was found/],
   ];
   for (const [what, of, answer, why] of cases) {
     it(`may be ${what}: ${answer}`, async () => {

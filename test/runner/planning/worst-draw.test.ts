@@ -1,32 +1,43 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import type { Target } from '../../../runner/core/plan.ts';
-import { largestDraw } from '../../../runner/planning/largest-draw.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import type { Target } from "../../../runner/core/plan.ts";
+import { largestDraw } from "../../../runner/planning/largest-draw.ts";
 
-const ids = ['a', 'b', 'c', 'd', 'e'];
-const targets = ids.map((id): Target => ({ kind: 'instance', name: id, id, zone: '', roles: [], group: undefined, etcdMember: undefined }));
+const ids = ["a", "b", "c", "d", "e"];
+const targets = ids.map((id): Target => ({
+  kind: "instance",
+  name: id,
+  id,
+  zone: "",
+  roles: [],
+  group: undefined,
+  etcdMember: undefined,
+}));
 
 /** Every set that may be hit, the slow way. */
 function outcomes(draws: readonly { readonly of: readonly string[]; readonly most: number }[]): Set<string>[] {
   const [draw, ...rest] = draws;
   if (!draw) return [new Set()];
-  const subsets = draw.of.reduce<string[][]>((all, id) => [...all, ...all.map((one) => [...one, id])], [[]]).filter(({ length }) => length <= draw.most);
+  const subsets = draw.of
+    .reduce<string[][]>((all, id) => [...all, ...all.map((one) => [...one, id])], [[]])
+    .filter(({ length }) => length <= draw.most);
   return outcomes(rest).flatMap((others) => subsets.map((one) => new Set([...others, ...one])));
 }
 
-describe('the worst that others can draw', () => {
-  it('is all where nobody draws', () => {
+describe("the worst that others can draw", () => {
+  it("is all where nobody draws", () => {
     assert.deepEqual(largestDraw({ targets }), targets);
   });
 
-  it('can come about, is the largest that can, and has as many of the first targets as any', () => {
-    const draw = fc.record({ by: fc.constant('x'), of: fc.subarray(ids), most: fc.integer({ min: 0, max: 5 }) });
+  it("can come about, is the largest that can, and has as many of the first targets as any", () => {
+    const draw = fc.record({ by: fc.constant("x"), of: fc.subarray(ids), most: fc.integer({ min: 0, max: 5 }) });
     fc.assert(
       fc.property(fc.array(draw, { maxLength: 3 }), fc.integer({ min: 1, max: 5 }), (draws, first) => {
         const worst = largestDraw({ targets, draws }).map(({ id }) => id);
         const possible = outcomes(draws);
         assert.ok(possible.some((one) => worst.length === one.size && worst.every((id) => one.has(id))));
-        const among = (some: Iterable<string>): number => [...some].filter((id) => ids.slice(0, first).includes(id)).length;
+        const among = (some: Iterable<string>): number =>
+          [...some].filter((id) => ids.slice(0, first).includes(id)).length;
         assert.equal(worst.length, Math.max(...possible.map(({ size }) => size)));
         assert.equal(among(worst), Math.max(...possible.map(among)));
       }),

@@ -1,32 +1,53 @@
-import assert from 'node:assert/strict';
-import { askAws, awsRefusals, otherPlatform, withGroups, type AwsIdentity } from '../../../runner/platform/identity.ts';
-import type { Group } from '../../../runner/core/inventory.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
+import assert from "node:assert/strict";
+import { askAws, awsRefusals, otherPlatform, withGroups, type AwsIdentity } from "../../../runner/platform/identity.ts";
+import type { Group } from "../../../runner/core/inventory.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
 
-const right: AwsIdentity = { accountId: '123456789012', regions: ['eu-west-1'], groupAccounts: ['123456789012'] };
-const group = (region: string, account: string) => ({ arn: `arn:aws:autoscaling:${region}:${account}:autoScalingGroup:1:autoScalingGroupName/g` }) as Group;
+const right: AwsIdentity = { accountId: "123456789012", regions: ["eu-west-1"], groupAccounts: ["123456789012"] };
+const group = (region: string, account: string) =>
+  ({ arn: `arn:aws:autoscaling:${region}:${account}:autoScalingGroup:1:autoScalingGroupName/g` }) as Group;
 
-describe('whose AWS this is', () => {
-  it('is the one of the environment file when account and region are', () => {
+describe("whose AWS this is", () => {
+  it("is the one of the environment file when account and region are", () => {
     assert.deepEqual(awsRefusals(sampleEnvironment(), right), []);
-    assert.deepEqual(awsRefusals(sampleEnvironment(), { ...right, groupAccounts: [] }), [], 'an account without groups');
+    assert.deepEqual(
+      awsRefusals(sampleEnvironment(), { ...right, groupAccounts: [] }),
+      [],
+      "an account without groups",
+    );
   });
 
-  it('is not asked for where the environment names none', () => {
+  it("is not asked for where the environment names none", () => {
     assert.deepEqual(awsRefusals(sampleEnvironment({ aws: undefined }), { accountId: undefined }), []);
   });
 
   const refused: [what: string, change: Partial<AwsIdentity>, says: RegExp][] = [
-    ['another account', { accountId: '999999999999' }, /^the credentials belong to AWS account 999999999999, the environment file names 123456789012; log in/],
-    ['an account that is not told', { accountId: '' }, /^the credentials belong to AWS account \(unknown\)/],
-    ['groups of another account', { groupAccounts: ['123456789012', '999999999999'] }, /^Auto Scaling answers for AWS account 999999999999, .*; check aws\.endpoint/],
-    ['groups that were not asked for', { groupAccounts: undefined }, /^Auto Scaling answers for AWS account \(unknown\)/],
-    ['another region', { regions: ['us-east-1'] }, /^AWS answers from region us-east-1, the environment file names eu-west-1; check aws\.region and aws\.endpoint/],
-    ['two regions', { regions: ['eu-west-1', 'us-east-1'] }, /^AWS answers from region us-east-1,/],
-    ['a region that is not told', { regions: [] }, /^AWS answers from region \(unknown\)/],
-    ['a region without a name', { regions: [''] }, /^AWS answers from region \(unknown\)/],
-    ['a region that was not asked for', { regions: undefined }, /^AWS answers from region \(unknown\)/],
+    [
+      "another account",
+      { accountId: "999999999999" },
+      /^the credentials belong to AWS account 999999999999, the environment file names 123456789012; log in/,
+    ],
+    ["an account that is not told", { accountId: "" }, /^the credentials belong to AWS account \(unknown\)/],
+    [
+      "groups of another account",
+      { groupAccounts: ["123456789012", "999999999999"] },
+      /^Auto Scaling answers for AWS account 999999999999, .*; check aws\.endpoint/,
+    ],
+    [
+      "groups that were not asked for",
+      { groupAccounts: undefined },
+      /^Auto Scaling answers for AWS account \(unknown\)/,
+    ],
+    [
+      "another region",
+      { regions: ["us-east-1"] },
+      /^AWS answers from region us-east-1, the environment file names eu-west-1; check aws\.region and aws\.endpoint/,
+    ],
+    ["two regions", { regions: ["eu-west-1", "us-east-1"] }, /^AWS answers from region us-east-1,/],
+    ["a region that is not told", { regions: [] }, /^AWS answers from region \(unknown\)/],
+    ["a region without a name", { regions: [""] }, /^AWS answers from region \(unknown\)/],
+    ["a region that was not asked for", { regions: undefined }, /^AWS answers from region \(unknown\)/],
   ];
   for (const [what, change, says] of refused) {
     it(`is refused: ${what}`, () => {
@@ -36,20 +57,35 @@ describe('whose AWS this is', () => {
     });
   }
 
-  it('is another platform by its account or its Kubernetes cluster alone', () => {
-    const environment = sampleEnvironment({ etcd: undefined, kubernetes: { kubeconfig: '/k', context: 'prod', clusterUid: 'uid-1' } });
-    const seen = { ...right, etcdClusterId: undefined, clusterUid: 'uid-1' };
+  it("is another platform by its account or its Kubernetes cluster alone", () => {
+    const environment = sampleEnvironment({
+      etcd: undefined,
+      kubernetes: { kubeconfig: "/k", context: "prod", clusterUid: "uid-1" },
+    });
+    const seen = { ...right, etcdClusterId: undefined, clusterUid: "uid-1" };
     assert.deepEqual(otherPlatform(environment, seen), []);
-    assert.match(otherPlatform(environment, { ...seen, clusterUid: 'uid-2' }).join(), /^context prod leads to Kubernetes cluster uid-2, the environment file names uid-1; check/);
-    assert.match(otherPlatform(environment, { ...seen, accountId: '999999999999' }).join(), /^the credentials belong to AWS account 999999999999/);
+    assert.match(
+      otherPlatform(environment, { ...seen, clusterUid: "uid-2" }).join(),
+      /^context prod leads to Kubernetes cluster uid-2, the environment file names uid-1; check/,
+    );
+    assert.match(
+      otherPlatform(environment, { ...seen, accountId: "999999999999" }).join(),
+      /^the credentials belong to AWS account 999999999999/,
+    );
   });
 
-  it('is told by the credentials, by the zones of EC2 and by the names of the groups', async () => {
-    const world = { sts: async () => ({ accountId: async () => '123456789012' }), ec2: async () => ({ regions: async () => ['eu-west-1'] }) } as unknown as World;
+  it("is told by the credentials, by the zones of EC2 and by the names of the groups", async () => {
+    const world = {
+      sts: async () => ({ accountId: async () => "123456789012" }),
+      ec2: async () => ({ regions: async () => ["eu-west-1"] }),
+    } as unknown as World;
     const asked = await askAws(world);
-    assert.deepEqual(withGroups(asked, { groups: [group('eu-west-1', '123456789012'), {} as Group] }), right);
-    const elsewhere = withGroups(asked, { groups: [group('us-east-1', '123456789012')] });
+    assert.deepEqual(withGroups(asked, { groups: [group("eu-west-1", "123456789012"), {} as Group] }), right);
+    const elsewhere = withGroups(asked, { groups: [group("us-east-1", "123456789012")] });
     assert.match(awsRefusals(sampleEnvironment(), elsewhere).join(), /^AWS answers from region us-east-1/);
-    assert.match(awsRefusals(sampleEnvironment(), withGroups(asked, { groups: [{ arn: 'nonsense' } as Group] })).join(), /account \(unknown\).*region \(unknown\)/);
+    assert.match(
+      awsRefusals(sampleEnvironment(), withGroups(asked, { groups: [{ arn: "nonsense" } as Group] })).join(),
+      /account \(unknown\).*region \(unknown\)/,
+    );
   });
 });

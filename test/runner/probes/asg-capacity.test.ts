@@ -1,15 +1,15 @@
-import assert from 'node:assert/strict';
-import { ExpectedError } from '../../../runner/core/errors.ts';
-import type { Group, GroupMember, Instance } from '../../../runner/core/inventory.ts';
-import type { Target } from '../../../runner/core/plan.ts';
-import type { Activity } from '../../../runner/platform/clients/auto-scaling.ts';
-import type { PlatformView, PlatformWatch } from '../../../runner/platform/platform-view.ts';
-import type { Select } from '../../../scenarios/select.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { askOnce, sampleContext } from './sample-fleet.ts';
-import asgCapacity from '../../../runner/probes/asg-capacity.ts';
+import assert from "node:assert/strict";
+import { ExpectedError } from "../../../runner/core/errors.ts";
+import type { Group, GroupMember, Instance } from "../../../runner/core/inventory.ts";
+import type { Target } from "../../../runner/core/plan.ts";
+import type { Activity } from "../../../runner/platform/clients/auto-scaling.ts";
+import type { PlatformView, PlatformWatch } from "../../../runner/platform/platform-view.ts";
+import type { Select } from "../../../scenarios/select.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { askOnce, sampleContext } from "./sample-fleet.ts";
+import asgCapacity from "../../../runner/probes/asg-capacity.ts";
 
-const zones = ['eu-west-1a', 'eu-west-1b', 'eu-west-1c'];
+const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
 
 /** Three groups of one, each with its instance in service. */
 function sampleView() {
@@ -20,15 +20,15 @@ function sampleView() {
     desired: 1,
     zones: [zone],
     tags: { role: `peer-${index + 1}.etcd3` },
-    roles: ['etcd'],
-    members: [{ instanceId: `i-${index + 1}`, zone, lifecycle: 'InService', healthy: true }],
+    roles: ["etcd"],
+    members: [{ instanceId: `i-${index + 1}`, zone, lifecycle: "InService", healthy: true }],
     suspended: [],
   }));
   const instances = groups.map((group, index) => ({
     id: `i-${index + 1}`,
     name: group.name,
     zone: group.zones[0]!,
-    state: 'running',
+    state: "running",
     address: undefined,
     tags: group.tags,
     roles: group.roles,
@@ -38,7 +38,10 @@ function sampleView() {
   return { groups, instances, askedMs: 0, seenMs: 0 };
 }
 
-async function setUp(select: Select = { role: 'etcd' }, prepare: (view: ReturnType<typeof sampleView>) => void = () => {}) {
+async function setUp(
+  select: Select = { role: "etcd" },
+  prepare: (view: ReturnType<typeof sampleView>) => void = () => {},
+) {
   const clock = simulatedClock();
   const view = sampleView();
   prepare(view);
@@ -53,112 +56,148 @@ async function setUp(select: Select = { role: 'etcd' }, prepare: (view: ReturnTy
   };
   let commands: { fromMs: number; toMs: number }[] | undefined;
   const context = { ...sampleContext(clock, { platform }), inForce: () => commands };
-  const probe = await asgCapacity.open({ kind: 'asg-capacity', select }, context);
-  return { clock, view, probe, context, activities, commands: (all: typeof commands) => (commands = all), fail: (error: Error) => (failure = error) };
+  const probe = await asgCapacity.open({ kind: "asg-capacity", select }, context);
+  return {
+    clock,
+    view,
+    probe,
+    context,
+    activities,
+    commands: (all: typeof commands) => (commands = all),
+    fail: (error: Error) => (failure = error),
+  };
 }
 
-describe('asg-capacity', () => {
-  it('is good when every group has what it wants', async () => {
+describe("asg-capacity", () => {
+  it("is good when every group has what it wants", async () => {
     const { probe, clock } = await setUp();
-    assert.equal((await askOnce(probe, clock)).value, 'good');
+    assert.equal((await askOnce(probe, clock)).value, "good");
   });
 
-  it('names the groups that have too few', async () => {
+  it("names the groups that have too few", async () => {
     const { probe, clock, view } = await setUp();
     view.groups[2]!.members = [];
-    view.groups[0]!.members[0] = { ...view.groups[0]!.members[0]!, lifecycle: 'Pending' };
-    assert.equal((await askOnce(probe, clock)).why, 'peer-1: 0 of 1, peer-3: 0 of 1');
+    view.groups[0]!.members[0] = { ...view.groups[0]!.members[0]!, lifecycle: "Pending" };
+    assert.equal((await askOnce(probe, clock)).why, "peer-1: 0 of 1, peer-3: 0 of 1");
   });
 
-  it('does not believe a group that still counts an instance that is no longer running', async () => {
+  it("does not believe a group that still counts an instance that is no longer running", async () => {
     const { probe, clock, view } = await setUp();
-    view.instances[1]!.state = 'shutting-down';
-    assert.equal((await askOnce(probe, clock)).why, 'peer-2: 0 of 1');
+    view.instances[1]!.state = "shutting-down";
+    assert.equal((await askOnce(probe, clock)).why, "peer-2: 0 of 1");
   });
 
-  it('counts instances by their weights, as the desired capacity does', async () => {
+  it("counts instances by their weights, as the desired capacity does", async () => {
     const { probe, clock, view } = await setUp(undefined, ({ groups }) => {
       groups[1] = { ...groups[1]!, desired: 4, members: [{ ...groups[1]!.members[0]!, weight: 4 }] };
     });
-    assert.equal((await askOnce(probe, clock)).value, 'good');
+    assert.equal((await askOnce(probe, clock)).value, "good");
     view.groups[1]!.members[0] = { ...view.groups[1]!.members[0]!, weight: 2 };
-    assert.equal((await askOnce(probe, clock)).why, 'peer-2: 2 of 4');
+    assert.equal((await askOnce(probe, clock)).why, "peer-2: 2 of 4");
   });
 
-  it('wants what a group wanted before the fault, or what somebody else has made of it since, and names who', async () => {
+  it("wants what a group wanted before the fault, or what somebody else has made of it since, and names who", async () => {
     const { probe, clock, view, context, activities, commands } = await setUp();
     const shrink = (desired: number): void => void (view.groups[0] = { ...view.groups[0]!, desired, members: [] });
     commands([{ fromMs: 0, toMs: Infinity }]);
     shrink(0);
-    assert.equal((await askOnce(probe, clock)).why, 'peer-1: 0 of 1', 'a command of the drill has done it');
+    assert.equal((await askOnce(probe, clock)).why, "peer-1: 0 of 1", "a command of the drill has done it");
     commands([{ fromMs: 0, toMs: 1 }]);
-    assert.equal((await askOnce(probe, clock)).value, 'bad', 'and it has stayed so');
+    assert.equal((await askOnce(probe, clock)).value, "bad", "and it has stayed so");
     view.groups[0] = { ...view.groups[0]!, desired: 1 };
     await askOnce(probe, clock);
     shrink(0);
-    assert.equal((await askOnce(probe, clock)).value, 'good', 'this time it was not the drill');
+    assert.equal((await askOnce(probe, clock)).value, "good", "this time it was not the drill");
     assert.deepEqual(context.notes, []);
-    const cause = 'At 2026-01-01T00:00:00Z a monitor alarm idle.low in state ALARM triggered policy shrink changing the desired capacity from 1 to 0.  At 2026-01-01T00:00:09Z an instance was taken out of service.';
-    activities.push({ id: 'a', group: view.groups[0].name, status: 'Successful', description: '', cause, statusMessage: undefined, startedAtMs: 0, endedAtMs: 1 });
+    const cause =
+      "At 2026-01-01T00:00:00Z a monitor alarm idle.low in state ALARM triggered policy shrink changing the desired capacity from 1 to 0.  At 2026-01-01T00:00:09Z an instance was taken out of service.";
+    activities.push({
+      id: "a",
+      group: view.groups[0].name,
+      status: "Successful",
+      description: "",
+      cause,
+      statusMessage: undefined,
+      startedAtMs: 0,
+      endedAtMs: 1,
+    });
     await askOnce(probe, clock);
-    assert.deepEqual(context.notes, ['the desired capacity of peer-1 went from 1 to 0 (cause: a monitor alarm idle.low in state ALARM triggered policy shrink); using the new value from now on']);
+    assert.deepEqual(context.notes, [
+      "the desired capacity of peer-1 went from 1 to 0 (cause: a monitor alarm idle.low in state ALARM triggered policy shrink); using the new value from now on",
+    ]);
   });
 
-  it('looks at the zone that is selected also where a group is in others as well', async () => {
-    const member = (n: number, zone: string): GroupMember => ({ instanceId: `i-${n}`, zone, lifecycle: 'InService', healthy: true });
+  it("looks at the zone that is selected also where a group is in others as well", async () => {
+    const member = (n: number, zone: string): GroupMember => ({
+      instanceId: `i-${n}`,
+      zone,
+      lifecycle: "InService",
+      healthy: true,
+    });
     const [a, b] = zones as [string, string];
-    const whyBad: [Select, string | undefined][] = [[{ zone: b }, `peer-1: 0 of 1 in ${b}`], [{ names: ['peer-1'] }, undefined]];
+    const whyBad: [Select, string | undefined][] = [
+      [{ zone: b }, `peer-1: 0 of 1 in ${b}`],
+      [{ names: ["peer-1"] }, undefined],
+    ];
     for (const [select, why] of whyBad) {
       const { probe, clock, view } = await setUp(select, ({ groups }) => {
         groups.splice(0, 3, { ...groups[0]!, zones, desired: 2, members: [member(1, a), member(2, b)] });
       });
-      assert.equal((await askOnce(probe, clock)).value, 'good');
+      assert.equal((await askOnce(probe, clock)).value, "good");
       view.groups[0]!.members = [member(1, a), member(3, a)];
       assert.equal((await askOnce(probe, clock)).why, why);
     }
   });
 
-  it('does not count an unhealthy instance', async () => {
+  it("does not count an unhealthy instance", async () => {
     const { probe, clock, view } = await setUp();
     view.groups[1]!.members[0] = { ...view.groups[1]!.members[0]!, healthy: false };
-    assert.equal((await askOnce(probe, clock)).why, 'peer-2: 0 of 1');
+    assert.equal((await askOnce(probe, clock)).why, "peer-2: 0 of 1");
   });
 
-  it('does not count what a fault has hit, whatever the APIs say of it', async () => {
+  it("does not count what a fault has hit, whatever the APIs say of it", async () => {
     const { probe, clock, context } = await setUp();
-    context.hits.push({ id: 'i-2', name: 'peer-2' } as Target);
-    assert.equal((await askOnce(probe, clock)).why, 'peer-2: 0 of 1');
+    context.hits.push({ id: "i-2", name: "peer-2" } as Target);
+    assert.equal((await askOnce(probe, clock)).why, "peer-2: 0 of 1");
   });
 
-  it('counts what a fault has hit without killing it', async () => {
+  it("counts what a fault has hit without killing it", async () => {
     const { probe, clock, context } = await setUp();
-    context.hits.push({ id: 'i-2', name: 'peer-2', survives: true } as Target);
-    assert.equal((await askOnce(probe, clock)).value, 'good');
+    context.hits.push({ id: "i-2", name: "peer-2", survives: true } as Target);
+    assert.equal((await askOnce(probe, clock)).value, "good");
   });
 
-  it('knows nothing while the API fails', async () => {
+  it("knows nothing while the API fails", async () => {
     const { probe, clock, fail } = await setUp();
-    fail(new Error('throttled'));
-    assert.deepEqual(await askOnce(probe, clock), { value: 'unknown', why: 'AWS: throttled', tookMs: 0 });
+    fail(new Error("throttled"));
+    assert.deepEqual(await askOnce(probe, clock), { value: "unknown", why: "AWS: throttled", tookMs: 0 });
   });
 
-  it('looks only at the groups that are meant', async () => {
-    for (const select of [{ zone: 'eu-west-1a' }, { notZone: 'eu-west-1b' }, { names: ['peer-1'] }, { tags: { role: 'peer-1.*' } }]) {
+  it("looks only at the groups that are meant", async () => {
+    for (const select of [
+      { zone: "eu-west-1a" },
+      { notZone: "eu-west-1b" },
+      { names: ["peer-1"] },
+      { tags: { role: "peer-1.*" } },
+    ]) {
       const { probe, clock, view } = await setUp(select);
       view.groups[1]!.members = [];
-      assert.equal((await askOnce(probe, clock)).value, 'good', JSON.stringify(select));
+      assert.equal((await askOnce(probe, clock)).value, "good", JSON.stringify(select));
       view.groups[0]!.members = [];
-      assert.equal((await askOnce(probe, clock)).value, 'bad', JSON.stringify(select));
+      assert.equal((await askOnce(probe, clock)).value, "bad", JSON.stringify(select));
     }
   });
 
-  it('refuses a selection that matches no group, and says which there are', async () => {
-    await assert.rejects(setUp({ role: 'nosuch' }), (error) => error instanceof ExpectedError && /nosuch.*peer-1, peer-2, peer-3/.test(error.message));
+  it("refuses a selection that matches no group, and says which there are", async () => {
+    await assert.rejects(
+      setUp({ role: "nosuch" }),
+      (error) => error instanceof ExpectedError && /nosuch.*peer-1, peer-2, peer-3/.test(error.message),
+    );
   });
 
-  it('is bad when the groups have gone', async () => {
+  it("is bad when the groups have gone", async () => {
     const { probe, clock, view } = await setUp();
     view.groups.length = 0;
-    assert.equal((await askOnce(probe, clock)).value, 'bad');
+    assert.equal((await askOnce(probe, clock)).value, "bad");
   });
 });

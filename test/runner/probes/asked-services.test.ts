@@ -1,171 +1,206 @@
-import assert from 'node:assert/strict';
-import { noteSilence } from '../../../runner/execution/note-silence.ts';
-import type { Probe } from '../../../runner/kinds/probe.ts';
-import endpoints from '../../../runner/probes/endpoints.ts';
-import nodesReady from '../../../runner/probes/nodes-ready.ts';
-import podsReady from '../../../runner/probes/pods-ready.ts';
-import workloadAvailable from '../../../runner/probes/workload-available.ts';
-import { rawPod } from '../fake-kubernetes-api.ts';
-import { httpCheck, openOnCluster, podTarget, rawDeployment, rawLease, type Listening } from './sample-cluster.ts';
+import assert from "node:assert/strict";
+import { noteSilence } from "../../../runner/execution/note-silence.ts";
+import type { Probe } from "../../../runner/kinds/probe.ts";
+import endpoints from "../../../runner/probes/endpoints.ts";
+import nodesReady from "../../../runner/probes/nodes-ready.ts";
+import podsReady from "../../../runner/probes/pods-ready.ts";
+import workloadAvailable from "../../../runner/probes/workload-available.ts";
+import { rawPod } from "../fake-kubernetes-api.ts";
+import { httpCheck, openOnCluster, podTarget, rawDeployment, rawLease, type Listening } from "./sample-cluster.ts";
 
-const select = { namespace: 'shop' };
+const select = { namespace: "shop" };
 const ofPods: Readonly<Record<string, [probe: Probe<never>, spec: Record<string, unknown>]>> = {
-  'pods-ready': [podsReady, { select: { ...select, labels: { app: 'web' } } }],
-  'workload-available': [workloadAvailable, { select: { ...select, owner: 'deployment/web' } }],
-  endpoints: [endpoints, { select: { ...select, names: ['web'] }, atLeast: 3 }],
+  "pods-ready": [podsReady, { select: { ...select, labels: { app: "web" } } }],
+  "workload-available": [workloadAvailable, { select: { ...select, owner: "deployment/web" } }],
+  endpoints: [endpoints, { select: { ...select, names: ["web"] }, atLeast: 3 }],
 };
-const frozen = (more = {}) => podTarget('web-1', { survives: true, silenced: true, ...more });
+const frozen = (more = {}) => podTarget("web-1", { survives: true, silenced: true, ...more });
 
 /** Renews the leases of these nodes every ten seconds, for so long. */
-async function live({ api, clock }: Pick<Awaited<ReturnType<typeof openOnCluster>>, 'api' | 'clock'>, seconds: number, nodes = [1, 2, 3]): Promise<void> {
+async function live(
+  { api, clock }: Pick<Awaited<ReturnType<typeof openOnCluster>>, "api" | "clock">,
+  seconds: number,
+  nodes = [1, 2, 3],
+): Promise<void> {
   for (let second = 0; second < seconds; second += 1) {
-    if (second % 10 === 0) for (const node of nodes) api.put('leases', rawLease(`node-${node}`));
+    if (second % 10 === 0) for (const node of nodes) api.put("leases", rawLease(`node-${node}`));
     await clock.advance(1_000);
   }
 }
 
-it('a pod that is asked and answers no more is written down, once', async () => {
+it("a pod that is asked and answers no more is written down, once", async () => {
   const listening: Listening = { silent: new Set() };
-  const on = await openOnCluster(podsReady, ofPods['pods-ready']![1], { listening });
+  const on = await openOnCluster(podsReady, ofPods["pods-ready"]![1], { listening });
   const told: unknown[] = [];
-  const end = noteSilence(on.context.answers!, { append: (type, body) => void told.push([type, (body as { id?: string }).id]), runTime: (ms) => ms });
-  listening.silent.add('web-2');
+  const end = noteSilence(on.context.answers!, {
+    append: (type, body) => void told.push([type, (body as { id?: string }).id]),
+    runTime: (ms) => ms,
+  });
+  listening.silent.add("web-2");
   await live(on, 5);
-  assert.deepEqual(told, [['silent', podTarget('web-2').id]]);
+  assert.deepEqual(told, [["silent", podTarget("web-2").id]]);
   end();
   await on.close();
 });
 
 for (const [name, [probe, spec]] of Object.entries(ofPods)) {
   describe(`${name}, where pods are asked`, () => {
-    it('is bad once one does not answer any more, whatever Kubernetes reports, and tells since when', async () => {
+    it("is bad once one does not answer any more, whatever Kubernetes reports, and tells since when", async () => {
       const listening: Listening = { silent: new Set() };
       const on = await openOnCluster(probe, spec, { listening });
-      assert.equal((await on.ask()).value, 'good');
+      assert.equal((await on.ask()).value, "good");
       const silentMs = on.clock.now();
-      listening.silent.add('web-2');
+      listening.silent.add("web-2");
       await live(on, 3);
-      assert.equal((await on.ask()).value, 'bad');
+      assert.equal((await on.ask()).value, "bad");
       const backMs = on.clock.now();
       listening.silent.clear();
       await live(on, 2);
-      assert.equal((await on.ask()).value, 'good');
-      assert.deepEqual(on.turns.map(({ is }) => is.value), ['bad', 'good']);
+      assert.equal((await on.ask()).value, "good");
+      assert.deepEqual(
+        on.turns.map(({ is }) => is.value),
+        ["bad", "good"],
+      );
       const [went, came] = on.turns;
-      assert.ok(went!.notYetMs <= silentMs && silentMs <= went!.seenMs, 'it fell silent in between');
-      assert.ok(came!.notYetMs <= backMs && backMs <= came!.seenMs, 'it was back in between');
+      assert.ok(went!.notYetMs <= silentMs && silentMs <= went!.seenMs, "it fell silent in between");
+      assert.ok(came!.notYetMs <= backMs && backMs <= came!.seenMs, "it was back in between");
       await on.close();
     });
 
-    it('goes by what is reported of one that did not answer before the fault either, and says so', async () => {
-      const on = await openOnCluster(probe, spec, { listening: { silent: new Set(['web-2']) } });
+    it("goes by what is reported of one that did not answer before the fault either, and says so", async () => {
+      const on = await openOnCluster(probe, spec, { listening: { silent: new Set(["web-2"]) } });
       await live(on, 3);
-      assert.equal((await on.ask()).value, 'good');
-      assert.deepEqual(on.asked![0]!.workloads.map(({ workload, pods, way }) => [workload, pods, way]), [['deployment/web', 2, 'direct'], ['deployment/web', 1, undefined]]);
+      assert.equal((await on.ask()).value, "good");
+      assert.deepEqual(
+        on.asked![0]!.workloads.map(({ workload, pods, way }) => [workload, pods, way]),
+        [
+          ["deployment/web", 2, "direct"],
+          ["deployment/web", 1, undefined],
+        ],
+      );
       await on.close();
     });
 
-    it('counts what a fault has silenced only when it has answered since', async () => {
+    it("counts what a fault has silenced only when it has answered since", async () => {
       const listening: Listening = { silent: new Set() };
       const on = await openOnCluster(probe, spec, { listening });
       on.context.hits.push({ ...frozen(), sentMs: on.clock.now() });
-      listening.silent.add('web-1');
-      assert.equal((await on.ask()).value, 'bad');
+      listening.silent.add("web-1");
+      assert.equal((await on.ask()).value, "bad");
       await live(on, 4);
       on.context.hits[0] = { ...on.context.hits[0]!, undoingMs: on.clock.now() };
       await live(on, 3);
       on.context.hits[0] = { ...on.context.hits[0], restoredMs: on.clock.now() };
-      assert.notEqual((await on.ask()).value, 'good', 'nothing is heard of it yet');
+      assert.notEqual((await on.ask()).value, "good", "nothing is heard of it yet");
       const silentMs = on.clock.now();
       listening.silent.clear();
       await live(on, 2);
-      assert.equal((await on.ask()).value, 'good');
+      assert.equal((await on.ask()).value, "good");
       const { is, notYetMs } = on.turns.at(-1)!;
-      assert.ok(is.value === 'good' && notYetMs > silentMs - 4_000, 'it was silent until it was undone');
+      assert.ok(is.value === "good" && notYetMs > silentMs - 4_000, "it was silent until it was undone");
       await on.close();
     });
 
-    it('takes a connection for proof only where the frozen container was started again: the kernel makes it for one that is frozen, too', async () => {
-      const pod = (more = {}) => rawPod('web-1', { check: { tcpSocket: { port: 8080 } }, ...more });
-      const on = await openOnCluster(probe, spec, { listening: { silent: new Set() }, before: (api) => void api.put('pods', pod()) });
-      assert.equal((await on.ask()).value, 'good');
+    it("takes a connection for proof only where the frozen container was started again: the kernel makes it for one that is frozen, too", async () => {
+      const pod = (more = {}) => rawPod("web-1", { check: { tcpSocket: { port: 8080 } }, ...more });
+      const on = await openOnCluster(probe, spec, {
+        listening: { silent: new Set() },
+        before: (api) => void api.put("pods", pod()),
+      });
+      assert.equal((await on.ask()).value, "good");
       on.context.hits.push({ ...frozen(), sentMs: on.clock.now() });
       await live(on, 5);
-      assert.equal((await on.ask()).value, 'bad');
-      on.api.put('pods', pod({ ready: false, restarts: 1 }));
+      assert.equal((await on.ask()).value, "bad");
+      on.api.put("pods", pod({ ready: false, restarts: 1 }));
       await live(on, 2);
-      assert.equal((await on.ask()).value, 'bad');
-      on.api.put('pods', pod({ restarts: 1 }));
+      assert.equal((await on.ask()).value, "bad");
+      on.api.put("pods", pod({ restarts: 1 }));
       await live(on, 2);
-      assert.equal((await on.ask()).value, 'good');
+      assert.equal((await on.ask()).value, "good");
       await on.close();
     });
 
-    it('does not know how pods are whose node is not heard of any more, where they are not asked', async () => {
-      const before = (api: Parameters<typeof live>[0]['api']): void => [1, 2, 3].forEach((index) => api.put('pods', rawPod(`web-${index}`, { node: `node-${index}` })));
+    it("does not know how pods are whose node is not heard of any more, where they are not asked", async () => {
+      const before = (api: Parameters<typeof live>[0]["api"]): void =>
+        [1, 2, 3].forEach((index) => api.put("pods", rawPod(`web-${index}`, { node: `node-${index}` })));
       const on = await openOnCluster(probe, spec, { listening: { silent: new Set() }, before });
       await live(on, 30);
-      assert.equal((await on.ask()).value, 'good');
+      assert.equal((await on.ask()).value, "good");
       await live(on, 20, [1, 3]);
-      assert.equal((await on.ask()).value, 'unknown');
+      assert.equal((await on.ask()).value, "unknown");
       await live(on, 1);
-      assert.equal((await on.ask()).value, 'good');
+      assert.equal((await on.ask()).value, "good");
       await on.close();
     });
   });
 }
 
-for (const name of ['workload-available', 'pods-ready']) {
+for (const name of ["workload-available", "pods-ready"]) {
   describe(`${name}, of a workload that is scaled`, () => {
     const scale = async (to: number, by: string) => {
       const on = await openOnCluster(ofPods[name]![0], ofPods[name]![1]);
-      on.context.hits.push(podTarget('web', { kind: 'workload', id: 'uid-deployment-web', survives: true }));
-      const deployment = rawDeployment('web', to);
-      on.api.put('deployments', { ...deployment, metadata: { ...deployment.metadata, managedFields: [{ manager: by, fieldsV1: { 'f:spec': { 'f:replicas': {} } } }] } });
-      for (const pod of ['web-1', 'web-2', 'web-3'].slice(to)) on.api.remove(`uid-${pod}`);
+      on.context.hits.push(podTarget("web", { kind: "workload", id: "uid-deployment-web", survives: true }));
+      const deployment = rawDeployment("web", to);
+      on.api.put("deployments", {
+        ...deployment,
+        metadata: {
+          ...deployment.metadata,
+          managedFields: [{ manager: by, fieldsV1: { "f:spec": { "f:replicas": {} } } }],
+        },
+      });
+      for (const pod of ["web-1", "web-2", "web-3"].slice(to)) on.api.remove(`uid-${pod}`);
       await on.clock.advance(1);
       const answer = await on.ask();
       await on.close();
       return { ...answer, notes: on.context.notes };
     };
 
-    it('is not complete because a fault has scaled it to nothing', async () => {
-      const { value, why } = await scale(0, 'firedrill');
-      assert.deepEqual([value, /0 of 3 /.test(why!)], ['bad', true]);
+    it("is not complete because a fault has scaled it to nothing", async () => {
+      const { value, why } = await scale(0, "firedrill");
+      assert.deepEqual([value, /0 of 3 /.test(why!)], ["bad", true]);
     });
 
-    it('wants what somebody else has made of it since, and names who', async () => {
+    it("wants what somebody else has made of it since, and names who", async () => {
       for (const to of [2, 0]) {
-        const { value, notes } = await scale(to, 'kube-controller-manager');
-        assert.equal(value, 'good');
-        assert.deepEqual(notes, [`deployment/web was scaled from 3 to ${to} replicas by kube-controller-manager; using the new value from now on`]);
+        const { value, notes } = await scale(to, "kube-controller-manager");
+        assert.equal(value, "good");
+        assert.deepEqual(notes, [
+          `deployment/web was scaled from 3 to ${to} replicas by kube-controller-manager; using the new value from now on`,
+        ]);
       }
     });
   });
 }
 
-describe('nodes-ready, where nodes have leases', () => {
-  it('does not know of one that is late whether it is ready, and counts one that was cut off when it is heard of again', async () => {
+describe("nodes-ready, where nodes have leases", () => {
+  it("does not know of one that is late whether it is ready, and counts one that was cut off when it is heard of again", async () => {
     const on = await openOnCluster(nodesReady, {}, { listening: { silent: new Set() } });
     await live(on, 20);
-    assert.equal((await on.ask()).value, 'good');
+    assert.equal((await on.ask()).value, "good");
     await live(on, 20, [1, 2]);
-    assert.equal((await on.ask()).value, 'unknown');
+    assert.equal((await on.ask()).value, "unknown");
     await live(on, 1);
-    assert.equal((await on.ask()).value, 'good');
-    on.context.hits.push({ ...podTarget('node-3', { kind: 'node', id: 'uid-node-3', survives: true, silenced: true }), sentMs: on.clock.now() });
-    assert.equal((await on.ask()).why, '2 of 3 ready');
+    assert.equal((await on.ask()).value, "good");
+    on.context.hits.push({
+      ...podTarget("node-3", { kind: "node", id: "uid-node-3", survives: true, silenced: true }),
+      sentMs: on.clock.now(),
+    });
+    assert.equal((await on.ask()).why, "2 of 3 ready");
     await live(on, 5, []);
     on.context.hits[0] = { ...on.context.hits[0]!, restoredMs: on.clock.now() };
-    assert.equal((await on.ask()).value, 'unknown');
+    assert.equal((await on.ask()).value, "unknown");
     await live(on, 1);
-    assert.equal((await on.ask()).value, 'good');
+    assert.equal((await on.ask()).value, "good");
     await on.close();
   });
 });
 
-it('a readiness check that names its port asks that port', async () => {
+it("a readiness check that names its port asks that port", async () => {
   const on = await openOnCluster(podsReady, { select }, { listening: { silent: new Set() } });
-  assert.deepEqual(on.asked![0]!.workloads[0]!.question, { port: httpCheck.httpGet.port, http: { isTls: false, path: '/health' }, timeoutMs: 1_000 });
+  assert.deepEqual(on.asked![0]!.workloads[0]!.question, {
+    port: httpCheck.httpGet.port,
+    http: { isTls: false, path: "/health" },
+    timeoutMs: 1_000,
+  });
   await on.close();
 });

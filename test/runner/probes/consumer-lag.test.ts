@@ -1,20 +1,36 @@
-import assert from 'node:assert/strict';
-import type { World } from '../../../runner/platform/world.ts';
-import consumerLag from '../../../runner/probes/consumer-lag.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { sampleContext } from './sample-fleet.ts';
+import assert from "node:assert/strict";
+import type { World } from "../../../runner/platform/world.ts";
+import consumerLag from "../../../runner/probes/consumer-lag.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { sampleContext } from "./sample-fleet.ts";
 
-describe('probe consumer-lag', () => {
-  it('is bad while a group has more to work off than it may, with a stream for each group', async () => {
+describe("probe consumer-lag", () => {
+  it("is bad while a group has more to work off than it may, with a stream for each group", async () => {
     const clock = simulatedClock();
     const backlogs: Record<string, number> = { ledger: 101, feed: 0 };
-    const world = { events: async () => ({ backlog: async (topic: string, group: string) => backlogs[`${topic === 'payments.made' ? group : ''}`]! }) } as unknown as World;
-    const spec = { kind: 'consumer-lag', ...consumerLag.schema.parse({ topic: 'payments.made', groups: ['ledger', 'feed'] }) } as never;
+    const world = {
+      events: async () => ({
+        backlog: async (topic: string, group: string) => backlogs[`${topic === "payments.made" ? group : ""}`]!,
+      }),
+    } as unknown as World;
+    const spec = {
+      kind: "consumer-lag",
+      ...consumerLag.schema.parse({ topic: "payments.made", groups: ["ledger", "feed"] }),
+    } as never;
     const { streams } = await consumerLag.open(spec, { ...sampleContext(clock, {}), world });
     const ask = (): Promise<unknown> => Promise.all(streams.map((stream) => stream.ask(new AbortController().signal)));
-    assert.deepEqual(streams.map(({ name, indirect }) => [name, indirect]), [['mine/ledger', true], ['mine/feed', true]]);
-    assert.deepEqual(await ask(), [{ value: 'bad', why: 'events are waiting to be processed', detail: { backlog: 101 } }, { value: 'good' }]);
-    backlogs['ledger'] = 100;
-    assert.deepEqual(await ask(), [{ value: 'good', detail: { backlog: 100 } }, { value: 'good' }]);
+    assert.deepEqual(
+      streams.map(({ name, indirect }) => [name, indirect]),
+      [
+        ["mine/ledger", true],
+        ["mine/feed", true],
+      ],
+    );
+    assert.deepEqual(await ask(), [
+      { value: "bad", why: "events are waiting to be processed", detail: { backlog: 101 } },
+      { value: "good" },
+    ]);
+    backlogs["ledger"] = 100;
+    assert.deepEqual(await ask(), [{ value: "good", detail: { backlog: 100 } }, { value: "good" }]);
   });
 });

@@ -1,15 +1,15 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import { ascending, quantile } from '../../../runner/core/latency.ts';
-import { seeded } from '../../../runner/core/rng.ts';
-import { startStream } from '../../../runner/execution/ask-repeatedly.ts';
-import { letterOf } from '../../../runner/journal/journal.ts';
-import type { Outages } from '../../../runner/judging/outages.ts';
-import { emptyStream, probesOf, readObservation } from '../../../runner/judging/stream-history.ts';
-import etcdWrite from '../../../runner/probes/etcd-write.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { failingEtcd, type FailingEtcd } from './failing-etcd.ts';
-import { sampleContext } from './sample-fleet.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { ascending, quantile } from "../../../runner/core/latency.ts";
+import { seeded } from "../../../runner/core/rng.ts";
+import { startStream } from "../../../runner/execution/ask-repeatedly.ts";
+import { letterOf } from "../../../runner/journal/journal.ts";
+import type { Outages } from "../../../runner/judging/outages.ts";
+import { emptyStream, probesOf, readObservation } from "../../../runner/judging/stream-history.ts";
+import etcdWrite from "../../../runner/probes/etcd-write.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { failingEtcd, type FailingEtcd } from "./failing-etcd.ts";
+import { sampleContext } from "./sample-fleet.ts";
 
 interface Life {
   readonly etcd: FailingEtcd;
@@ -32,8 +32,13 @@ const lives: fc.Arbitrary<Life> = fc
     hedge: fc.constantFrom(undefined, undefined, undefined, 200),
     beginsAt: share,
     lasts: share,
-    writes: fc.constantFrom('wait', 'are refused', 'are lost'),
-    down: fc.record({ share, earlier: fc.constantFrom(0, 0, 150, 300), later: share, how: fc.constantFrom('killed', 'cut off') }),
+    writes: fc.constantFrom("wait", "are refused", "are lost"),
+    down: fc.record({
+      share,
+      earlier: fc.constantFrom(0, 0, 150, 300),
+      later: share,
+      how: fc.constantFrom("killed", "cut off"),
+    }),
     legMs: fc.double({ min: 0.05, max: 2, noNaN: true }),
     commitMs: fc.double({ min: 0.2, max: 3, noNaN: true }),
     slowShare: fc.constantFrom(0, 0.02, 0.1),
@@ -47,7 +52,12 @@ const lives: fc.Arbitrary<Life> = fc
       etcd: {
         members,
         outage: { fromMs, toMs, writes },
-        down: { members: Math.round((down.share * (members - 1)) / 2), fromMs: fromMs - down.earlier, toMs: toMs + 1_000 * down.later, how: down.how },
+        down: {
+          members: Math.round((down.share * (members - 1)) / 2),
+          fromMs: fromMs - down.earlier,
+          toMs: toMs + 1_000 * down.later,
+          how: down.how,
+        },
         ...speed,
       },
       everyMs,
@@ -62,11 +72,17 @@ async function watch({ etcd, everyMs, hedge, stall, seed }: Life): Promise<Outag
   const clock = simulatedClock(0);
   const rng = seeded(seed);
   const context = sampleContext(clock, { fleet: failingEtcd(etcd, clock, rng), timeoutMs });
-  const probe = await clock.until(etcdWrite.open({ kind: 'etcd-write', via: 'any', hedge }, context));
+  const probe = await clock.until(etcdWrite.open({ kind: "etcd-write", via: "any", hedge }, context));
   const read = emptyStream();
   const running = startStream({
-    stream: probe.streams[0]!, everyMs, timeoutMs, clock, startAtMs: everyMs * rng.next(), blind: () => {},
-    record: (start, end, { value, why = '', detail = {} }) => readObservation([start, end, letterOf[value], why, detail], 0, read),
+    stream: probe.streams[0]!,
+    everyMs,
+    timeoutMs,
+    clock,
+    startAtMs: everyMs * rng.next(),
+    blind: () => {},
+    record: (start, end, { value, why = "", detail = {} }) =>
+      readObservation([start, end, letterOf[value], why, detail], 0, read),
   });
   if (stall) {
     await clock.advance(stall.atMs);
@@ -74,20 +90,26 @@ async function watch({ etcd, everyMs, hedge, stall, seed }: Life): Promise<Outag
   }
   await clock.advance(etcd.down.toMs + 1_500 - clock.now());
   await clock.until(running.stop());
-  const scenario = { probes: { writes: { kind: 'etcd-write', every: everyMs, timeout: timeoutMs } } };
-  const [judged] = probesOf({ scenario, environment: {} } as unknown as Parameters<typeof probesOf>[0], new Map([['writes', new Map([['writes', read]])]]));
+  const scenario = { probes: { writes: { kind: "etcd-write", every: everyMs, timeout: timeoutMs } } };
+  const [judged] = probesOf(
+    { scenario, environment: {} } as unknown as Parameters<typeof probesOf>[0],
+    new Map([["writes", new Map([["writes", read]])]]),
+  );
   return judged!.streams[0]!;
 }
 
-describe('an outage of etcd, from the probe that writes to the judge', () => {
-  it('is always within its interval, whoever is down besides and however the harness stalls', async () => {
+describe("an outage of etcd, from the probe that writes to the judge", () => {
+  it("is always within its interval, whoever is down besides and however the harness stalls", async () => {
     await fc.assert(
       fc.asyncProperty(lives, async (life) => {
         const { fromMs, toMs } = life.etcd.outage!;
         const { outages, silences } = await watch(life);
         const found = outages.filter(({ start, end }) => start.min < toMs && end!.max > fromMs);
         const told = JSON.stringify({ life, outages }, null, 1);
-        assert.ok(outages.every((one) => found.includes(one) || one.length.min === 0), `invented: ${told}`);
+        assert.ok(
+          outages.every((one) => found.includes(one) || one.length.min === 0),
+          `invented: ${told}`,
+        );
         assert.ok(found.length <= 1, `in pieces: ${told}`);
         for (const { start, end, length } of found) {
           assert.ok(start.min <= fromMs && fromMs <= start.max, `start: ${told}`);
@@ -96,19 +118,27 @@ describe('an outage of etcd, from the probe that writes to the judge', () => {
         }
         // What can't be told from a slow answer is at least no time of good answers.
         const isShort = toMs - fromMs <= 2 * life.everyMs;
-        assert.ok(found.length === 1 || isShort || silences.some(({ from, to }) => from <= fromMs && toMs <= to), `missed: ${told}`);
+        assert.ok(
+          found.length === 1 || isShort || silences.some(({ from, to }) => from <= fromMs && toMs <= to),
+          `missed: ${told}`,
+        );
       }),
       { numRuns: 300 },
     );
   });
 
-  it('is known to within three questions, where nine members are asked', async () => {
+  it("is known to within three questions, where nine members are asked", async () => {
     const widths: number[] = [];
     for (let seed = 0; seed < 60; seed += 1) {
       const { next } = seeded(seed);
       const fromMs = 1_500 + 20 * next();
       const toMs = fromMs + 300 + 1_200 * next();
-      const etcd: FailingEtcd = { members: 9, outage: { fromMs, toMs, writes: 'wait' }, down: { members: 1 + (seed % 4), fromMs, toMs: toMs + 500, how: seed % 2 === 0 ? 'killed' : 'cut off' }, ...usual };
+      const etcd: FailingEtcd = {
+        members: 9,
+        outage: { fromMs, toMs, writes: "wait" },
+        down: { members: 1 + (seed % 4), fromMs, toMs: toMs + 500, how: seed % 2 === 0 ? "killed" : "cut off" },
+        ...usual,
+      };
       const { outages } = await watch({ etcd, everyMs: 20, hedge: undefined, stall: undefined, seed });
       assert.equal(outages.length, 1);
       widths.push(outages[0]!.length.max - outages[0]!.length.min);

@@ -1,15 +1,24 @@
-import type { Clock } from '../../../runner/core/clock.ts';
-import type { Rng } from '../../../runner/core/rng.ts';
-import { EtcdFailure } from '../../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdFleet, EtcdMemberClient } from '../../../runner/platform/clients/etcd.ts';
+import type { Clock } from "../../../runner/core/clock.ts";
+import type { Rng } from "../../../runner/core/rng.ts";
+import { EtcdFailure } from "../../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/clients/etcd.ts";
 
 /** An etcd whose outage is known to the moment. Times on the clock, in milliseconds. */
 export interface FailingEtcd {
   readonly members: number;
-  /** From when to when nobody leads it; what becomes of writes, once a member has noticed. Before that they are lost. */
-  readonly outage: { readonly fromMs: number; readonly toMs: number; readonly writes: 'wait' | 'are refused' | 'are lost' } | undefined;
+  /**
+   * From when to when nobody leads it; what becomes of writes, once a member has noticed. Before that they are lost.
+   */
+  readonly outage:
+    | { readonly fromMs: number; readonly toMs: number; readonly writes: "wait" | "are refused" | "are lost" }
+    | undefined;
   /** The first so many are down for a while. */
-  readonly down: { readonly members: number; readonly fromMs: number; readonly toMs: number; readonly how: 'killed' | 'cut off' };
+  readonly down: {
+    readonly members: number;
+    readonly fromMs: number;
+    readonly toMs: number;
+    readonly how: "killed" | "cut off";
+  };
   /** Each way to a member and back takes between one and two times this. */
   readonly legMs: number;
   /** So does a write, once it is there; this share of them takes four times as long. */
@@ -25,19 +34,23 @@ interface Fate {
 
 const lost: Fate = { atMs: Infinity };
 
-export function failingEtcd({ members, outage, down, legMs, commitMs, slowShare }: FailingEtcd, clock: Clock, rng: Rng): EtcdFleet {
+export function failingEtcd(
+  { members, outage, down, legMs, commitMs, slowShare }: FailingEtcd,
+  clock: Clock,
+  rng: Rng,
+): EtcdFleet {
   const legOf = (): number => legMs * (1 + rng.next());
   const member = (index: number): EtcdMemberClient => {
     const noticedMs = outage ? outage.fromMs + (outage.toMs - outage.fromMs) * rng.next() : 0;
     const isDown = (atMs: number): boolean => index < down.members && atMs >= down.fromMs && atMs < down.toMs;
     const fateOf = (sentMs: number): Fate => {
       const thereMs = sentMs + legOf();
-      if (isDown(thereMs)) return down.how === 'killed' ? { atMs: thereMs + legOf(), why: 'connection refused' } : lost;
+      if (isDown(thereMs)) return down.how === "killed" ? { atMs: thereMs + legOf(), why: "connection refused" } : lost;
       const takesMs = commitMs * (1 + rng.next()) * (rng.next() < slowShare ? 4 : 1);
       let begunMs = thereMs;
       if (outage && thereMs + takesMs >= outage.fromMs && thereMs < outage.toMs) {
-        if (thereMs < noticedMs || outage.writes === 'are lost') return lost;
-        if (outage.writes === 'are refused') return { atMs: thereMs + legOf(), why: 'etcdserver: no leader' };
+        if (thereMs < noticedMs || outage.writes === "are lost") return lost;
+        if (outage.writes === "are refused") return { atMs: thereMs + legOf(), why: "etcdserver: no leader" };
         begunMs = outage.toMs;
       }
       const atMs = begunMs + takesMs + legOf();
@@ -49,12 +62,17 @@ export function failingEtcd({ members, outage, down, legMs, commitMs, slowShare 
         const { atMs, why } = fateOf(clock.now());
         const untilMs = clock.now() + timeoutMs;
         await clock.sleep(Math.min(atMs, untilMs) - clock.now());
-        if (atMs > untilMs) throw new EtcdFailure('silent', 'no answer');
-        if (why !== undefined) throw new EtcdFailure('answered', why);
+        if (atMs > untilMs) throw new EtcdFailure("silent", "no answer");
+        if (why !== undefined) throw new EtcdFailure("answered", why);
       },
       deletePrefix: async () => {},
     };
     return client as EtcdMemberClient;
   };
-  return { members: Array.from({ length: members }, (_, index) => member(index)), warm: async () => {}, statuses: async () => [], close: async () => {} };
+  return {
+    members: Array.from({ length: members }, (_, index) => member(index)),
+    warm: async () => {},
+    statuses: async () => [],
+    close: async () => {},
+  };
 }

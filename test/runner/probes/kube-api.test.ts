@@ -1,40 +1,47 @@
-import assert from 'node:assert/strict';
-import { KubernetesFailure } from '../../../runner/platform/clients/kubernetes-failure.ts';
-import kubeApi from '../../../runner/probes/kube-api.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { refused } from '../fake-kubernetes-api.ts';
-import { openOnCluster } from './sample-cluster.ts';
+import assert from "node:assert/strict";
+import { KubernetesFailure } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import kubeApi from "../../../runner/probes/kube-api.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { refused } from "../fake-kubernetes-api.ts";
+import { openOnCluster } from "./sample-cluster.ts";
 
-describe('kube-api', () => {
-  it('reads and writes a Lease of its own, as two streams, and removes it at the end', async () => {
+describe("kube-api", () => {
+  it("reads and writes a Lease of its own, as two streams, and removes it at the end", async () => {
     const { open, api, close, clock } = await openOnCluster(kubeApi);
-    assert.deepEqual(open.streams.map(({ name }) => name), ['mine/read', 'mine/write']);
-    for (const stream of open.streams) assert.equal((await clock.until(stream.ask(new AbortController().signal))).value, 'good');
+    assert.deepEqual(
+      open.streams.map(({ name }) => name),
+      ["mine/read", "mine/write"],
+    );
+    for (const stream of open.streams)
+      assert.equal((await clock.until(stream.ask(new AbortController().signal))).value, "good");
     await close();
-    const made = api.requests.filter(({ resource }) => resource === 'leases');
-    assert.deepEqual(made.map(({ verb }) => verb), ['create', 'get', 'patch', 'delete']);
-    assert.ok(made.every(({ namespace, name }) => namespace === 'shop' && name === 'firedrill-run-1-mine'));
+    const made = api.requests.filter(({ resource }) => resource === "leases");
+    assert.deepEqual(
+      made.map(({ verb }) => verb),
+      ["create", "get", "patch", "delete"],
+    );
+    assert.ok(made.every(({ namespace, name }) => namespace === "shop" && name === "firedrill-run-1-mine"));
   });
 
-  it('changes the Lease with each write, since a write that changes nothing is not stored', async () => {
+  it("changes the Lease with each write, since a write that changes nothing is not stored", async () => {
     const { open, api, close, clock } = await openOnCluster(kubeApi);
     for (let write = 0; write < 3; write += 1) await clock.until(open.streams[1]!.ask(new AbortController().signal));
-    const bodies = api.requests.filter(({ verb }) => verb === 'patch').map(({ body }) => JSON.stringify(body));
+    const bodies = api.requests.filter(({ verb }) => verb === "patch").map(({ body }) => JSON.stringify(body));
     assert.equal(new Set(bodies).size, 3);
     await close();
   });
 
-  it('is bad in few words when the API refuses, and when it is not there', async () => {
+  it("is bad in few words when the API refuses, and when it is not there", async () => {
     const { open, api, close, clock } = await openOnCluster(kubeApi);
     const write = () => clock.until(open.streams[1]!.ask(new AbortController().signal));
-    api.down = new KubernetesFailure('patch leases: gave up', { status: 504, reason: 'Timeout', exitCode: 4 });
-    assert.deepEqual(await write(), { value: 'bad', why: '504 Timeout' });
+    api.down = new KubernetesFailure("patch leases: gave up", { status: 504, reason: "Timeout", exitCode: 4 });
+    assert.deepEqual(await write(), { value: "bad", why: "504 Timeout" });
     api.down = refused();
-    assert.deepEqual(await write(), { value: 'bad', why: 'ECONNREFUSED' });
+    assert.deepEqual(await write(), { value: "bad", why: "ECONNREFUSED" });
     await close();
   });
 
-  it('leaves a line that says what to delete when it could not', async () => {
+  it("leaves a line that says what to delete when it could not", async () => {
     const { api, context, close } = await openOnCluster(kubeApi);
     api.down = refused();
     await close();
@@ -42,32 +49,54 @@ describe('kube-api', () => {
     assert.equal(context.lefts[0]!.cleaned, false);
   });
 
-  it('has written down what it leaves before it makes that, and recover deletes it', async () => {
+  it("has written down what it leaves before it makes that, and recover deletes it", async () => {
     const { clock, api, context, close } = await openOnCluster(kubeApi);
-    const record = { namespace: 'shop', lease: 'firedrill-run-1-mine' };
+    const record = { namespace: "shop", lease: "firedrill-run-1-mine" };
     assert.deepEqual(context.lefts, [{ record, cleaned: false }]);
     const { world, run, note } = context;
-    const undone = kubeApi.undo!(record, { world, clock, run, note, signal: new AbortController().signal, spare: () => {} });
-    assert.equal(await clock.until(undone), 'deleted the Lease firedrill-run-1-mine in namespace shop');
-    assert.deepEqual(api.requests.filter(({ resource }) => resource === 'leases').map(({ verb }) => verb), ['create', 'delete']);
-    assert.deepEqual(kubeApi.byHand!(record, world.environment), ['kubectl -n shop delete lease firedrill-run-1-mine']);
+    const undone = kubeApi.undo!(record, {
+      world,
+      clock,
+      run,
+      note,
+      signal: new AbortController().signal,
+      spare: () => {},
+    });
+    assert.equal(await clock.until(undone), "deleted the Lease firedrill-run-1-mine in namespace shop");
+    assert.deepEqual(
+      api.requests.filter(({ resource }) => resource === "leases").map(({ verb }) => verb),
+      ["create", "delete"],
+    );
+    assert.deepEqual(kubeApi.byHand!(record, world.environment), ["kubectl -n shop delete lease firedrill-run-1-mine"]);
     await close();
     assert.equal(context.lefts[0]!.cleaned, true);
   });
 
-  it('may have made it where no answer came, and removes it then', async () => {
+  it("may have made it where no answer came, and removes it then", async () => {
     const verbsWhen = async (error: Error): Promise<string[]> => {
       const verbs: string[] = [];
       const request = async ({ verb }: { verb: string }): Promise<object> => {
         verbs.push(verb);
-        if (verb === 'create') throw error;
+        if (verb === "create") throw error;
         return {};
       };
-      await assert.rejects(openOnCluster(kubeApi, {}, { world: { kubernetes: async () => ({ connection: { request } }) } as unknown as Partial<World> }), /probe mine: /);
+      await assert.rejects(
+        openOnCluster(
+          kubeApi,
+          {},
+          { world: { kubernetes: async () => ({ connection: { request } }) } as unknown as Partial<World> },
+        ),
+        /probe mine: /,
+      );
       return verbs;
     };
-    assert.deepEqual(await verbsWhen(refused()), ['create', 'delete']);
-    assert.deepEqual(await verbsWhen(new KubernetesFailure('gave up', { status: 504, reason: 'Timeout', exitCode: 4 })), ['create', 'delete']);
-    assert.deepEqual(await verbsWhen(new KubernetesFailure('no', { status: 403, reason: 'Forbidden', exitCode: 2 })), ['create']);
+    assert.deepEqual(await verbsWhen(refused()), ["create", "delete"]);
+    assert.deepEqual(
+      await verbsWhen(new KubernetesFailure("gave up", { status: 504, reason: "Timeout", exitCode: 4 })),
+      ["create", "delete"],
+    );
+    assert.deepEqual(await verbsWhen(new KubernetesFailure("no", { status: 403, reason: "Forbidden", exitCode: 2 })), [
+      "create",
+    ]);
   });
 });

@@ -1,28 +1,30 @@
-import assert from 'node:assert/strict';
-import type { Group, Instance, Volume } from '../../../runner/core/inventory.ts';
-import type { Target } from '../../../runner/core/plan.ts';
-import type { Activity } from '../../../runner/platform/clients/auto-scaling.ts';
-import type { PlatformView, PlatformWatch } from '../../../runner/platform/platform-view.ts';
-import type { Select } from '../../../scenarios/select.ts';
-import { samplePlatform, zones } from '../sample-platform.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { askOnce, sampleContext } from './sample-fleet.ts';
-import instancesRunning from '../../../runner/probes/instances-running.ts';
-import volumesAttached from '../../../runner/probes/volumes-attached.ts';
+import assert from "node:assert/strict";
+import type { Group, Instance, Volume } from "../../../runner/core/inventory.ts";
+import type { Target } from "../../../runner/core/plan.ts";
+import type { Activity } from "../../../runner/platform/clients/auto-scaling.ts";
+import type { PlatformView, PlatformWatch } from "../../../runner/platform/platform-view.ts";
+import type { Select } from "../../../scenarios/select.ts";
+import { samplePlatform, zones } from "../sample-platform.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { askOnce, sampleContext } from "./sample-fleet.ts";
+import instancesRunning from "../../../runner/probes/instances-running.ts";
+import volumesAttached from "../../../runner/probes/volumes-attached.ts";
 
-async function setUp(kind: typeof instancesRunning, select: Select = { role: 'etcd' }, change = (instance: Instance): Instance => instance) {
+async function setUp(
+  kind: typeof instancesRunning,
+  select: Select = { role: "etcd" },
+  change = (instance: Instance): Instance => instance,
+) {
   const clock = simulatedClock();
   const instances = samplePlatform().instances.map(change);
   const view = { instances: [...instances], groups: [] as Group[], askedMs: 0, seenMs: 0 };
-  const volumes = instances.map(
-    ({ id, zone, volumes: [volume] }): Volume => ({
-      id: volume!.id,
-      name: undefined,
-      zone,
-      state: 'in-use',
-      attachment: { instanceId: id, state: 'attached', device: '/dev/xvdf' },
-    }),
-  );
+  const volumes = instances.map(({ id, zone, volumes: [volume] }): Volume => ({
+    id: volume!.id,
+    name: undefined,
+    zone,
+    state: "in-use",
+    attachment: { instanceId: id, state: "attached", device: "/dev/xvdf" },
+  }));
   let failure: Error | undefined;
   const activities: Activity[] = [];
   const platform: PlatformWatch = {
@@ -33,7 +35,7 @@ async function setUp(kind: typeof instancesRunning, select: Select = { role: 'et
     close: async () => {},
   };
   const context = sampleContext(clock, { platform });
-  const probe = await kind.open({ kind: 'k', select }, context);
+  const probe = await kind.open({ kind: "k", select }, context);
   const set = (id: string, change: object): void => {
     view.instances = view.instances.map((one) => (one.id === id ? { ...one, ...change } : one));
   };
@@ -42,104 +44,111 @@ async function setUp(kind: typeof instancesRunning, select: Select = { role: 'et
 
 const hit = (id: string, more: object = {}) => ({ id, ...more }) as Target;
 
-describe('instances-running', () => {
-  it('is good while every name has its instance, also when that is another one', async () => {
+describe("instances-running", () => {
+  it("is good while every name has its instance, also when that is another one", async () => {
     const { ask, set, context } = await setUp(instancesRunning);
-    assert.equal((await ask()).value, 'good');
-    context.hits.push(hit('i-2'));
-    assert.equal((await ask()).why, 'not running: peer-2');
-    set('i-2', { id: 'i-20' });
-    assert.equal((await ask()).value, 'good');
+    assert.equal((await ask()).value, "good");
+    context.hits.push(hit("i-2"));
+    assert.equal((await ask()).why, "not running: peer-2");
+    set("i-2", { id: "i-20" });
+    assert.equal((await ask()).value, "good");
   });
 
-  it('knows a replacement by its group where machines are called after their ids, or not at all', async () => {
-    const inGroup = (name: (id: string) => string) => (id: string) => ({ id, name: name(id), group: 'web' });
-    for (const called of [inGroup((id) => `web-${id}`), inGroup(() => 'web')]) {
-      const { ask, set, context } = await setUp(instancesRunning, { role: 'etcd' }, (one) => ({ ...one, ...called(one.id) }));
-      context.hits.push(hit('i-2'));
+  it("knows a replacement by its group where machines are called after their ids, or not at all", async () => {
+    const inGroup = (name: (id: string) => string) => (id: string) => ({ id, name: name(id), group: "web" });
+    for (const called of [inGroup((id) => `web-${id}`), inGroup(() => "web")]) {
+      const { ask, set, context } = await setUp(instancesRunning, { role: "etcd" }, (one) => ({
+        ...one,
+        ...called(one.id),
+      }));
+      context.hits.push(hit("i-2"));
       assert.match((await ask()).why!, /^not running: web/);
-      set('i-2', called('i-20'));
-      assert.equal((await ask()).value, 'good');
-      set('i-3', { state: 'stopped' });
+      set("i-2", called("i-20"));
+      assert.equal((await ask()).value, "good");
+      set("i-3", { state: "stopped" });
       assert.match((await ask()).why!, /^not running: web/);
     }
   });
 
-  it('counts replacements where the selection has its machines, and any of the group where it says nothing of zones', async () => {
-    const workers = (one: Instance): Instance => ({ ...one, name: 'worker', group: 'workers' });
+  it("counts replacements where the selection has its machines, and any of the group where it says nothing of zones", async () => {
+    const workers = (one: Instance): Instance => ({ ...one, name: "worker", group: "workers" });
     for (const [select, elsewhere] of [
-      [{ zone: zones[1] }, 'not running in eu-west-1b: worker'],
-      [{ role: 'etcd', notZone: zones[0] }, 'not running: worker'],
-      [{ role: 'etcd' }, undefined],
+      [{ zone: zones[1] }, "not running in eu-west-1b: worker"],
+      [{ role: "etcd", notZone: zones[0] }, "not running: worker"],
+      [{ role: "etcd" }, undefined],
     ] as const) {
       const { ask, set, context } = await setUp(instancesRunning, select, workers);
-      context.hits.push(hit('i-4'), hit('i-5'));
+      context.hits.push(hit("i-4"), hit("i-5"));
       assert.match((await ask()).why!, /^not running/);
-      set('i-4', { id: 'i-40', zone: zones[0] });
-      set('i-5', { id: 'i-50', zone: zones[0] });
+      set("i-4", { id: "i-40", zone: zones[0] });
+      set("i-5", { id: "i-50", zone: zones[0] });
       assert.equal((await ask()).why, elsewhere, JSON.stringify(select));
-      set('i-40', { zone: zones[1] });
-      set('i-50', { zone: zones[1] });
-      assert.equal((await ask()).value, 'good', JSON.stringify(select));
+      set("i-40", { zone: zones[1] });
+      set("i-50", { zone: zones[1] });
+      assert.equal((await ask()).value, "good", JSON.stringify(select));
     }
   });
 
-  it('takes no machine that was there before for a replacement, though it has the same name', async () => {
-    const { ask, set, context } = await setUp(instancesRunning, { names: ['i-2'] }, (one) => ({ ...one, name: 'worker', group: 'workers' }));
-    context.hits.push(hit('i-2'));
-    assert.equal((await ask()).why, 'not running: worker');
-    set('i-2', { id: 'i-20' });
-    assert.equal((await ask()).value, 'good');
+  it("takes no machine that was there before for a replacement, though it has the same name", async () => {
+    const { ask, set, context } = await setUp(instancesRunning, { names: ["i-2"] }, (one) => ({
+      ...one,
+      name: "worker",
+      group: "workers",
+    }));
+    context.hits.push(hit("i-2"));
+    assert.equal((await ask()).why, "not running: worker");
+    set("i-2", { id: "i-20" });
+    assert.equal((await ask()).value, "good");
   });
 
-  it('counts only what runs', async () => {
+  it("counts only what runs", async () => {
     const { ask, set } = await setUp(instancesRunning);
-    set('i-2', { state: 'stopped' });
-    set('i-3', { state: 'pending' });
-    assert.equal((await ask()).why, 'not running: peer-2, peer-3');
+    set("i-2", { state: "stopped" });
+    set("i-3", { state: "pending" });
+    assert.equal((await ask()).why, "not running: peer-2, peer-3");
   });
 
-  it('does not miss what a fault has hit and not killed', async () => {
+  it("does not miss what a fault has hit and not killed", async () => {
     const { ask, context } = await setUp(instancesRunning);
-    context.hits.push(hit('i-2', { survives: true }));
-    assert.equal((await ask()).value, 'good');
+    context.hits.push(hit("i-2", { survives: true }));
+    assert.equal((await ask()).value, "good");
   });
 
-  it('knows nothing while the API fails, and refuses a selection of nothing', async () => {
+  it("knows nothing while the API fails, and refuses a selection of nothing", async () => {
     const { ask, fail } = await setUp(instancesRunning);
-    fail(new Error('throttled'));
-    assert.equal((await ask()).value, 'unknown');
-    await assert.rejects(setUp(instancesRunning, { role: 'nosuch' }), /matches no running instance/);
+    fail(new Error("throttled"));
+    assert.equal((await ask()).value, "unknown");
+    await assert.rejects(setUp(instancesRunning, { role: "nosuch" }), /matches no running instance/);
   });
 });
 
-describe('volumes-attached', () => {
-  it('is good while each volume is attached to an instance that runs', async () => {
+describe("volumes-attached", () => {
+  it("is good while each volume is attached to an instance that runs", async () => {
     const { ask, volumes } = await setUp(volumesAttached);
-    assert.equal((await ask()).value, 'good');
-    volumes[3] = { ...volumes[3]!, state: 'available', attachment: undefined };
-    volumes[4] = { ...volumes[4]!, attachment: { ...volumes[4]!.attachment!, state: 'detaching' } };
-    assert.equal((await ask()).why, 'not attached: vol-4 (/dev/xvdf) of peer-4, vol-5 (/dev/xvdf) of peer-5');
+    assert.equal((await ask()).value, "good");
+    volumes[3] = { ...volumes[3]!, state: "available", attachment: undefined };
+    volumes[4] = { ...volumes[4]!, attachment: { ...volumes[4]!.attachment!, state: "detaching" } };
+    assert.equal((await ask()).why, "not attached: vol-4 (/dev/xvdf) of peer-4, vol-5 (/dev/xvdf) of peer-5");
   });
 
-  it('does not take a dead machine for an owner', async () => {
+  it("does not take a dead machine for an owner", async () => {
     const { ask, set, context } = await setUp(volumesAttached);
-    set('i-2', { state: 'terminated' });
-    context.hits.push(hit('i-3'));
-    assert.equal((await ask()).why, 'not attached: vol-2 (/dev/xvdf) of peer-2, vol-3 (/dev/xvdf) of peer-3');
+    set("i-2", { state: "terminated" });
+    context.hits.push(hit("i-3"));
+    assert.equal((await ask()).why, "not attached: vol-2 (/dev/xvdf) of peer-2, vol-3 (/dev/xvdf) of peer-3");
   });
 
-  it('is good when a volume has found its new machine', async () => {
+  it("is good when a volume has found its new machine", async () => {
     const { ask, volumes, view } = await setUp(volumesAttached);
-    view.instances.push({ ...view.instances[1]!, id: 'i-20' });
-    volumes[1] = { ...volumes[1]!, attachment: { ...volumes[1]!.attachment!, instanceId: 'i-20' } };
-    assert.equal((await ask()).value, 'good');
+    view.instances.push({ ...view.instances[1]!, id: "i-20" });
+    volumes[1] = { ...volumes[1]!, attachment: { ...volumes[1]!.attachment!, instanceId: "i-20" } };
+    assert.equal((await ask()).value, "good");
   });
 
-  it('knows nothing while the API fails, and refuses a selection of nothing', async () => {
+  it("knows nothing while the API fails, and refuses a selection of nothing", async () => {
     const { ask, fail } = await setUp(volumesAttached);
-    fail(new Error('throttled'));
-    assert.equal((await ask()).value, 'unknown');
-    await assert.rejects(setUp(volumesAttached, { role: 'nosuch' }), /matches no running instance with a data volume/);
+    fail(new Error("throttled"));
+    assert.equal((await ask()).value, "unknown");
+    await assert.rejects(setUp(volumesAttached, { role: "nosuch" }), /matches no running instance with a data volume/);
   });
 });

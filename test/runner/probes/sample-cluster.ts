@@ -1,26 +1,32 @@
-import { journalWords } from '../../../reports/words/journal.ts';
-import { watchCluster } from '../../../runner/platform/clients/kubernetes-watches.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
-import { PodAsker } from '../../../runner/execution/ask-pods.ts';
-import { followHeartbeats } from '../../../runner/execution/heartbeats.ts';
-import { leasesOfNodes } from '../../../runner/kinds/rbac.ts';
-import type { AskablePod } from '../../../runner/platform/clients/pods.ts';
-import type { Target } from '../../../runner/core/plan.ts';
-import type { OpenProbe, Probe, Turn } from '../../../runner/kinds/probe.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import type { Select } from '../../../scenarios/select.ts';
-import { FakeKubernetesApi, rawPod } from '../fake-kubernetes-api.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { askOnce, sampleContext } from './sample-fleet.ts';
+import { journalWords } from "../../../reports/words/journal.ts";
+import { watchCluster } from "../../../runner/platform/clients/kubernetes-watches.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { PodAsker } from "../../../runner/execution/ask-pods.ts";
+import { followHeartbeats } from "../../../runner/execution/heartbeats.ts";
+import { leasesOfNodes } from "../../../runner/kinds/rbac.ts";
+import type { AskablePod } from "../../../runner/platform/clients/pods.ts";
+import type { Target } from "../../../runner/core/plan.ts";
+import type { OpenProbe, Probe, Turn } from "../../../runner/kinds/probe.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import type { Select } from "../../../scenarios/select.ts";
+import { FakeKubernetesApi, rawPod } from "../fake-kubernetes-api.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { askOnce, sampleContext } from "./sample-fleet.ts";
 
-export const zones = ['eu-west-1a', 'eu-west-1b', 'eu-west-1c'];
+export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
 
 export function rawNode(index: number, { ready = true, name = `node-${index}`, instance = `i-${index}` } = {}) {
   const uid = `uid-${name}`;
   return {
-    metadata: { name, uid, labels: { 'topology.kubernetes.io/zone': zones[(index - 1) % 3], role: 'worker' } },
+    metadata: { name, uid, labels: { "topology.kubernetes.io/zone": zones[(index - 1) % 3], role: "worker" } },
     spec: { providerID: `aws:///eu-west-1a/${instance}` },
-    status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'Unknown' }], addresses: [{ type: 'Hostname', address: name }, { type: 'InternalIP', address: `10.0.1.${index}` }] },
+    status: {
+      conditions: [{ type: "Ready", status: ready ? "True" : "Unknown" }],
+      addresses: [
+        { type: "Hostname", address: name },
+        { type: "InternalIP", address: `10.0.1.${index}` },
+      ],
+    },
   };
 }
 
@@ -34,46 +40,85 @@ interface DeploymentSays {
 }
 
 export function rawDeployment(name: string, replicas: number, says: DeploymentSays = {}) {
-  const { ready = replicas, updated = replicas, all = replicas, available = ready, generation = 1, observed = generation } = says;
+  const {
+    ready = replicas,
+    updated = replicas,
+    all = replicas,
+    available = ready,
+    generation = 1,
+    observed = generation,
+  } = says;
   return {
     metadata: { name, uid: `uid-deployment-${name}`, generation, labels: { app: name } },
     spec: { replicas, template: { metadata: { labels: { app: name } } } },
-    status: { replicas: all, readyReplicas: ready, updatedReplicas: updated, availableReplicas: available, observedGeneration: observed },
+    status: {
+      replicas: all,
+      readyReplicas: ready,
+      updatedReplicas: updated,
+      availableReplicas: available,
+      observedGeneration: observed,
+    },
   };
 }
 
 export function rawSlice(service: string, pods: readonly { uid: string; ready?: boolean; node?: string }[]) {
   return {
-    metadata: { name: `${service}-x`, uid: `uid-slice-${service}`, labels: { 'kubernetes.io/service-name': service } },
-    endpoints: pods.length === 0 ? null : pods.map(({ uid, ready = true, node = 'node-1' }, index) => ({ addresses: [`10.0.0.${index}`], conditions: { ready }, nodeName: node, targetRef: { uid } })),
+    metadata: { name: `${service}-x`, uid: `uid-slice-${service}`, labels: { "kubernetes.io/service-name": service } },
+    endpoints:
+      pods.length === 0
+        ? null
+        : pods.map(({ uid, ready = true, node = "node-1" }, index) => ({
+            addresses: [`10.0.0.${index}`],
+            conditions: { ready },
+            nodeName: node,
+            targetRef: { uid },
+          })),
   };
 }
 
-export const podTarget = (name: string, more: Partial<Target> = {}): Target =>
-  ({ kind: 'pod', name, id: `uid-${name}`, zone: '', roles: [], group: undefined, etcdMember: undefined, namespace: 'shop', ...more });
+export const podTarget = (name: string, more: Partial<Target> = {}): Target => ({
+  kind: "pod",
+  name,
+  id: `uid-${name}`,
+  zone: "",
+  roles: [],
+  group: undefined,
+  etcdMember: undefined,
+  namespace: "shop",
+  ...more,
+});
 
 /** Three nodes, Deployment `web` of three pods, one on each, Service `web`. */
 export function sampleClusterApi() {
   const clock = simulatedClock();
   const api = new FakeKubernetesApi(clock);
   for (let index = 1; index <= 3; index += 1) {
-    api.put('nodes', rawNode(index));
-    api.put('pods', rawPod(`web-${index}`, { node: `node-${index}` }));
+    api.put("nodes", rawNode(index));
+    api.put("pods", rawPod(`web-${index}`, { node: `node-${index}` }));
   }
-  api.put('deployments', rawDeployment('web', 3));
-  api.put('endpointslices', rawSlice('web', [1, 2, 3].map((index) => ({ uid: `uid-web-${index}`, node: `node-${index}` }))));
+  api.put("deployments", rawDeployment("web", 3));
+  api.put(
+    "endpointslices",
+    rawSlice(
+      "web",
+      [1, 2, 3].map((index) => ({ uid: `uid-web-${index}`, node: `node-${index}` })),
+    ),
+  );
   return { clock, api };
 }
 
 /** What a lease is like that the kubelet of a node renews every ten seconds. */
-export const rawLease = (node: string) => ({ metadata: { name: node, uid: `uid-lease-${node}`, namespace: leasesOfNodes }, spec: { leaseDurationSeconds: 40 } });
+export const rawLease = (node: string) => ({
+  metadata: { name: node, uid: `uid-lease-${node}`, namespace: leasesOfNodes },
+  spec: { leaseDurationSeconds: 40 },
+});
 
 /** The sample cluster's pods, with a readiness check on a port; all that are not named here answer. */
 export interface Listening {
   readonly silent: Set<string>;
 }
 
-export const httpCheck = { httpGet: { path: '/health', port: 8080 }, periodSeconds: 10, failureThreshold: 3 };
+export const httpCheck = { httpGet: { path: "/health", port: 8080 }, periodSeconds: 10, failureThreshold: 3 };
 
 interface OpenOptions {
   readonly timeoutMs?: number;
@@ -84,23 +129,48 @@ interface OpenOptions {
 }
 
 /** A probe on the sample cluster, open. */
-export async function openOnCluster<P extends object>(probe: Probe<P>, spec: { select?: Select } & Record<string, unknown> = {}, { timeoutMs = 3_000, world = {}, before = () => {}, listening }: OpenOptions = {}) {
+export async function openOnCluster<P extends object>(
+  probe: Probe<P>,
+  spec: { select?: Select } & Record<string, unknown> = {},
+  { timeoutMs = 3_000, world = {}, before = () => {}, listening }: OpenOptions = {},
+) {
   const { clock, api } = sampleClusterApi();
   if (listening) {
     for (const index of [1, 2, 3]) {
-      api.put('pods', rawPod(`web-${index}`, { node: `node-${index}`, check: httpCheck }));
-      api.put('leases', rawLease(`node-${index}`));
+      api.put("pods", rawPod(`web-${index}`, { node: `node-${index}`, check: httpCheck }));
+      api.put("leases", rawLease(`node-${index}`));
     }
   }
   before(api);
   const kubernetes = watchCluster({ api: async () => api, clock, note: (text) => context.notes.push(text) });
   const heartbeats = listening && (await clock.until(followHeartbeats(kubernetes, clock)));
-  const client = { ask: async ({ name }: AskablePod) => (listening?.silent.has(name) ? ('silent' as const) : ('answers' as const)), hasProxy: async () => false };
-  const answers = listening && new PodAsker({ client, clock, nodes: await clock.until(kubernetes.list({ collection: 'nodes' })), planned: [], note: (fact) => context.notes.push(journalWords.note(fact)) });
+  const client = {
+    ask: async ({ name }: AskablePod) => (listening?.silent.has(name) ? ("silent" as const) : ("answers" as const)),
+    hasProxy: async () => false,
+  };
+  const answers =
+    listening &&
+    new PodAsker({
+      client,
+      clock,
+      nodes: await clock.until(kubernetes.list({ collection: "nodes" })),
+      planned: [],
+      note: (fact) => context.notes.push(journalWords.note(fact)),
+    });
   const sample = { ...sampleContext(clock, { kubernetes, timeoutMs }), heartbeats, answers };
-  const environment = environmentSchema.parse({ name: 'sample', kubernetes: { kubeconfig: '/k', context: 'c', namespaces: ['shop'] } });
-  const context = { ...sample, world: { environment, kubernetes: async () => ({ connection: api }), ...world } as unknown as World };
-  const parsed = { kind: 'x', ...probe.schema.parse(Object.fromEntries(Object.entries(spec).filter(([key]) => key !== 'select'))), ...(spec.select ? { select: spec.select } : {}) };
+  const environment = environmentSchema.parse({
+    name: "sample",
+    kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["shop"] },
+  });
+  const context = {
+    ...sample,
+    world: { environment, kubernetes: async () => ({ connection: api }), ...world } as unknown as World,
+  };
+  const parsed = {
+    kind: "x",
+    ...probe.schema.parse(Object.fromEntries(Object.entries(spec).filter(([key]) => key !== "select"))),
+    ...(spec.select ? { select: spec.select } : {}),
+  };
   const open: OpenProbe = await clock.until(probe.open(parsed as never, context));
   const turns: Turn[] = [];
   const ends = open.streams.map((stream) => stream.follow?.((turn) => turns.push(turn)));

@@ -1,5 +1,5 @@
-import type { Clock } from '../../../runner/core/clock.ts';
-import type { EventLog, PublishedEvent } from '../../../runner/platform/clients/event-log.ts';
+import type { Clock } from "../../../runner/core/clock.ts";
+import type { EventLog, PublishedEvent } from "../../../runner/platform/clients/event-log.ts";
 
 /** A log that does to events what a test tells it to. */
 export interface SampleEvents extends EventLog {
@@ -16,7 +16,7 @@ export function sampleEvents(clock: Clock): SampleEvents {
     fate: () => ({}),
     publish(event, done) {
       const { acked = true, cameAfterMs = [2] } = log.fate(log.published.push(event) - 1, event);
-      later(1, () => done(acked ? undefined : 'refused'));
+      later(1, () => done(acked ? undefined : "refused"));
       for (const afterMs of cameAfterMs) later(afterMs, () => readers.get(event.topic)?.(event.text));
     },
     async read(topic, arrived) {

@@ -1,20 +1,20 @@
-import { join } from 'node:path';
-import type { Answer } from '../../../runner/core/answer.ts';
-import type { Change } from '../../../runner/platform/changes.ts';
-import type { EtcdSelf } from '../../../runner/platform/clients/etcd-data.ts';
-import { EtcdFailure } from '../../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdFleet, EtcdListed, EtcdMemberClient } from '../../../runner/platform/clients/etcd.ts';
-import type { ClusterWatch } from '../../../runner/core/cluster-watch.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
-import { openFile } from '../../../runner/journal/journal-file.ts';
-import type { Milestone } from '../../../runner/journal/journal.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import type { UndoRecord } from '../../../runner/core/plan.ts';
-import type { HitTarget } from '../../../runner/kinds/strikes.ts';
-import type { PlatformWatch } from '../../../runner/platform/platform-view.ts';
-import type { EventFates, OpenProbe, ProbeContext } from '../../../runner/kinds/probe.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import type { SimulatedClock } from '../simulated-clock.ts';
+import { join } from "node:path";
+import type { Answer } from "../../../runner/core/answer.ts";
+import type { Change } from "../../../runner/platform/changes.ts";
+import type { EtcdSelf } from "../../../runner/platform/clients/etcd-data.ts";
+import { EtcdFailure } from "../../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdFleet, EtcdListed, EtcdMemberClient } from "../../../runner/platform/clients/etcd.ts";
+import type { ClusterWatch } from "../../../runner/core/cluster-watch.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { openFile } from "../../../runner/journal/journal-file.ts";
+import type { Milestone } from "../../../runner/journal/journal.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import type { UndoRecord } from "../../../runner/core/plan.ts";
+import type { HitTarget } from "../../../runner/kinds/strikes.ts";
+import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
+import type { EventFates, OpenProbe, ProbeContext } from "../../../runner/kinds/probe.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import type { SimulatedClock } from "../simulated-clock.ts";
 
 /** A member that does what a test tells it to. */
 export interface SampleMember {
@@ -22,7 +22,7 @@ export interface SampleMember {
   id: string;
   learner: boolean;
   /** How it takes questions: `silent` never answers, `refused` says so at once. */
-  mood: 'well' | 'silent' | 'refused';
+  mood: "well" | "silent" | "refused";
   /** Milliseconds until it answers. */
   tookMs: number;
   leader: string | undefined;
@@ -48,25 +48,22 @@ export interface SampleFleet extends EtcdFleet {
 
 /** `peer-1` leads the others, in term 2; all are well. */
 export function sampleFleet(size: number, clock: SimulatedClock): SampleFleet {
-  const all = Array.from(
-    { length: size },
-    (_, index): SampleMember => ({
-      name: `peer-${index + 1}`,
-      id: `${index + 1}`,
-      learner: false,
-      mood: 'well',
-      tookMs: 2,
-      leader: '1',
-      term: 2,
-      raftIndex: 1000,
-      revision: 500,
-      hash: 'h',
-      compactRevision: '1',
-      clusterId: 'c',
-      writeError: undefined,
-    }),
-  );
-  const writes: SampleFleet['writes'] = [];
+  const all = Array.from({ length: size }, (_, index): SampleMember => ({
+    name: `peer-${index + 1}`,
+    id: `${index + 1}`,
+    learner: false,
+    mood: "well",
+    tookMs: 2,
+    leader: "1",
+    term: 2,
+    raftIndex: 1000,
+    revision: 500,
+    hash: "h",
+    compactRevision: "1",
+    clusterId: "c",
+    writeError: undefined,
+  }));
+  const writes: SampleFleet["writes"] = [];
   const deleted: string[] = [];
   const stored = new Set<string>();
   const listed = (): EtcdListed[] =>
@@ -74,9 +71,9 @@ export function sampleFleet(size: number, clock: SimulatedClock): SampleFleet {
 
   const member = (of: SampleMember): EtcdMemberClient => {
     const answer = async <T>(timeoutMs: number, make: () => T): Promise<T> => {
-      if (of.mood === 'refused') throw new EtcdFailure('refused', 'connection refused');
-      await clock.sleep(of.mood === 'silent' ? timeoutMs : Math.min(of.tookMs, timeoutMs));
-      if (of.mood === 'silent' || of.tookMs > timeoutMs) throw new EtcdFailure('silent', 'no answer');
+      if (of.mood === "refused") throw new EtcdFailure("refused", "connection refused");
+      await clock.sleep(of.mood === "silent" ? timeoutMs : Math.min(of.tookMs, timeoutMs));
+      if (of.mood === "silent" || of.tookMs > timeoutMs) throw new EtcdFailure("silent", "no answer");
       return make();
     };
     return {
@@ -87,32 +84,33 @@ export function sampleFleet(size: number, clock: SimulatedClock): SampleFleet {
       status: (timeoutMs) =>
         answer(timeoutMs, (): EtcdSelf => {
           const { leader, term, raftIndex, revision, clusterId, id } = of;
-          return { leader, term, raftIndex, revision, clusterId, memberId: id, dbSizeBytes: 0, version: '3.4.23' };
+          return { leader, term, raftIndex, revision, clusterId, memberId: id, dbSizeBytes: 0, version: "3.4.23" };
         }),
       members: (timeoutMs) => answer(timeoutMs, listed),
       async put(key, _value, timeoutMs) {
         writes.push({ member: of.name, key });
         await answer(timeoutMs, () => {
-          if (of.writeError !== undefined) throw new EtcdFailure('answered', of.writeError);
+          if (of.writeError !== undefined) throw new EtcdFailure("answered", of.writeError);
           stored.add(key);
         });
       },
       keys: (prefix, timeoutMs) => answer(timeoutMs, () => [...stored].filter((key) => key.startsWith(prefix)).sort()),
       hash: (revision, timeoutMs) =>
         answer(timeoutMs, () => {
-          if (revision > of.revision) throw new EtcdFailure('answered', 'etcdserver: mvcc: required revision is a future revision');
+          if (revision > of.revision)
+            throw new EtcdFailure("answered", "etcdserver: mvcc: required revision is a future revision");
           return { hash: of.hash, compactRevision: of.compactRevision };
         }),
       deletePrefix: (prefix, timeoutMs) => answer(timeoutMs, () => void deleted.push(prefix)),
       alarms: async () => [],
-      setNoSpace: () => Promise.reject(new Error('no probe raises an alarm')),
+      setNoSpace: () => Promise.reject(new Error("no probe raises an alarm")),
       store: () => {
-        throw new Error('this fleet stores nothing that could be read: see sample-etcd.ts');
+        throw new Error("this fleet stores nothing that could be read: see sample-etcd.ts");
       },
     };
   };
   const members = all.map(member);
-  const statuses: EtcdFleet['statuses'] = (timeoutMs) =>
+  const statuses: EtcdFleet["statuses"] = (timeoutMs) =>
     Promise.all(members.map((one) => one.status(timeoutMs).catch((error: unknown) => error as EtcdFailure)));
   return { all, writes, deleted, stored, members, statuses, warm: async () => {}, close: async () => {} };
 }
@@ -129,25 +127,31 @@ export interface SampleContext extends ProbeContext {
 
 export function sampleContext(
   clock: SimulatedClock,
-  { fleet, platform, kubernetes, timeoutMs = 1000, folder = '' }: { fleet?: EtcdFleet; platform?: PlatformWatch; kubernetes?: ClusterWatch; timeoutMs?: number; folder?: string },
+  {
+    fleet,
+    platform,
+    kubernetes,
+    timeoutMs = 1000,
+    folder = "",
+  }: { fleet?: EtcdFleet; platform?: PlatformWatch; kubernetes?: ClusterWatch; timeoutMs?: number; folder?: string },
 ): SampleContext {
   const environment = environmentSchema.parse({
-    name: 'sample',
-    etcd: { endpoints: ['http://peer-1.test:2379'], clusterId: 'c', prefix: 'drills/' },
+    name: "sample",
+    etcd: { endpoints: ["http://peer-1.test:2379"], clusterId: "c", prefix: "drills/" },
   });
   const world = { environment, mask: createMask(), etcd: async () => fleet } as unknown as World;
   const milestones: Milestone[] = [];
   const notes: string[] = [];
   const hits: HitTarget[] = [];
   const made: Change[] = [];
-  const lefts: SampleContext['lefts'] = [];
-  const recorded: SampleContext['files'] = [];
+  const lefts: SampleContext["lefts"] = [];
+  const recorded: SampleContext["files"] = [];
   const fates: EventFates[] = [];
   return {
     world,
     clock,
-    run: { id: 'run-1', drill: 'd' },
-    name: 'mine',
+    run: { id: "run-1", drill: "d" },
+    name: "mine",
     timeoutMs,
     platform,
     kubernetes,

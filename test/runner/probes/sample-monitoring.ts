@@ -1,12 +1,12 @@
-import type { RequestListener } from 'node:http';
-import { realClock } from '../../../runner/core/clock.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
-import type { Probe } from '../../../runner/kinds/probe.ts';
-import { connect } from '../../../runner/platform/clients/connect.ts';
-import { startServer, type TestServer } from '../platform/clients/http-server.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { sampleContext } from './sample-fleet.ts';
+import type { RequestListener } from "node:http";
+import { realClock } from "../../../runner/core/clock.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import type { Probe } from "../../../runner/kinds/probe.ts";
+import { connect } from "../../../runner/platform/clients/connect.ts";
+import { startServer, type TestServer } from "../platform/clients/http-server.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { sampleContext } from "./sample-fleet.ts";
 
 /** The wall clock stands at twenty seconds past this minute. */
 export const minuteMs = Date.UTC(2026, 0, 2, 3, 10);
@@ -14,18 +14,32 @@ export const minuteMs = Date.UTC(2026, 0, 2, 3, 10);
 export type Reply = readonly [status: number, body: unknown, headers?: Record<string, string>];
 
 /** A probe with its real client, against a server on loopback. Call it in a `describe`. */
-export function monitoredBy<P extends object>(probe: Probe<P>, part: (url: string) => object, reply: (request: TestServer['requests'][number]) => Reply) {
+export function monitoredBy<P extends object>(
+  probe: Probe<P>,
+  part: (url: string) => object,
+  reply: (request: TestServer["requests"][number]) => Reply,
+) {
   let server: TestServer;
   let world: ReturnType<typeof connect>;
   let aheadMs = 0;
-  const clock = { ...realClock, now: () => realClock.now() + aheadMs, schedule: (atMs: number, task: () => void) => realClock.schedule(atMs - aheadMs, task), wall: () => minuteMs + 20_000 };
+  const clock = {
+    ...realClock,
+    now: () => realClock.now() + aheadMs,
+    schedule: (atMs: number, task: () => void) => realClock.schedule(atMs - aheadMs, task),
+    wall: () => minuteMs + 20_000,
+  };
   const listener: RequestListener = (_, response) => {
     const [status, body, headers] = reply(server.requests.at(-1)!);
-    response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body));
+    response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(body));
   };
   beforeEach(async () => {
     server = await startServer(listener);
-    world = connect(environmentSchema.parse({ name: 'e', ...part(`http://127.0.0.1:${server.port}`) }), { run: 'r', version: '0', clock, mask: createMask() });
+    world = connect(environmentSchema.parse({ name: "e", ...part(`http://127.0.0.1:${server.port}`) }), {
+      run: "r",
+      version: "0",
+      clock,
+      mask: createMask(),
+    });
   });
   afterEach(async () => {
     await world.close();
@@ -36,7 +50,9 @@ export function monitoredBy<P extends object>(probe: Probe<P>, part: (url: strin
     wait: (ms: number): void => void (aheadMs += ms),
     async open({ every, ...spec }: Record<string, unknown>) {
       const context = { ...sampleContext(simulatedClock(), { timeoutMs: 30_000 }), clock, world };
-      const { streams: [stream] } = await probe.open({ kind: 'any', every, ...probe.schema.parse(spec) } as never, context);
+      const {
+        streams: [stream],
+      } = await probe.open({ kind: "any", every, ...probe.schema.parse(spec) } as never, context);
       return { delayMinutes: stream!.delayMs! / 60_000, ask: () => stream!.ask(new AbortController().signal) };
     },
   };

@@ -1,28 +1,52 @@
-import assert from 'node:assert/strict';
-import type { Pod } from '../../../runner/core/cluster.ts';
-import type { Instance } from '../../../runner/core/inventory.ts';
-import { MachineUnreachable } from '../../../runner/platform/clients/machine-shell.ts';
-import { clientOf } from '../../../runner/platform/clients/machines.ts';
-import type { PlatformWatch } from '../../../runner/platform/platform-view.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import separated from '../../../runner/probes/separated.ts';
-import { sampleEnvironment, samplePlatform } from '../sample-platform.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { askOnce, sampleContext } from './sample-fleet.ts';
+import assert from "node:assert/strict";
+import type { Pod } from "../../../runner/core/cluster.ts";
+import type { Instance } from "../../../runner/core/inventory.ts";
+import { MachineUnreachable } from "../../../runner/platform/clients/machine-shell.ts";
+import { clientOf } from "../../../runner/platform/clients/machines.ts";
+import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import separated from "../../../runner/probes/separated.ts";
+import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { askOnce, sampleContext } from "./sample-fleet.ts";
 
 /** Two pods of a shop in each of two zones, and one of a vault, which also has an address of IPv6. */
 function samplePods(): Pod[] {
   const pod = (namespace: string, name: string, zone: string, address: string, addresses: string[] = []): Pod => ({
-    namespace, name, zone, address, addresses, uid: name, labels: {}, node: `node-${zone}`, workload: `deployment/${namespace}`, phase: 'Running', ready: true, terminating: false, mirror: false, hostNetwork: false, containers: ['main'],
+    namespace,
+    name,
+    zone,
+    address,
+    addresses,
+    uid: name,
+    labels: {},
+    node: `node-${zone}`,
+    workload: `deployment/${namespace}`,
+    phase: "Running",
+    ready: true,
+    terminating: false,
+    mirror: false,
+    hostNetwork: false,
+    containers: ["main"],
   });
-  return [...['a', 'b'].flatMap((zone) => [1, 2].map((n) => pod('shop', `web-${zone}${n}`, zone, `10.1.0.${n}`))), pod('vault', 'vault-1', 'a', '10.1.0.9', ['10.1.0.9', 'fd00::9'])];
+  return [
+    ...["a", "b"].flatMap((zone) => [1, 2].map((n) => pod("shop", `web-${zone}${n}`, zone, `10.1.0.${n}`))),
+    pod("vault", "vault-1", "a", "10.1.0.9", ["10.1.0.9", "fd00::9"]),
+  ];
 }
 
 /** Machines of the sample platform: the first of each zone are the vault, all others may not reach it. */
 async function setUp(spec: object = {}) {
   const clock = simulatedClock();
   const isVault = (n: number): boolean => n % 3 === 1;
-  const view = { instances: samplePlatform({ instance: (n) => ({ roles: [isVault(n) ? 'vault' : 'web'], addresses: [`fd00::${n}`, 'a.name'] }) }).instances as Instance[], groups: [], askedMs: 0, seenMs: 0 };
+  const view = {
+    instances: samplePlatform({
+      instance: (n) => ({ roles: [isVault(n) ? "vault" : "web"], addresses: [`fd00::${n}`, "a.name"] }),
+    }).instances as Instance[],
+    groups: [],
+    askedMs: 0,
+    seenMs: 0,
+  };
   /** `from host port` that gets through. */
   const holes = new Set<string>();
   const silent = new Set<string>();
@@ -33,7 +57,9 @@ async function setUp(spec: object = {}) {
     asked.push(id);
     const tries = [...script.matchAll(/^try (\d+) (\S+) (\d+) &$/gm)];
     tried.push(...tries.map(([, , host, port]) => `${host} ${port}`));
-    return tries.map(([, index, host, port]) => `${index} ${holes.has(`${id} ${host} ${port}`) ? 'open' : 'shut'}`).join('\n');
+    return tries
+      .map(([, index, host, port]) => `${index} ${holes.has(`${id} ${host} ${port}`) ? "open" : "shut"}`)
+      .join("\n");
   };
   const machines = clientOf({
     async run({ id, name }, script) {
@@ -46,110 +72,137 @@ async function setUp(spec: object = {}) {
   const pods = samplePods();
   const kubernetes = {
     cluster: async () => ({ pods }),
-    exec: async ({ pod, command }: { pod: string; command: readonly string[] }) => (silent.has(pod) ? { exitCode: undefined, output: '' } : { exitCode: 0, output: answerAt(pod, command.at(-1)!) }),
+    exec: async ({ pod, command }: { pod: string; command: readonly string[] }) =>
+      silent.has(pod) ? { exitCode: undefined, output: "" } : { exitCode: 0, output: answerAt(pod, command.at(-1)!) },
   };
-  const platform: PlatformWatch = { latest: () => ({ ...view, seenMs: view.seenMs }), next: async () => view, nextVolumes: async () => [], activities: () => [], close: async () => {} };
+  const platform: PlatformWatch = {
+    latest: () => ({ ...view, seenMs: view.seenMs }),
+    next: async () => view,
+    nextVolumes: async () => [],
+    activities: () => [],
+    close: async () => {},
+  };
   const context = sampleContext(clock, { platform });
-  const world = { environment: sampleEnvironment({ reach: { local: {} } }), machines: async () => machines, kubernetes: async () => kubernetes } as unknown as World;
-  const probe = await separated.open({ kind: 'separated', select: { role: 'web' }, to: { role: 'vault' }, ports: [22, 5432], ...spec }, { ...context, world });
+  const world = {
+    environment: sampleEnvironment({ reach: { local: {} } }),
+    machines: async () => machines,
+    kubernetes: async () => kubernetes,
+  } as unknown as World;
+  const probe = await separated.open(
+    { kind: "separated", select: { role: "web" }, to: { role: "vault" }, ports: [22, 5432], ...spec },
+    { ...context, world },
+  );
   return { ask: () => askOnce(probe, clock), holes, silent, never, asked, tried, pods, view, context, clock };
 }
 
-describe('separated', () => {
-  it('is good while nothing gets through, asked from one machine in each zone, by every address and port', async () => {
+describe("separated", () => {
+  it("is good while nothing gets through, asked from one machine in each zone, by every address and port", async () => {
     const { ask, asked } = await setUp();
-    assert.equal((await ask()).value, 'good');
-    assert.deepEqual(asked, ['i-2', 'i-5', 'i-8']);
+    assert.equal((await ask()).value, "good");
+    assert.deepEqual(asked, ["i-2", "i-5", "i-8"]);
   });
 
-  it('names who reached whom, on which port, also by IPv6 from another zone, and though another place never answers', async () => {
+  it("names who reached whom, on which port, also by IPv6 from another zone, and though another place never answers", async () => {
     const { ask, holes, never } = await setUp();
-    never.add('i-2');
-    holes.add('i-8 fd00::1 5432');
+    never.add("i-2");
+    holes.add("i-8 fd00::1 5432");
     const { value, why, detail } = await ask();
-    assert.deepEqual([value, why], ['bad', 'peer-8 (10.200.1.18) reached peer-1 (fd00::1) on port 5432']);
-    assert.deepEqual(detail, { from: 'peer-8 (10.200.1.18)', to: 'peer-1', address: 'fd00::1', port: 5432 });
+    assert.deepEqual([value, why], ["bad", "peer-8 (10.200.1.18) reached peer-1 (fd00::1) on port 5432"]);
+    assert.deepEqual(detail, { from: "peer-8 (10.200.1.18)", to: "peer-1", address: "fd00::1", port: 5432 });
   });
 
-  it('asks from one pod in each zone for another pod, by every address, and names both', async () => {
-    const { ask, asked, tried, holes, pods } = await setUp({ select: { namespace: 'shop' }, to: { namespace: 'vault' }, ports: 8200 });
-    assert.equal((await ask()).value, 'good');
-    assert.deepEqual([asked, tried.slice(0, 2)], [['web-a1', 'web-b1'], ['10.1.0.9 8200', 'fd00::9 8200']]);
-    holes.add('web-b1 fd00::9 8200');
-    assert.equal((await ask()).why, 'web-b1 reached vault-1 (fd00::9) on port 8200');
+  it("asks from one pod in each zone for another pod, by every address, and names both", async () => {
+    const { ask, asked, tried, holes, pods } = await setUp({
+      select: { namespace: "shop" },
+      to: { namespace: "vault" },
+      ports: 8200,
+    });
+    assert.equal((await ask()).value, "good");
+    assert.deepEqual(
+      [asked, tried.slice(0, 2)],
+      [
+        ["web-a1", "web-b1"],
+        ["10.1.0.9 8200", "fd00::9 8200"],
+      ],
+    );
+    holes.add("web-b1 fd00::9 8200");
+    assert.equal((await ask()).why, "web-b1 reached vault-1 (fd00::9) on port 8200");
     holes.clear();
-    pods.push({ ...pods.at(-1)!, uid: 'vault-2', name: 'vault-2', address: '10.1.0.10', addresses: [] });
-    holes.add('web-a1 10.1.0.10 8200');
-    assert.equal((await ask()).why, 'web-a1 reached vault-2 (10.1.0.10) on port 8200', 'one that came later');
+    pods.push({ ...pods.at(-1)!, uid: "vault-2", name: "vault-2", address: "10.1.0.10", addresses: [] });
+    holes.add("web-a1 10.1.0.10 8200");
+    assert.equal((await ask()).why, "web-a1 reached vault-2 (10.1.0.10) on port 8200", "one that came later");
   });
 
-  it('knows nothing of a pod without a shell, and asks another one there next time', async () => {
-    const { ask, asked, silent } = await setUp({ select: { namespace: 'shop' } });
-    silent.add('web-a1');
+  it("knows nothing of a pod without a shell, and asks another one there next time", async () => {
+    const { ask, asked, silent } = await setUp({ select: { namespace: "shop" } });
+    silent.add("web-a1");
     assert.deepEqual((await ask()).why, "web-a1 can't be checked: its image has no shell");
-    assert.equal((await ask()).value, 'good');
-    assert.deepEqual(asked, ['web-b1', 'web-a2', 'web-b1']);
+    assert.equal((await ask()).value, "good");
+    assert.deepEqual(asked, ["web-b1", "web-a2", "web-b1"]);
   });
 
-  it('asks from machines for pods, and from pods for machines', async () => {
-    const toPods = await setUp({ to: { namespace: 'vault' } });
-    toPods.holes.add('i-4 10.1.0.9 5432');
-    assert.equal((await toPods.ask()).value, 'good', 'the vault of machines is not on this side');
-    toPods.holes.add('i-5 10.1.0.9 5432');
-    assert.equal((await toPods.ask()).why, 'peer-5 (10.200.1.15) reached vault-1 (10.1.0.9) on port 5432');
-    const fromPods = await setUp({ select: { namespace: 'shop' } });
-    fromPods.holes.add('web-a1 10.200.1.17 22');
-    assert.equal((await fromPods.ask()).why, 'web-a1 reached peer-7 (10.200.1.17) on port 22');
+  it("asks from machines for pods, and from pods for machines", async () => {
+    const toPods = await setUp({ to: { namespace: "vault" } });
+    toPods.holes.add("i-4 10.1.0.9 5432");
+    assert.equal((await toPods.ask()).value, "good", "the vault of machines is not on this side");
+    toPods.holes.add("i-5 10.1.0.9 5432");
+    assert.equal((await toPods.ask()).why, "peer-5 (10.200.1.15) reached vault-1 (10.1.0.9) on port 5432");
+    const fromPods = await setUp({ select: { namespace: "shop" } });
+    fromPods.holes.add("web-a1 10.200.1.17 22");
+    assert.equal((await fromPods.ask()).why, "web-a1 reached peer-7 (10.200.1.17) on port 22");
   });
 
-  it('also tries a load balancer by its name, with nothing else behind the wall and beside it', async () => {
-    const host = 'vault.elb.example.com';
-    for (const to of [undefined, { role: 'vault' }]) {
+  it("also tries a load balancer by its name, with nothing else behind the wall and beside it", async () => {
+    const host = "vault.elb.example.com";
+    for (const to of [undefined, { role: "vault" }]) {
       const { ask, holes } = await setUp({ to, hosts: [host] });
-      assert.equal((await ask()).value, 'good');
+      assert.equal((await ask()).value, "good");
       holes.add(`i-8 ${host} 5432`);
       const { why, detail } = await ask();
       assert.equal(why, `peer-8 (10.200.1.18) reached ${host} on port 5432`);
-      assert.deepEqual(detail, { from: 'peer-8 (10.200.1.18)', to: host, address: host, port: 5432 });
+      assert.deepEqual(detail, { from: "peer-8 (10.200.1.18)", to: host, address: host, port: 5432 });
     }
   });
 
-  it('tries what replaces a machine at once, and until then the place where that was', async () => {
+  it("tries what replaces a machine at once, and until then the place where that was", async () => {
     const { ask, holes, view, context } = await setUp();
     const [vault] = view.instances;
-    context.hits.push({ id: 'i-1' } as (typeof context.hits)[number]);
+    context.hits.push({ id: "i-1" } as (typeof context.hits)[number]);
     view.instances = view.instances.slice(1);
     holes.add(`i-2 ${vault!.address} 22`);
-    assert.equal((await ask()).why, 'peer-2 (10.200.1.12) reached peer-1 (10.200.1.11) on port 22');
+    assert.equal((await ask()).why, "peer-2 (10.200.1.12) reached peer-1 (10.200.1.11) on port 22");
     holes.clear();
-    view.instances.push({ ...vault!, id: 'i-10', address: '10.200.1.99', state: 'pending' });
-    holes.add('i-2 10.200.1.99 22');
-    assert.equal((await ask()).value, 'bad');
+    view.instances.push({ ...vault!, id: "i-10", address: "10.200.1.99", state: "pending" });
+    holes.add("i-2 10.200.1.99 22");
+    assert.equal((await ask()).value, "bad");
   });
 
-  it('knows nothing of a place that cannot be asked, and asks another machine there next time', async () => {
+  it("knows nothing of a place that cannot be asked, and asks another machine there next time", async () => {
     const { ask, silent, asked } = await setUp();
-    silent.add('i-5');
+    silent.add("i-5");
     const { value, why } = await ask();
-    assert.equal(value, 'unknown');
+    assert.equal(value, "unknown");
     assert.match(why!, /^peer-5 \(10\.200\.1\.15\) can't be checked: peer-5\..* can't be reached$/);
-    assert.equal((await ask()).value, 'good');
-    assert.deepEqual(asked.slice(3), ['i-2', 'i-6', 'i-8']);
+    assert.equal((await ask()).value, "good");
+    assert.deepEqual(asked.slice(3), ["i-2", "i-6", "i-8"]);
   });
 
-  it('knows nothing when AWS has told of no machines for long, and does not ask what a fault has killed', async () => {
-    const { ask, asked, context, clock } = await setUp({ select: { role: 'web', pick: 'all' } });
-    context.hits.push({ id: 'i-5' } as (typeof context.hits)[number]);
-    assert.equal((await ask()).value, 'good');
-    assert.deepEqual(asked, ['i-2', 'i-3', 'i-6', 'i-8', 'i-9']);
+  it("knows nothing when AWS has told of no machines for long, and does not ask what a fault has killed", async () => {
+    const { ask, asked, context, clock } = await setUp({ select: { role: "web", pick: "all" } });
+    context.hits.push({ id: "i-5" } as (typeof context.hits)[number]);
+    assert.equal((await ask()).value, "good");
+    assert.deepEqual(asked, ["i-2", "i-3", "i-6", "i-8", "i-9"]);
     await clock.advance(20_000);
-    assert.deepEqual((await ask()).why, 'the list of machines from AWS is out of date');
+    assert.deepEqual((await ask()).why, "the list of machines from AWS is out of date");
   });
 
-  it('refuses a wall with nobody on one of its sides, and what would be a scan', async () => {
+  it("refuses a wall with nobody on one of its sides, and what would be a scan", async () => {
     await assert.rejects(setUp({ to: undefined }), /say what must be out of reach/);
-    await assert.rejects(setUp({ to: { role: 'nosuch' } }), /matches nothing/);
-    await assert.rejects(setUp({ select: { role: 'vault' } }), /nothing to connect from/);
-    await assert.rejects(setUp({ ports: Array.from({ length: 60 }, (_, index) => index + 1) }), /360 connections .* the maximum is 256/);
+    await assert.rejects(setUp({ to: { role: "nosuch" } }), /matches nothing/);
+    await assert.rejects(setUp({ select: { role: "vault" } }), /nothing to connect from/);
+    await assert.rejects(
+      setUp({ ports: Array.from({ length: 60 }, (_, index) => index + 1) }),
+      /360 connections .* the maximum is 256/,
+    );
   });
 });

@@ -1,15 +1,15 @@
-import assert from 'node:assert/strict';
-import { journalWords } from '../../../reports/words/journal.ts';
-import { PodAsker } from '../../../runner/execution/ask-pods.ts';
-import type { HitTarget } from '../../../runner/kinds/strikes.ts';
-import type { RegisteredTarget } from '../../../runner/platform/clients/load-balancing.ts';
-import type { AskablePod } from '../../../runner/platform/clients/pods.ts';
-import type { PlatformWatch } from '../../../runner/platform/platform-view.ts';
-import targetsHealthy from '../../../runner/probes/targets-healthy.ts';
-import { FakeAws } from '../faults/fake-aws.ts';
-import { samplePlatform } from '../sample-platform.ts';
-import { simulatedClock } from '../simulated-clock.ts';
-import { askOnce, sampleContext } from './sample-fleet.ts';
+import assert from "node:assert/strict";
+import { journalWords } from "../../../reports/words/journal.ts";
+import { PodAsker } from "../../../runner/execution/ask-pods.ts";
+import type { HitTarget } from "../../../runner/kinds/strikes.ts";
+import type { RegisteredTarget } from "../../../runner/platform/clients/load-balancing.ts";
+import type { AskablePod } from "../../../runner/platform/clients/pods.ts";
+import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
+import targetsHealthy from "../../../runner/probes/targets-healthy.ts";
+import { FakeAws } from "../faults/fake-aws.ts";
+import { samplePlatform } from "../sample-platform.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { askOnce, sampleContext } from "./sample-fleet.ts";
 
 interface SetUp {
   readonly select?: { names: string[] };
@@ -22,152 +22,217 @@ interface SetUp {
 
 const noticedMs = 25_000;
 
-async function setUp({ first = 'i-1', silent, ...spec }: SetUp = {}) {
+async function setUp({ first = "i-1", silent, ...spec }: SetUp = {}) {
   const aws = new FakeAws();
-  const targets = (...ids: string[]): RegisteredTarget[] => ids.map((id) => ({ id, state: 'healthy', port: 80, checkPort: 8080 }));
-  const targetType = first === 'i-1' ? 'instance' : 'ip';
+  const targets = (...ids: string[]): RegisteredTarget[] =>
+    ids.map((id) => ({ id, state: "healthy", port: 80, checkPort: 8080 }));
+  const targetType = first === "i-1" ? "instance" : "ip";
   aws.targetGroups.push(
-    { arn: 'web', name: 'web', targetType, balancers: ['front'], attributes: {}, noticedMs, check: { timeoutMs: 1_000, http: { isTls: false, path: '/' } }, targets: targets(first, 'i-2', 'i-3', 'i-4') },
-    { arn: 'old', name: 'old', targetType: 'instance', balancers: ['front'], attributes: {}, targets: [] },
-    { arn: 'loose', name: 'loose', targetType: 'instance', balancers: [], attributes: {}, targets: targets('i-5') },
-    { arn: 'outer', name: 'outer', targetType: 'alb', balancers: ['outermost'], attributes: {}, targets: targets('front') },
+    {
+      arn: "web",
+      name: "web",
+      targetType,
+      balancers: ["front"],
+      attributes: {},
+      noticedMs,
+      check: { timeoutMs: 1_000, http: { isTls: false, path: "/" } },
+      targets: targets(first, "i-2", "i-3", "i-4"),
+    },
+    { arn: "old", name: "old", targetType: "instance", balancers: ["front"], attributes: {}, targets: [] },
+    { arn: "loose", name: "loose", targetType: "instance", balancers: [], attributes: {}, targets: targets("i-5") },
+    {
+      arn: "outer",
+      name: "outer",
+      targetType: "alb",
+      balancers: ["outermost"],
+      attributes: {},
+      targets: targets("front"),
+    },
   );
   const clock = simulatedClock();
-  const instances = samplePlatform().instances.map((one) => (one.id === 'i-1' ? { ...one, addresses: ['10.200.1.11', '10.200.9.9', 'ip-10-200-1-11.internal'], secondary: ['10.200.1.99', '10.200.8.16/28'] } : one));
+  const instances = samplePlatform().instances.map((one) =>
+    one.id === "i-1"
+      ? {
+          ...one,
+          addresses: ["10.200.1.11", "10.200.9.9", "ip-10-200-1-11.internal"],
+          secondary: ["10.200.1.99", "10.200.8.16/28"],
+        }
+      : one,
+  );
   const view = { instances, groups: [], askedMs: 0, seenMs: 0 };
-  const platform: PlatformWatch = { latest: () => view, next: async () => view, nextVolumes: async () => [], activities: () => [], close: async () => {} };
+  const platform: PlatformWatch = {
+    latest: () => view,
+    next: async () => view,
+    nextVolumes: async () => [],
+    activities: () => [],
+    close: async () => {},
+  };
   const sample = sampleContext(clock, { platform });
-  const ask = async ({ address }: AskablePod) => (silent!.has(address) ? ('silent' as const) : ('answers' as const));
-  const answers = silent && new PodAsker({ client: { ask, hasProxy: async () => true }, clock, nodes: [], planned: [], note: (fact) => sample.notes.push(journalWords.note(fact)) });
+  const ask = async ({ address }: AskablePod) => (silent!.has(address) ? ("silent" as const) : ("answers" as const));
+  const answers =
+    silent &&
+    new PodAsker({
+      client: { ask, hasProxy: async () => true },
+      clock,
+      nodes: [],
+      planned: [],
+      note: (fact) => sample.notes.push(journalWords.note(fact)),
+    });
   const context = { ...sample, world: aws.world(), answers };
-  const probe = await targetsHealthy.open({ kind: 'targets-healthy', ...spec }, context);
+  const probe = await targetsHealthy.open({ kind: "targets-healthy", ...spec }, context);
   const [web] = aws.targetGroups;
-  const set = (id: string, state: string): void => void web!.targets.splice(web!.targets.findIndex((one) => one.id === id), 1, { ...web!.targets.find((one) => one.id === id)!, state });
-  const hit = (more: Partial<HitTarget>): void => void context.hits.splice(0, 1, { kind: 'instance', id: 'i-1', name: 'peer-1', sentMs: clock.now(), ...more } as HitTarget);
+  const set = (id: string, state: string): void =>
+    void web!.targets.splice(
+      web!.targets.findIndex((one) => one.id === id),
+      1,
+      { ...web!.targets.find((one) => one.id === id)!, state },
+    );
+  const hit = (more: Partial<HitTarget>): void =>
+    void context.hits.splice(0, 1, {
+      kind: "instance",
+      id: "i-1",
+      name: "peer-1",
+      sentMs: clock.now(),
+      ...more,
+    } as HitTarget);
   return { aws, clock, context, view, answers, hit, web: web!, set, ask: () => askOnce(probe, clock) };
 }
 
-describe('targets-healthy', () => {
-  it('is good while as many are healthy as at the start, whoever they are', async () => {
+describe("targets-healthy", () => {
+  it("is good while as many are healthy as at the start, whoever they are", async () => {
     const { ask, set, web } = await setUp();
-    assert.equal((await ask()).value, 'good');
-    set('i-2', 'draining');
-    assert.equal((await ask()).why, 'web: 3 of 4 targets healthy');
-    web.targets.push({ id: 'i-9', state: 'initial' });
-    assert.equal((await ask()).value, 'bad');
-    set('i-9', 'healthy');
-    assert.equal((await ask()).value, 'good');
+    assert.equal((await ask()).value, "good");
+    set("i-2", "draining");
+    assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
+    web.targets.push({ id: "i-9", state: "initial" });
+    assert.equal((await ask()).value, "bad");
+    set("i-9", "healthy");
+    assert.equal((await ask()).value, "good");
   });
 
-  it('is content with as many as the drill says', async () => {
-    const { ask, set } = await setUp({ atLeast: '50%' });
-    for (const id of ['i-1', 'i-2']) set(id, 'unhealthy');
-    assert.equal((await ask()).value, 'good');
-    set('i-3', 'unhealthy');
-    assert.equal((await ask()).why, 'web: 1 of 2 targets healthy');
+  it("is content with as many as the drill says", async () => {
+    const { ask, set } = await setUp({ atLeast: "50%" });
+    for (const id of ["i-1", "i-2"]) set(id, "unhealthy");
+    assert.equal((await ask()).value, "good");
+    set("i-3", "unhealthy");
+    assert.equal((await ask()).why, "web: 1 of 2 targets healthy");
   });
 
   for (const [what, first, more] of [
-    ['itself', 'i-1', {}],
-    ['its address', '10.200.1.11', {}],
-    ['the address of another interface', '10.200.9.9', {}],
-    ['a secondary address, as that of a pod', '10.200.1.99', {}],
-    ['an address of a range that it has for pods', '10.200.8.20', {}],
-    ['its address, where the machine is hit as a node', '10.200.1.11', { kind: 'node', id: 'uid', name: 'ip-10-200-1-11.internal' }],
+    ["itself", "i-1", {}],
+    ["its address", "10.200.1.11", {}],
+    ["the address of another interface", "10.200.9.9", {}],
+    ["a secondary address, as that of a pod", "10.200.1.99", {}],
+    ["an address of a range that it has for pods", "10.200.8.20", {}],
+    [
+      "its address, where the machine is hit as a node",
+      "10.200.1.11",
+      { kind: "node", id: "uid", name: "ip-10-200-1-11.internal" },
+    ],
   ] as const) {
     it(`does not take the word of the load balancer for a machine that a fault has killed, if the target is ${what}`, async () => {
       const { ask, clock, hit } = await setUp({ first });
       hit(more);
-      assert.equal((await ask()).why, 'web: 3 of 4 targets healthy');
+      assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
       await clock.advance(10 * noticedMs);
-      assert.equal((await ask()).value, 'bad', 'however long it is called healthy');
+      assert.equal((await ask()).value, "bad", "however long it is called healthy");
     });
   }
 
-  it('does not count a pod that was killed, or cut off, by its own address', async () => {
-    const { ask, hit } = await setUp({ first: '10.200.1.99' });
-    const pod = { kind: 'pod', id: 'uid', name: 'web-1', addresses: ['10.200.1.99'] } as const;
+  it("does not count a pod that was killed, or cut off, by its own address", async () => {
+    const { ask, hit } = await setUp({ first: "10.200.1.99" });
+    const pod = { kind: "pod", id: "uid", name: "web-1", addresses: ["10.200.1.99"] } as const;
     for (const how of [{}, { survives: true, silenced: true }] as const) {
       hit({ ...pod, ...how });
-      assert.equal((await ask()).why, 'web: 3 of 4 targets healthy');
+      assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
     }
   });
 
-  it('believes that an address is back once it was seen unhealthy since, or another machine has had it for long enough', async () => {
-    const { ask, clock, hit, set, view } = await setUp({ first: '10.200.1.11' });
+  it("believes that an address is back once it was seen unhealthy since, or another machine has had it for long enough", async () => {
+    const { ask, clock, hit, set, view } = await setUp({ first: "10.200.1.11" });
     hit({});
-    set('10.200.1.11', 'unhealthy');
-    assert.equal((await ask()).value, 'bad');
-    set('10.200.1.11', 'healthy');
-    assert.equal((await ask()).value, 'good');
+    set("10.200.1.11", "unhealthy");
+    assert.equal((await ask()).value, "bad");
+    set("10.200.1.11", "healthy");
+    assert.equal((await ask()).value, "good");
     hit({ sentMs: clock.now() + 1 });
-    assert.equal((await ask()).value, 'bad');
-    view.instances.push({ ...view.instances[0]!, id: 'i-10' });
-    assert.equal((await ask()).value, 'unknown');
+    assert.equal((await ask()).value, "bad");
+    view.instances.push({ ...view.instances[0]!, id: "i-10" });
+    assert.equal((await ask()).value, "unknown");
     await clock.advance(noticedMs);
-    assert.equal((await ask()).value, 'good');
+    assert.equal((await ask()).value, "good");
   });
 
-  it('counts a machine that was silenced for a while when it was checked often enough since', async () => {
+  it("counts a machine that was silenced for a while when it was checked often enough since", async () => {
     const { ask, clock, hit } = await setUp();
     const silenced = { survives: true, silenced: true, sentMs: clock.now() } as const;
     hit(silenced);
-    assert.equal((await ask()).value, 'bad');
+    assert.equal((await ask()).value, "bad");
     await clock.advance(noticedMs);
-    assert.equal((await ask()).value, 'bad', 'whatever is reported meanwhile');
+    assert.equal((await ask()).value, "bad", "whatever is reported meanwhile");
     hit({ ...silenced, restoredMs: clock.now() });
-    assert.equal((await ask()).value, 'unknown');
+    assert.equal((await ask()).value, "unknown");
     await clock.advance(noticedMs);
-    assert.equal((await ask()).value, 'good');
+    assert.equal((await ask()).value, "good");
   });
 
-  it('does not know for a while how a machine is of which a process was paused, and not at all minds one that only loses its disk', async () => {
+  it("does not know for a while how a machine is of which a process was paused, and not at all minds one that only loses its disk", async () => {
     const { ask, clock, hit } = await setUp();
     hit({ survives: true });
-    assert.equal((await ask()).value, 'good');
-    hit({ kind: 'process', id: 'i-1/nginx', machine: 'i-1', survives: true, silenced: true });
-    assert.equal((await ask()).value, 'unknown');
+    assert.equal((await ask()).value, "good");
+    hit({ kind: "process", id: "i-1/nginx", machine: "i-1", survives: true, silenced: true });
+    assert.equal((await ask()).value, "unknown");
     await clock.advance(noticedMs);
-    assert.equal((await ask()).value, 'good');
+    assert.equal((await ask()).value, "good");
   });
 
-  it('asks targets by the health check of their group, and counts one that was silenced once it answers', async () => {
-    const silent = new Set(['10.200.1.13']);
+  it("asks targets by the health check of their group, and counts one that was silenced once it answers", async () => {
+    const silent = new Set(["10.200.1.13"]);
     const { ask, answers, clock, context, hit } = await setUp({ silent });
     await clock.advance(3_000);
     const { workloads } = answers!.begin()[0]!;
-    assert.deepEqual(workloads.map(({ workload, pods, way }) => [workload, pods, way]), [['target group web', 3, 'direct'], ['target group web', 1, undefined]], 'one has not answered, and is not asked any more');
-    assert.equal((await ask()).value, 'good');
-    silent.add('10.200.1.12');
+    assert.deepEqual(
+      workloads.map(({ workload, pods, way }) => [workload, pods, way]),
+      [
+        ["target group web", 3, "direct"],
+        ["target group web", 1, undefined],
+      ],
+      "one has not answered, and is not asked any more",
+    );
+    assert.equal((await ask()).value, "good");
+    silent.add("10.200.1.12");
     await clock.advance(3_000);
-    assert.equal((await ask()).why, 'web: 3 of 4 targets healthy');
-    silent.delete('10.200.1.12');
+    assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
+    silent.delete("10.200.1.12");
     await clock.advance(2_000);
-    assert.equal((await ask()).value, 'good');
+    assert.equal((await ask()).value, "good");
     const silenced = { survives: true, silenced: true, sentMs: clock.now() } as const;
     hit(silenced);
-    assert.equal((await ask()).value, 'bad', 'firedrill itself may get through all the same');
+    assert.equal((await ask()).value, "bad", "firedrill itself may get through all the same");
     await clock.advance(1);
     hit({ ...silenced, restoredMs: clock.now() });
-    assert.equal((await ask()).value, 'unknown');
+    assert.equal((await ask()).value, "unknown");
     await clock.advance(2_000);
-    assert.equal((await ask()).value, 'good');
+    assert.equal((await ask()).value, "good");
     assert.deepEqual(context.notes, []);
     answers!.close();
   });
 
-  it('looks behind a load balancer that is the target of another one', async () => {
-    const { ask, aws, hit, set } = await setUp({ select: { names: ['outer'] } });
+  it("looks behind a load balancer that is the target of another one", async () => {
+    const { ask, aws, hit, set } = await setUp({ select: { names: ["outer"] } });
     hit({});
-    assert.equal((await ask()).value, 'good', 'three are left');
-    for (const id of ['i-2', 'i-3', 'i-4']) set(id, 'unhealthy');
-    assert.equal((await ask()).why, 'outer: 0 of 1 targets healthy');
-    assert.equal(aws.targetGroups.at(-1)!.targets[0]!.state, 'healthy');
+    assert.equal((await ask()).value, "good", "three are left");
+    for (const id of ["i-2", "i-3", "i-4"]) set(id, "unhealthy");
+    assert.equal((await ask()).why, "outer: 0 of 1 targets healthy");
+    assert.equal(aws.targetGroups.at(-1)!.targets[0]!.state, "healthy");
   });
 
-  it('refuses groups that there are not, and those where nothing could be lost', async () => {
-    await assert.rejects(setUp({ select: { names: ['shop'] } }), /there is no target group shop; there are web, old, loose, outer/);
-    await assert.rejects(setUp({ select: { names: ['old'] } }), /target group old has no healthy target/);
-    assert.equal((await (await setUp({ select: { names: ['loose'] } })).ask()).value, 'good');
+  it("refuses groups that there are not, and those where nothing could be lost", async () => {
+    await assert.rejects(
+      setUp({ select: { names: ["shop"] } }),
+      /there is no target group shop; there are web, old, loose, outer/,
+    );
+    await assert.rejects(setUp({ select: { names: ["old"] } }), /target group old has no healthy target/);
+    assert.equal((await (await setUp({ select: { names: ["loose"] } })).ask()).value, "good");
   });
 });

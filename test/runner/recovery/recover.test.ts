@@ -1,47 +1,69 @@
-import assert from 'node:assert/strict';
-import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { realClock } from '../../../runner/core/clock.ts';
-import { ExpectedError } from '../../../runner/core/errors.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import type { UndoRecord } from '../../../runner/core/plan.ts';
-import { openJournal } from '../../../runner/journal/journal-file.ts';
-import { readJournal } from '../../../runner/journal/read-journal.ts';
-import type { Probe } from '../../../runner/kinds/probe.ts';
-import { refusal } from '../../../runner/platform/clients/kubernetes-failure.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { deleteLeftovers, howToRecover, leftRuns, NotBegun, readLeftRun, recover, type RecoverInput } from '../../../runner/recovery/recover.ts';
-import { judge } from '../../judged.ts';
-import { Service, serviceKinds } from '../engine.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
-import { sampleScenario } from '../sample-scenario.ts';
-import { simulatedClock } from '../simulated-clock.ts';
+import assert from "node:assert/strict";
+import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { realClock } from "../../../runner/core/clock.ts";
+import { ExpectedError } from "../../../runner/core/errors.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import type { UndoRecord } from "../../../runner/core/plan.ts";
+import { openJournal } from "../../../runner/journal/journal-file.ts";
+import { readJournal } from "../../../runner/journal/read-journal.ts";
+import type { Probe } from "../../../runner/kinds/probe.ts";
+import { refusal } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import {
+  deleteLeftovers,
+  howToRecover,
+  leftRuns,
+  NotBegun,
+  readLeftRun,
+  recover,
+  type RecoverInput,
+} from "../../../runner/recovery/recover.ts";
+import { judge } from "../../judged.ts";
+import { Service, serviceKinds } from "../engine.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleScenario } from "../sample-scenario.ts";
+import { simulatedClock } from "../simulated-clock.ts";
 
-describe('what a dead run has left', () => {
+describe("what a dead run has left", () => {
   let out: string;
   let service: Service;
   const environment = sampleEnvironment({ aws: undefined, etcd: undefined });
   const world = { environment, mask: createMask() } as World;
   beforeEach(async () => {
-    out = await mkdtemp(join(tmpdir(), 'firedrill-runs-'));
+    out = await mkdtemp(join(tmpdir(), "firedrill-runs-"));
     service = new Service();
   });
   afterEach(() => rm(out, { recursive: true }));
 
   /** A run that has injected these faults and undone some, and then died. */
-  async function deadRun({ id = 'run-1', faults = ['a', 'b'], underWay = [] as string[], undone = [] as string[], kind = 'stop', name = 'staging' } = {}): Promise<string> {
+  async function deadRun({
+    id = "run-1",
+    faults = ["a", "b"],
+    underWay = [] as string[],
+    undone = [] as string[],
+    kind = "stop",
+    name = "staging",
+  } = {}): Promise<string> {
     const journal = await openJournal({ folder: join(out, id), clock: realClock, mask: createMask() });
-    journal.append('run.started', {
-      version: 1, run: id, firedrill: '0', node: '0', command: 'firedrill run drill', seed: 1, scenario: sampleScenario(), source: 'drill',
+    journal.append("run.started", {
+      version: 1,
+      run: id,
+      firedrill: "0",
+      node: "0",
+      command: "firedrill run drill",
+      seed: 1,
+      scenario: sampleScenario(),
+      source: "drill",
       environment: { ...environment, name },
     });
     for (const fault of faults) {
       service.broken.add(fault);
-      journal.append('fault.intent', { fault, kind, says: 'stop it', sum: '', targets: [], undo: { service: fault } });
-      if (!underWay.includes(fault)) journal.append('fault.injected', { fault });
+      journal.append("fault.intent", { fault, kind, says: "stop it", sum: "", targets: [], undo: { service: fault } });
+      if (!underWay.includes(fault)) journal.append("fault.injected", { fault });
     }
-    for (const fault of undone) journal.append('fault.undone', { fault, verified: true, said: 'done' });
+    for (const fault of undone) journal.append("fault.undone", { fault, verified: true, said: "done" });
     await journal.close();
     return journal.folder;
   }
@@ -55,156 +77,234 @@ describe('what a dead run has left', () => {
       world,
       kinds: serviceKinds(service),
       clock,
-      by: 'firedrill recover',
+      by: "firedrill recover",
       onUndone: ({ id }, { verified }) => recovered.push(`${id} ${verified}`),
       note: (text) => notes.push(text),
     });
   };
 
-  it('is undone, last first, and written into its journal', async () => {
+  it("is undone, last first, and written into its journal", async () => {
     const folder = await deadRun();
     assert.deepEqual(await recoverNow(folder), []);
-    assert.deepEqual(service.log, ['undo b', 'undo a']);
-    assert.deepEqual(recovered, ['b true', 'a true']);
+    assert.deepEqual(service.log, ["undo b", "undo a"]);
+    assert.deepEqual(recovered, ["b true", "a true"]);
     const entries = [...readJournal(folder).entries];
-    assert.deepEqual(entries.map(({ seq }) => seq), entries.map((_, index) => index));
-    assert.ok(entries.every(({ t }, index) => index === 0 || t >= entries[index - 1]!.t), 'the run\'s clock goes on');
+    assert.deepEqual(
+      entries.map(({ seq }) => seq),
+      entries.map((_, index) => index),
+    );
+    assert.ok(
+      entries.every(({ t }, index) => index === 0 || t >= entries[index - 1]!.t),
+      "the run's clock goes on",
+    );
     assert.ok(judge(entries).faults.every(({ open }) => !open));
   });
 
-  it('is undone though an API server that is starting forbids everything for a moment, but not where that lasts', async () => {
+  it("is undone though an API server that is starting forbids everything for a moment, but not where that lasts", async () => {
     const recoverAfter = async (id: string, refusals: number): Promise<string[]> => {
       const clock = simulatedClock();
       let asked = 0;
-      const clusterUid = async (): Promise<string> => ((asked += 1) <= refusals ? Promise.reject(refusal(403, '', { verb: 'get', resource: 'namespaces' }, 'staging')) : 'k');
+      const clusterUid = async (): Promise<string> =>
+        (asked += 1) <= refusals
+          ? Promise.reject(refusal(403, "", { verb: "get", resource: "namespaces" }, "staging"))
+          : "k";
       const kinds = serviceKinds(service);
-      const starting = { ...world, environment: { ...environment, kubernetes: { clusterUid: 'k' } }, kubernetes: async () => ({ clusterUid }), onChange() {} } as unknown as World;
-      const run = await readLeftRun(await deadRun({ id, faults: ['a'] }));
+      const starting = {
+        ...world,
+        environment: { ...environment, kubernetes: { clusterUid: "k" } },
+        kubernetes: async () => ({ clusterUid }),
+        onChange() {},
+      } as unknown as World;
+      const run = await readLeftRun(await deadRun({ id, faults: ["a"] }));
       // The journal is a real file, which takes real time.
       const quick = { ...realClock, now: clock.now, sleep: (ms: number) => clock.until(clock.sleep(ms)) };
-      return recover({ run, world: starting, kinds: { ...kinds, faults: { stop: { ...kinds.faults['stop']!, needs: ['kubernetes'] } } }, clock: quick, by: 'firedrill recover', onUndone() {}, note() {} });
+      return recover({
+        run,
+        world: starting,
+        kinds: { ...kinds, faults: { stop: { ...kinds.faults["stop"]!, needs: ["kubernetes"] } } },
+        clock: quick,
+        by: "firedrill recover",
+        onUndone() {},
+        note() {},
+      });
     };
-    assert.deepEqual(await recoverAfter('run-1', 3), []);
-    await assert.rejects(recoverAfter('run-2', Infinity), /is not allowed for these credentials \(403\)/);
+    assert.deepEqual(await recoverAfter("run-1", 3), []);
+    await assert.rejects(recoverAfter("run-2", Infinity), /is not allowed for these credentials \(403\)/);
   });
 
-  it('is undone last where its injection was cut short, once its last call must have arrived', async () => {
-    const folder = await deadRun({ underWay: ['b'] });
+  it("is undone last where its injection was cut short, once its last call must have arrived", async () => {
+    const folder = await deadRun({ underWay: ["b"] });
     const waits: { readonly ms: number; readonly after: readonly string[] }[] = [];
     const sleep = async (ms: number): Promise<void> => void (ms > 0 && waits.push({ ms, after: [...service.log] }));
     assert.deepEqual(await recoverNow(folder, { ...realClock, sleep }), []);
-    assert.deepEqual(service.log, ['undo a', 'undo b']);
-    assert.deepEqual(waits.map(({ ms, after }) => [Math.ceil(ms / 5_000), after]), [[2, ['undo a']]]);
-    assert.deepEqual(notes, ['the run died while injecting b: the undo starts in 10 s, since its last call may still be in flight']);
+    assert.deepEqual(service.log, ["undo a", "undo b"]);
+    assert.deepEqual(
+      waits.map(({ ms, after }) => [Math.ceil(ms / 5_000), after]),
+      [[2, ["undo a"]]],
+    );
+    assert.deepEqual(notes, [
+      "the run died while injecting b: the undo starts in 10 s, since its last call may still be in flight",
+    ]);
   });
 
-  it('is nothing any more the second time, which changes nothing', async () => {
+  it("is nothing any more the second time, which changes nothing", async () => {
     const folder = await deadRun();
     await recoverNow(folder);
-    const before = await readFile(join(folder, 'journal.ndjson'), 'utf8');
+    const before = await readFile(join(folder, "journal.ndjson"), "utf8");
     assert.deepEqual(await recoverNow(folder), []);
-    assert.equal(await readFile(join(folder, 'journal.ndjson'), 'utf8'), before);
-    assert.deepEqual(service.log, ['undo b', 'undo a']);
+    assert.equal(await readFile(join(folder, "journal.ndjson"), "utf8"), before);
+    assert.deepEqual(service.log, ["undo b", "undo a"]);
   });
 
-  it('is left alone when AWS answers from another region than the one that is named', async () => {
+  it("is left alone when AWS answers from another region than the one that is named", async () => {
     const folder = await deadRun();
-    const elsewhere = { environment: sampleEnvironment(), sts: async () => ({ accountId: async () => '123456789012' }), ec2: async () => ({ regions: async () => ['us-east-1'] }) } as unknown as World;
-    const recovering = recover({ run: await readLeftRun(folder), world: elsewhere, kinds: serviceKinds(service), clock: realClock, by: 'firedrill recover', onUndone: () => {}, note: () => {} });
-    await assert.rejects(recovering, { message: /^refused: AWS answers from region us-east-1, the environment file names eu-west-1/, exitCode: 3 });
+    const elsewhere = {
+      environment: sampleEnvironment(),
+      sts: async () => ({ accountId: async () => "123456789012" }),
+      ec2: async () => ({ regions: async () => ["us-east-1"] }),
+    } as unknown as World;
+    const recovering = recover({
+      run: await readLeftRun(folder),
+      world: elsewhere,
+      kinds: serviceKinds(service),
+      clock: realClock,
+      by: "firedrill recover",
+      onUndone: () => {},
+      note: () => {},
+    });
+    await assert.rejects(recovering, {
+      message: /^refused: AWS answers from region us-east-1, the environment file names eu-west-1/,
+      exitCode: 3,
+    });
     assert.deepEqual(service.log, []);
     assert.equal((await readLeftRun(folder)).open.length, 2);
   });
 
-  it('is undone by what its injection has learned', async () => {
-    const folder = await deadRun({ faults: ['a'] });
+  it("is undone by what its injection has learned", async () => {
+    const folder = await deadRun({ faults: ["a"] });
     const dead = await openJournal({ folder, clock: realClock, mask: createMask(), after: { seq: 9, t: 1 } });
-    dead.append('fault.amended', { fault: 'a', undo: { service: 'a', learned: 'id-1' } });
+    dead.append("fault.amended", { fault: "a", undo: { service: "a", learned: "id-1" } });
     await dead.close();
     await recoverNow(folder);
-    assert.deepEqual(service.log, ['undo a id-1']);
+    assert.deepEqual(service.log, ["undo a id-1"]);
   });
 
-  it('is only what was not seen to be undone', async () => {
-    const folder = await deadRun({ undone: ['b'] });
+  it("is only what was not seen to be undone", async () => {
+    const folder = await deadRun({ undone: ["b"] });
     await recoverNow(folder);
-    assert.deepEqual(service.log, ['undo a']);
+    assert.deepEqual(service.log, ["undo a"]);
   });
 
-  it('is found behind a last line that was cut short', async () => {
+  it("is found behind a last line that was cut short", async () => {
     const folder = await deadRun();
-    await appendFile(join(folder, 'journal.ndjson'), '{"seq":99,"type":"obser');
+    await appendFile(join(folder, "journal.ndjson"), '{"seq":99,"type":"obser');
     await recoverNow(folder);
-    assert.deepEqual(service.log, ['undo b', 'undo a']);
+    assert.deepEqual(service.log, ["undo b", "undo a"]);
     assert.equal((await readLeftRun(folder)).open.length, 0);
   });
 
-  it('is said to need a human when this firedrill does not know its kind', async () => {
-    const folder = await deadRun({ faults: ['a'], kind: 'of-the-future' });
+  it("is said to need a human when this firedrill does not know its kind", async () => {
+    const folder = await deadRun({ faults: ["a"], kind: "of-the-future" });
     assert.match((await recoverNow(folder)).join(), /fault a: this firedrill has no fault of kind of-the-future/);
     assert.equal((await readLeftRun(folder)).open.length, 1);
   });
 
-  it('has the keys of probes in it, which are deleted after the faults, and keep no run out', async () => {
-    const folder = await deadRun({ undone: ['b'] });
+  it("has the keys of probes in it, which are deleted after the faults, and keep no run out", async () => {
+    const folder = await deadRun({ undone: ["b"] });
     const dead = await openJournal({ folder, clock: realClock, mask: createMask(), after: { seq: 9, t: 1 } });
-    dead.append('probe.leaves', { probe: 'lies', kind: 'keeps', says: 'keys below a/ in etcd', undo: { prefix: 'a/' } });
-    dead.append('probe.leaves', { probe: 'clean', kind: 'keeps', says: 'keys below b/ in etcd', undo: { prefix: 'b/' } });
-    dead.append('probe.cleaned', { probe: 'clean', verified: true, said: 'deleted' });
+    dead.append("probe.leaves", {
+      probe: "lies",
+      kind: "keeps",
+      says: "keys below a/ in etcd",
+      undo: { prefix: "a/" },
+    });
+    dead.append("probe.leaves", {
+      probe: "clean",
+      kind: "keeps",
+      says: "keys below b/ in etcd",
+      undo: { prefix: "b/" },
+    });
+    dead.append("probe.cleaned", { probe: "clean", verified: true, said: "deleted" });
     await dead.close();
     const deleted: unknown[] = [];
-    const keeps = { undo: async (record: UndoRecord) => `deleted ${String(deleted.push(record['prefix']))}` } as unknown as Probe;
+    const keeps = {
+      undo: async (record: UndoRecord) => `deleted ${String(deleted.push(record["prefix"]))}`,
+    } as unknown as Probe;
     const lines: string[] = [];
     const kinds = { ...serviceKinds(service), probes: { keeps } };
-    const input = { world, kinds, clock: realClock, by: 'firedrill recover', onUndone: ({ of, id }, { verified }) => void lines.push(`${of} ${id} ${verified}`), note: () => {} } satisfies Omit<RecoverInput, 'run'>;
+    const input = {
+      world,
+      kinds,
+      clock: realClock,
+      by: "firedrill recover",
+      onUndone: ({ of, id }, { verified }) => void lines.push(`${of} ${id} ${verified}`),
+      note: () => {},
+    } satisfies Omit<RecoverInput, "run">;
     assert.deepEqual(await recover({ ...input, run: await readLeftRun(folder) }), []);
     assert.deepEqual(await deleteLeftovers({ ...input, run: await readLeftRun(folder) }), []);
-    assert.deepEqual(lines, ['fault a true', 'probe lies true']);
-    assert.deepEqual(deleted, ['a/']);
+    assert.deepEqual(lines, ["fault a true", "probe lies true"]);
+    assert.deepEqual(deleted, ["a/"]);
     assert.deepEqual((await readLeftRun(folder)).leftovers, []);
 
-    const tidy = await deadRun({ id: 'run-2', faults: [] });
+    const tidy = await deadRun({ id: "run-2", faults: [] });
     const other = await openJournal({ folder: tidy, clock: realClock, mask: createMask(), after: { seq: 9, t: 1 } });
-    other.append('probe.leaves', { probe: 'lies', kind: 'keeps', says: 'keys below a/ in etcd', undo: { prefix: 'a/' } });
+    other.append("probe.leaves", {
+      probe: "lies",
+      kind: "keeps",
+      says: "keys below a/ in etcd",
+      undo: { prefix: "a/" },
+    });
     await other.close();
     assert.deepEqual(await leftRuns(out, environment), []);
   });
 
-  it('keeps the next run out, in the same environment only', async () => {
-    const folder = await deadRun({ id: '2-second' });
-    await deadRun({ id: '1-first', faults: ['a'] });
-    await deadRun({ id: '3-clean', undone: ['a', 'b'] });
-    await deadRun({ id: '4-elsewhere', name: 'elsewhere' });
+  it("keeps the next run out, in the same environment only", async () => {
+    const folder = await deadRun({ id: "2-second" });
+    await deadRun({ id: "1-first", faults: ["a"] });
+    await deadRun({ id: "3-clean", undone: ["a", "b"] });
+    await deadRun({ id: "4-elsewhere", name: "elsewhere" });
     const left = await leftRuns(out, environment);
-    assert.deepEqual(left.map(({ started }) => started.run), ['2-second', '1-first']);
-    assert.equal(howToRecover(left[0]!), `run 2-second did not undo faults a, b; recover with: firedrill recover 2-second --out ${out}`);
+    assert.deepEqual(
+      left.map(({ started }) => started.run),
+      ["2-second", "1-first"],
+    );
+    assert.equal(
+      howToRecover(left[0]!),
+      `run 2-second did not undo faults a, b; recover with: firedrill recover 2-second --out ${out}`,
+    );
     await recoverNow(folder);
-    assert.deepEqual((await leftRuns(out, environment)).map(({ started }) => started.run), ['1-first']);
+    assert.deepEqual(
+      (await leftRuns(out, environment)).map(({ started }) => started.run),
+      ["1-first"],
+    );
     // What was clean when somebody looked may have gone on, and died later.
-    await rm(join(out, '3-clean'), { recursive: true });
-    await deadRun({ id: '3-clean', faults: ['a'] });
-    assert.deepEqual((await leftRuns(out, environment)).map(({ started }) => started.run), ['3-clean', '1-first']);
+    await rm(join(out, "3-clean"), { recursive: true });
+    await deadRun({ id: "3-clean", faults: ["a"] });
+    assert.deepEqual(
+      (await leftRuns(out, environment)).map(({ started }) => started.run),
+      ["3-clean", "1-first"],
+    );
   });
 
-  it('is nothing where the run died in the first line of its journal, and unknown where that is something else', async () => {
-    const folder = join(out, '1-early');
+  it("is nothing where the run died in the first line of its journal, and unknown where that is something else", async () => {
+    const folder = join(out, "1-early");
     await mkdir(folder);
     const says = async (text: string): Promise<unknown> => {
-      await writeFile(join(folder, 'journal.ndjson'), text);
+      await writeFile(join(folder, "journal.ndjson"), text);
       return readLeftRun(folder).catch((error: unknown) => error);
     };
-    for (const text of ['', '{', '{"seq":1,"t":0,"type":"run.star']) {
+    for (const text of ["", "{", '{"seq":1,"t":0,"type":"run.star']) {
       const error = await says(text);
       assert.ok(error instanceof NotBegun, text);
-      assert.equal(error.message, 'run 1-early has left nothing to undo: it crashed during start-up');
+      assert.equal(error.message, "run 1-early has left nothing to undo: it crashed during start-up");
     }
-    for (const text of ['hello', 'hello\nworld\n', '\n', '{"seq":1,"t":0,"type":"phase"}\n']) {
+    for (const text of ["hello", "hello\nworld\n", "\n", '{"seq":1,"t":0,"type":"phase"}\n']) {
       const error = await says(text);
       assert.ok(error instanceof ExpectedError && !(error instanceof NotBegun), text);
     }
   });
 
-  it('is nothing in a folder that is not there', async () => {
-    assert.deepEqual(await leftRuns(join(out, 'nosuch')), []);
+  it("is nothing in a folder that is not there", async () => {
+    assert.deepEqual(await leftRuns(join(out, "nosuch")), []);
   });
 });

@@ -1,37 +1,37 @@
-import assert from 'node:assert/strict';
-import { ExpectedError } from '../../../runner/core/errors.ts';
-import type { Fault } from '../../../runner/kinds/fault.ts';
-import deploymentScale from '../../../runner/faults/deployment-scale.ts';
-import instanceIsolate from '../../../runner/faults/instance-isolate.ts';
-import instanceStop from '../../../runner/faults/instance-stop.ts';
-import networkDeny from '../../../runner/faults/network-deny.ts';
-import volumeDetach from '../../../runner/faults/volume-detach.ts';
-import zonePartition from '../../../runner/faults/zone-partition.ts';
-import { findTaggedResources, discoveryPermissions, untagByHand } from '../../../runner/recovery/tagged-resources.ts';
-import { inTags, ownershipOf, ownershipTagsFor, noRoomFor } from '../../../runner/recovery/ownership-tags.ts';
-import { sweep, titleOf, type Swept } from '../../../runner/recovery/sweep.ts';
-import type { World } from '../../../runner/platform/world.ts';
-import { FakeAws } from '../faults/fake-aws.ts';
-import { failure } from '../faults/fake-kubernetes.ts';
-import { seeded } from '../../../runner/core/rng.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
-import { simulatedClock } from '../simulated-clock.ts';
+import assert from "node:assert/strict";
+import { ExpectedError } from "../../../runner/core/errors.ts";
+import type { Fault } from "../../../runner/kinds/fault.ts";
+import deploymentScale from "../../../runner/faults/deployment-scale.ts";
+import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
+import instanceStop from "../../../runner/faults/instance-stop.ts";
+import networkDeny from "../../../runner/faults/network-deny.ts";
+import volumeDetach from "../../../runner/faults/volume-detach.ts";
+import zonePartition from "../../../runner/faults/zone-partition.ts";
+import { findTaggedResources, discoveryPermissions, untagByHand } from "../../../runner/recovery/tagged-resources.ts";
+import { inTags, ownershipOf, ownershipTagsFor, noRoomFor } from "../../../runner/recovery/ownership-tags.ts";
+import { sweep, titleOf, type Swept } from "../../../runner/recovery/sweep.ts";
+import type { World } from "../../../runner/platform/world.ts";
+import { FakeAws } from "../faults/fake-aws.ts";
+import { failure } from "../faults/fake-kubernetes.ts";
+import { seeded } from "../../../runner/core/rng.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import { simulatedClock } from "../simulated-clock.ts";
 
 // Each kind has a spec of its own.
 // oxlint-disable-next-line typescript/no-explicit-any
 const faults: Record<string, Fault<any>> = {
-  'deployment-scale': deploymentScale,
-  'instance-isolate': instanceIsolate,
-  'instance-stop': instanceStop,
-  'network-deny': networkDeny,
-  'volume-detach': volumeDetach,
-  'zone-partition': zonePartition,
+  "deployment-scale": deploymentScale,
+  "instance-isolate": instanceIsolate,
+  "instance-stop": instanceStop,
+  "network-deny": networkDeny,
+  "volume-detach": volumeDetach,
+  "zone-partition": zonePartition,
 };
-const inZone = { select: { role: 'etcd', zone: 'eu-west-1b' } };
+const inZone = { select: { role: "etcd", zone: "eu-west-1b" } };
 const peers = (...names: string[]) => ({ select: { names } });
-const web = { select: { owner: 'deployment/web' }, to: 1 };
+const web = { select: { owner: "deployment/web" }, to: 1 };
 
-describe('a sweep', () => {
+describe("a sweep", () => {
   let aws: FakeAws;
   let world: World;
   let clock: ReturnType<typeof simulatedClock>;
@@ -48,71 +48,116 @@ describe('a sweep', () => {
   });
 
   /** What a run has broken before it died. */
-  const left = async (run: string, kind: string, { select, ...own }: Record<string, unknown>, environment = world.environment): Promise<void> => {
+  const left = async (
+    run: string,
+    kind: string,
+    { select, ...own }: Record<string, unknown>,
+    environment = world.environment,
+  ): Promise<void> => {
     const fault = faults[kind]!;
-    const plan = await fault.plan({ id: `f-${kind}`, kind, select, ...fault.schema.parse(own) }, { inventory: aws.inventory(), lastsMs: 60_000, rng: seeded(1), world });
-    const context = { kind, world: { ...world, environment }, clock, run: { id: run, drill: 'd' }, signal: new AbortController().signal, note: () => {}, spare: () => {}, strike: (_ids: readonly string[], call: () => Promise<never>) => call(), amend: async () => {} };
+    const plan = await fault.plan(
+      { id: `f-${kind}`, kind, select, ...fault.schema.parse(own) },
+      { inventory: aws.inventory(), lastsMs: 60_000, rng: seeded(1), world },
+    );
+    const context = {
+      kind,
+      world: { ...world, environment },
+      clock,
+      run: { id: run, drill: "d" },
+      signal: new AbortController().signal,
+      note: () => {},
+      spare: () => {},
+      strike: (_ids: readonly string[], call: () => Promise<never>) => call(),
+      amend: async () => {},
+    };
     await clock.until(fault.inject(plan, context));
     await clock.advance(1_000);
   };
-  const swept = (only: Record<string, Fault> = faults, died: Parameters<typeof sweep>[0]['died'] = []): Promise<Swept> =>
+  const swept = (
+    only: Record<string, Fault> = faults,
+    died: Parameters<typeof sweep>[0]["died"] = [],
+  ): Promise<Swept> =>
     clock.until(
-      sweep({ world, kinds: { faults: only, probes: {} }, clock, died, note: (text) => void notes.push(text), onUndone: (found, { verified, said }) => lines.push(`${titleOf(found)}: ${verified} ${said}`) }),
+      sweep({
+        world,
+        kinds: { faults: only, probes: {} },
+        clock,
+        died,
+        note: (text) => void notes.push(text),
+        onUndone: (found, { verified, said }) => lines.push(`${titleOf(found)}: ${verified} ${said}`),
+      }),
     );
 
-  it('puts back what several dead runs have left, last injected first, and the second time finds nothing', async () => {
-    await left('run-1', 'zone-partition', inZone);
-    await left('run-2', 'instance-stop', peers('peer-1'));
-    await left('run-1', 'deployment-scale', web);
+  it("puts back what several dead runs have left, last injected first, and the second time finds nothing", async () => {
+    await left("run-1", "zone-partition", inZone);
+    await left("run-2", "instance-stop", peers("peer-1"));
+    await left("run-1", "deployment-scale", web);
     const { undone, forHuman } = await swept();
     assert.deepEqual(forHuman, []);
-    assert.deepEqual(undone.map(titleOf), ['fault f-deployment-scale (deployment-scale) of run run-1', 'fault f-instance-stop (instance-stop) of run run-2', 'fault f-zone-partition (zone-partition) of run run-1']);
-    assert.match(lines.join('\n'), /f-instance-stop .*: true started peer-1$/m);
+    assert.deepEqual(undone.map(titleOf), [
+      "fault f-deployment-scale (deployment-scale) of run run-1",
+      "fault f-instance-stop (instance-stop) of run run-2",
+      "fault f-zone-partition (zone-partition) of run run-1",
+    ]);
+    assert.match(lines.join("\n"), /f-instance-stop .*: true started peer-1$/m);
     assert.deepEqual(aws.state(), before);
     const changes = aws.changes.length;
     assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
     assert.equal(aws.changes.length, changes);
   });
 
-  it('looks on for what a run broke just before it died, as long as AWS may tell of its tags late', async () => {
-    aws.tellsLate({ ms: 60_000, only: 'tags' }, clock);
-    await left('run-1', 'instance-isolate', peers('peer-1'));
+  it("looks on for what a run broke just before it died, as long as AWS may tell of its tags late", async () => {
+    aws.tellsLate({ ms: 60_000, only: "tags" }, clock);
+    await left("run-1", "instance-isolate", peers("peer-1"));
     const renewed = new Date(clock.wall()).toISOString();
-    assert.deepEqual((await swept(faults, [{ run: 'run-1', renewed }])).undone.map(titleOf), ['fault f-instance-isolate (instance-isolate) of run run-1']);
-    assert.match(notes.join(), /^nothing found yet of what run run-1 broke: AWS may report tags up to 5 minutes late, so the search continues until \d\d:\d\d:\d\d UTC$/);
+    assert.deepEqual((await swept(faults, [{ run: "run-1", renewed }])).undone.map(titleOf), [
+      "fault f-instance-isolate (instance-isolate) of run run-1",
+    ]);
+    assert.match(
+      notes.join(),
+      /^nothing found yet of what run run-1 broke: AWS may report tags up to 5 minutes late, so the search continues until \d\d:\d\d:\d\d UTC$/,
+    );
     const startMs = clock.now();
-    assert.deepEqual((await swept(faults, [{ run: 'run-0', renewed: '2020-01-01T00:00:00Z' }])).undone, []);
-    assert.ok(clock.now() - startMs < 10_000, 'a run that died long ago is not waited for');
+    assert.deepEqual((await swept(faults, [{ run: "run-0", renewed: "2020-01-01T00:00:00Z" }])).undone, []);
+    assert.ok(clock.now() - startMs < 10_000, "a run that died long ago is not waited for");
   });
 
-  it('finds what is left with rights in named namespaces only, and says where it has looked', async () => {
-    await left('run-1', 'deployment-scale', web);
-    aws.kubernetes.readable = ['shop'];
+  it("finds what is left with rights in named namespaces only, and says where it has looked", async () => {
+    await left("run-1", "deployment-scale", web);
+    aws.kubernetes.readable = ["shop"];
     const { undone, forHuman } = await swept();
-    assert.deepEqual([undone.map(titleOf), forHuman], [['fault f-deployment-scale (deployment-scale) of run run-1'], []]);
+    assert.deepEqual(
+      [undone.map(titleOf), forHuman],
+      [["fault f-deployment-scale (deployment-scale) of run run-1"], []],
+    );
     assert.deepEqual(aws.state(), before);
-    assert.deepEqual(notes, ['Kubernetes was searched in namespace shop only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials']);
+    assert.deepEqual(notes, [
+      "Kubernetes was searched in namespace shop only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials",
+    ]);
   });
 
-  it('unwinds an isolation of what was isolated already', async () => {
-    await left('run-1', 'instance-isolate', peers('peer-4'));
-    await left('run-2', 'instance-isolate', peers('peer-4'));
+  it("unwinds an isolation of what was isolated already", async () => {
+    await left("run-1", "instance-isolate", peers("peer-4"));
+    await left("run-2", "instance-isolate", peers("peer-4"));
     assert.equal((await swept()).undone.length, 2);
     assert.deepEqual(aws.state(), before);
   });
 
-  it('cleans the marks of what is back in order', async () => {
-    await left('run-1', 'volume-detach', peers('peer-2'));
-    Object.assign(aws.volumes.get('vol-2')!, { state: 'in-use', attachment: { instanceId: 'i-2', state: 'attached', device: '/dev/xvdf' } });
+  it("cleans the marks of what is back in order", async () => {
+    await left("run-1", "volume-detach", peers("peer-2"));
+    Object.assign(aws.volumes.get("vol-2")!, {
+      state: "in-use",
+      attachment: { instanceId: "i-2", state: "attached", device: "/dev/xvdf" },
+    });
     const { undone } = await swept();
     assert.equal(undone.length, 1);
     assert.deepEqual(aws.state(), before);
   });
 
-  it('needs no human for tags that outlive what they were on', async () => {
+  it("needs no human for tags that outlive what they were on", async () => {
     aws.tagsOutlive = true;
-    await left('run-1', 'instance-isolate', peers('peer-4'));
-    await left('run-1', 'zone-partition', inZone);
+    await left("run-1", "instance-isolate", peers("peer-4"));
+    await left("run-1", "zone-partition", inZone);
     const { undone, forHuman } = await swept();
     assert.deepEqual([undone.length, forHuman], [2, []]);
     assert.deepEqual(aws.state(), before);
@@ -120,151 +165,210 @@ describe('a sweep', () => {
     assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
   });
 
-  it('needs no human for a volume that was deleted while it was detached', async () => {
+  it("needs no human for a volume that was deleted while it was detached", async () => {
     aws.tagsOutlive = true;
-    await left('run-1', 'volume-detach', peers('peer-2'));
-    aws.deleteVolume('vol-2');
+    await left("run-1", "volume-detach", peers("peer-2"));
+    aws.deleteVolume("vol-2");
     assert.deepEqual((await swept()).forHuman, []);
     await clock.advance(600_000);
     assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
   });
 
-  it('does not look for a dead machine', async () => {
-    await left('run-1', 'instance-stop', peers('peer-2'));
-    aws.instances.get('i-2')!.state = 'terminated';
+  it("does not look for a dead machine", async () => {
+    await left("run-1", "instance-stop", peers("peer-2"));
+    aws.instances.get("i-2")!.state = "terminated";
     assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
   });
 
-  it('deletes a policy whose pods are gone', async () => {
-    await left('run-1', 'network-deny', { select: { owner: 'deployment/web', pick: 1 } });
-    const policies = () => [...aws.kubernetes.objects.keys()].filter((key) => key.startsWith('networkpolicies'));
+  it("deletes a policy whose pods are gone", async () => {
+    await left("run-1", "network-deny", { select: { owner: "deployment/web", pick: 1 } });
+    const policies = () => [...aws.kubernetes.objects.keys()].filter((key) => key.startsWith("networkpolicies"));
     assert.equal(policies().length, 1);
-    for (const [key, object] of aws.kubernetes.objects) if (key.startsWith('pods') && object.metadata.annotations) aws.kubernetes.objects.delete(key);
+    for (const [key, object] of aws.kubernetes.objects)
+      if (key.startsWith("pods") && object.metadata.annotations) aws.kubernetes.objects.delete(key);
     assert.equal((await swept()).undone.length, 1);
     assert.deepEqual(policies(), []);
   });
 
-  it('leaves alone what belongs to another environment of the account, and says whose it is', async () => {
-    await left('run-9', 'instance-stop', peers('peer-1'), { ...world.environment, name: 'qa' });
+  it("leaves alone what belongs to another environment of the account, and says whose it is", async () => {
+    await left("run-9", "instance-stop", peers("peer-1"), { ...world.environment, name: "qa" });
     const changes = aws.changes.length;
-    assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [{ environment: 'qa', run: 'run-9', things: ['instance i-1'] }] });
+    assert.deepEqual(await swept(), {
+      undone: [],
+      forHuman: [],
+      elsewhere: [{ environment: "qa", run: "run-9", things: ["instance i-1"] }],
+    });
     assert.equal(aws.changes.length, changes);
   });
 
-  it('touches nothing of a kind that it does not know, and says what a human must do', async () => {
-    await left('run-1', 'instance-stop', peers('peer-1'));
+  it("touches nothing of a kind that it does not know, and says what a human must do", async () => {
+    await left("run-1", "instance-stop", peers("peer-1"));
     const changes = aws.changes.length;
-    const { forHuman } = await swept({ 'zone-partition': zonePartition });
+    const { forHuman } = await swept({ "zone-partition": zonePartition });
     assert.equal(aws.changes.length, changes);
     assert.equal(forHuman.length, 1);
     assert.match(forHuman[0]!.what, /^instance i-1 \(run run-1, fault f-instance-stop\)$/);
     assert.match(forHuman[0]!.why, /can't undo a fault of kind instance-stop: another version injected it/);
-    assert.match(forHuman[0]!.todo, /firedrill recover run-1.*aws ec2 delete-tags --resources i-1 --tags Key=firedrill:run .*Key=firedrill:undo --region eu-west-1$/);
+    assert.match(
+      forHuman[0]!.todo,
+      /firedrill recover run-1.*aws ec2 delete-tags --resources i-1 --tags Key=firedrill:run .*Key=firedrill:undo --region eu-west-1$/,
+    );
   });
 
   for (const [what, edit] of Object.entries<(tags: Record<string, string>) => void>({
-    'a newer version': (tags) => (tags['firedrill:undo'] = tags['firedrill:undo']!.replace('"v":1', '"v":2')),
-    'somebody who removed a part': (tags) => delete tags['firedrill:undo'],
-    'somebody who cut it short': (tags) => (tags['firedrill:undo'] = tags['firedrill:undo']!.slice(0, -3)),
-    'a version that leaves something else': (tags) => (tags['firedrill:undo'] = tags['firedrill:undo']!.replace('"device"', '"slot"')),
+    "a newer version": (tags) => (tags["firedrill:undo"] = tags["firedrill:undo"]!.replace('"v":1', '"v":2')),
+    "somebody who removed a part": (tags) => delete tags["firedrill:undo"],
+    "somebody who cut it short": (tags) => (tags["firedrill:undo"] = tags["firedrill:undo"]!.slice(0, -3)),
+    "a version that leaves something else": (tags) =>
+      (tags["firedrill:undo"] = tags["firedrill:undo"]!.replace('"device"', '"slot"')),
   })) {
     it(`puts back the rest when the marks of one thing are those of ${what}`, async () => {
-      await left('run-1', 'volume-detach', peers('peer-2', 'peer-5'));
-      edit(aws.volumes.get('vol-2')!.tags as Record<string, string>);
+      await left("run-1", "volume-detach", peers("peer-2", "peer-5"));
+      edit(aws.volumes.get("vol-2")!.tags as Record<string, string>);
       const { undone, forHuman } = await swept();
-      assert.deepEqual(undone.flatMap(({ things }) => things.map(({ id }) => id)), ['vol-5']);
-      assert.equal(aws.volumes.get('vol-5')!.state, 'in-use');
-      assert.equal(aws.volumes.get('vol-2')!.state, 'available');
+      assert.deepEqual(
+        undone.flatMap(({ things }) => things.map(({ id }) => id)),
+        ["vol-5"],
+      );
+      assert.equal(aws.volumes.get("vol-5")!.state, "in-use");
+      assert.equal(aws.volumes.get("vol-2")!.state, "available");
       assert.match(forHuman.map((one) => one.what).join(), /^volume vol-2 \(run run-1, fault f-volume-detach\)$/);
     });
   }
 
-  it('says what it could not undo', async () => {
-    await left('run-1', 'zone-partition', inZone);
-    for (const acl of aws.acls.values()) if (acl.tags['firedrill:run'] === undefined) acl.id = 'acl-other';
+  it("says what it could not undo", async () => {
+    await left("run-1", "zone-partition", inZone);
+    for (const acl of aws.acls.values()) if (acl.tags["firedrill:run"] === undefined) acl.id = "acl-other";
     const { undone, forHuman } = await swept();
     assert.deepEqual(undone, []);
     assert.match(forHuman[0]!.what, /fault f-zone-partition/);
-    assert.match(lines.join(), /false the original network ACL acl-main of subnet subnet-b is gone.*by hand: aws ec2 replace-network-acl-association/);
+    assert.match(
+      lines.join(),
+      /false the original network ACL acl-main of subnet subnet-b is gone.*by hand: aws ec2 replace-network-acl-association/,
+    );
   });
 
-  it('says when it was put back and still carries the ownership tags', async () => {
-    await left('run-1', 'instance-stop', peers('peer-1'));
-    const stubborn: Fault = { ...instanceStop, undo: async () => 'started it' };
-    const { undone, forHuman } = await swept({ 'instance-stop': stubborn });
+  it("says when it was put back and still carries the ownership tags", async () => {
+    await left("run-1", "instance-stop", peers("peer-1"));
+    const stubborn: Fault = { ...instanceStop, undo: async () => "started it" };
+    const { undone, forHuman } = await swept({ "instance-stop": stubborn });
     assert.deepEqual(undone, []);
     assert.match(forHuman[0]!.why, /undone, but instance i-1 still carries the ownership tags/);
   });
 
-  it('waits for a Kubernetes API that is down at first', async () => {
-    await left('run-1', 'deployment-scale', web);
-    aws.kubernetes.answers.push(failure(503, 'ServiceUnavailable'), failure(0, ''), failure(500, ''));
+  it("waits for a Kubernetes API that is down at first", async () => {
+    await left("run-1", "deployment-scale", web);
+    aws.kubernetes.answers.push(failure(503, "ServiceUnavailable"), failure(0, ""), failure(500, ""));
     const { undone, forHuman } = await swept();
     assert.deepEqual(forHuman, []);
     assert.equal(undone.length, 1);
     assert.deepEqual(aws.state(), before);
   });
 
-  it('never takes what it may not look through for empty', async () => {
+  it("never takes what it may not look through for empty", async () => {
     const ec2 = await world.ec2();
-    const denied = new ExpectedError('AWS DescribeTags is not allowed for these credentials', undefined, { cause: Object.assign(new Error('no'), { name: 'UnauthorizedOperation' }) });
+    const denied = new ExpectedError("AWS DescribeTags is not allowed for these credentials", undefined, {
+      cause: Object.assign(new Error("no"), { name: "UnauthorizedOperation" }),
+    });
     const blind = { ...world, ec2: async () => ({ ...ec2, tagged: () => Promise.reject(denied) }) } as unknown as World;
-    await left('run-1', 'deployment-scale', web);
+    await left("run-1", "deployment-scale", web);
     const startMs = clock.now();
-    const { undone, forHuman } = await clock.until(sweep({ world: blind, kinds: { faults, probes: {} }, clock, note: () => {}, onUndone: () => {} }));
-    assert.equal(undone.length, 1, 'the rest is put back');
-    assert.match(forHuman.map(({ what, why }) => `${what}: ${why}`).join(), /^EC2: could not be searched: AWS DescribeTags is not allowed/);
-    assert.ok(clock.now() - startMs < 10_000, 'and a refusal is not asked again and again');
+    const { undone, forHuman } = await clock.until(
+      sweep({ world: blind, kinds: { faults, probes: {} }, clock, note: () => {}, onUndone: () => {} }),
+    );
+    assert.equal(undone.length, 1, "the rest is put back");
+    assert.match(
+      forHuman.map(({ what, why }) => `${what}: ${why}`).join(),
+      /^EC2: could not be searched: AWS DescribeTags is not allowed/,
+    );
+    assert.ok(clock.now() - startMs < 10_000, "and a refusal is not asked again and again");
   });
 
-  it('refuses another account and another cluster, before it touches anything', async () => {
-    await left('run-1', 'instance-stop', peers('peer-1'));
+  it("refuses another account and another cluster, before it touches anything", async () => {
+    await left("run-1", "instance-stop", peers("peer-1"));
     const changes = aws.changes.length;
-    const wrongAccount = { ...world, sts: async () => ({ accountId: async () => '999999999999' }) } as unknown as World;
-    const wrongCluster = { ...world, environment: sampleEnvironment({ kubernetes: { kubeconfig: '/k', context: 'c', clusterUid: 'cluster-2' } }) };
+    const wrongAccount = { ...world, sts: async () => ({ accountId: async () => "999999999999" }) } as unknown as World;
+    const wrongCluster = {
+      ...world,
+      environment: sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "c", clusterUid: "cluster-2" } }),
+    };
     for (const wrong of [wrongAccount, wrongCluster]) {
-      await assert.rejects(clock.until(sweep({ world: wrong, kinds: { faults, probes: {} }, clock, note: () => {}, onUndone: () => {} })), /refused: .* the environment file names/);
+      await assert.rejects(
+        clock.until(sweep({ world: wrong, kinds: { faults, probes: {} }, clock, note: () => {}, onUndone: () => {} })),
+        /refused: .* the environment file names/,
+      );
     }
     assert.equal(aws.changes.length, changes);
   });
 
-  it('asks for rights that only read', () => {
+  it("asks for rights that only read", () => {
     for (const action of discoveryPermissions.iam) assert.match(action, /:Describe/);
-    for (const { verbs } of discoveryPermissions.rbac) assert.deepEqual(verbs, ['list']);
-    assert.ok(discoveryPermissions.rbac.some(({ apiGroups, resources }) => apiGroups[0] === 'networking.k8s.io' && resources[0] === 'networkpolicies'));
+    for (const { verbs } of discoveryPermissions.rbac) assert.deepEqual(verbs, ["list"]);
+    assert.ok(
+      discoveryPermissions.rbac.some(
+        ({ apiGroups, resources }) => apiGroups[0] === "networking.k8s.io" && resources[0] === "networkpolicies",
+      ),
+    );
   });
 
-  it('names the command that removes the marks, for every place where they may be', async () => {
-    await left('run-1', 'deployment-scale', web);
+  it("names the command that removes the marks, for every place where they may be", async () => {
+    await left("run-1", "deployment-scale", web);
     const { seen } = await findTaggedResources(world, async () => {});
-    assert.match(untagByHand(seen[0]!, world.environment), /^kubectl --kubeconfig \S+ --context staging -n shop annotate deployments web firedrill\.dev\/run- .*firedrill\.dev\/undo-$/);
-    const group = { ...seen[0]!, type: 'auto-scaling-group', id: 'peer-1' };
-    assert.match(untagByHand(group, world.environment), /^aws autoscaling delete-tags --tags ResourceId=peer-1,ResourceType=auto-scaling-group,Key=firedrill:run /);
+    assert.match(
+      untagByHand(seen[0]!, world.environment),
+      /^kubectl --kubeconfig \S+ --context staging -n shop annotate deployments web firedrill\.dev\/run- .*firedrill\.dev\/undo-$/,
+    );
+    const group = { ...seen[0]!, type: "auto-scaling-group", id: "peer-1" };
+    assert.match(
+      untagByHand(group, world.environment),
+      /^aws autoscaling delete-tags --tags ResourceId=peer-1,ResourceType=auto-scaling-group,Key=firedrill:run /,
+    );
   });
 });
 
-describe('marks', () => {
-  const context = { run: { id: 'run-1', drill: 'd' }, clock: simulatedClock(), kind: 'instance-isolate', world: { environment: sampleEnvironment({ name: 'Zürich 2' }) } as World };
+describe("marks", () => {
+  const context = {
+    run: { id: "run-1", drill: "d" },
+    clock: simulatedClock(),
+    kind: "instance-isolate",
+    world: { environment: sampleEnvironment({ name: "Zürich 2" }) } as World,
+  };
 
-  it('hold what is longer than a tag in several, and are read back whole', () => {
-    const left = { interfaces: Array.from({ length: 40 }, (_, n) => ({ id: `eni-${n}`, name: 'größer und länger 🔥' })) };
-    const tags = inTags(ownershipTagsFor('f', 0, left, context));
+  it("hold what is longer than a tag in several, and are read back whole", () => {
+    const left = {
+      interfaces: Array.from({ length: 40 }, (_, n) => ({ id: `eni-${n}`, name: "größer und länger 🔥" })),
+    };
+    const tags = inTags(ownershipTagsFor("f", 0, left, context));
     assert.ok(Object.keys(tags).length > 10);
     for (const value of Object.values(tags)) assert.match(value, /^[!-~]{1,256}$/);
-    assert.deepEqual(ownershipOf({ Name: 'x', ...tags })!.note, { v: 1, kind: 'instance-isolate', environment: 'Zürich 2', since: '2026-01-02T03:04:05.000Z', left });
+    assert.deepEqual(ownershipOf({ Name: "x", ...tags })!.note, {
+      v: 1,
+      kind: "instance-isolate",
+      environment: "Zürich 2",
+      since: "2026-01-02T03:04:05.000Z",
+      left,
+    });
   });
 
-  it('are not those tags of other people that begin like ours', () => {
-    assert.equal(ownershipOf({ 'firedrill:allowed': 'yes', Name: 'x' }), undefined);
+  it("are not those tags of other people that begin like ours", () => {
+    assert.equal(ownershipOf({ "firedrill:allowed": "yes", Name: "x" }), undefined);
   });
 
-  it('are objected to where a thing has no room for them', () => {
-    const tags = Object.fromEntries(Array.from({ length: 46 }, (_, n) => [`t${n}`, '']));
-    assert.match(noRoomFor('volume vol-1', tags, {}, 'staging').join(), /^volume vol-1 has 46 tags, and 5 more are needed.*AWS allows 50/);
-    assert.deepEqual(noRoomFor('volume vol-1', { ...tags, t45: '', 'aws:x': '' }, {}, 'staging').length, 1);
-    delete tags['t45'];
-    assert.deepEqual(noRoomFor('volume vol-1', { ...tags, 'aws:autoscaling:groupName': 'g' }, {}, 'staging'), []);
-    const many = { subnets: Array.from({ length: 300 }, (_, n) => ({ id: `subnet-${n}`, original: 'acl-0123456789abcdef0' })) };
-    assert.match(noRoomFor('our network ACL', undefined, many, 'staging').join(), /AWS allows 50: select fewer targets at a time/);
+  it("are objected to where a thing has no room for them", () => {
+    const tags = Object.fromEntries(Array.from({ length: 46 }, (_, n) => [`t${n}`, ""]));
+    assert.match(
+      noRoomFor("volume vol-1", tags, {}, "staging").join(),
+      /^volume vol-1 has 46 tags, and 5 more are needed.*AWS allows 50/,
+    );
+    assert.deepEqual(noRoomFor("volume vol-1", { ...tags, t45: "", "aws:x": "" }, {}, "staging").length, 1);
+    delete tags["t45"];
+    assert.deepEqual(noRoomFor("volume vol-1", { ...tags, "aws:autoscaling:groupName": "g" }, {}, "staging"), []);
+    const many = {
+      subnets: Array.from({ length: 300 }, (_, n) => ({ id: `subnet-${n}`, original: "acl-0123456789abcdef0" })),
+    };
+    assert.match(
+      noRoomFor("our network ACL", undefined, many, "staging").join(),
+      /AWS allows 50: select fewer targets at a time/,
+    );
   });
 });

@@ -1,55 +1,77 @@
-import assert from 'node:assert/strict';
-import type { Fault } from '../../../runner/kinds/fault.ts';
-import { targetPolicyRefusals } from '../../../runner/planning/target-policy.ts';
-import { isOwnPod } from '../../../runner/kinds/own-pods.ts';
-import { ownJob, watchdogJob } from '../../../runner/recovery/watchdog/job.ts';
-import { nodesHitBy } from '../../../runner/recovery/watchdog/nodes-hit.ts';
-import { FakeAws } from '../faults/fake-aws.ts';
-import { failure } from '../faults/fake-kubernetes.ts';
-import { underTest } from '../faults/fault-under-test.ts';
-import { sampleEnvironment } from '../sample-platform.ts';
-import instanceIsolate from '../../../runner/faults/instance-isolate.ts';
-import instanceStop from '../../../runner/faults/instance-stop.ts';
-import instanceTerminate from '../../../runner/faults/instance-terminate.ts';
-import nodeDrain from '../../../runner/faults/node-drain.ts';
-import nodeLoss from '../../../runner/faults/node-loss.ts';
-import podKill from '../../../runner/faults/pod-kill.ts';
-import zonePartition from '../../../runner/faults/zone-partition.ts';
-import zonePowerLoss from '../../../runner/faults/zone-power-loss.ts';
+import assert from "node:assert/strict";
+import type { Fault } from "../../../runner/kinds/fault.ts";
+import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
+import { isOwnPod } from "../../../runner/kinds/own-pods.ts";
+import { ownJob, watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
+import { nodesHitBy } from "../../../runner/recovery/watchdog/nodes-hit.ts";
+import { FakeAws } from "../faults/fake-aws.ts";
+import { failure } from "../faults/fake-kubernetes.ts";
+import { underTest } from "../faults/fault-under-test.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
+import instanceStop from "../../../runner/faults/instance-stop.ts";
+import instanceTerminate from "../../../runner/faults/instance-terminate.ts";
+import nodeDrain from "../../../runner/faults/node-drain.ts";
+import nodeLoss from "../../../runner/faults/node-loss.ts";
+import podKill from "../../../runner/faults/pod-kill.ts";
+import zonePartition from "../../../runner/faults/zone-partition.ts";
+import zonePowerLoss from "../../../runner/faults/zone-power-loss.ts";
 
 interface Job {
-  spec: { template: { metadata: { labels: Record<string, string> }; spec: { securityContext: object; affinity?: object; containers: { securityContext: object; env: { name: string; valueFrom: { fieldRef: { fieldPath: string } } }[] }[] } } };
+  spec: {
+    template: {
+      metadata: { labels: Record<string, string> };
+      spec: {
+        securityContext: object;
+        affinity?: object;
+        containers: {
+          securityContext: object;
+          env: { name: string; valueFrom: { fieldRef: { fieldPath: string } } }[];
+        }[];
+      };
+    };
+  };
 }
 
-const settings = { namespace: 'ops', image: 'firedrill/firedrill', serviceAccount: 'firedrill-watchdog' };
-const job = (hit?: readonly string[]): Job => watchdogJob(settings, { namespace: 'ops', name: 'firedrill-watchdog-1' }, {}, hit) as Job;
+const settings = { namespace: "ops", image: "firedrill/firedrill", serviceAccount: "firedrill-watchdog" };
+const job = (hit?: readonly string[]): Job =>
+  watchdogJob(settings, { namespace: "ops", name: "firedrill-watchdog-1" }, {}, hit) as Job;
 
 describe("the watchdog's pod", () => {
-  it('is one that a namespace of the level restricted takes', () => {
+  it("is one that a namespace of the level restricted takes", () => {
     const { securityContext, containers } = job().spec.template.spec;
     // What the Pod Security Standards ask for at that level.
-    assert.deepEqual(securityContext, { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } });
-    assert.deepEqual(containers.map((each) => each.securityContext), [{ allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } }]);
+    assert.deepEqual(securityContext, { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } });
+    assert.deepEqual(
+      containers.map((each) => each.securityContext),
+      [{ allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } }],
+    );
   });
 
-  it('knows its Job by the labels that the cluster gives it', () => {
+  it("knows its Job by the labels that the cluster gives it", () => {
     const { env } = job().spec.template.spec.containers[0]!;
-    const labels: Record<string, string> = { "metadata.labels['job-name']": 'firedrill-watchdog-1', "metadata.labels['controller-uid']": 'uid-1' };
-    assert.deepEqual(ownJob(Object.fromEntries(env.map(({ name, valueFrom }) => [name, labels[valueFrom.fieldRef.fieldPath]]))), { name: 'firedrill-watchdog-1', uid: 'uid-1' });
+    const labels: Record<string, string> = {
+      "metadata.labels['job-name']": "firedrill-watchdog-1",
+      "metadata.labels['controller-uid']": "uid-1",
+    };
+    assert.deepEqual(
+      ownJob(Object.fromEntries(env.map(({ name, valueFrom }) => [name, labels[valueFrom.fieldRef.fieldPath]]))),
+      { name: "firedrill-watchdog-1", uid: "uid-1" },
+    );
     assert.equal(ownJob({}), undefined);
   });
 
-  it('goes to a node that the drill leaves alone, where there is one', () => {
+  it("goes to a node that the drill leaves alone, where there is one", () => {
     assert.equal(job().spec.template.spec.affinity, undefined);
-    assert.deepEqual(job(['node-1', 'node-2']).spec.template.spec.affinity, {
+    assert.deepEqual(job(["node-1", "node-2"]).spec.template.spec.affinity, {
       nodeAffinity: {
         preferredDuringSchedulingIgnoredDuringExecution: [
           {
             weight: 100,
             preference: {
               matchFields: [
-                { key: 'metadata.name', operator: 'NotIn', values: ['node-1'] },
-                { key: 'metadata.name', operator: 'NotIn', values: ['node-2'] },
+                { key: "metadata.name", operator: "NotIn", values: ["node-1"] },
+                { key: "metadata.name", operator: "NotIn", values: ["node-2"] },
               ],
             },
           },
@@ -58,57 +80,76 @@ describe("the watchdog's pod", () => {
     });
   });
 
-  it('is hit by no fault, and changes no plan by coming up', async () => {
+  it("is hit by no fault, and changes no plan by coming up", async () => {
     const { labels } = job().spec.template.metadata;
     assert.ok(isOwnPod({ labels }));
     const aws = new FakeAws();
     const [drain, kill, loss] = [underTest(nodeDrain, aws), underTest(podKill, aws), underTest(nodeLoss, aws)];
-    const plans = () => Promise.all([drain.plan({ select: { node: 'node-2' } }), kill.plan({ select: { namespace: 'shop' } }), loss.plan({ select: { node: 'node-2' } })]);
+    const plans = () =>
+      Promise.all([
+        drain.plan({ select: { node: "node-2" } }),
+        kill.plan({ select: { namespace: "shop" } }),
+        loss.plan({ select: { node: "node-2" } }),
+      ]);
     const before = await plans();
-    aws.kubernetes.pod('firedrill-watchdog-1-x', labels, 2, { kind: 'Job', name: 'firedrill-watchdog-1' });
+    aws.kubernetes.pod("firedrill-watchdog-1-x", labels, 2, { kind: "Job", name: "firedrill-watchdog-1" });
     assert.deepEqual(await plans(), before);
   });
 
-  it('keeps no machine from being hit that it came up on', async () => {
+  it("keeps no machine from being hit that it came up on", async () => {
     const aws = new FakeAws();
-    const environment = sampleEnvironment({ kubernetes: { kubeconfig: '/k', context: 'staging' }, deny: { labels: { 'app.kubernetes.io/name': '*' } } });
-    const plan = await underTest(instanceTerminate, aws).plan({ select: { names: ['peer-2'] } });
-    aws.kubernetes.pod('firedrill-watchdog-1-x', job().spec.template.metadata.labels, 2, { kind: 'Job', name: 'firedrill-watchdog-1' });
-    assert.deepEqual(targetPolicyRefusals({ ...plan, id: 'f', kind: 'k', when: '0s' }, environment, aws.inventory()), []);
+    const environment = sampleEnvironment({
+      kubernetes: { kubeconfig: "/k", context: "staging" },
+      deny: { labels: { "app.kubernetes.io/name": "*" } },
+    });
+    const plan = await underTest(instanceTerminate, aws).plan({ select: { names: ["peer-2"] } });
+    aws.kubernetes.pod("firedrill-watchdog-1-x", job().spec.template.metadata.labels, 2, {
+      kind: "Job",
+      name: "firedrill-watchdog-1",
+    });
+    assert.deepEqual(
+      targetPolicyRefusals({ ...plan, id: "f", kind: "k", when: "0s" }, environment, aws.inventory()),
+      [],
+    );
   });
 });
 
-describe('the nodes that a watchdog stays off', () => {
+describe("the nodes that a watchdog stays off", () => {
   // Each kind has a spec of its own.
   // oxlint-disable-next-line typescript/no-explicit-any
   const cases: [kind: string, fault: Fault<any>, spec: Record<string, unknown>, nodes: string[]][] = [
-    ['instance-terminate', instanceTerminate, { select: { names: ['peer-2', 'peer-5'] } }, ['node-2', 'node-5']],
-    ['instance-stop', instanceStop, { select: { names: ['peer-2'] } }, ['node-2']],
-    ['instance-isolate', instanceIsolate, { select: { names: ['peer-2'] } }, ['node-2']],
-    ['zone-partition', zonePartition, { select: { zone: 'eu-west-1b' } }, ['node-4', 'node-5', 'node-6']],
-    ['zone-power-loss', zonePowerLoss, { select: { zone: 'eu-west-1b' } }, ['node-4', 'node-5', 'node-6']],
-    ['node-loss', nodeLoss, { select: { node: 'node-3' } }, ['node-3']],
-    ['node-drain', nodeDrain, { select: { node: 'node-3' } }, ['node-3']],
-    ['pod-kill', podKill, { select: { node: 'node-3' } }, []],
+    ["instance-terminate", instanceTerminate, { select: { names: ["peer-2", "peer-5"] } }, ["node-2", "node-5"]],
+    ["instance-stop", instanceStop, { select: { names: ["peer-2"] } }, ["node-2"]],
+    ["instance-isolate", instanceIsolate, { select: { names: ["peer-2"] } }, ["node-2"]],
+    ["zone-partition", zonePartition, { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
+    ["zone-power-loss", zonePowerLoss, { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
+    ["node-loss", nodeLoss, { select: { node: "node-3" } }, ["node-3"]],
+    ["node-drain", nodeDrain, { select: { node: "node-3" } }, ["node-3"]],
+    ["pod-kill", podKill, { select: { node: "node-3" } }, []],
   ];
   for (const [kind, fault, spec, nodes] of cases) {
     it(`are those that ${kind} hits, whether the drill reads the cluster or not`, async () => {
       const one = underTest(fault);
       const { kubernetes, ...machines } = one.aws.inventory();
-      const plan = { faults: [{ ...(await one.plan(spec)), id: 'f', kind, when: '0s' }] };
+      const plan = { faults: [{ ...(await one.plan(spec)), id: "f", kind, when: "0s" }] };
       for (const inventory of [machines, { ...machines, ...(kubernetes && { kubernetes }) }]) {
         assert.deepEqual(await nodesHitBy({ plan, inventory }, one.aws.world(), assert.fail), nodes);
       }
     });
   }
 
-  it('are told to be unknown where the API does not say', async () => {
+  it("are told to be unknown where the API does not say", async () => {
     const one = underTest(instanceTerminate);
     const { kubernetes: _unread, ...inventory } = one.aws.inventory();
-    const plan = { faults: [{ ...(await one.plan({ select: { names: ['peer-2'] } })), id: 'f', kind: 'k', when: '0s' }] };
-    one.aws.kubernetes.answers.push(failure(403, 'Forbidden'));
+    const plan = {
+      faults: [{ ...(await one.plan({ select: { names: ["peer-2"] } })), id: "f", kind: "k", when: "0s" }],
+    };
+    one.aws.kubernetes.answers.push(failure(403, "Forbidden"));
     const told: string[] = [];
     assert.deepEqual(await nodesHitBy({ plan, inventory }, one.aws.world(), (text) => told.push(text)), []);
-    assert.match(told.join(), /^the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: .*403/);
+    assert.match(
+      told.join(),
+      /^the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: .*403/,
+    );
   });
 });

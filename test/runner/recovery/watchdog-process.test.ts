@@ -1,59 +1,69 @@
-import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
-import { startWatchdog } from '../../../runner/recovery/watchdog/process.ts';
-import { untilDone } from '../../../runner/recovery/watchdog/until-done.ts';
-import { simulatedClock } from '../simulated-clock.ts';
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { startWatchdog } from "../../../runner/recovery/watchdog/process.ts";
+import { untilDone } from "../../../runner/recovery/watchdog/until-done.ts";
+import { simulatedClock } from "../simulated-clock.ts";
 
-describe('a watchdog beside the run', function () {
-  this.timeout('2m');
+describe("a watchdog beside the run", function () {
+  this.timeout("2m");
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'firedrill-watchdog-'));
+    folder = mkdtempSync(join(tmpdir(), "firedrill-watchdog-"));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
-  const program = (text: string): string[] => [process.execPath, '-e', text];
-  const log = (): string[] => readFileSync(join(folder, 'watchdog.log'), 'utf8').split('\n').filter(Boolean);
+  const program = (text: string): string[] => [process.execPath, "-e", text];
+  const log = (): string[] => readFileSync(join(folder, "watchdog.log"), "utf8").split("\n").filter(Boolean);
   const logged = async (count: number): Promise<string[]> => {
     while (log().length < count) await wait(20);
     return log();
   };
 
-  it('is replaced when it is killed, and the new one is told the end', async () => {
+  it("is replaced when it is killed, and the new one is told the end", async () => {
     const notes: string[] = [];
-    const echo = "console.log(process.pid); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log(said.replaceAll('.', '')))";
+    const echo =
+      "console.log(process.pid); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log(said.replaceAll('.', '')))";
     const watched = startWatchdog(program(echo), folder, (text) => notes.push(text));
     const [first] = await logged(1);
-    process.kill(Number(first), 'SIGKILL');
+    process.kill(Number(first), "SIGKILL");
     const [, second] = await logged(2);
     assert.notEqual(second, first);
     assert.deepEqual(notes.length, 1);
     assert.match(notes[0]!, /^the watchdog is gone: .*; starting a new one$/);
     watched.end();
-    assert.equal((await logged(3))[2], 'done');
+    assert.equal((await logged(3))[2], "done");
     assert.equal(watched.lost.aborted, false);
   });
 
-  it('is told nothing when something could not be undone: its turn has come', async () => {
-    const watched = startWatchdog(program("process.stdin.setEncoding('utf8'); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log('heard:' + said.replaceAll('.', '')))"), folder, assert.fail);
+  it("is told nothing when something could not be undone: its turn has come", async () => {
+    const watched = startWatchdog(
+      program(
+        "process.stdin.setEncoding('utf8'); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log('heard:' + said.replaceAll('.', '')))",
+      ),
+      folder,
+      assert.fail,
+    );
     watched.leave();
-    assert.deepEqual(await logged(1), ['heard:']);
+    assert.deepEqual(await logged(1), ["heard:"]);
   });
 
-  it('that cannot be replaced ends the run', async () => {
+  it("that cannot be replaced ends the run", async () => {
     const notes: string[] = [];
     const { lost } = startWatchdog(program("console.log('no'); process.exit(3)"), folder, (text) => notes.push(text));
-    if (!lost.aborted) await once(lost, 'abort');
-    assert.match(String(lost.reason), /the watchdog is gone, and its replacements keep failing: .*; see .*watchdog\.log$/);
+    if (!lost.aborted) await once(lost, "abort");
+    assert.match(
+      String(lost.reason),
+      /the watchdog is gone, and its replacements keep failing: .*; see .*watchdog\.log$/,
+    );
     assert.equal(notes.length, 3);
   });
 });
 
-describe('an undo that fails', () => {
-  it('is tried until it works, with pauses that grow up to a minute', async () => {
+describe("an undo that fails", () => {
+  it("is tried until it works, with pauses that grow up to a minute", async () => {
     const clock = simulatedClock(0);
     const triedAt: number[] = [];
     await clock.until(untilDone(clock, async () => triedAt.push(clock.now() / 1_000) === 10));

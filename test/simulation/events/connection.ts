@@ -1,11 +1,11 @@
-import { ExpectedError } from '../../../runner/core/errors.ts';
-import type { EventLog, PublishedEvent } from '../../../runner/platform/clients/event-log.ts';
-import type { FailureKind } from '../../../runner/platform/clients/request-outcome.ts';
-import { Happenings } from '../happenings.ts';
-import type { SimulatedProcess } from '../process.ts';
-import type { Standing } from './containers.ts';
-import type { EventFates } from './fates.ts';
-import type { SimulatedStream, StoredEvent, Taken } from './stream.ts';
+import { ExpectedError } from "../../../runner/core/errors.ts";
+import type { EventLog, PublishedEvent } from "../../../runner/platform/clients/event-log.ts";
+import type { FailureKind } from "../../../runner/platform/clients/request-outcome.ts";
+import { Happenings } from "../happenings.ts";
+import type { SimulatedProcess } from "../process.ts";
+import type { Standing } from "./containers.ts";
+import type { EventFates } from "./fates.ts";
+import type { SimulatedStream, StoredEvent, Taken } from "./stream.ts";
 
 export interface ConnectionInput {
   readonly process: SimulatedProcess;
@@ -44,10 +44,15 @@ export class EventConnection implements EventLog {
   changed(): void {
     const broker = this.#broker;
     if (broker === undefined) {
-      if (this.#working().length > 0) this.#happenings.later('dial', dialMs, () => void (this.#broker ??= this.#working()[0]));
+      if (this.#working().length > 0)
+        this.#happenings.later("dial", dialMs, () => void (this.#broker ??= this.#working()[0]));
     } else if (!this.#isConnected()) {
-      const isOver = this.#input.standingOf(broker) === 'ended';
-      this.#happenings.later(`${broker} ${isOver ? 'has ended' : 'is silent'}`, isOver ? legMs : silentMs, () => void (this.#isConnected() || this.#disconnect()));
+      const isOver = this.#input.standingOf(broker) === "ended";
+      this.#happenings.later(
+        `${broker} ${isOver ? "has ended" : "is silent"}`,
+        isOver ? legMs : silentMs,
+        () => void (this.#isConnected() || this.#disconnect()),
+      );
     }
     this.follow();
   }
@@ -58,17 +63,21 @@ export class EventConnection implements EventLog {
   }
 
   publish({ topic, key, text }: PublishedEvent, done: (why?: FailureKind) => void): void {
-    const { process: { clock }, fates, append } = this.#input;
-    if (this.#broker === undefined) return done('unreachable');
+    const {
+      process: { clock },
+      fates,
+      append,
+    } = this.#input;
+    if (this.#broker === undefined) return done("unreachable");
     this.#waiting.add(done);
     fates.sent(text, clock.now());
     const answer = (taken: Taken): void => {
       // Nobody is there who could answer.
-      if (taken === 'lost' || !this.#isConnected()) return;
+      if (taken === "lost" || !this.#isConnected()) return;
       clock.schedule(clock.now() + legMs, () => {
         if (!this.#waiting.delete(done)) return;
-        if (taken === 'stored') fates.acked(text, clock.now());
-        done(taken === 'stored' ? undefined : 'unreachable');
+        if (taken === "stored") fates.acked(text, clock.now());
+        done(taken === "stored" ? undefined : "unreachable");
       });
     };
     clock.schedule(clock.now() + legMs, () => void (this.#isConnected() && append({ topic, key, text }, answer)));
@@ -76,11 +85,14 @@ export class EventConnection implements EventLog {
 
   /** Drills don't ask for it, and forecasts aren't simulated. */
   async kept(): Promise<never> {
-    throw new ExpectedError('the simulated brokers do not tell who keeps what');
+    throw new ExpectedError("the simulated brokers do not tell who keeps what");
   }
 
   async read(topic: string, arrived: (text: string) => void): Promise<() => Promise<void>> {
-    const { process: { clock }, streamOf } = this.#input;
+    const {
+      process: { clock },
+      streamOf,
+    } = this.#input;
     const stream = streamOf(topic);
     let next = stream.length;
     let isOver = false;
@@ -103,10 +115,14 @@ export class EventConnection implements EventLog {
   }
 
   async backlog(topic: string, group: string): Promise<number> {
-    const { process: { clock }, streamOf, backlog } = this.#input;
+    const {
+      process: { clock },
+      streamOf,
+      backlog,
+    } = this.#input;
     const stream = streamOf(topic);
     await clock.sleep(2 * legMs);
-    if (!this.#isConnected() || !stream.hasLeader()) throw new Error('no broker answers');
+    if (!this.#isConnected() || !stream.hasLeader()) throw new Error("no broker answers");
     return backlog(topic, group);
   }
 
@@ -115,17 +131,17 @@ export class EventConnection implements EventLog {
   }
 
   #working(): string[] {
-    return this.#input.brokers.filter((broker) => this.#input.standingOf(broker) === 'runs');
+    return this.#input.brokers.filter((broker) => this.#input.standingOf(broker) === "runs");
   }
 
   #isConnected(): boolean {
-    return this.#broker !== undefined && this.#input.standingOf(this.#broker) === 'runs';
+    return this.#broker !== undefined && this.#input.standingOf(this.#broker) === "runs";
   }
 
   #disconnect(): void {
     this.#broker = undefined;
     const lost = [...this.#waiting];
     this.#waiting.clear();
-    for (const done of lost) done('reset');
+    for (const done of lost) done("reset");
   }
 }

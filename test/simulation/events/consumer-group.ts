@@ -1,8 +1,8 @@
-import type { StoredEvent } from './stream.ts';
+import type { StoredEvent } from "./stream.ts";
 
 /**
- * The events of a topic, shared out among the members of a group: each key has one of them, so that its events keep their order. What
- * was taken and not acknowledged comes again when its member is gone.
+ * The events of a topic, shared out among the members of a group: each key has one of them, so that its events keep
+ * their order. What was taken and not acknowledged comes again when its member is gone.
  */
 export class ConsumerGroup {
   #waiting: StoredEvent[] = [];
@@ -44,7 +44,9 @@ export class ConsumerGroup {
   take(member: string, most: number): readonly StoredEvent[] {
     if (!this.has(member) || this.#waiting.length === 0) return [];
     const members = [...this.#inHand.keys()].sort();
-    const held = new Set([...this.#inHand].flatMap(([other, events]) => (other === member ? [] : events.map(({ key }) => key))));
+    const held = new Set(
+      [...this.#inHand].flatMap(([other, events]) => (other === member ? [] : events.map(({ key }) => key))),
+    );
     const taken: StoredEvent[] = [];
     const left: StoredEvent[] = [];
     for (const event of this.#waiting) {

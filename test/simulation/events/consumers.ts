@@ -1,10 +1,10 @@
-import type { Clock } from '../../../runner/core/clock.ts';
-import { Happenings } from '../happenings.ts';
-import type { Sabotage } from '../sabotage.ts';
-import type { ConsumerGroup } from './consumer-group.ts';
-import type { Container, Containers } from './containers.ts';
-import { eventIn } from './fates.ts';
-import type { StoredEvent, Taken } from './stream.ts';
+import type { Clock } from "../../../runner/core/clock.ts";
+import { Happenings } from "../happenings.ts";
+import type { Sabotage } from "../sabotage.ts";
+import type { ConsumerGroup } from "./consumer-group.ts";
+import type { Container, Containers } from "./containers.ts";
+import { eventIn } from "./fates.ts";
+import type { StoredEvent, Taken } from "./stream.ts";
 
 /** A service that deals with each event of a topic and tells of it in another. */
 export interface Service {
@@ -20,7 +20,7 @@ export interface ConsumersInput {
   readonly group: ConsumerGroup;
   readonly containers: Containers;
   readonly clock: Clock;
-  readonly sabotage: Pick<Sabotage, 'has'>;
+  readonly sabotage: Pick<Sabotage, "has">;
   /** Whether the group can take events, and acknowledge them. */
   isServed(): boolean;
   publish(event: StoredEvent, done: (taken: Taken) => void): void;
@@ -57,9 +57,14 @@ export class Consumers {
     for (const container of this.#known.values()) {
       const { id } = container;
       const standing = containers.standingOf(container);
-      if (standing === 'runs') group.join(id);
-      else if (group.has(id)) this.#happenings.later(id, givenUpAfterMs, () => void (containers.standingOf(container) === 'runs' || group.leave(id)));
-      else if (standing === 'ended') this.#known.delete(id);
+      if (standing === "runs") group.join(id);
+      else if (group.has(id))
+        this.#happenings.later(
+          id,
+          givenUpAfterMs,
+          () => void (containers.standingOf(container) === "runs" || group.leave(id)),
+        );
+      else if (standing === "ended") this.#known.delete(id);
     }
     for (const again of this.#held.splice(0)) again();
     this.wake();
@@ -75,7 +80,7 @@ export class Consumers {
     const { group, sabotage, service } = this.#input;
     const batch = group.take(container.id, mostInHand);
     if (batch.length === 0) return void this.#idle.push(container);
-    if (sabotage.has('consumer-acks-early')) group.acknowledge(container.id);
+    if (sabotage.has("consumer-acks-early")) group.acknowledge(container.id);
     this.#after(container, service.everyMs, () => this.#dealWith(container, batch));
   }
 
@@ -87,10 +92,10 @@ export class Consumers {
       return this.wake();
     }
     // It is tried again and again, and never done.
-    if (eventIn(event.text) === undefined && sabotage.has('consumer-retries-forever')) return;
+    if (eventIn(event.text) === undefined && sabotage.has("consumer-retries-forever")) return;
     if (eventIn(event.text) === undefined) return this.#dealWith(container, others);
     publish({ ...event, topic: service.tells }, (taken) => {
-      if (taken === 'stored') this.#when(container, () => this.#dealWith(container, others));
+      if (taken === "stored") this.#when(container, () => this.#dealWith(container, others));
       else this.#after(container, againMs, () => this.#dealWith(container, [event, ...others]));
     });
   }
@@ -103,7 +108,7 @@ export class Consumers {
   /** At once, or when the container runs again; never when it has ended. */
   #when(container: Container, then: () => void): void {
     const standing = this.#input.containers.standingOf(container);
-    if (standing === 'runs') then();
-    else if (standing === 'silent') this.#held.push(() => this.#when(container, then));
+    if (standing === "runs") then();
+    else if (standing === "silent") this.#held.push(() => this.#when(container, then));
   }
 }

@@ -1,30 +1,30 @@
-import { ExpectedError } from '../../../runner/core/errors.ts';
-import type { Clock } from '../../../runner/core/clock.ts';
-import type { SimulatedProcess } from '../process.ts';
-import type { Sabotage } from '../sabotage.ts';
-import { EventConnection } from './connection.ts';
-import { ConsumerGroup } from './consumer-group.ts';
-import { Consumers, type Service } from './consumers.ts';
-import { Containers, type ContainersInput } from './containers.ts';
-import { EventFates, type EventFate } from './fates.ts';
-import { SimulatedStream, type StoredEvent, type Taken } from './stream.ts';
+import { ExpectedError } from "../../../runner/core/errors.ts";
+import type { Clock } from "../../../runner/core/clock.ts";
+import type { SimulatedProcess } from "../process.ts";
+import type { Sabotage } from "../sabotage.ts";
+import { EventConnection } from "./connection.ts";
+import { ConsumerGroup } from "./consumer-group.ts";
+import { Consumers, type Service } from "./consumers.ts";
+import { Containers, type ContainersInput } from "./containers.ts";
+import { EventFates, type EventFate } from "./fates.ts";
+import { SimulatedStream, type StoredEvent, type Taken } from "./stream.ts";
 
 export interface EventsInput extends ContainersInput {
   readonly clock: Clock;
-  readonly sabotage: Pick<Sabotage, 'has'>;
+  readonly sabotage: Pick<Sabotage, "has">;
   tell(what: string): void;
 }
 
 /** StatefulSet `nats` in namespace `events`. */
-export const brokerSet = { namespace: 'events', name: 'nats', replicas: 3 } as const;
+export const brokerSet = { namespace: "events", name: "nats", replicas: 3 } as const;
 const brokers = Array.from({ length: brokerSet.replicas }, (_, index) => `${brokerSet.name}-${index}`);
 /** What a topic's name begins with says which of them keeps it. Each is led by another broker at first. */
-const streams = ['payments', 'ledger', 'notifications'];
+const streams = ["payments", "ledger", "notifications"];
 
 /** As in the lab; each is its own consumer group. */
 const services: readonly Service[] = [
-  { app: 'ledger', reads: 'payments.made', tells: 'ledger.booked', everyMs: 500 },
-  { app: 'notifications', reads: 'ledger.booked', tells: 'notifications.sent', everyMs: 50 },
+  { app: "ledger", reads: "payments.made", tells: "ledger.booked", everyMs: 500 },
+  { app: "notifications", reads: "ledger.booked", tells: "notifications.sent", everyMs: 50 },
 ];
 
 /** Events that brokers keep and services consume, all of them pods. Knows what becomes of each event of the harness. */
@@ -33,26 +33,48 @@ export class SimulatedEvents {
   readonly #containers: Containers;
   readonly #fates = new EventFates();
   readonly #streams: ReadonlyMap<string, SimulatedStream>;
-  readonly #consumers: readonly { readonly service: Service; readonly group: ConsumerGroup; readonly pods: Consumers }[];
+  readonly #consumers: readonly {
+    readonly service: Service;
+    readonly group: ConsumerGroup;
+    readonly pods: Consumers;
+  }[];
   readonly #connections: EventConnection[] = [];
 
   constructor(input: EventsInput) {
     const { clock, sabotage, tell } = input;
     this.#input = input;
     this.#containers = new Containers(input);
-    this.#streams = new Map(streams.map((name, index) => {
-      const keepers = sabotage.has('broker-unreplicated') ? [brokers[index]!] : [...brokers.slice(index), ...brokers.slice(0, index)];
-      return [name, new SimulatedStream({
-        name, clock, brokers: keepers, tell,
-        brokerNow: (broker) => this.#brokerNow(broker),
-        stored: (event) => this.#stored(event),
-        forgotten: (events) => this.#consumers.forEach(({ group }) => group.forget(events)),
-        elected: () => this.#wake(),
-      })];
-    }));
+    this.#streams = new Map(
+      streams.map((name, index) => {
+        const keepers = sabotage.has("broker-unreplicated")
+          ? [brokers[index]!]
+          : [...brokers.slice(index), ...brokers.slice(0, index)];
+        return [
+          name,
+          new SimulatedStream({
+            name,
+            clock,
+            brokers: keepers,
+            tell,
+            brokerNow: (broker) => this.#brokerNow(broker),
+            stored: (event) => this.#stored(event),
+            forgotten: (events) => this.#consumers.forEach(({ group }) => group.forget(events)),
+            elected: () => this.#wake(),
+          }),
+        ];
+      }),
+    );
     this.#consumers = services.map((service) => {
       const group = new ConsumerGroup();
-      const pods = new Consumers({ service, group, containers: this.#containers, clock, sabotage, isServed: () => this.#streamOf(service.reads).hasLeader(), publish: (event, done) => this.#streamOf(event.topic).append(event, done) });
+      const pods = new Consumers({
+        service,
+        group,
+        containers: this.#containers,
+        clock,
+        sabotage,
+        isServed: () => this.#streamOf(service.reads).hasLeader(),
+        publish: (event, done) => this.#streamOf(event.topic).append(event, done),
+      });
       return { service, group, pods };
     });
   }
@@ -77,8 +99,10 @@ export class SimulatedEvents {
   /** The client of one process of the harness. */
   connect(process: SimulatedProcess): EventConnection {
     const connection = new EventConnection({
-      process, brokers, fates: this.#fates,
-      standingOf: (broker) => this.#containers.broker(broker, brokerSet.namespace)?.standing ?? 'ended',
+      process,
+      brokers,
+      fates: this.#fates,
+      standingOf: (broker) => this.#containers.broker(broker, brokerSet.namespace)?.standing ?? "ended",
       streamOf: (topic) => this.#streamOf(topic),
       backlog: (topic, group) => this.#groupOf(topic, group).backlog,
       append: (event: StoredEvent, done: (taken: Taken) => void) => this.#streamOf(event.topic).append(event, done),
@@ -89,11 +113,11 @@ export class SimulatedEvents {
 
   #brokerNow(broker: string): { disk: string; works: boolean } | undefined {
     const now = this.#containers.broker(broker, brokerSet.namespace);
-    return now && { disk: now.disk, works: now.standing === 'runs' };
+    return now && { disk: now.disk, works: now.standing === "runs" };
   }
 
   #streamOf(topic: string): SimulatedStream {
-    const stream = this.#streams.get(topic.split('.')[0]!);
+    const stream = this.#streams.get(topic.split(".")[0]!);
     if (!stream) throw new ExpectedError(`no stream keeps the topic ${topic}`);
     return stream;
   }

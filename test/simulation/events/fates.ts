@@ -30,12 +30,12 @@ export class EventFates {
   }
 
   acked(text: string, nowMs: number): void {
-    const fate = this.#fates.get(eventIn(text) ?? '');
+    const fate = this.#fates.get(eventIn(text) ?? "");
     if (fate) fate.ackedMs = nowMs;
   }
 
   stored(topic: string, text: string, nowMs: number): void {
-    const fate = this.#fates.get(eventIn(text) ?? '');
+    const fate = this.#fates.get(eventIn(text) ?? "");
     fate?.storedMs.set(topic, [...(fate.storedMs.get(topic) ?? []), nowMs]);
   }
 }

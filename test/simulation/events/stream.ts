@@ -1,4 +1,4 @@
-import type { Clock } from '../../../runner/core/clock.ts';
+import type { Clock } from "../../../runner/core/clock.ts";
 
 export interface StoredEvent {
   readonly topic: string;
@@ -6,8 +6,11 @@ export interface StoredEvent {
   readonly text: string;
 }
 
-/** What becomes of an event that somebody sends. `lost`: its leader is gone, and nobody answers; it may have been stored all the same. */
-export type Taken = 'stored' | 'no leader' | 'lost';
+/**
+ * What becomes of an event that somebody sends. `lost`: its leader is gone, and nobody answers; it may have been stored
+ * all the same.
+ */
+export type Taken = "stored" | "no leader" | "lost";
 
 export interface BrokerNow {
   /** By an id: another one has nothing on it. */
@@ -43,7 +46,10 @@ const electionMs = 5_000;
 /** For an event to get to the others, and their answer back. */
 const roundMs = 1;
 
-/** A stream of events that some brokers keep together: one of them leads and takes events, and what a majority has is stored. */
+/**
+ * A stream of events that some brokers keep together: one of them leads and takes events, and what a majority has is
+ * stored.
+ */
 export class SimulatedStream {
   readonly #input: StreamInput;
   readonly #replicas: readonly Replica[];
@@ -77,7 +83,7 @@ export class SimulatedStream {
 
   /** @param done called once */
   append(event: StoredEvent, done: (taken: Taken) => void): void {
-    if (!this.#leader) return done('no leader');
+    if (!this.#leader) return done("no leader");
     this.#waiting.push({ upTo: this.#events.push(event), done });
     this.#copy();
   }
@@ -93,7 +99,7 @@ export class SimulatedStream {
     if (this.#leader && !there.includes(this.#leader)) {
       tell(`stream ${name} loses its leader ${this.#leader.broker}`);
       this.#leader = undefined;
-      for (const { done } of this.#waiting.splice(0)) done('lost');
+      for (const { done } of this.#waiting.splice(0)) done("lost");
     }
     if (!this.#leader && there.length > 0 && !this.#isElecting) {
       this.#isElecting = true;
@@ -119,7 +125,9 @@ export class SimulatedStream {
     const forgotten = new Set(this.#events.splice(leader.length).slice(0, Math.max(0, this.#stored - leader.length)));
     this.#stored = Math.min(this.#stored, leader.length);
     for (const replica of this.#replicas) replica.length = Math.min(replica.length, leader.length);
-    this.#input.tell(`stream ${this.#input.name} is led by ${leader.broker}${forgotten.size > 0 ? `, which knows nothing of ${forgotten.size} events` : ''}`);
+    this.#input.tell(
+      `stream ${this.#input.name} is led by ${leader.broker}${forgotten.size > 0 ? `, which knows nothing of ${forgotten.size} events` : ""}`,
+    );
     if (forgotten.size > 0) this.#input.forgotten(forgotten);
     this.#copy();
     this.#input.elected();
@@ -143,8 +151,10 @@ export class SimulatedStream {
   }
 
   #store(): void {
-    const most = this.#replicas.map(({ length }) => length).toSorted((a, b) => b - a)[Math.floor(this.#replicas.length / 2)]!;
+    const most = this.#replicas.map(({ length }) => length).toSorted((a, b) => b - a)[
+      Math.floor(this.#replicas.length / 2)
+    ]!;
     while (this.#stored < most) this.#input.stored(this.#events[this.#stored++]!);
-    while (this.#waiting[0] && this.#waiting[0].upTo <= this.#stored) this.#waiting.shift()!.done('stored');
+    while (this.#waiting[0] && this.#waiting[0].upTo <= this.#stored) this.#waiting.shift()!.done("stored");
   }
 }

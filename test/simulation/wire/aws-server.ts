@@ -1,15 +1,15 @@
-import { actionNamed, checkParameters, renderAnswer, renderFailure, serviceOf } from '../../../lab/aws/forms.ts';
-import { AwsError, dryRunOperation } from '../../../lab/aws/protocol/errors.ts';
-import { Params } from '../../../lab/aws/protocol/params.ts';
-import type { XmlObject } from '../../../lab/aws/protocol/xml.ts';
-import type { FormService } from '../../../lab/aws/services.ts';
-import { tooMany } from '../../../lab/aws/weather.ts';
-import { isLook } from '../../../runner/platform/clients/aws-codes.ts';
-import type { FakeAws } from '../../runner/faults/fake-aws.ts';
-import { awsManner, type Gate, type Manner, type Sent } from '../calls.ts';
-import { changes, type Changeable } from './aws-changes.ts';
-import { balancingOf } from './aws-balancing.ts';
-import { cloudOf } from './aws-cloud.ts';
+import { actionNamed, checkParameters, renderAnswer, renderFailure, serviceOf } from "../../../lab/aws/forms.ts";
+import { AwsError, dryRunOperation } from "../../../lab/aws/protocol/errors.ts";
+import { Params } from "../../../lab/aws/protocol/params.ts";
+import type { XmlObject } from "../../../lab/aws/protocol/xml.ts";
+import type { FormService } from "../../../lab/aws/services.ts";
+import { tooMany } from "../../../lab/aws/weather.ts";
+import { isLook } from "../../../runner/platform/clients/aws-codes.ts";
+import type { FakeAws } from "../../runner/faults/fake-aws.ts";
+import { awsManner, type Gate, type Manner, type Sent } from "../calls.ts";
+import { changes, type Changeable } from "./aws-changes.ts";
+import { balancingOf } from "./aws-balancing.ts";
+import { cloudOf } from "./aws-cloud.ts";
 
 /** A request as it was read: what it asks of which service. */
 export interface AwsRequest extends Sent {
@@ -24,14 +24,14 @@ export interface AwsAnswer {
   readonly body: string;
 }
 
-const accountId = '123456789012';
-const caller = { arn: `arn:aws:iam::${accountId}:user/tester`, userId: 'tester' };
+const accountId = "123456789012";
+const caller = { arn: `arn:aws:iam::${accountId}:user/tester`, userId: "tester" };
 /** AWS gives fewer things at once than it is asked for where it likes, and no fewer than it lets one ask for. */
 const mostOnPage: Readonly<Record<string, number>> = { MaxResults: 5, MaxRecords: 2 };
 
 /**
- * The platform in memory behind AWS's own protocols. What only looks is answered by the lab's code, from the platform as it is
- * told; what changes something is done by the platform's clients in memory.
+ * The platform in memory behind AWS's own protocols. What only looks is answered by the lab's code, from the platform
+ * as it is told; what changes something is done by the platform's clients in memory.
  */
 export class AwsServer {
   readonly #platform: Promise<Changeable>;
@@ -42,18 +42,23 @@ export class AwsServer {
 
   constructor(aws: FakeAws) {
     const clients = aws.world();
-    this.#platform = Promise.all([clients.ec2(), clients.autoScaling()]).then(([ec2, autoScaling]) => ({ aws, ec2, autoScaling }));
+    this.#platform = Promise.all([clients.ec2(), clients.autoScaling()]).then(([ec2, autoScaling]) => ({
+      aws,
+      ec2,
+      autoScaling,
+    }));
   }
 
   /** @param body the form that was sent */
   read(body: string): AwsRequest {
     const form = new URLSearchParams(body);
-    const name = form.get('Action') ?? '';
-    const service = serviceOf(form.get('Version'), undefined);
-    if (!service) throw new Error(`a service of version ${form.get('Version')} is not simulated`);
-    for (const [limit, most] of Object.entries(mostOnPage)) if (Number(form.get(limit) ?? 0) > most) form.set(limit, String(most));
+    const name = form.get("Action") ?? "";
+    const service = serviceOf(form.get("Version"), undefined);
+    if (!service) throw new Error(`a service of version ${form.get("Version")} is not simulated`);
+    for (const [limit, most] of Object.entries(mostOnPage))
+      if (Number(form.get(limit) ?? 0) > most) form.set(limit, String(most));
     const params = Params.parse(service.protocol, form);
-    const isChange = !isLook(name) && params.boolean('DryRun') !== true;
+    const isChange = !isLook(name) && params.boolean("DryRun") !== true;
     return { service, name, params, isChange, action: changes[service.name]?.[name]?.as ?? name };
   }
 
@@ -61,7 +66,7 @@ export class AwsServer {
     const { service, name } = request;
     this.#answers += 1;
     const requestId = `request-${this.#answers}`;
-    const headers = { 'content-type': 'text/xml;charset=UTF-8', 'x-amzn-requestid': requestId };
+    const headers = { "content-type": "text/xml;charset=UTF-8", "x-amzn-requestid": requestId };
     try {
       const result = await this.#do(request, gate);
       return { statusCode: 200, headers, body: renderAnswer(service, name, result, requestId) };
@@ -75,9 +80,9 @@ export class AwsServer {
     gate.pass();
     const action = actionNamed(service, name);
     checkParameters(action, params);
-    if (service.protocol === 'ec2' && params.boolean('DryRun') === true) throw dryRunOperation();
+    if (service.protocol === "ec2" && params.boolean("DryRun") === true) throw dryRunOperation();
     if (!isChange) return this.#look(name, params, (cloud) => action.run(cloud, params, caller));
-    const token = params.string('ClientToken');
+    const token = params.string("ClientToken");
     const before = token === undefined ? undefined : this.#made.get(token);
     if (before) return before;
     const change = changes[service.name]?.[name];
@@ -88,21 +93,27 @@ export class AwsServer {
     return result;
   }
 
-  async #look(name: string, params: Params, describe: (cloud: ReturnType<typeof cloudOf>) => XmlObject | Promise<XmlObject>): Promise<XmlObject> {
+  async #look(
+    name: string,
+    params: Params,
+    describe: (cloud: ReturnType<typeof cloudOf>) => XmlObject | Promise<XmlObject>,
+  ): Promise<XmlObject> {
     const { aws, ec2, autoScaling } = await this.#platform;
     const known = { accountId, sequenceOf: (id: string) => this.#sequenceOf(id), balancing: balancingOf(aws) };
     switch (name) {
       // The lab's ids are as long as AWS's, and these calls check them.
-      case 'DescribeInstanceAttribute': {
-        const attribute = params.required('Attribute');
-        return { [attribute]: { value: await ec2.isProtected(params.required('InstanceId'), attribute as 'disableApiStop') } };
+      case "DescribeInstanceAttribute": {
+        const attribute = params.required("Attribute");
+        return {
+          [attribute]: { value: await ec2.isProtected(params.required("InstanceId"), attribute as "disableApiStop") },
+        };
       }
-      case 'DescribeLaunchTemplateVersions': {
-        const { image, instanceType } = await ec2.launchBasics(params.required('LaunchTemplateId'), '$Default');
+      case "DescribeLaunchTemplateVersions": {
+        const { image, instanceType } = await ec2.launchBasics(params.required("LaunchTemplateId"), "$Default");
         return { launchTemplateVersionSet: [{ launchTemplateData: { imageId: image, instanceType } }] };
       }
-      case 'DescribeScalingActivities': {
-        const groups = [params.string('AutoScalingGroupName') ?? [...aws.groups.keys()]].flat();
+      case "DescribeScalingActivities": {
+        const groups = [params.string("AutoScalingGroupName") ?? [...aws.groups.keys()]].flat();
         const activities = (await Promise.all(groups.map((group) => autoScaling.activities({ group })))).flat();
         return describe(cloudOf(aws.told(), { ...known, activities }));
       }
@@ -120,18 +131,24 @@ export class AwsServer {
 
 /** How a service refuses what the weather doesn't let through. */
 export function mannerOf({ protocol }: FormService): Manner {
-  const isEc2 = protocol === 'ec2';
+  const isEc2 = protocol === "ec2";
   return {
     ...awsManner,
     throttled: () => tooMany({ protocol }),
-    denied: () => (isEc2 ? new AwsError('UnauthorizedOperation', 'You are not authorized to perform this operation.', 403) : new AwsError('AccessDenied', 'User is not authorized to perform this', 403)),
-    expired: () => (isEc2 ? new AwsError('RequestExpired', 'Request has expired.') : new AwsError('ExpiredToken', 'The security token included in the request is expired', 403)),
+    denied: () =>
+      isEc2
+        ? new AwsError("UnauthorizedOperation", "You are not authorized to perform this operation.", 403)
+        : new AwsError("AccessDenied", "User is not authorized to perform this", 403),
+    expired: () =>
+      isEc2
+        ? new AwsError("RequestExpired", "Request has expired.")
+        : new AwsError("ExpiredToken", "The security token included in the request is expired", 403),
   };
 }
 
 /** @throws what is no refusal, but a mistake of the simulation */
 function asAwsError(error: unknown): AwsError {
   if (error instanceof AwsError) return error;
-  if (!(error instanceof Error) || error.name.endsWith('Error')) throw error;
+  if (!(error instanceof Error) || error.name.endsWith("Error")) throw error;
   return new AwsError(error.name, error.message);
 }

@@ -1,8 +1,8 @@
-import type { LoadedKubeconfig } from '../../../runner/platform/clients/kubernetes-config.ts';
-import { loadKubernetesLibrary } from '../../../runner/platform/clients/kubernetes-library.ts';
-import { carry, kubernetesManner, type CallsInput, type Manner } from '../calls.ts';
-import { unauthorized } from './kubernetes-api.ts';
-import type { KubernetesAnswer, KubernetesServer } from './kubernetes-server.ts';
+import type { LoadedKubeconfig } from "../../../runner/platform/clients/kubernetes-config.ts";
+import { loadKubernetesLibrary } from "../../../runner/platform/clients/kubernetes-library.ts";
+import { carry, kubernetesManner, type CallsInput, type Manner } from "../calls.ts";
+import { unauthorized } from "./kubernetes-api.ts";
+import type { KubernetesAnswer, KubernetesServer } from "./kubernetes-server.ts";
 
 /** What undici's `fetch` gives to whoever sends its requests. */
 interface Sending {
@@ -32,31 +32,49 @@ interface Controller {
 
 /** Of the answers that are lost, as many come by half. */
 const halfShare = 0.5;
-/** The weather is that of calls. One to the cluster may be as many requests, and its client makes none of them again by itself. */
+/**
+ * The weather is that of calls. One to the cluster may be as many requests, and its client makes none of them again by
+ * itself.
+ */
 const requestsInCall = 6;
 /** The client itself gives up on what takes too long. */
 const manner: Manner = { ...kubernetesManner, deadlineMs: Infinity, expired: unauthorized };
 
-/** The kubeconfig of one process that leads to a cluster in memory: the library sends its requests as ever, and there is no socket. */
-export async function kubeconfigInMemory(server: KubernetesServer, input: Omit<CallsInput, 'manner'>): Promise<LoadedKubeconfig> {
+/**
+ * The kubeconfig of one process that leads to a cluster in memory: the library sends its requests as ever, and there is
+ * no socket.
+ */
+export async function kubeconfigInMemory(
+  server: KubernetesServer,
+  input: Omit<CallsInput, "manner">,
+): Promise<LoadedKubeconfig> {
   const { KubeConfig } = await loadKubernetesLibrary();
   const config = new KubeConfig();
   config.loadFromOptions({
-    clusters: [{ name: 'staging', server: 'https://api.example.com', skipTLSVerify: false }],
-    users: [{ name: 'tester', token: 'a token of the simulation' }],
-    contexts: [{ name: 'staging', cluster: 'staging', user: 'tester' }],
-    currentContext: 'staging',
+    clusters: [{ name: "staging", server: "https://api.example.com", skipTLSVerify: false }],
+    users: [{ name: "tester", token: "a token of the simulation" }],
+    contexts: [{ name: "staging", cluster: "staging", user: "tester" }],
+    currentContext: "staging",
   });
-  const dispatcher = { dispatch: (sending: Sending, receiver: Receiver) => dispatch(server, input, sending, receiver), close: async () => {}, destroy: async () => {} };
+  const dispatcher = {
+    dispatch: (sending: Sending, receiver: Receiver) => dispatch(server, input, sending, receiver),
+    close: async () => {},
+    destroy: async () => {},
+  };
   return { config: Object.assign(config, { createDispatcher: () => dispatcher }), credentials: undefined };
 }
 
-function dispatch(server: KubernetesServer, input: Omit<CallsInput, 'manner'>, sending: Sending, receiver: Receiver): boolean {
+function dispatch(
+  server: KubernetesServer,
+  input: Omit<CallsInput, "manner">,
+  sending: Sending,
+  receiver: Receiver,
+): boolean {
   const ended = new AbortController();
   const controller: Controller = {
     aborted: false,
     reason: null,
-    rawHeaders: ['content-type', 'application/json'].map((text) => Buffer.from(text)),
+    rawHeaders: ["content-type", "application/json"].map((text) => Buffer.from(text)),
     abort(reason) {
       if (controller.aborted) return;
       Object.assign(controller, { aborted: true, reason });
@@ -68,7 +86,7 @@ function dispatch(server: KubernetesServer, input: Omit<CallsInput, 'manner'>, s
   };
   receiver.onRequestStart(controller, {});
   answer(server, input, sending, ended.signal, {
-    begins: (status) => void (controller.aborted || receiver.onResponseStart(controller, status, {}, '')),
+    begins: (status) => void (controller.aborted || receiver.onResponseStart(controller, status, {}, "")),
     says: (chunk) => void (controller.aborted || receiver.onResponseData(controller, chunk)),
   }).then(
     () => void (controller.aborted || receiver.onResponseEnd(controller, {})),
@@ -82,20 +100,35 @@ interface Hearing {
   says(chunk: Uint8Array): void;
 }
 
-async function answer(server: KubernetesServer, input: Omit<CallsInput, 'manner'>, { method, path, headers, body }: Sending, signal: AbortSignal, hearing: Hearing): Promise<void> {
+async function answer(
+  server: KubernetesServer,
+  input: Omit<CallsInput, "manner">,
+  { method, path, headers, body }: Sending,
+  signal: AbortSignal,
+  hearing: Hearing,
+): Promise<void> {
   const { process, rng, weather } = input;
   const chunks: Uint8Array[] = [];
   for await (const chunk of body ?? []) chunks.push(chunk);
-  const accept = Object.entries(headers).find(([name]) => name.toLowerCase() === 'accept')?.[1] ?? '';
+  const accept = Object.entries(headers).find(([name]) => name.toLowerCase() === "accept")?.[1] ?? "";
   const request = server.read(method, path, { accept, text: Buffer.concat(chunks).toString() });
   // One that stands still sends nothing.
   await process.hears(Promise.resolve());
   // Watches look after themselves all the time, and are no calls that a drill makes.
   const counted = request.isCheck ? (): void => {} : input.counted;
-  const milder = { ...weather, throttledShare: weather.throttledShare / requestsInCall, lostShare: weather.lostShare / requestsInCall, slowShare: weather.slowShare / requestsInCall };
-  const { answer: said, isLost } = await carry<KubernetesAnswer>({ ...input, manner, counted, weather: milder }, request, (gate) => server.answer(request, gate, signal));
+  const milder = {
+    ...weather,
+    throttledShare: weather.throttledShare / requestsInCall,
+    lostShare: weather.lostShare / requestsInCall,
+    slowShare: weather.slowShare / requestsInCall,
+  };
+  const { answer: said, isLost } = await carry<KubernetesAnswer>(
+    { ...input, manner, counted, weather: milder },
+    request,
+    (gate) => server.answer(request, gate, signal),
+  );
   const isHalf = isLost && rng.next() < halfShare;
-  if (isLost && !isHalf) throw Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
+  if (isLost && !isHalf) throw Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET" });
   hearing.begins(said.status);
   if (Symbol.asyncIterator in said.body) {
     for await (const chunk of said.body) hearing.says(await process.hears(Promise.resolve(chunk)));

@@ -1,10 +1,10 @@
-import type { ContainerStatus, Pod } from '../../objects.ts';
-import type { KubeletContext } from '../context.ts';
-import type { Cgroup } from '../runtime/cgroup.ts';
-import type { ContainerProcess } from '../runtime/container-process.ts';
-import type { Mount } from '../runtime/root-folder.ts';
-import type { ContainerSpec } from '../spec.ts';
-import type { ContainerView } from './view.ts';
+import type { ContainerStatus, Pod } from "../../objects.ts";
+import type { KubeletContext } from "../context.ts";
+import type { Cgroup } from "../runtime/cgroup.ts";
+import type { ContainerProcess } from "../runtime/container-process.ts";
+import type { Mount } from "../runtime/root-folder.ts";
+import type { ContainerSpec } from "../spec.ts";
+import type { ContainerView } from "./view.ts";
 
 /** What is needed to run a program in a running container. */
 export interface Inside {
@@ -41,7 +41,7 @@ export interface ContainerHost {
 /** A container's current run. */
 export interface Run {
   readonly process: ContainerProcess;
-  readonly inside: Omit<Inside, 'first'>;
+  readonly inside: Omit<Inside, "first">;
   /** What enforces its limits, if anything does. */
   readonly cgroup: Cgroup | undefined;
 }
@@ -55,7 +55,7 @@ export interface ContainerParts {
   readonly ending: AbortSignal;
   /** The current run. */
   current(): Run | undefined;
-  tell(type: 'Normal' | 'Warning', reason: string, message: string): void;
+  tell(type: "Normal" | "Warning", reason: string, message: string): void;
   /** Changes the view, and tells the pod. */
   show(change: Partial<ContainerView>): void;
 }

@@ -1,24 +1,24 @@
 /** One container of a pod: its runs one after another, with back-off between them. */
-import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { imageId, type Image } from '../../images/index.ts';
-import type { ResourceRequirements } from '../../objects.ts';
-import { openContainerLog, type ContainerLog } from '../container-log.ts';
-import { ConfigError } from '../environment.ts';
-import { pause } from '../pause.ts';
-import { limitsOf } from '../runtime/cgroup.ts';
-import { graceOf, inWords, type ContainerSpec } from '../spec.ts';
-import { endRun } from './end.ts';
-import type { ContainerHost, ContainerParts, Inside, Run } from './host.ts';
-import { awaitImage } from './image.ts';
-import { isChanged, obstacleToResize, restartsFor } from './resize.ts';
-import { startProbers } from './probes.ts';
-import { reasonOf, startRun } from './run.ts';
-import { firstView, rfc3339, shownEndedMs, type ContainerView } from './view.ts';
+import { randomBytes } from "node:crypto";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { imageId, type Image } from "../../images/index.ts";
+import type { ResourceRequirements } from "../../objects.ts";
+import { openContainerLog, type ContainerLog } from "../container-log.ts";
+import { ConfigError } from "../environment.ts";
+import { pause } from "../pause.ts";
+import { limitsOf } from "../runtime/cgroup.ts";
+import { graceOf, inWords, type ContainerSpec } from "../spec.ts";
+import { endRun } from "./end.ts";
+import type { ContainerHost, ContainerParts, Inside, Run } from "./host.ts";
+import { awaitImage } from "./image.ts";
+import { isChanged, obstacleToResize, restartsFor } from "./resize.ts";
+import { startProbers } from "./probes.ts";
+import { reasonOf, startRun } from "./run.ts";
+import { firstView, rfc3339, shownEndedMs, type ContainerView } from "./view.ts";
 
-export type { ContainerHost, Inside } from './host.ts';
-export type { ContainerView } from './view.ts';
+export type { ContainerHost, Inside } from "./host.ts";
+export type { ContainerView } from "./view.ts";
 
 /** One container of a pod, through all its runs. */
 export interface RunningContainer {
@@ -51,8 +51,9 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
   let restarting: Run | undefined;
   let logs: ContainerLog[] = [];
 
-  const tell: ContainerParts['tell'] = (type, reason, message) => events.record(host.pod(), { type, reason, message, container: spec.name });
-  const show: ContainerParts['show'] = (change) => {
+  const tell: ContainerParts["tell"] = (type, reason, message) =>
+    events.record(host.pod(), { type, reason, message, container: spec.name });
+  const show: ContainerParts["show"] = (change) => {
     Object.assign(view, change);
     host.changed();
   };
@@ -70,9 +71,9 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
 
   /** One run, from its start to its end. @returns how it ended; undefined when it couldn't be started */
   async function runOnce(from: Image): Promise<{ code: number; ranMs: number } | undefined> {
-    const runFolder = join(folder, 'containers', spec.name, String(view.restartCount));
-    const log = openContainerLog(join(folder, 'logs', spec.name, `${view.restartCount}.log`));
-    const containerID = `containerd://${randomBytes(32).toString('hex')}`;
+    const runFolder = join(folder, "containers", spec.name, String(view.restartCount));
+    const log = openContainerLog(join(folder, "logs", spec.name, `${view.restartCount}.log`));
+    const containerID = `containerd://${randomBytes(32).toString("hex")}`;
     const startedAt = rfc3339();
     const startedMs = performance.now();
     // It may be resized while it is starting.
@@ -87,8 +88,14 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
       return undefined;
     }
     logs = [log, ...logs.slice(0, 1)];
-    tell('Normal', 'Started', 'Container started');
-    show({ state: { running: { startedAt } }, started: spec.startupProbe === undefined, resources, imageId: imageId(from), containerId: containerID });
+    tell("Normal", "Started", "Container started");
+    show({
+      state: { running: { startedAt } },
+      started: spec.startupProbe === undefined,
+      resources,
+      imageId: imageId(from),
+      containerId: containerID,
+    });
     const probers = startProbers(parts, run, (graceSeconds) => endRun(parts, graceSeconds));
     // It was stopped while it was starting, when there was nothing yet to be stopped.
     if (ending.signal.aborted) run.process.kill();
@@ -97,7 +104,13 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
     current = undefined;
     log.end();
     rmSync(runFolder, { recursive: true, force: true });
-    const terminated = { exitCode: code, reason: reasonOf(code, run.cgroup), startedAt, finishedAt: rfc3339(), containerID };
+    const terminated = {
+      exitCode: code,
+      reason: reasonOf(code, run.cgroup),
+      startedAt,
+      finishedAt: rfc3339(),
+      containerID,
+    };
     run.cgroup?.remove();
     show({ state: { terminated }, ready: false, started: false });
     return { code, ranMs: performance.now() - startedMs };
@@ -106,11 +119,12 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
   function showFailure(error: unknown): void {
     const message = error instanceof Error ? error.message : String(error);
     const isConfig = error instanceof ConfigError;
-    tell('Warning', 'Failed', `Error: ${isConfig ? '' : `failed to start container "${spec.name}": `}${message}`);
-    show({ state: { waiting: { reason: isConfig ? 'CreateContainerConfigError' : 'RunContainerError', message } } });
+    tell("Warning", "Failed", `Error: ${isConfig ? "" : `failed to start container "${spec.name}": `}${message}`);
+    show({ state: { waiting: { reason: isConfig ? "CreateContainerConfigError" : "RunContainerError", message } } });
   }
 
-  const mayStartAgain = (code: number): boolean => host.restartPolicy === 'Always' || (host.restartPolicy === 'OnFailure' && code !== 0);
+  const mayStartAgain = (code: number): boolean =>
+    host.restartPolicy === "Always" || (host.restartPolicy === "OnFailure" && code !== 0);
 
   async function run(): Promise<void> {
     let backoffMs = 0;
@@ -120,9 +134,11 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
       const result = await runOnce(from);
       if (ending.signal.aborted) return;
       if (result && !mayStartAgain(result.code)) return;
-      if (!result && host.restartPolicy === 'Never') return show({ state: { terminated: { exitCode: 128, reason: 'StartError', ...waitingMessage(view) } } });
+      if (!result && host.restartPolicy === "Never")
+        return show({ state: { terminated: { exitCode: 128, reason: "StartError", ...waitingMessage(view) } } });
       if (result && result.ranMs > goodRunMs) backoffMs = 0;
-      if (backoffMs > 0 || !result) await backOff(Math.max(backoffMs, result ? 0 : timing.backoffMs), result !== undefined);
+      if (backoffMs > 0 || !result)
+        await backOff(Math.max(backoffMs, result ? 0 : timing.backoffMs), result !== undefined);
       else show({ lastState: view.state });
       if (result) view.restartCount++;
       backoffMs = backoffMs === 0 ? timing.backoffMs : Math.min(backoffMs * 2, timing.longestBackoffMs);
@@ -130,18 +146,20 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
   }
 
   async function backOff(ms: number, hasEnded: boolean): Promise<void> {
-    tell('Warning', 'BackOff', `Back-off restarting failed container ${spec.name} in pod ${inWords(host.pod())}`);
+    tell("Warning", "BackOff", `Back-off restarting failed container ${spec.name} in pod ${inWords(host.pod())}`);
     if (hasEnded) {
       await pause(Math.min(shownEndedMs, ms), ending.signal);
       if (ending.signal.aborted) return;
       const message = `back-off ${inGo(ms)} restarting failed container=${spec.name} pod=${inWords(host.pod())}`;
-      show({ state: { waiting: { reason: 'CrashLoopBackOff', message } }, lastState: view.state });
+      show({ state: { waiting: { reason: "CrashLoopBackOff", message } }, lastState: view.state });
     }
     await pause(ms - (hasEnded ? shownEndedMs : 0), ending.signal);
   }
 
   const ended = run().catch((error: unknown) => {
-    context.log(`container ${spec.name} of ${inWords(host.pod())}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+    context.log(
+      `container ${spec.name} of ${inWords(host.pod())}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
+    );
   });
   return {
     get spec() {
@@ -151,7 +169,7 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
     ended,
     async stop(graceSeconds) {
       ending.abort();
-      if (current) tell('Normal', 'Killing', `Stopping container ${spec.name}`);
+      if (current) tell("Normal", "Killing", `Stopping container ${spec.name}`);
       await endRun(parts, graceSeconds);
       await ended;
     },
@@ -177,7 +195,8 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
   };
 }
 
-const waitingMessage = ({ state }: ContainerView): { message?: string } => (state.waiting?.message === undefined ? {} : { message: state.waiting.message });
+const waitingMessage = ({ state }: ContainerView): { message?: string } =>
+  state.waiting?.message === undefined ? {} : { message: state.waiting.message };
 
 /** A duration as Go writes it: `10s`, `2m40s`. */
 function inGo(ms: number): string {

@@ -1,4 +1,4 @@
-import type { ContainerState, ContainerStatus, ResourceRequirements } from '../../objects.ts';
+import type { ContainerState, ContainerStatus, ResourceRequirements } from "../../objects.ts";
 
 /** What a status says about a container. */
 export interface ContainerView {
@@ -21,16 +21,21 @@ export const rfc3339 = (): string => `${new Date().toISOString().slice(0, 19)}Z`
 /** A run under a kubelet that is gone ended with it, and nobody saw how. */
 export function firstView(before: ContainerStatus | undefined): ContainerView {
   const hasRun = before?.containerID !== undefined;
-  const lost = { exitCode: 137, reason: 'ContainerStatusUnknown', message: 'The container could not be located when the kubelet was started' };
+  const lost = {
+    exitCode: 137,
+    reason: "ContainerStatusUnknown",
+    message: "The container could not be located when the kubelet was started",
+  };
   const { running, terminated } = before?.state ?? {};
-  const ended = terminated ?? (running ? { ...lost, startedAt: running.startedAt ?? '', finishedAt: rfc3339() } : undefined);
+  const ended =
+    terminated ?? (running ? { ...lost, startedAt: running.startedAt ?? "", finishedAt: rfc3339() } : undefined);
   return {
-    state: { waiting: { reason: 'ContainerCreating' } },
+    state: { waiting: { reason: "ContainerCreating" } },
     lastState: hasRun && ended ? { terminated: ended } : {},
     ready: false,
     started: false,
     restartCount: hasRun ? before.restartCount + 1 : 0,
-    imageId: '',
+    imageId: "",
     containerId: undefined,
     resources: undefined,
   };

@@ -1,7 +1,7 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
-import { removeCgroup, type CgroupTrees } from '../../../cgroups.ts';
-import { readQuantity } from '../../quantity.ts';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { removeCgroup, type CgroupTrees } from "../../../cgroups.ts";
+import { readQuantity } from "../../quantity.ts";
 
 /** What one run of a container may take. */
 export interface Limits {
@@ -20,7 +20,10 @@ export interface Cgroup {
   change(limits: Limits): void;
   /** How many of its processes the kernel has killed because there was too little memory. */
   oomKills(): number;
-  /** To be called when the run has ended. Processes started from outside may need a moment more: then it is removed a little later. */
+  /**
+   * To be called when the run has ended. Processes started from outside may need a moment more: then it is removed a
+   * little later.
+   */
   remove(): void;
 }
 
@@ -43,12 +46,13 @@ const leastQuotaUs = 1_000;
 const againMs = 2_000;
 
 /** The prefix of the files that enforce a limit, in both versions. */
-const prefixes: Readonly<Record<keyof Limits, string>> = { memoryBytes: 'memory.', cpus: 'cpu.' };
+const prefixes: Readonly<Record<keyof Limits, string>> = { memoryBytes: "memory.", cpus: "cpu." };
 
 /** The limits that a container's spec sets; undefined when it sets none. */
 export function limitsOf(limits: Readonly<Record<string, string>> = {}): Limits | undefined {
-  const amount = (name: string): number | undefined => (readQuantity(limits[name]) > 0 ? readQuantity(limits[name]) : undefined);
-  const [memory, cpus] = [amount('memory'), amount('cpu')];
+  const amount = (name: string): number | undefined =>
+    readQuantity(limits[name]) > 0 ? readQuantity(limits[name]) : undefined;
+  const [memory, cpus] = [amount("memory"), amount("cpu")];
   return memory === undefined && cpus === undefined ? undefined : { memoryBytes: memory && Math.floor(memory), cpus };
 }
 
@@ -58,7 +62,11 @@ export function limitsOf(limits: Readonly<Record<string, string>> = {}): Limits 
  * @param name below each tree
  * @returns the group, undefined when no limit can be enforced, and the reason for each limit that can't
  */
-export function makeCgroup(trees: CgroupTrees, name: string, limits: Limits): { cgroup: Cgroup | undefined; obstacles: string[] } {
+export function makeCgroup(
+  trees: CgroupTrees,
+  name: string,
+  limits: Limits,
+): { cgroup: Cgroup | undefined; obstacles: string[] } {
   const made: Group[] = [];
   const obstacles: string[] = [];
   for (const group of groupsFor(trees, name, limits, obstacles)) {
@@ -73,12 +81,14 @@ export function makeCgroup(trees: CgroupTrees, name: string, limits: Limits): { 
   if (made.length === 0) return { cgroup: undefined, obstacles };
   return {
     cgroup: {
-      joins: made.map(({ path }) => join(path, 'cgroup.procs')),
+      joins: made.map(({ path }) => join(path, "cgroup.procs")),
       holds: (limit) => made.some(({ settings }) => settings.some(({ file }) => file.startsWith(prefixes[limit]))),
       change(next) {
-        for (const { path, settings } of groupsFor(trees, name, next, [])) if (made.some((group) => group.path === path)) write(path, settings);
+        for (const { path, settings } of groupsFor(trees, name, next, []))
+          if (made.some((group) => group.path === path)) write(path, settings);
       },
-      oomKills: () => made.reduce((sum, { path, counter }) => sum + (counter === undefined ? 0 : killsIn(join(path, counter))), 0),
+      oomKills: () =>
+        made.reduce((sum, { path, counter }) => sum + (counter === undefined ? 0 : killsIn(join(path, counter))), 0),
       remove() {
         const left = made.filter(({ path }) => !removeCgroup(path));
         if (left.length > 0) setTimeout(() => left.forEach(({ path }) => removeCgroup(path)), againMs).unref();
@@ -88,35 +98,50 @@ export function makeCgroup(trees: CgroupTrees, name: string, limits: Limits): { 
   };
 }
 
-function groupsFor({ memory, cpu, unified }: CgroupTrees, name: string, { memoryBytes, cpus }: Limits, obstacles: string[]): Group[] {
+function groupsFor(
+  { memory, cpu, unified }: CgroupTrees,
+  name: string,
+  { memoryBytes, cpus }: Limits,
+  obstacles: string[],
+): Group[] {
   const groups: Group[] = [];
-  const quotaUs = cpus === undefined ? '' : String(Math.max(leastQuotaUs, Math.round(cpus * periodUs)));
-  const second: Group['settings'][number][] = [];
+  const quotaUs = cpus === undefined ? "" : String(Math.max(leastQuotaUs, Math.round(cpus * periodUs)));
+  const second: Group["settings"][number][] = [];
   const controllers: string[] = [];
   if (memoryBytes !== undefined && memory !== undefined) {
     // Without the second one it would continue in swap, if there is any.
     const settings = [
-      { file: 'memory.limit_in_bytes', value: String(memoryBytes) },
-      { file: 'memory.memsw.limit_in_bytes', value: String(memoryBytes), optional: true },
+      { file: "memory.limit_in_bytes", value: String(memoryBytes) },
+      { file: "memory.memsw.limit_in_bytes", value: String(memoryBytes), optional: true },
     ];
-    groups.push({ path: join(memory, name), settings, counter: 'memory.oom_control', controllers: [], tree: memory });
+    groups.push({ path: join(memory, name), settings, counter: "memory.oom_control", controllers: [], tree: memory });
   } else if (memoryBytes !== undefined && unified !== undefined) {
-    controllers.push('memory');
-    second.push({ file: 'memory.max', value: String(memoryBytes) }, { file: 'memory.swap.max', value: '0', optional: true });
+    controllers.push("memory");
+    second.push(
+      { file: "memory.max", value: String(memoryBytes) },
+      { file: "memory.swap.max", value: "0", optional: true },
+    );
     // As with real kubelets: a container is OOM-killed as a whole.
-    second.push({ file: 'memory.oom.group', value: '1', optional: true });
-  } else if (memoryBytes !== undefined) obstacles.push('no control groups for memory are mounted');
+    second.push({ file: "memory.oom.group", value: "1", optional: true });
+  } else if (memoryBytes !== undefined) obstacles.push("no control groups for memory are mounted");
   if (cpus !== undefined && cpu !== undefined) {
     const settings = [
-      { file: 'cpu.cfs_period_us', value: String(periodUs) },
-      { file: 'cpu.cfs_quota_us', value: quotaUs },
+      { file: "cpu.cfs_period_us", value: String(periodUs) },
+      { file: "cpu.cfs_quota_us", value: quotaUs },
     ];
     groups.push({ path: join(cpu, name), settings, counter: undefined, controllers: [], tree: cpu });
   } else if (cpus !== undefined && unified !== undefined) {
-    controllers.push('cpu');
-    second.push({ file: 'cpu.max', value: `${quotaUs} ${periodUs}` });
-  } else if (cpus !== undefined) obstacles.push('no control groups for cpu are mounted');
-  if (second.length > 0) groups.push({ path: join(unified!, name), settings: second, counter: 'memory.events', controllers, tree: unified! });
+    controllers.push("cpu");
+    second.push({ file: "cpu.max", value: `${quotaUs} ${periodUs}` });
+  } else if (cpus !== undefined) obstacles.push("no control groups for cpu are mounted");
+  if (second.length > 0)
+    groups.push({
+      path: join(unified!, name),
+      settings: second,
+      counter: "memory.events",
+      controllers,
+      tree: unified!,
+    });
   return groups;
 }
 
@@ -127,27 +152,31 @@ function make({ path, settings, controllers, tree }: Group): void {
   write(path, settings);
 }
 
-function write(path: string, settings: Group['settings']): void {
+function write(path: string, settings: Group["settings"]): void {
   const present = settings.filter(({ file, optional = false }) => !optional || existsSync(join(path, file)));
-  for (const { file, value } of rises(path, present) ? present.toReversed() : present) writeFileSync(join(path, file), value);
+  for (const { file, value } of rises(path, present) ? present.toReversed() : present)
+    writeFileSync(join(path, file), value);
 }
 
 /** In version 1 memory may never be above memory plus swap, so the latter is set first when both rise. */
-function rises(path: string, [first]: Group['settings']): boolean {
-  if (first?.file !== 'memory.limit_in_bytes' || !existsSync(join(path, first.file))) return false;
-  return Number(readFileSync(join(path, first.file), 'utf8')) < Number(first.value);
+function rises(path: string, [first]: Group["settings"]): boolean {
+  if (first?.file !== "memory.limit_in_bytes" || !existsSync(join(path, first.file))) return false;
+  return Number(readFileSync(join(path, first.file), "utf8")) < Number(first.value);
 }
 
 /** A version 2 group only has the controllers that all its ancestors delegate. */
 function handDown(tree: string, to: string, controllers: readonly string[]): void {
-  const steps = relative(tree, to).split('/').filter((step) => step !== '');
+  const steps = relative(tree, to)
+    .split("/")
+    .filter((step) => step !== "");
   for (let depth = 0; depth <= steps.length; depth++) {
-    const file = join(tree, ...steps.slice(0, depth), 'cgroup.subtree_control');
-    const has = readFileSync(file, 'utf8').split(/\s+/);
+    const file = join(tree, ...steps.slice(0, depth), "cgroup.subtree_control");
+    const has = readFileSync(file, "utf8").split(/\s+/);
     const lacking = controllers.filter((controller) => !has.includes(controller));
-    if (lacking.length > 0) writeFileSync(file, lacking.map((controller) => `+${controller}`).join(' '));
+    if (lacking.length > 0) writeFileSync(file, lacking.map((controller) => `+${controller}`).join(" "));
   }
 }
 
 /** Both versions have a line such as `oom_kill 1`. */
-const killsIn = (file: string): number => Number(/^oom_kill (\d+)$/m.exec(existsSync(file) ? readFileSync(file, 'utf8') : '')?.[1] ?? 0);
+const killsIn = (file: string): number =>
+  Number(/^oom_kill (\d+)$/m.exec(existsSync(file) ? readFileSync(file, "utf8") : "")?.[1] ?? 0);

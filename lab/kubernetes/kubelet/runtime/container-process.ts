@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import type { Readable } from 'node:stream';
-import { childrenOf, familyOf, kill } from '../../../procfs.ts';
-import { programPath } from './programs.ts';
-import type { Root } from './root-folder.ts';
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import type { Readable } from "node:stream";
+import { childrenOf, familyOf, kill } from "../../../procfs.ts";
+import { programPath } from "./programs.ts";
+import type { Root } from "./root-folder.ts";
 
 export interface ProcessSpec {
   readonly root: Root;
@@ -19,7 +19,7 @@ export interface ProcessSpec {
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly workingDir: string;
-  readonly onOutput: (stream: 'stdout' | 'stderr', chunk: Buffer) => void;
+  readonly onOutput: (stream: "stdout" | "stderr", chunk: Buffer) => void;
 }
 
 export interface Exit {
@@ -38,12 +38,22 @@ export interface ContainerProcess {
   kill(): void;
 }
 
-const signalNumbers: Readonly<Record<string, number>> = { SIGHUP: 1, SIGINT: 2, SIGQUIT: 3, SIGILL: 4, SIGABRT: 6, SIGKILL: 9, SIGSEGV: 11, SIGPIPE: 13, SIGTERM: 15 };
+const signalNumbers: Readonly<Record<string, number>> = {
+  SIGHUP: 1,
+  SIGINT: 2,
+  SIGQUIT: 3,
+  SIGILL: 4,
+  SIGABRT: 6,
+  SIGKILL: 9,
+  SIGSEGV: 11,
+  SIGPIPE: 13,
+  SIGTERM: 15,
+};
 
 /**
- * What stands between the kernel and the program: names the host, mounts what the table says, joins its control groups, says
- * on descriptor 3 that it is done, and becomes the program in its root. Arguments: host name (empty for the node's), mount
- * table, control groups, root, working folder, program and its arguments.
+ * What stands between the kernel and the program: names the host, mounts what the table says, joins its control groups,
+ * says on descriptor 3 that it is done, and becomes the program in its root. Arguments: host name (empty for the
+ * node's), mount table, control groups, root, working folder, program and its arguments.
  */
 const script = `
 set -e
@@ -58,8 +68,8 @@ exec chroot "$root" env -C "$folder" "$@"
 `;
 
 /**
- * Waits for the first process of the new PID namespace, and exits with its code. `unshare --fork` would do so too, but takes a
- * child killed by SIGKILL for its own failure, and reports that in the container's output. So would a shell.
+ * Waits for the first process of the new PID namespace, and exits with its code. `unshare --fork` would do so too, but
+ * takes a child killed by SIGKILL for its own failure, and reports that in the container's output. So would a shell.
  */
 const watcher = 'exec 4>&2 2> /dev/null; (exec 2>&4 4>&-; exec "$@"); exit $?';
 
@@ -72,33 +82,57 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
   const { network, isAmongNodes, hostname, processes } = spec;
   const isShared = processes !== undefined;
   const enter = [...(network === undefined ? [] : [`--net=${network}`]), ...(isShared ? [`--pid=${processes}`] : [])];
-  const own = ['--mount', ...(isAmongNodes || isShared ? [] : ['--pid']), '--ipc', ...(network === undefined ? [] : ['--uts'])];
+  const own = [
+    "--mount",
+    ...(isAmongNodes || isShared ? [] : ["--pid"]),
+    "--ipc",
+    ...(network === undefined ? [] : ["--uts"]),
+  ];
   // The containers die with the kubelet: nothing unsupervised may keep serving.
   const [program, ...args] = [
-    ...[programPath('setpriv'), '--pdeathsig', 'KILL'],
+    ...[programPath("setpriv"), "--pdeathsig", "KILL"],
     // nsenter forks to enter a PID namespace, and its child needs the parent-death signal set again.
-    ...(enter.length === 0 ? [] : [programPath('nsenter'), ...enter, '--', ...(isShared ? [programPath('setpriv'), '--pdeathsig', 'KILL'] : [])]),
-    ...[programPath('unshare'), ...own, '--', programPath('sh'), '-c', watcher, 'sh'],
-    ...[programPath('setpriv'), '--pdeathsig', 'KILL', programPath('sh'), '-c', script, 'sh', network === undefined ? '' : hostname, spec.root.mountTable, spec.joins.join(' '), spec.root.path, spec.workingDir, ...spec.argv],
+    ...(enter.length === 0
+      ? []
+      : [programPath("nsenter"), ...enter, "--", ...(isShared ? [programPath("setpriv"), "--pdeathsig", "KILL"] : [])]),
+    ...[programPath("unshare"), ...own, "--", programPath("sh"), "-c", watcher, "sh"],
+    ...[
+      programPath("setpriv"),
+      "--pdeathsig",
+      "KILL",
+      programPath("sh"),
+      "-c",
+      script,
+      "sh",
+      network === undefined ? "" : hostname,
+      spec.root.mountTable,
+      spec.joins.join(" "),
+      spec.root.path,
+      spec.workingDir,
+      ...spec.argv,
+    ],
   ];
-  const child = spawn(program!, args, { stdio: ['ignore', 'pipe', 'pipe', 'pipe'], env: { ...spec.env }, cwd: '/' });
-  let trouble = '';
+  const child = spawn(program!, args, { stdio: ["ignore", "pipe", "pipe", "pipe"], env: { ...spec.env }, cwd: "/" });
+  let trouble = "";
   let isStarted = false;
-  for (const stream of ['stdout', 'stderr'] as const) {
-    child[stream]?.on('data', (chunk: Buffer) => {
+  for (const stream of ["stdout", "stderr"] as const) {
+    child[stream]?.on("data", (chunk: Buffer) => {
       if (isStarted) spec.onOutput(stream, chunk);
       else trouble += chunk.toString();
     });
   }
   const ended = new Promise<Exit>((resolve) => {
-    child.once('error', (error) => {
+    child.once("error", (error) => {
       trouble += error.message;
       resolve({ code: 128 });
     });
-    child.once('close', (code, signal) => resolve({ code: code ?? 128 + (signalNumbers[signal ?? ''] ?? 0) }));
+    child.once("close", (code, signal) => resolve({ code: code ?? 128 + (signalNumbers[signal ?? ""] ?? 0) }));
   });
-  const started = await Promise.race([once(child.stdio[3] as Readable, 'data').then(() => true), ended.then(() => false)]);
-  if (!started) throw new Error(trouble.trim() || 'it ended while it was starting');
+  const started = await Promise.race([
+    once(child.stdio[3] as Readable, "data").then(() => true),
+    ended.then(() => false),
+  ]);
+  if (!started) throw new Error(trouble.trim() || "it ended while it was starting");
   isStarted = true;
   const first = (): number | undefined => {
     if (child.pid === undefined || child.exitCode !== null) return undefined;
@@ -116,8 +150,9 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
       // The first process, so that the kernel takes all the others with it before its exit is reported.
       const pid = first();
       // In a shared PID namespace it isn't process 1 to the kernel.
-      if (pid !== undefined) for (const each of [...(isShared ? familyOf(pid).map((one) => one.pid) : []), pid]) kill(each);
-      else child.kill('SIGKILL');
+      if (pid !== undefined)
+        for (const each of [...(isShared ? familyOf(pid).map((one) => one.pid) : []), pid]) kill(each);
+      else child.kill("SIGKILL");
     },
   };
 }
@@ -126,6 +161,6 @@ function send(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
+    if (!(error instanceof Error && "code" in error && error.code === "ESRCH")) throw error;
   }
 }

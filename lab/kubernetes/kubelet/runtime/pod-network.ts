@@ -1,7 +1,7 @@
-import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
-import { ip, ipHereAndIn } from '../../../world/commands.ts';
-import { systemCode } from '../../../errors.ts';
+import { createHash, randomBytes } from "node:crypto";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { ip, ipHereAndIn } from "../../../world/commands.ts";
+import { systemCode } from "../../../errors.ts";
 
 /** The network of one pod: a namespace with one interface, which leads to the node. */
 export interface PodNetwork {
@@ -12,15 +12,15 @@ export interface PodNetwork {
   readonly device: string;
 }
 
-const folder = '/run/netns';
+const folder = "/run/netns";
 
 /** What a pod takes for its router: the node's end of its cable, as with AWS's network plugin. */
-const gateway = '169.254.1.1';
+const gateway = "169.254.1.1";
 
 /** The node forwards between its pods and its own interface. */
 export function prepareNode(): void {
-  writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
-  for (const scope of ['all', 'default']) writeFileSync(`/proc/sys/net/ipv4/conf/${scope}/send_redirects`, '0');
+  writeFileSync("/proc/sys/net/ipv4/ip_forward", "1");
+  for (const scope of ["all", "default"]) writeFileSync(`/proc/sys/net/ipv4/conf/${scope}/send_redirects`, "0");
 }
 
 /** @param uid the pod's */
@@ -35,9 +35,9 @@ export async function createPodNetwork(uid: string, address: string): Promise<Po
     `route replace ${address}/32 dev ${network.device} scope link`,
   ];
   const inside = [
-    'link set lo up',
+    "link set lo up",
     `addr add ${address}/32 dev eth0`,
-    'link set eth0 up',
+    "link set eth0 up",
     `route add ${gateway} dev eth0 scope link`,
     `route add default via ${gateway}`,
     // Nobody has the gateway's address, so it needs a static neighbour entry.
@@ -64,17 +64,17 @@ async function quietly(work: () => Promise<unknown>, expected: RegExp): Promise<
 
 const namespaceOf = (uid: string): string => `pod-${uid}`;
 /** Names of network devices have at most 15 characters. */
-const deviceOf = (uid: string): string => `eni${createHash('sha256').update(uid).digest('hex').slice(0, 11)}`;
+const deviceOf = (uid: string): string => `eni${createHash("sha256").update(uid).digest("hex").slice(0, 11)}`;
 
 /** Locally administered, and not multicast. */
-const newMac = (): string => ['02', ...[...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, '0'))].join(':');
+const newMac = (): string => ["02", ...[...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, "0"))].join(":");
 
 /** The names of network namespaces that pods have left, by the pods' uids. */
 export function leftNetworks(): string[] {
   try {
-    return readdirSync(folder).flatMap((name) => (name.startsWith('pod-') ? [name.slice('pod-'.length)] : []));
+    return readdirSync(folder).flatMap((name) => (name.startsWith("pod-") ? [name.slice("pod-".length)] : []));
   } catch (error) {
-    if (systemCode(error) === 'ENOENT') return [];
+    if (systemCode(error) === "ENOENT") return [];
     throw error;
   }
 }

@@ -1,9 +1,9 @@
-import { accessSync, constants } from 'node:fs';
-import { join } from 'node:path';
+import { accessSync, constants } from "node:fs";
+import { join } from "node:path";
 
-const folders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+const folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
-export const usualPath = folders.join(':');
+export const usualPath = folders.join(":");
 
 /**
  * The full path of a system program: a container's own PATH must not decide which `unshare` starts it.

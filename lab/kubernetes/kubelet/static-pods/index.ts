@@ -1,16 +1,16 @@
 /**
- * Static pods: those that a kubelet runs because a file on its machine says so. They need no API. Once there is one, each has
- * a mirror pod in it.
+ * Static pods: those that a kubelet runs because a file on its machine says so. They need no API. Once there is one,
+ * each has a mirror pod in it.
  */
-import { keyOf } from '../../client/index.ts';
-import type { Pod } from '../../objects.ts';
-import { staticPodPath } from '../../static-pod-marks.ts';
-import type { KubeletContext } from '../context.ts';
-import { startPodWorker, type PodWorker } from '../pod-worker.ts';
-import { graceOf } from '../spec.ts';
-import { followManifests } from './manifest-folder.ts';
+import { keyOf } from "../../client/index.ts";
+import type { Pod } from "../../objects.ts";
+import { staticPodPath } from "../../static-pod-marks.ts";
+import type { KubeletContext } from "../context.ts";
+import { startPodWorker, type PodWorker } from "../pod-worker.ts";
+import { graceOf } from "../spec.ts";
+import { followManifests } from "./manifest-folder.ts";
 
-export { isMirrorOf, keepMirrors } from './mirrors.ts';
+export { isMirrorOf, keepMirrors } from "./mirrors.ts";
 
 export interface StaticPods {
   /** The one of this key, `namespace/name`, that runs or is ending. */
@@ -66,6 +66,8 @@ export function startStaticPods({ context, workers, changed }: StaticPodOptions)
     signal: new AbortController().signal,
     log: context.log,
   });
-  following.catch((error: unknown) => context.log(`static pods: ${error instanceof Error ? error.message : String(error)}`));
+  following.catch((error: unknown) =>
+    context.log(`static pods: ${error instanceof Error ? error.message : String(error)}`),
+  );
   return { running: (key) => running.get(key)?.pod, keys: () => [...running.keys()] };
 }

@@ -1,9 +1,9 @@
-import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { systemCode } from '../../../errors.ts';
-import type { Pod } from '../../objects.ts';
-import { pause } from '../pause.ts';
-import { staticPod } from './manifest.ts';
+import { mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { systemCode } from "../../../errors.ts";
+import type { Pod } from "../../objects.ts";
+import { pause } from "../pause.ts";
+import { staticPod } from "./manifest.ts";
 
 export interface FolderOptions {
   readonly folder: string;
@@ -24,7 +24,10 @@ interface Known {
   readonly pod: Pod | undefined;
 }
 
-/** Makes the folder of manifests and follows it, until the signal comes. A file that can't be read as a pod is reported once. */
+/**
+ * Makes the folder of manifests and follows it, until the signal comes. A file that can't be read as a pod is reported
+ * once.
+ */
 export async function followManifests({ folder, node, changed, signal, log }: FolderOptions): Promise<void> {
   mkdirSync(folder, { recursive: true });
   let known = new Map<string, Known>();
@@ -42,16 +45,19 @@ export async function followManifests({ folder, node, changed, signal, log }: Fo
 }
 
 const podsOf = (known: ReadonlyMap<string, Known>): Pod[] => [...known.values()].flatMap(({ pod }) => pod ?? []);
-const uidsOf = (known: ReadonlyMap<string, Known>): string => podsOf(known).map(({ metadata }) => metadata.uid).join();
+const uidsOf = (known: ReadonlyMap<string, Known>): string =>
+  podsOf(known)
+    .map(({ metadata }) => metadata.uid)
+    .join();
 
 /** By their paths; hidden files are those that an editor, or a running `cp`, hasn't finished. */
 function filesIn(folder: string): [path: string, stamp: string][] {
   let names: string[];
   try {
-    names = readdirSync(folder).filter((name) => !name.startsWith('.'));
+    names = readdirSync(folder).filter((name) => !name.startsWith("."));
   } catch (error) {
     // Somebody removed the whole folder, and its pods with it.
-    if (systemCode(error) === 'ENOENT') return [];
+    if (systemCode(error) === "ENOENT") return [];
     throw error;
   }
   return names.sort().flatMap((name): [string, string][] => {
@@ -60,11 +66,15 @@ function filesIn(folder: string): [path: string, stamp: string][] {
   });
 }
 
-async function read(path: string, { node, log }: Pick<FolderOptions, 'node' | 'log'>): Promise<Pod | undefined> {
+async function read(path: string, { node, log }: Pick<FolderOptions, "node" | "log">): Promise<Pod | undefined> {
   try {
     // Only when it is needed: a kubelet is one of many on this computer.
-    const { parse } = await import('yaml');
-    return staticPod(parse(readFileSync(path, 'utf8')), { path, node, seenAt: new Date().toISOString().replace('Z', '000000Z') });
+    const { parse } = await import("yaml");
+    return staticPod(parse(readFileSync(path, "utf8")), {
+      path,
+      node,
+      seenAt: new Date().toISOString().replace("Z", "000000Z"),
+    });
   } catch (error) {
     log(`the static pod of ${path} can't be run: ${error instanceof Error ? error.message : String(error)}`);
     return undefined;

@@ -1,6 +1,6 @@
-import { createWorkQueue, isConflict, isNotFound, nodes, pods, type Client } from '../../client/index.ts';
-import type { Draft, Pod } from '../../objects.ts';
-import { isMirror, marks } from '../../static-pod-marks.ts';
+import { createWorkQueue, isConflict, isNotFound, nodes, pods, type Client } from "../../client/index.ts";
+import type { Draft, Pod } from "../../objects.ts";
+import { isMirror, marks } from "../../static-pod-marks.ts";
 
 /** Keeps a mirror of each static pod in the API, so that others can see it. */
 export interface Mirrors {
@@ -19,7 +19,8 @@ export interface MirrorOptions {
 }
 
 /** Whether the API's pod is the mirror of this exact static pod. */
-export const isMirrorOf = (mirror: Pod, pod: Pod): boolean => mirror.metadata.annotations?.[marks.mirror] === pod.metadata.annotations?.[marks.hash];
+export const isMirrorOf = (mirror: Pod, pod: Pod): boolean =>
+  mirror.metadata.annotations?.[marks.mirror] === pod.metadata.annotations?.[marks.hash];
 
 /** The mirror of a static pod, as its kubelet creates it in the API; it is deleted with its Node. */
 export function mirrorOf(pod: Pod, node: { name: string; uid: string }): Draft<Pod> {
@@ -27,8 +28,8 @@ export function mirrorOf(pod: Pod, node: { name: string; uid: string }): Draft<P
   return {
     metadata: {
       ...metadata,
-      annotations: { ...metadata.annotations, [marks.mirror]: metadata.annotations?.[marks.hash] ?? '' },
-      ownerReferences: [{ apiVersion: 'v1', kind: 'Node', ...node, controller: true }],
+      annotations: { ...metadata.annotations, [marks.mirror]: metadata.annotations?.[marks.hash] ?? "" },
+      ownerReferences: [{ apiVersion: "v1", kind: "Node", ...node, controller: true }],
     },
     spec: pod.spec,
   };
@@ -49,7 +50,11 @@ export function keepMirrors({ client, node, running, stored, log }: MirrorOption
     const mirror = stored(key);
     // A regular pod has the name: the static pod runs without a mirror until that one is gone.
     if (mirror && !isMirror(mirror)) return;
-    const isGood = pod !== undefined && mirror !== undefined && mirror.metadata.deletionTimestamp === undefined && isMirrorOf(mirror, pod);
+    const isGood =
+      pod !== undefined &&
+      mirror !== undefined &&
+      mirror.metadata.deletionTimestamp === undefined &&
+      isMirrorOf(mirror, pod);
     if (isGood) return;
     // Only the mirror was deleted; the watch reports its removal, and then it is recreated.
     if (mirror) return remove(mirror);
@@ -60,4 +65,3 @@ export function keepMirrors({ client, node, running, stored, log }: MirrorOption
 
   return { look: createWorkQueue({ work, retryMs: 1_000, log: (line) => log(`mirror pod ${line}`) }) };
 }
-

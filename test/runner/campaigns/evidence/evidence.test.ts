@@ -1,41 +1,63 @@
-import assert from 'node:assert/strict';
-import { evidenceOf, type Evidence } from '../../../../runner/campaigns/evidence/evidence.ts';
-import type { TestedRun } from '../../../../runner/campaigns/evidence/tested.ts';
-import { tested } from './tested-runs.ts';
+import assert from "node:assert/strict";
+import { evidenceOf, type Evidence } from "../../../../runner/campaigns/evidence/evidence.ts";
+import type { TestedRun } from "../../../../runner/campaigns/evidence/tested.ts";
+import { tested } from "./tested-runs.ts";
 
 const period = { fromMs: Date.UTC(2026, 10, 1), untilMs: Date.UTC(2026, 11, 1) };
-const findings = (...runs: readonly TestedRun[]): Evidence['findings'] => evidenceOf(runs, [], period).findings;
-const states = (...runs: readonly TestedRun[]): string[] => findings(...runs).map(({ state, retest }) => `${state} ${retest?.at.slice(8, 10) ?? ''}`.trim());
+const findings = (...runs: readonly TestedRun[]): Evidence["findings"] => evidenceOf(runs, [], period).findings;
+const states = (...runs: readonly TestedRun[]): string[] =>
+  findings(...runs).map(({ state, retest }) => `${state} ${retest?.at.slice(8, 10) ?? ""}`.trim());
 
-describe('a finding in the evidence for an auditor', () => {
-  it('is open until the same drill holds on the same platform', () => {
-    assert.deepEqual(states(tested(1, 'broken')), ['open']);
-    assert.deepEqual(states(tested(4, 'held'), tested(1, 'broken'), tested(2, 'inconclusive')), ['addressed 04']);
-    assert.deepEqual(states(tested(1, 'broken'), tested(2, 'held', { drill: 'node-loss' }), tested(3, 'held', { platform: 'beef' })), ['open']);
-    assert.deepEqual(states(tested(1, 'held'), tested(2, 'broken')), ['open']);
+describe("a finding in the evidence for an auditor", () => {
+  it("is open until the same drill holds on the same platform", () => {
+    assert.deepEqual(states(tested(1, "broken")), ["open"]);
+    assert.deepEqual(states(tested(4, "held"), tested(1, "broken"), tested(2, "inconclusive")), ["addressed 04"]);
+    assert.deepEqual(
+      states(tested(1, "broken"), tested(2, "held", { drill: "node-loss" }), tested(3, "held", { platform: "beef" })),
+      ["open"],
+    );
+    assert.deepEqual(states(tested(1, "held"), tested(2, "broken")), ["open"]);
   });
 
-  it('says what was broken, how often, and is a new one when it comes back', () => {
-    const [again, first] = findings(tested(1, 'broken'), tested(2, 'broken'), tested(3, 'held'), tested(5, 'broken'));
-    assert.deepEqual([first!.state, first!.times, first!.what], ['addressed', 2, ['writes are back within 5 s: 12 s (the election took 9 s)']]);
-    assert.deepEqual([again!.state, again!.found.at.slice(0, 10)], ['open', '2026-11-05']);
+  it("says what was broken, how often, and is a new one when it comes back", () => {
+    const [again, first] = findings(tested(1, "broken"), tested(2, "broken"), tested(3, "held"), tested(5, "broken"));
+    assert.deepEqual(
+      [first!.state, first!.times, first!.what],
+      ["addressed", 2, ["writes are back within 5 s: 12 s (the election took 9 s)"]],
+    );
+    assert.deepEqual([again!.state, again!.found.at.slice(0, 10)], ["open", "2026-11-05"]);
   });
 
-  it('is not addressed by a drill that asked for less', () => {
-    assert.deepEqual(states(tested(1, 'broken'), tested(2, 'held', { asked: 'less' })), ['drill changed 02']);
-    assert.deepEqual(states(tested(1, 'broken'), tested(2, 'held', { asked: 'less' }), tested(3, 'held')), ['addressed 03']);
-    assert.deepEqual(states(tested(1, 'broken'), tested(2, 'held', { asked: 'less' }), tested(3, 'broken')), ['open']);
+  it("is not addressed by a drill that asked for less", () => {
+    assert.deepEqual(states(tested(1, "broken"), tested(2, "held", { asked: "less" })), ["drill changed 02"]);
+    assert.deepEqual(states(tested(1, "broken"), tested(2, "held", { asked: "less" }), tested(3, "held")), [
+      "addressed 03",
+    ]);
+    assert.deepEqual(states(tested(1, "broken"), tested(2, "held", { asked: "less" }), tested(3, "broken")), ["open"]);
   });
 
-  it('is not addressed by a run whose journal was changed', () => {
-    const run = tested(2, 'held');
-    assert.deepEqual(states(tested(1, 'broken'), { ...run, record: { ...run.record, changes: ['line 41 was changed or added'] } }), ['open']);
+  it("is not addressed by a run whose journal was changed", () => {
+    const run = tested(2, "held");
+    assert.deepEqual(
+      states(tested(1, "broken"), { ...run, record: { ...run.record, changes: ["line 41 was changed or added"] } }),
+      ["open"],
+    );
   });
 });
 
-describe('what is covered by drills', () => {
-  it('is told by drill and platform, with the last run that gave an answer', () => {
-    const { coverage } = evidenceOf([tested(1, 'held'), tested(3, 'inconclusive'), tested(2, 'held', { drill: 'node-loss' })], [], period);
-    assert.deepEqual(coverage.map(({ drill, runs, last, answered }) => [drill, runs, last.verdict, answered?.at.slice(8, 10)]), [['etcd-zone-plus-one', 2, 'inconclusive', '01'], ['node-loss', 1, 'held', '02']]);
+describe("what is covered by drills", () => {
+  it("is told by drill and platform, with the last run that gave an answer", () => {
+    const { coverage } = evidenceOf(
+      [tested(1, "held"), tested(3, "inconclusive"), tested(2, "held", { drill: "node-loss" })],
+      [],
+      period,
+    );
+    assert.deepEqual(
+      coverage.map(({ drill, runs, last, answered }) => [drill, runs, last.verdict, answered?.at.slice(8, 10)]),
+      [
+        ["etcd-zone-plus-one", 2, "inconclusive", "01"],
+        ["node-loss", 1, "held", "02"],
+      ],
+    );
   });
 });

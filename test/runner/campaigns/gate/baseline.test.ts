@@ -1,28 +1,47 @@
-import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { gateInWords, notComparedInWords } from '../../../../reports/words/gate.ts';
-import { drillBaseline, parseBaseline, printBaseline, rounded, samplesOf, stepOf, type Baseline } from '../../../../runner/campaigns/gate/baseline.ts';
-import { compareWith, requireEnoughRuns } from '../../../../runner/campaigns/gate/compare.ts';
-import { conclude } from '../../../../runner/campaigns/gate/conclude.ts';
-import type { Driven } from '../../../../runner/campaigns/gate/drive.ts';
-import { measureOf } from '../../../../runner/campaigns/gate/measure.ts';
-import { objectionsTo } from '../../../../runner/campaigns/gate/renewal.ts';
-import type { Entry } from '../../../../runner/journal/journal.ts';
-import { judge } from '../../../judged.ts';
-import { heldRun } from '../../../reports/sample-runs.ts';
-import { endedRun, gateDrill, judgedRun } from './sample-gate.ts';
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { gateInWords, notComparedInWords } from "../../../../reports/words/gate.ts";
+import {
+  drillBaseline,
+  parseBaseline,
+  printBaseline,
+  rounded,
+  samplesOf,
+  stepOf,
+  type Baseline,
+} from "../../../../runner/campaigns/gate/baseline.ts";
+import { compareWith, requireEnoughRuns } from "../../../../runner/campaigns/gate/compare.ts";
+import { conclude } from "../../../../runner/campaigns/gate/conclude.ts";
+import type { Driven } from "../../../../runner/campaigns/gate/drive.ts";
+import { measureOf } from "../../../../runner/campaigns/gate/measure.ts";
+import { objectionsTo } from "../../../../runner/campaigns/gate/renewal.ts";
+import type { Entry } from "../../../../runner/journal/journal.ts";
+import { judge } from "../../../judged.ts";
+import { heldRun } from "../../../reports/sample-runs.ts";
+import { endedRun, gateDrill, judgedRun } from "./sample-gate.ts";
 
 const spread = [0, 40, 80, 120, 160, 200, 240, 280, 320, 360];
 const runsAt = (baseMs: number, count = 10) => spread.slice(0, count).map((more) => judgedRun(baseMs + more));
-const baselineOf = (baseMs: number, count = 10): Baseline => ({ schemaVersion: 1, drills: { zone: drillBaseline(runsAt(baseMs, count), 'm') } });
-const zone = gateDrill('zone', { repeat: 10 });
-const ended = (baseMs: number, drill = zone) => runsAt(baseMs).map((judged, index) => endedRun(drill, 0, { round: index + 1, judged }));
-const driven = (runs: Driven['runs'], changes: Partial<Driven> = {}): Driven => ({ runs, notRun: [], notWhole: [], exitCode: 0, stopped: null, ...changes });
+const baselineOf = (baseMs: number, count = 10): Baseline => ({
+  schemaVersion: 1,
+  drills: { zone: drillBaseline(runsAt(baseMs, count), "m") },
+});
+const zone = gateDrill("zone", { repeat: 10 });
+const ended = (baseMs: number, drill = zone) =>
+  runsAt(baseMs).map((judged, index) => endedRun(drill, 0, { round: index + 1, judged }));
+const driven = (runs: Driven["runs"], changes: Partial<Driven> = {}): Driven => ({
+  runs,
+  notRun: [],
+  notWhole: [],
+  exitCode: 0,
+  stopped: null,
+  ...changes,
+});
 
-describe('a baseline', () => {
-  it('is small JSON in a fixed order that reads back, its numbers rounded to what the error bars justify', () => {
-    const { steps, ...drill } = baselineOf(4_003).drills['zone']!;
-    assert.deepEqual(steps?.['zone']?.['leader elected'], Array<number>(10).fill(1_200));
+describe("a baseline", () => {
+  it("is small JSON in a fixed order that reads back, its numbers rounded to what the error bars justify", () => {
+    const { steps, ...drill } = baselineOf(4_003).drills["zone"]!;
+    assert.deepEqual(steps?.["zone"]?.["leader elected"], Array<number>(10).fill(1_200));
     const baseline: Baseline = { schemaVersion: 1, drills: { zone: drill } };
     const text = printBaseline(baseline);
     assert.equal(
@@ -49,15 +68,18 @@ describe('a baseline', () => {
 }
 `,
     );
-    assert.deepEqual(parseBaseline(text, 'b.json'), baseline);
+    assert.deepEqual(parseBaseline(text, "b.json"), baseline);
   });
 
-  it('is the same whatever the order of the runs', () => {
+  it("is the same whatever the order of the runs", () => {
     const runs = runsAt(4_000);
-    assert.equal(JSON.stringify(drillBaseline(runs, 'm')), JSON.stringify(drillBaseline([runs[0]!, ...runs.slice(1).toReversed()], 'm')));
+    assert.equal(
+      JSON.stringify(drillBaseline(runs, "m")),
+      JSON.stringify(drillBaseline([runs[0]!, ...runs.slice(1).toReversed()], "m")),
+    );
   });
 
-  it('tells no figure finer than its error', () => {
+  it("tells no figure finer than its error", () => {
     assert.deepEqual([0.01, 0.5, 7, 27, 250, 1_200].map(stepOf), [0.1, 0.1, 1, 10, 100, 1_000]);
     assert.equal(rounded(1_234.56, 100), 1_200);
     assert.equal(rounded(0.34, 0.1), 0.3);
@@ -65,114 +87,204 @@ describe('a baseline', () => {
   });
 
   for (const [what, text, says] of [
-    ['no JSON', '{', /b\.json is not a baseline \(.*\); make one with: firedrill baseline update/],
-    ['another version', '{"schemaVersion":2,"drills":{}}', /schemaVersion/],
-    ['a drill without runs', '{"schemaVersion":1,"drills":{"a":{}}}', /drills\.a/],
+    ["no JSON", "{", /b\.json is not a baseline \(.*\); make one with: firedrill baseline update/],
+    ["another version", '{"schemaVersion":2,"drills":{}}', /schemaVersion/],
+    ["a drill without runs", '{"schemaVersion":1,"drills":{"a":{}}}', /drills\.a/],
   ] as const) {
-    it(`is refused in words when it is ${what}`, () => assert.throws(() => parseBaseline(text, 'b.json'), says));
+    it(`is refused in words when it is ${what}`, () => assert.throws(() => parseBaseline(text, "b.json"), says));
   }
 
-  it('takes the times of every SLO that measures one from a real journal', () => {
-    const file = new URL('../../../journals/etcd-zone-plus-one.ndjson', import.meta.url);
-    const run = judge(readFileSync(file, 'utf8').split('\n').filter(Boolean).map((line) => JSON.parse(line) as Entry));
+  it("takes the times of every SLO that measures one from a real journal", () => {
+    const file = new URL("../../../journals/etcd-zone-plus-one.ndjson", import.meta.url);
+    const run = judge(
+      readFileSync(file, "utf8")
+        .split("\n")
+        .filter(Boolean)
+        .map((line) => JSON.parse(line) as Entry),
+    );
     const samples = samplesOf([run, run]);
-    assert.deepEqual(samples.map(({ of }) => of), ['longest outage', 'recovery', 'recovery']);
+    assert.deepEqual(
+      samples.map(({ of }) => of),
+      ["longest outage", "recovery", "recovery"],
+    );
     for (const { sample } of samples) {
       assert.equal(sample.values.length, 2);
       assert.ok(sample.values[0]! > 100 && sample.plusMinus < sample.values[0]! / 2, JSON.stringify(sample));
     }
   });
 
-  it('goes by how a drill measures, not by what it allows or how it is worded', () => {
+  it("goes by how a drill measures, not by what it allows or how it is worded", () => {
     const { scenario } = heldRun;
     const changed = (changes: Partial<typeof scenario>): string => measureOf({ ...scenario, ...changes });
-    assert.equal(changed({ title: 'x', why: 'x', limits: { quorumLoss: 'refuse', zones: 3 } }), measureOf(scenario));
-    assert.equal(changed({ slos: scenario.slos.map((slo) => (slo.recoversWithin === undefined ? slo : { ...slo, recoversWithin: 1 })) }), measureOf(scenario));
+    assert.equal(changed({ title: "x", why: "x", limits: { quorumLoss: "refuse", zones: 3 } }), measureOf(scenario));
+    assert.equal(
+      changed({
+        slos: scenario.slos.map((slo) => (slo.recoversWithin === undefined ? slo : { ...slo, recoversWithin: 1 })),
+      }),
+      measureOf(scenario),
+    );
     assert.notEqual(changed({ recovery: { ...scenario.recovery, stableFor: 1 } }), measureOf(scenario));
     assert.notEqual(changed({ faults: scenario.faults.slice(0, 1) }), measureOf(scenario));
   });
 });
 
-describe('a new baseline', () => {
-  const next = (baseMs: number, count = 10) => drillBaseline(runsAt(baseMs, count), 'm');
+describe("a new baseline", () => {
+  const next = (baseMs: number, count = 10) => drillBaseline(runsAt(baseMs, count), "m");
 
-  it('is taken without a word when it is no slower, or quicker', () => {
-    for (const baseMs of [4_000, 4_050, 2_000]) assert.deepEqual(objectionsTo(next(baseMs), 10, next(4_000)), { notHeld: null, slower: [], tooFew: false });
+  it("is taken without a word when it is no slower, or quicker", () => {
+    for (const baseMs of [4_000, 4_050, 2_000])
+      assert.deepEqual(objectionsTo(next(baseMs), 10, next(4_000)), { notHeld: null, slower: [], tooFew: false });
     assert.deepEqual(objectionsTo(next(4_000), 10, undefined), { notHeld: null, slower: [], tooFew: false });
   });
 
-  it('is objected to when it is slower than the one before, when runs were broken, and when they are too few', () => {
+  it("is objected to when it is slower than the one before, when runs were broken, and when they are too few", () => {
     const { slower } = objectionsTo(next(8_000), 10, next(4_000));
-    assert.deepEqual(slower.map(({ slo, of, difference }) => [slo, of, difference.by]), [['writes are back', 'recovery', 4_000]]);
+    assert.deepEqual(
+      slower.map(({ slo, of, difference }) => [slo, of, difference.by]),
+      [["writes are back", "recovery", 4_000]],
+    );
     assert.deepEqual(objectionsTo(next(4_000), 12, undefined).notHeld, { count: 2, of: 12 });
-    assert.deepEqual([1, 2, 3, 10].map((count) => objectionsTo(next(4_000, count), count, undefined).tooFew), [true, true, false, false]);
+    assert.deepEqual(
+      [1, 2, 3, 10].map((count) => objectionsTo(next(4_000, count), count, undefined).tooFew),
+      [true, true, false, false],
+    );
   });
 
-  it('of another drill or place is no slowdown', () => assert.deepEqual(objectionsTo(next(8_000), 10, { ...next(4_000), measure: 'other' }).slower, []));
+  it("of another drill or place is no slowdown", () =>
+    assert.deepEqual(objectionsTo(next(8_000), 10, { ...next(4_000), measure: "other" }).slower, []));
 });
 
-describe('comparing a gate with its baseline', () => {
-  it('calls slower what is, and nothing else', () => {
-    const slow = compareWith(baselineOf(4_000), 'b.json', [zone], ended(5_500));
-    assert.deepEqual(slow.times.map(({ drill, slo, of, slower, nowRuns, beforeRuns }) => [drill, slo, of, slower, nowRuns, beforeRuns]), [['zone', 'writes are back', 'recovery', true, 10, 10]]);
-    assert.equal(compareWith(baselineOf(4_000), 'b.json', [zone], ended(4_020)).times[0]!.slower, false);
-    assert.equal(compareWith(baselineOf(4_000), 'b.json', [zone], ended(3_000)).times[0]!.slower, false);
+describe("comparing a gate with its baseline", () => {
+  it("calls slower what is, and nothing else", () => {
+    const slow = compareWith(baselineOf(4_000), "b.json", [zone], ended(5_500));
+    assert.deepEqual(
+      slow.times.map(({ drill, slo, of, slower, nowRuns, beforeRuns }) => [
+        drill,
+        slo,
+        of,
+        slower,
+        nowRuns,
+        beforeRuns,
+      ]),
+      [["zone", "writes are back", "recovery", true, 10, 10]],
+    );
+    assert.equal(compareWith(baselineOf(4_000), "b.json", [zone], ended(4_020)).times[0]!.slower, false);
+    assert.equal(compareWith(baselineOf(4_000), "b.json", [zone], ended(3_000)).times[0]!.slower, false);
   });
 
-  it('tolerates what the suite says', () => {
-    const patient = gateDrill('zone', { repeat: 10, slower: 0.5 });
-    assert.equal(compareWith(baselineOf(4_000), 'b.json', [patient], ended(5_500, patient)).times[0]!.slower, false);
+  it("tolerates what the suite says", () => {
+    const patient = gateDrill("zone", { repeat: 10, slower: 0.5 });
+    assert.equal(compareWith(baselineOf(4_000), "b.json", [patient], ended(5_500, patient)).times[0]!.slower, false);
   });
 
-  it('makes no difference of what was rounded away', () => {
+  it("makes no difference of what was rounded away", () => {
     const before = baselineOf(4_003);
-    assert.equal(compareWith(before, 'b.json', [zone], ended(4_003)).times[0]!.byPart, 0);
+    assert.equal(compareWith(before, "b.json", [zone], ended(4_003)).times[0]!.byPart, 0);
   });
 
   const missing: [what: string, before: Baseline, runs: ReturnType<typeof ended>, why: RegExp][] = [
-    ['a drill that the baseline does not have', { schemaVersion: 1, drills: {} }, ended(4_000), /the baseline does not have it/],
-    ['a drill that has changed', { schemaVersion: 1, drills: { zone: drillBaseline(runsAt(4_000), 'other') } }, ended(4_000), /measures differently/],
-    ['one of another environment', { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { environment: 'lab' })], 'm') } }, ended(4_000), /the baseline is from environment lab, and this is staging/],
-    ['one of another platform of that name', { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { platform: { 'etcd cluster': 'cafe' } })], 'm') } }, [endedRun(zone, 0, { judged: judgedRun(4_000, { platform: { 'etcd cluster': 'beef' } }) })], /the baseline is from etcd cluster cafe, and this is beef/],
-    ['a drill whose run was ended early', baselineOf(4_000), [endedRun(zone, 130, { judged: { ...judgedRun(Infinity), run: { ...heldRun.run, outcome: 'interrupted' } } })], /no run that measured anything/],
-    ['a drill that was refused', baselineOf(4_000), [endedRun(zone, 3)], /no run that measured anything/],
+    [
+      "a drill that the baseline does not have",
+      { schemaVersion: 1, drills: {} },
+      ended(4_000),
+      /the baseline does not have it/,
+    ],
+    [
+      "a drill that has changed",
+      { schemaVersion: 1, drills: { zone: drillBaseline(runsAt(4_000), "other") } },
+      ended(4_000),
+      /measures differently/,
+    ],
+    [
+      "one of another environment",
+      { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { environment: "lab" })], "m") } },
+      ended(4_000),
+      /the baseline is from environment lab, and this is staging/,
+    ],
+    [
+      "one of another platform of that name",
+      {
+        schemaVersion: 1,
+        drills: { zone: drillBaseline([judgedRun(4_000, { platform: { "etcd cluster": "cafe" } })], "m") },
+      },
+      [endedRun(zone, 0, { judged: judgedRun(4_000, { platform: { "etcd cluster": "beef" } }) })],
+      /the baseline is from etcd cluster cafe, and this is beef/,
+    ],
+    [
+      "a drill whose run was ended early",
+      baselineOf(4_000),
+      [endedRun(zone, 130, { judged: { ...judgedRun(Infinity), run: { ...heldRun.run, outcome: "interrupted" } } })],
+      /no run that measured anything/,
+    ],
+    ["a drill that was refused", baselineOf(4_000), [endedRun(zone, 3)], /no run that measured anything/],
   ];
   for (const [what, before, runs, why] of missing) {
     it(`tells that ${what} is not compared, and a gate that compares nothing does not pass`, () => {
-      const comparison = compareWith(before, 'b.json', [zone], runs);
+      const comparison = compareWith(before, "b.json", [zone], runs);
       assert.deepEqual(comparison.times, []);
       assert.match(notComparedInWords(comparison.missing[0]!.because), why);
       assert.equal(conclude(driven(runs), comparison).exitCode, 4);
     });
   }
 
-  it('refuses before anything runs when there are too few runs to see anything, and says how many it takes', () => {
+  it("refuses before anything runs when there are too few runs to see anything, and says how many it takes", () => {
     assert.throws(
-      () => requireEnoughRuns(baselineOf(4_000), [gateDrill('zone')]),
+      () => requireEnoughRuns(baselineOf(4_000), [gateDrill("zone")]),
       /zone would be run once and compared with a baseline of 10 runs, one of 1 time: too few to tell a slowdown from chance; give --repeat 3 or more, better 10, or leave --baseline out/,
     );
-    assert.throws(() => requireEnoughRuns({ schemaVersion: 1, drills: { zone: drillBaseline(runsAt(1, 1), 'm'), other: drillBaseline(runsAt(1, 1), 'm') } }, [zone, gateDrill('other')]), /make a baseline of more runs \(10 at least, better 20\)/);
+    assert.throws(
+      () =>
+        requireEnoughRuns(
+          {
+            schemaVersion: 1,
+            drills: { zone: drillBaseline(runsAt(1, 1), "m"), other: drillBaseline(runsAt(1, 1), "m") },
+          },
+          [zone, gateDrill("other")],
+        ),
+      /make a baseline of more runs \(10 at least, better 20\)/,
+    );
     requireEnoughRuns(baselineOf(4_000), [zone]);
-    requireEnoughRuns({ schemaVersion: 1, drills: {} }, [gateDrill('zone')]);
+    requireEnoughRuns({ schemaVersion: 1, drills: {} }, [gateDrill("zone")]);
   });
 });
 
-describe('what a gate comes to', () => {
-  const slow = compareWith(baselineOf(4_000), 'b.json', [zone], ended(5_500));
+describe("what a gate comes to", () => {
+  const slow = compareWith(baselineOf(4_000), "b.json", [zone], ended(5_500));
   const cases: [what: string, driven: Driven, comparison: typeof slow | null, exitCode: number, headline: RegExp][] = [
-    ['all held', driven(ended(4_000)), null, 0, /^All 10 runs held$/],
-    ['one run held', driven([endedRun(zone, 0)]), null, 0, /^The only run held$/],
-    ['nothing to run', driven([]), null, 0, /^Nothing to run$/],
-    ['slower', driven(ended(5_500)), slow, 1, /^Slower than the baseline: “writes are back” in zone$/],
-    ['broken', driven([endedRun(zone, 1)], { exitCode: 1 }), null, 1, /^Broken: zone$/],
-    ['inconclusive', driven([endedRun(zone, 4)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
-    ['killed', driven([endedRun(zone, 137)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
-    ['out of time', driven(ended(1), { exitCode: 4, stopped: { code: 'out-of-time', withinMs: 3_600_000 } }), null, 4, /^Inconclusive: the gate's time limit of 1 h ran out$/],
-    ['not whole', driven([endedRun(zone, 0)], { exitCode: 6, stopped: { code: 'unhealthy', after: 'zone', found: [{ code: 'left', text: 'x' }] } }), slow, 6, /^A human is needed: zone left the environment unhealthy: x$/],
-    ['aborted', driven([endedRun(zone, 5)], { exitCode: 5 }), null, 5, /^Aborted, and all faults restored: zone$/],
-    ['refused', driven([endedRun(zone, 3)], { exitCode: 3 }), null, 3, /^Refused: zone$/],
-    ['bad input', driven([endedRun(zone, 2)], { exitCode: 2 }), null, 2, /^Bad input: zone$/],
-    ['interrupted', driven([], { exitCode: 130, stopped: { code: 'interrupted' }, notRun: [{ drill: zone, round: 1 }] }), null, 130, /^Interrupted, and all faults restored; 1 run did not start$/],
+    ["all held", driven(ended(4_000)), null, 0, /^All 10 runs held$/],
+    ["one run held", driven([endedRun(zone, 0)]), null, 0, /^The only run held$/],
+    ["nothing to run", driven([]), null, 0, /^Nothing to run$/],
+    ["slower", driven(ended(5_500)), slow, 1, /^Slower than the baseline: “writes are back” in zone$/],
+    ["broken", driven([endedRun(zone, 1)], { exitCode: 1 }), null, 1, /^Broken: zone$/],
+    ["inconclusive", driven([endedRun(zone, 4)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
+    ["killed", driven([endedRun(zone, 137)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
+    [
+      "out of time",
+      driven(ended(1), { exitCode: 4, stopped: { code: "out-of-time", withinMs: 3_600_000 } }),
+      null,
+      4,
+      /^Inconclusive: the gate's time limit of 1 h ran out$/,
+    ],
+    [
+      "not whole",
+      driven([endedRun(zone, 0)], {
+        exitCode: 6,
+        stopped: { code: "unhealthy", after: "zone", found: [{ code: "left", text: "x" }] },
+      }),
+      slow,
+      6,
+      /^A human is needed: zone left the environment unhealthy: x$/,
+    ],
+    ["aborted", driven([endedRun(zone, 5)], { exitCode: 5 }), null, 5, /^Aborted, and all faults restored: zone$/],
+    ["refused", driven([endedRun(zone, 3)], { exitCode: 3 }), null, 3, /^Refused: zone$/],
+    ["bad input", driven([endedRun(zone, 2)], { exitCode: 2 }), null, 2, /^Bad input: zone$/],
+    [
+      "interrupted",
+      driven([], { exitCode: 130, stopped: { code: "interrupted" }, notRun: [{ drill: zone, round: 1 }] }),
+      null,
+      130,
+      /^Interrupted, and all faults restored; 1 run did not start$/,
+    ],
   ];
   for (const [what, input, comparison, exitCode, headline] of cases) {
     it(`is ${exitCode} and says so: ${what}`, () => {

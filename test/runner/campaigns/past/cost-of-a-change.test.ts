@@ -1,55 +1,74 @@
-import assert from 'node:assert/strict';
-import { comparisonText } from '../../../../reports/past/comparison.ts';
-import junit from '../../../../reports/junit.ts';
-import { drillBaseline } from '../../../../runner/campaigns/gate/baseline.ts';
-import { compareWith } from '../../../../runner/campaigns/gate/compare.ts';
-import { measureOf } from '../../../../runner/campaigns/gate/measure.ts';
-import { compareRuns } from '../../../../runner/campaigns/past/compare.ts';
-import { summaryOf } from '../../../../runner/campaigns/past/summary.ts';
-import { trendOf } from '../../../../runner/campaigns/past/trend.ts';
-import type { JudgedRun } from '../../../../runner/judging/judged-run.ts';
-import { endedRun, gateDrill } from '../gate/sample-gate.ts';
-import { upgrade, upgradeDrill } from '../../upgrade-run.ts';
+import assert from "node:assert/strict";
+import { comparisonText } from "../../../../reports/past/comparison.ts";
+import junit from "../../../../reports/junit.ts";
+import { drillBaseline } from "../../../../runner/campaigns/gate/baseline.ts";
+import { compareWith } from "../../../../runner/campaigns/gate/compare.ts";
+import { measureOf } from "../../../../runner/campaigns/gate/measure.ts";
+import { compareRuns } from "../../../../runner/campaigns/past/compare.ts";
+import { summaryOf } from "../../../../runner/campaigns/past/summary.ts";
+import { trendOf } from "../../../../runner/campaigns/past/trend.ts";
+import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
+import { endedRun, gateDrill } from "../gate/sample-gate.ts";
+import { upgrade, upgradeDrill } from "../../upgrade-run.ts";
 
 /** Upgrades on days of their own, each a little different. */
-const upgrades = (count: number, downMs: number, firstDay = 1): JudgedRun[] => Array.from({ length: count }, (_, index) => upgrade(downMs + ((index * 37) % 5) * 20, { day: firstDay + index }));
+const upgrades = (count: number, downMs: number, firstDay = 1): JudgedRun[] =>
+  Array.from({ length: count }, (_, index) => upgrade(downMs + ((index * 37) % 5) * 20, { day: firstDay + index }));
 
-describe('what a change costs', () => {
+describe("what a change costs", () => {
   const last = upgrades(6, 1_000);
   const now = upgrades(6, 2_200, 10);
 
-  it('is compared with the last time: writes were down for longer, which is more than noise', () => {
-    const [comparison] = compareRuns([{ name: 'last', runs: last.map(summaryOf) }, { name: 'this', runs: now.map(summaryOf) }]);
+  it("is compared with the last time: writes were down for longer, which is more than noise", () => {
+    const [comparison] = compareRuns([
+      { name: "last", runs: last.map(summaryOf) },
+      { name: "this", runs: now.map(summaryOf) },
+    ]);
     const [row] = comparison!.rows;
-    assert.equal(row!.name, 'writes: downtime');
-    assert.deepEqual([row!.changes[0]!.finding, row!.changes[0]!.moreThanNoise], ['slower', true]);
+    assert.equal(row!.name, "writes: downtime");
+    assert.deepEqual([row!.changes[0]!.finding, row!.changes[0]!.moreThanNoise], ["slower", true]);
     assert.ok(Math.abs(row!.changes[0]!.by - 1_200) < 100, String(row!.changes[0]!.by));
     assert.deepEqual(comparison!.notes, []);
     assert.match(comparisonText(comparison!), /^writes: downtime \(longest outage\) .* slower by 1\.2 s /m);
-    const [same] = compareRuns([{ name: 'last', runs: last.map(summaryOf) }, { name: 'this', runs: upgrades(6, 1_010, 10).map(summaryOf) }]);
+    const [same] = compareRuns([
+      { name: "last", runs: last.map(summaryOf) },
+      { name: "this", runs: upgrades(6, 1_010, 10).map(summaryOf) },
+    ]);
     assert.equal(same!.rows[0]!.changes[0]!.moreThanNoise, false);
   });
 
-  it('has a trend', () => {
-    const [series] = trendOf('during-upgrade', [...last, ...now].map(summaryOf)).series;
+  it("has a trend", () => {
+    const [series] = trendOf("during-upgrade", [...last, ...now].map(summaryOf)).series;
     assert.equal(series!.points.length, 12);
-    assert.equal(series!.change!.finding, 'slower');
+    assert.equal(series!.change!.finding, "slower");
   });
 
-  it('has a baseline, with which a gate compares', () => {
-    const one = gateDrill('during-upgrade', { measure: measureOf(upgradeDrill) });
+  it("has a baseline, with which a gate compares", () => {
+    const one = gateDrill("during-upgrade", { measure: measureOf(upgradeDrill) });
     const baseline = { schemaVersion: 1 as const, drills: { [one.id]: drillBaseline(last, one.measure) } };
-    const slower = (runs: readonly JudgedRun[]): boolean[] => compareWith(baseline, 'main', [one], runs.map((judged) => endedRun(one, 0, { judged }))).times.map((time) => time.slower);
+    const slower = (runs: readonly JudgedRun[]): boolean[] =>
+      compareWith(
+        baseline,
+        "main",
+        [one],
+        runs.map((judged) => endedRun(one, 0, { judged })),
+      ).times.map((time) => time.slower);
     assert.deepEqual([slower(now), slower(upgrades(6, 1_010))], [[true], [false]]);
   });
 
-  it('names a command that failed, apart from the objectives, with an exit code of its own', () => {
+  it("names a command that failed, apart from the objectives, with an exit code of its own", () => {
     const failed = upgrade(1_000, { exitCode: 3 });
-    assert.deepEqual([failed.verdict.value, failed.verdict.exitCode, failed.measured!.exitCode], ['held', 7, 3]);
-    assert.match(failed.verdict.headline, /^Held: The command ran for 9 s\. Writes failed for 1(\.1)? s.* The command failed with exit code 3\.$/);
+    assert.deepEqual([failed.verdict.value, failed.verdict.exitCode, failed.measured!.exitCode], ["held", 7, 3]);
+    assert.match(
+      failed.verdict.headline,
+      /^Held: The command ran for 9 s\. Writes failed for 1(\.1)? s.* The command failed with exit code 3\.$/,
+    );
     const xml = junit.render(failed);
     assert.match(xml, /tests="2" failures="1" errors="0"/);
-    assert.match(xml, /<testcase name="the command succeeds: \.\/upgrade\.sh" classname="during-upgrade" time="9\.000">\s*<failure message="it failed, with exit code 3"/);
+    assert.match(
+      xml,
+      /<testcase name="the command succeeds: \.\/upgrade\.sh" classname="during-upgrade" time="9\.000">\s*<failure message="it failed, with exit code 3"/,
+    );
     assert.match(junit.render(upgrade(1_000)), /tests="2" failures="0" errors="0"/);
     assert.equal(upgrade(40_000, { exitCode: 3 }).verdict.exitCode, 1);
   });

@@ -1,52 +1,95 @@
-import assert from 'node:assert/strict';
-import { expectationInWords } from '../../../../reports/words/slos.ts';
-import { measureOf } from '../../../../runner/campaigns/gate/measure.ts';
-import { expectedOf } from '../../../../runner/campaigns/past/expected.ts';
-import type { RunSummary } from '../../../../runner/campaigns/past/summary.ts';
-import type { Expectation } from '../../../../runner/core/index.ts';
-import { heldRun } from '../../../reports/sample-runs.ts';
-import { repeats, summed } from './many-runs.ts';
+import assert from "node:assert/strict";
+import { expectationInWords } from "../../../../reports/words/slos.ts";
+import { measureOf } from "../../../../runner/campaigns/gate/measure.ts";
+import { expectedOf } from "../../../../runner/campaigns/past/expected.ts";
+import type { RunSummary } from "../../../../runner/campaigns/past/summary.ts";
+import type { Expectation } from "../../../../runner/core/index.ts";
+import { heldRun } from "../../../reports/sample-runs.ts";
+import { repeats, summed } from "./many-runs.ts";
 
-const scenario = { ...heldRun.scenario, slos: [{ name: 'writes are back', probe: 'writes', longestOutage: 5_000 }, { name: 'quorum', probe: 'quorum', always: true as const }] };
-const fromPlan: Expectation[] = [{ slo: 'quorum', verdict: 'held', runs: 0, says: '5 of 9 voters are left, and 5 are needed' }];
+const scenario = {
+  ...heldRun.scenario,
+  slos: [
+    { name: "writes are back", probe: "writes", longestOutage: 5_000 },
+    { name: "quorum", probe: "quorum", always: true as const },
+  ],
+};
+const fromPlan: Expectation[] = [
+  { slo: "quorum", verdict: "held", runs: 0, says: "5 of 9 voters are left, and 5 are needed" },
+];
 
-describe('what a drill should come to', () => {
+describe("what a drill should come to", () => {
   // How a drill measures is in its summary, and these SLOs are others than the sample's.
   const measured = (run: RunSummary): RunSummary => ({ ...run, measure: measureOf(scenario) });
-  const of = (runs: readonly RunSummary[], environment = heldRun.environment, plan = heldRun.plan!): Expectation[] => expectedOf({ scenario, environment, plan, fromPlan }, runs.map(measured)).map(expectationInWords);
+  const of = (runs: readonly RunSummary[], environment = heldRun.environment, plan = heldRun.plan!): Expectation[] =>
+    expectedOf({ scenario, environment, plan, fromPlan }, runs.map(measured)).map(expectationInWords);
 
-  it('is what its earlier runs here came to, with the lengths of time they make likely', () => {
+  it("is what its earlier runs here came to, with the lengths of time they make likely", () => {
     const [writes, quorum] = of(repeats(6, 1));
-    assert.deepEqual([writes!.verdict, writes!.runs, writes!.says], ['held', 6, 'held in all 6 runs here']);
+    assert.deepEqual([writes!.verdict, writes!.runs, writes!.says], ["held", 6, "held in all 6 runs here"]);
     const [time] = writes!.times!;
-    assert.equal(time!.of, 'longest outage');
-    assert.ok(time!.minMs > 500 && time!.minMs < 1_000 && time!.maxMs > 1_040 && time!.maxMs < 2_000, JSON.stringify(time));
-    assert.deepEqual(quorum, { slo: 'quorum', verdict: 'held', runs: 6, held: 6, says: 'held in all 6 runs here' });
+    assert.equal(time!.of, "longest outage");
+    assert.ok(
+      time!.minMs > 500 && time!.minMs < 1_000 && time!.maxMs > 1_040 && time!.maxMs < 2_000,
+      JSON.stringify(time),
+    );
+    assert.deepEqual(quorum, { slo: "quorum", verdict: "held", runs: 6, held: 6, says: "held in all 6 runs here" });
   });
 
-  it('follows from the plan where no run tells', () => {
+  it("follows from the plan where no run tells", () => {
     assert.deepEqual(of([]), fromPlan);
-    const others = [summed(1, { drill: 'other' }), summed(2, { environment: 'elsewhere' }), summed(3, { complete: false }), { ...summed(4), running: true as const }];
+    const others = [
+      summed(1, { drill: "other" }),
+      summed(2, { environment: "elsewhere" }),
+      summed(3, { complete: false }),
+      { ...summed(4), running: true as const },
+    ];
     assert.deepEqual(of(others), fromPlan);
-    assert.deepEqual(expectedOf({ scenario, environment: heldRun.environment, plan: heldRun.plan!, fromPlan }, [summed(1, { measure: 'another' })]), fromPlan, 'times of a drill that measured otherwise');
+    assert.deepEqual(
+      expectedOf({ scenario, environment: heldRun.environment, plan: heldRun.plan!, fromPlan }, [
+        summed(1, { measure: "another" }),
+      ]),
+      fromPlan,
+      "times of a drill that measured otherwise",
+    );
   });
 
-  it('is not what another cluster of the same name came to', () => {
-    const platform = { 'etcd cluster': 'cafe' };
+  it("is not what another cluster of the same name came to", () => {
+    const platform = { "etcd cluster": "cafe" };
     const runs = repeats(6, 1).map((run) => ({ ...measured(run), platform }));
-    const here = (clusterId: string): Expectation[] => expectedOf({ scenario, environment: heldRun.environment, platform: { 'etcd cluster': clusterId }, plan: heldRun.plan!, fromPlan }, runs).map(expectationInWords);
-    assert.deepEqual(here('beef'), fromPlan);
-    assert.equal(here('cafe')[0]!.runs, 6);
+    const here = (clusterId: string): Expectation[] =>
+      expectedOf(
+        {
+          scenario,
+          environment: heldRun.environment,
+          platform: { "etcd cluster": clusterId },
+          plan: heldRun.plan!,
+          fromPlan,
+        },
+        runs,
+      ).map(expectationInWords);
+    assert.deepEqual(here("beef"), fromPlan);
+    assert.equal(here("cafe")[0]!.runs, 6);
   });
 
-  it('follows from the plan where that takes the quorum, and none of the runs did', () => {
+  it("follows from the plan where that takes the quorum, and none of the runs did", () => {
     const plan = { ...heldRun.plan!, quorum: { voters: 9, down: 1, taken: 4, needed: 5, holds: false } };
     assert.deepEqual(of(repeats(6, 1), heldRun.environment, plan), fromPlan);
   });
 
-  it('is open where runs have come to different ends, and tells no length where one did not end', () => {
-    const broken = summed(7, { slos: [{ name: 'writes are back', verdict: 'broken', measured: '', used: 2, times: [{ of: 'longest outage', limitMs: 5_000, ms: Infinity, plusMs: 0, minusMs: 0 }] }] });
+  it("is open where runs have come to different ends, and tells no length where one did not end", () => {
+    const broken = summed(7, {
+      slos: [
+        {
+          name: "writes are back",
+          verdict: "broken",
+          measured: "",
+          used: 2,
+          times: [{ of: "longest outage", limitMs: 5_000, ms: Infinity, plusMs: 0, minusMs: 0 }],
+        },
+      ],
+    });
     const [writes] = of([...repeats(4, 1), broken]);
-    assert.deepEqual(writes, { slo: 'writes are back', runs: 5, held: 4, says: 'held in 4 of 5 runs here' });
+    assert.deepEqual(writes, { slo: "writes are back", runs: 5, held: 4, says: "held in 4 of 5 runs here" });
   });
 });

@@ -1,54 +1,71 @@
-import assert from 'node:assert/strict';
-import { differences, fewestRuns, promisedErrorRate, type Difference, type Sample } from '../../../../runner/campaigns/statistics/differences.ts';
-import { median } from '../../../../runner/campaigns/statistics/median.ts';
-import { shiftOf } from '../../../../runner/campaigns/statistics/shift.ts';
-import { seeded } from '../../../../runner/core/rng.ts';
-import { noiseOf, simulate } from './noisy-runs.ts';
+import assert from "node:assert/strict";
+import {
+  differences,
+  fewestRuns,
+  promisedErrorRate,
+  type Difference,
+  type Sample,
+} from "../../../../runner/campaigns/statistics/differences.ts";
+import { median } from "../../../../runner/campaigns/statistics/median.ts";
+import { shiftOf } from "../../../../runner/campaigns/statistics/shift.ts";
+import { seeded } from "../../../../runner/core/rng.ts";
+import { noiseOf, simulate } from "./noisy-runs.ts";
 
 const sample = (values: readonly number[], plusMinus = 0): Sample => ({ values, plusMinus });
 const ten = (from: number, step = 10): number[] => Array.from({ length: 10 }, (_, index) => from + index * step);
 const one = (now: Sample, before: Sample, tolerated = 0.1): Difference & { readonly slower: boolean } => {
   const [found] = differences([{ now, before, tolerated }]);
-  return { ...found!, slower: found!.finding === 'slower' };
+  return { ...found!, slower: found!.finding === "slower" };
 };
 
-describe('whether recovery became slower', () => {
-  it('is told with by how much, and how likely chance would do so', () => {
+describe("whether recovery became slower", () => {
+  it("is told with by how much, and how likely chance would do so", () => {
     const found = one(sample(ten(1_300)), sample(ten(1_000)));
-    assert.deepEqual({ ...found, byPart: found.byPart?.toFixed(3) }, { finding: 'slower', by: 300, byPart: '0.287', interval: { min: 270, max: 330 }, p: 1 / 184_756, more: null, slower: true });
+    assert.deepEqual(
+      { ...found, byPart: found.byPart?.toFixed(3) },
+      {
+        finding: "slower",
+        by: 300,
+        byPart: "0.287",
+        interval: { min: 270, max: 330 },
+        p: 1 / 184_756,
+        more: null,
+        slower: true,
+      },
+    );
   });
 
-  it('is denied when it became faster, or stayed', () => {
-    assert.equal(one(sample(ten(700)), sample(ten(1_000))).finding, 'quicker');
-    assert.equal(one(sample(ten(1_000)), sample(ten(1_000))).finding, 'no slower');
+  it("is denied when it became faster, or stayed", () => {
+    assert.equal(one(sample(ten(700)), sample(ten(1_000))).finding, "quicker");
+    assert.equal(one(sample(ten(1_000)), sample(ten(1_000))).finding, "no slower");
   });
 
-  it('is denied for what is tolerated, however certain', () => {
+  it("is denied for what is tolerated, however certain", () => {
     assert.equal(one(sample(ten(1_100, 1)), sample(ten(1_000, 1)), 0.15).slower, false);
     assert.equal(one(sample(ten(1_100, 1)), sample(ten(1_000, 1)), 0.05).slower, true);
   });
 
-  it('is denied for less than a measurement can be wrong by', () => {
+  it("is denied for less than a measurement can be wrong by", () => {
     assert.equal(one(sample(ten(1_300), 160), sample(ten(1_000), 160)).slower, false);
     assert.equal(one(sample(ten(1_300), 140), sample(ten(1_000), 140)).slower, true);
   });
 
-  it('counts a recovery that did not come as slower than any', () => {
+  it("counts a recovery that did not come as slower than any", () => {
     const found = one(sample(ten(1_000).map((value, index) => (index < 8 ? Infinity : value))), sample(ten(1_000)));
     assert.equal(found.slower, true);
     assert.equal(found.by, Infinity);
     assert.equal(one(sample([Infinity, Infinity]), sample([Infinity, Infinity])).slower, false);
   });
 
-  it('copes with what took no time before', () => {
+  it("copes with what took no time before", () => {
     const found = one(sample(ten(500), 10), sample(Array<number>(10).fill(0)));
     assert.equal(found.slower, true);
     assert.equal(found.byPart, null);
   });
 
-  it('cannot be told by too few runs, and says how many it takes', () => {
+  it("cannot be told by too few runs, and says how many it takes", () => {
     const found = one(sample([2_000, 2_001, 2_002, 2_003]), sample([1_000, 1_001, 1_002, 1_003]));
-    assert.deepEqual([found.finding, found.more], ['too few runs', { now: 1, before: 1 }]);
+    assert.deepEqual([found.finding, found.more], ["too few runs", { now: 1, before: 1 }]);
     assert.deepEqual(one(sample([900]), sample(ten(1_000, 1))).more, { now: 4, before: 0 });
     assert.equal(one(sample([100, 9_000]), sample([200, 5_000])).more, null);
     assert.equal(fewestRuns(10, 1), 3);
@@ -58,41 +75,51 @@ describe('whether recovery became slower', () => {
     assert.equal(fewestRuns(0, 1), undefined);
   });
 
-  it('has an interval that says the same as the test, with the truth in it in nine of ten days at least', () => {
+  it("has an interval that says the same as the test, with the truth in it in nine of ten days at least", () => {
     const rng = seeded(5);
     // Skewed to the long side, as recoveries are: the middle of these is 100.
-    const time = (): number => 100 * Math.exp(0.1 * (rng.next() + rng.next() + rng.next() + rng.next() - 2) * Math.sqrt(3));
+    const time = (): number =>
+      100 * Math.exp(0.1 * (rng.next() + rng.next() + rng.next() + rng.next() - 2) * Math.sqrt(3));
     const days = 300;
     let covered = 0;
     for (let day = 0; day < days; day += 1) {
-      const { interval } = shiftOf(Array.from({ length: 10 }, () => time() + 20), Array.from({ length: 10 }, time));
+      const { interval } = shiftOf(
+        Array.from({ length: 10 }, () => time() + 20),
+        Array.from({ length: 10 }, time),
+      );
       if (interval!.min <= 20 && interval!.max >= 20) covered += 1;
     }
     assert.ok(covered >= 0.9 * days, `${covered} of ${days}`);
     assert.equal(shiftOf([1, 2], [1, 2]).interval, null);
-    assert.deepEqual(shiftOf(Array<number>(6).fill(Infinity), Array<number>(6).fill(1)).interval, { min: Infinity, max: Infinity });
+    assert.deepEqual(shiftOf(Array<number>(6).fill(Infinity), Array<number>(6).fill(1)).interval, {
+      min: Infinity,
+      max: Infinity,
+    });
   });
 
-  it('takes the middle of an even number of values, also without end', () => {
+  it("takes the middle of an even number of values, also without end", () => {
     assert.equal(median([4, 1, 3, 2]), 2.5);
     assert.equal(median([Infinity, Infinity]), Infinity);
     assert.equal(median([]), 0);
   });
 });
 
-// What docs/gate.md promises. The seeds are fixed: the figures are the same each time, and others with other seeds differ
-// by a few tenths of a percent.
-describe('the promises of the gate, by simulation', () => {
-  it('are about times that scatter by some 10%', () => {
+// What docs/gate.md promises. The seeds are fixed: the figures are the same each time, and others with other seeds
+// differ by a few tenths of a percent.
+describe("the promises of the gate, by simulation", () => {
+  it("are about times that scatter by some 10%", () => {
     assert.ok(Math.abs(noiseOf() - 0.1) < 0.005, `${noiseOf()}`);
     assert.ok(noiseOf(2) > 0.18);
   });
 
   const unchanged: [what: string, gate: Parameters<typeof simulate>[0]][] = [
-    ['one objective, nothing tolerated', { objectives: 1, now: 10, before: 10, slower: 1, tolerated: 0 }],
-    ['8 objectives, nothing tolerated', { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0 }],
-    ['8 objectives, 10% tolerated as by default', { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0.1 }],
-    ['8 objectives that scatter twice as much', { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0.1, wider: 2 }],
+    ["one objective, nothing tolerated", { objectives: 1, now: 10, before: 10, slower: 1, tolerated: 0 }],
+    ["8 objectives, nothing tolerated", { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0 }],
+    ["8 objectives, 10% tolerated as by default", { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0.1 }],
+    [
+      "8 objectives that scatter twice as much",
+      { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0.1, wider: 2 },
+    ],
   ];
   for (const [what, gate] of unchanged) {
     it(`at most 1% of gates raise an alarm on a system that has not changed: ${what}`, () => {
@@ -102,9 +129,9 @@ describe('the promises of the gate, by simulation', () => {
   }
 
   const slowed: [what: string, gate: Parameters<typeof simulate>[0]][] = [
-    ['one objective', { objectives: 1, now: 10, before: 10, slower: 1.3, tolerated: 0.1 }],
-    ['one of 8 objectives', { objectives: 8, now: 10, before: 10, slower: 1.3, tolerated: 0.1 }],
-    ['one of 40, against 20 runs of before', { objectives: 40, now: 10, before: 20, slower: 1.3, tolerated: 0.1 }],
+    ["one objective", { objectives: 1, now: 10, before: 10, slower: 1.3, tolerated: 0.1 }],
+    ["one of 8 objectives", { objectives: 8, now: 10, before: 10, slower: 1.3, tolerated: 0.1 }],
+    ["one of 40, against 20 runs of before", { objectives: 40, now: 10, before: 20, slower: 1.3, tolerated: 0.1 }],
   ];
   for (const [what, gate] of slowed) {
     it(`at least 95% of gates of 10 repeats find a slowdown of 30%: ${what}`, () => {
@@ -113,7 +140,7 @@ describe('the promises of the gate, by simulation', () => {
     });
   }
 
-  it('fewer are found where times scatter twice as much, and docs/gate.md says so', () => {
+  it("fewer are found where times scatter twice as much, and docs/gate.md says so", () => {
     const gate = { objectives: 8, now: 10, before: 10, slower: 1.3, tolerated: 0.1, wider: 2 };
     const { first } = simulate(gate, { gates: 300, seed: 2 });
     assert.ok(first < 0.5, `${(first * 100).toFixed(2)} %`);

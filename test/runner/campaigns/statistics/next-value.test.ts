@@ -1,12 +1,12 @@
-import assert from 'node:assert/strict';
-import { fewestValues, mostValues, nextValue } from '../../../../runner/campaigns/statistics/next-value.ts';
-import { seeded, type Rng } from '../../../../runner/core/rng.ts';
+import assert from "node:assert/strict";
+import { fewestValues, mostValues, nextValue } from "../../../../runner/campaigns/statistics/next-value.ts";
+import { seeded, type Rng } from "../../../../runner/core/rng.ts";
 
 /** Box and Muller's way to a number of the standard normal distribution. */
 const normal = (rng: Rng): number => Math.sqrt(-2 * Math.log(1 - rng.next())) * Math.cos(2 * Math.PI * rng.next());
 
-describe('what the next length of time should be', () => {
-  it('is right 19 times of 20, with as few values as it takes and with many', () => {
+describe("what the next length of time should be", () => {
+  it("is right 19 times of 20, with as few values as it takes and with many", () => {
     const draws = 20_000;
     for (const values of [fewestValues, 5, mostValues]) {
       const rng = seeded(values);
@@ -21,14 +21,14 @@ describe('what the next length of time should be', () => {
     }
   });
 
-  it('leaves room around values that happen to be the same, and around none at all', () => {
+  it("leaves room around values that happen to be the same, and around none at all", () => {
     const { minMs, maxMs } = nextValue([1_000, 1_000, 1_000])!;
     assert.ok(minMs < 700 && maxMs > 1_400, `${minMs} to ${maxMs}`);
     const none = nextValue([0, 0, 0, 0])!;
     assert.ok(none.minMs === 0 && none.maxMs > 20 && none.maxMs < 100, JSON.stringify(none));
   });
 
-  it('is not told by too few', () => {
+  it("is not told by too few", () => {
     assert.equal(nextValue([1_000, 1_100]), undefined);
   });
 });

@@ -1,5 +1,5 @@
-import { seeded, type Rng } from '../../../../runner/core/rng.ts';
-import { differences, type Sample } from '../../../../runner/campaigns/statistics/differences.ts';
+import { seeded, type Rng } from "../../../../runner/core/rng.ts";
+import { differences, type Sample } from "../../../../runner/campaigns/statistics/differences.ts";
 
 /** A gate as the simulation has it: so many objectives are compared, each with so many runs now and before. */
 export interface SimulatedGate {
@@ -19,8 +19,9 @@ const stragglers = { share: 0.03, times: 1.3 };
 const spread = { own: 0.07, ofRun: 0.05 };
 
 /**
- * What one run makes of a recovery time: log-normal (skewed to the long side) with 8.6%, a part of which all objectives of a
- * run share, and in three of a hundred something that takes 30% longer. Together the standard deviation is some 10%.
+ * What one run makes of a recovery time: log-normal (skewed to the long side) with 8.6%, a part of which all objectives
+ * of a run share, and in three of a hundred something that takes 30% longer. Together the standard deviation is some
+ * 10%.
  */
 function noise(rng: Rng, ofRun: number, wider: number): number {
   const late = rng.next() < stragglers.share ? stragglers.times : 1;
@@ -45,15 +46,20 @@ function samples(rng: Rng, runs: number, gate: SimulatedGate, slower: number): S
 }
 
 /** Runs many gates. @returns the share of those that called something slower, and of those that called the first so */
-export function simulate(gate: SimulatedGate, { gates, seed }: { gates: number; seed: number }): { any: number; first: number } {
+export function simulate(
+  gate: SimulatedGate,
+  { gates, seed }: { gates: number; seed: number },
+): { any: number; first: number } {
   const rng = seeded(seed);
   let [any, first] = [0, 0];
   for (let trial = 0; trial < gates; trial++) {
     const before = samples(rng, gate.before, gate, 1);
     const now = samples(rng, gate.now, gate, gate.slower);
-    const found = differences(now.map((sample, index) => ({ now: sample, before: before[index]!, tolerated: gate.tolerated })));
-    if (found.some(({ finding }) => finding === 'slower')) any += 1;
-    if (found[0]!.finding === 'slower') first += 1;
+    const found = differences(
+      now.map((sample, index) => ({ now: sample, before: before[index]!, tolerated: gate.tolerated })),
+    );
+    if (found.some(({ finding }) => finding === "slower")) any += 1;
+    if (found[0]!.finding === "slower") first += 1;
   }
   return { any: any / gates, first: first / gates };
 }

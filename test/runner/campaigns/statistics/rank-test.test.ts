@@ -1,12 +1,13 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import { holm } from '../../../../runner/campaigns/statistics/holm.ts';
-import { leastP, rankTest } from '../../../../runner/campaigns/statistics/rank-test.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { holm } from "../../../../runner/campaigns/statistics/holm.ts";
+import { leastP, rankTest } from "../../../../runner/campaigns/statistics/rank-test.ts";
 
 /** The same by trying every choice. */
 function byTryingAll(now: readonly number[], before: readonly number[]): number {
   const pooled = [...now, ...before];
-  const rank = (value: number): number => pooled.reduce((sum, other) => sum + (other < value ? 1 : other === value ? 0.5 : 0), 0.5);
+  const rank = (value: number): number =>
+    pooled.reduce((sum, other) => sum + (other < value ? 1 : other === value ? 0.5 : 0), 0.5);
   const ranks = pooled.map(rank);
   const observed = ranks.slice(0, now.length).reduce((sum, one) => sum + one, 0);
   let [all, enough] = [0, 0];
@@ -19,8 +20,8 @@ function byTryingAll(now: readonly number[], before: readonly number[]): number 
   return enough / all;
 }
 
-describe('the rank-sum test', () => {
-  it('gives the published figures', () => {
+describe("the rank-sum test", () => {
+  it("gives the published figures", () => {
     // All above: one way in C(8, 4) = 70.
     assert.equal(rankTest([5, 6, 7, 8], [1, 2, 3, 4]), 1 / 70);
     assert.equal(leastP(4, 4), 1 / 70);
@@ -30,7 +31,7 @@ describe('the rank-sum test', () => {
     assert.equal(rankTest([], [1]), 1);
   });
 
-  it('counts every choice, also with ties and values without end', () => {
+  it("counts every choice, also with ties and values without end", () => {
     const value = fc.oneof(fc.integer({ min: 0, max: 5 }), fc.constant(Infinity));
     const sample = fc.array(value, { minLength: 1, maxLength: 5 });
     fc.assert(
@@ -41,7 +42,7 @@ describe('the rank-sum test', () => {
     );
   });
 
-  it('sees only the order of the values', () => {
+  it("sees only the order of the values", () => {
     const sample = fc.array(fc.integer({ min: 1, max: 1_000 }), { minLength: 1, maxLength: 12 });
     fc.assert(
       fc.property(sample, sample, (now, before) => {
@@ -53,7 +54,7 @@ describe('the rank-sum test', () => {
 });
 
 describe("Holm's correction", () => {
-  it('asks the least p-value for most, and stops at the first that is not enough', () => {
+  it("asks the least p-value for most, and stops at the first that is not enough", () => {
     assert.deepEqual(holm([0.004, 0.02, 0.003], 0.01), [true, false, true]);
     assert.deepEqual(holm([0.006, 0.001, 0.006], 0.01), [false, true, false]);
     assert.deepEqual(holm([0.01], 0.01), [true]);

@@ -1,10 +1,10 @@
-import assert from 'node:assert/strict';
-import { arrivalsAt } from '../../../../runner/execution/traffic/arrivals.ts';
-import { Latencies } from '../../../../runner/judging/traffic/latencies.ts';
-import { startOpenLoop, type OpenLoopOptions } from '../../../../runner/execution/traffic/open-loop.ts';
-import type { Outcome, RequestWindow, Sender } from '../../../../runner/platform/clients/request-outcome.ts';
-import { simulatedClock, type SimulatedClock } from '../../simulated-clock.ts';
-import { SimulatedSender, type Answering } from './simulated-sender.ts';
+import assert from "node:assert/strict";
+import { arrivalsAt } from "../../../../runner/execution/traffic/arrivals.ts";
+import { Latencies } from "../../../../runner/judging/traffic/latencies.ts";
+import { startOpenLoop, type OpenLoopOptions } from "../../../../runner/execution/traffic/open-loop.ts";
+import type { Outcome, RequestWindow, Sender } from "../../../../runner/platform/clients/request-outcome.ts";
+import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
+import { SimulatedSender, type Answering } from "./simulated-sender.ts";
 
 interface Ran {
   readonly windows: RequestWindow[];
@@ -38,7 +38,10 @@ async function ran(
   return { windows: windows.toSorted((a, b) => a.fromMs - b.fromMs), blind, service };
 }
 
-const forMs = (durationMs: number) => async (clock: SimulatedClock): Promise<void> => clock.advance(durationMs);
+const forMs =
+  (durationMs: number) =>
+  async (clock: SimulatedClock): Promise<void> =>
+    clock.advance(durationMs);
 
 function quantile(window: RequestWindow | undefined, q: number): number {
   assert.ok(window?.latencies);
@@ -47,103 +50,174 @@ function quantile(window: RequestWindow | undefined, q: number): number {
   return Math.round(latencies.quantile(q).max);
 }
 
-describe('an open loop of requests', () => {
-  it('sends at times fixed in advance, however slow the answers are', async () => {
-    const { service } = await ran(() => ['ok', 200], forMs(995));
-    assert.deepEqual(service.sentMs, Array.from({ length: 100 }, (_, n) => n * 10));
+describe("an open loop of requests", () => {
+  it("sends at times fixed in advance, however slow the answers are", async () => {
+    const { service } = await ran(() => ["ok", 200], forMs(995));
+    assert.deepEqual(
+      service.sentMs,
+      Array.from({ length: 100 }, (_, n) => n * 10),
+    );
   });
 
-  it('sends those that are due within a millisecond of each other together, and none earlier or later than that', async () => {
+  it("sends those that are due within a millisecond of each other together, and none earlier or later than that", async () => {
     const latenessMs: number[] = [];
-    const { service, windows } = await ran(() => ['ok', 3], forMs(1_000), { arrivals: arrivalsAt(5_000), sent: (lateMs) => latenessMs.push(lateMs) });
-    assert.ok(latenessMs.length >= 5_000 && latenessMs.every((lateMs) => Math.abs(lateMs) <= 1.001), String(latenessMs.slice(0, 20)));
+    const { service, windows } = await ran(() => ["ok", 3], forMs(1_000), {
+      arrivals: arrivalsAt(5_000),
+      sent: (lateMs) => latenessMs.push(lateMs),
+    });
+    assert.ok(
+      latenessMs.length >= 5_000 && latenessMs.every((lateMs) => Math.abs(lateMs) <= 1.001),
+      String(latenessMs.slice(0, 20)),
+    );
     assert.ok(new Set(service.sentMs).size <= 502, String(new Set(service.sentMs).size));
     // From when it was sent, or from when it was due where that was before.
     const latencies = new Latencies();
     for (const window of windows) latencies.add(window.latencies!);
-    assert.deepEqual([0, 1].map((q) => Math.round(latencies.quantile(q).max)), [3, 4]);
+    assert.deepEqual(
+      [0, 1].map((q) => Math.round(latencies.quantile(q).max)),
+      [3, 4],
+    );
   });
 
-  it('counts each window when its requests are settled', async () => {
-    const { windows } = await ran(() => ['ok', 5], forMs(1_000));
+  it("counts each window when its requests are settled", async () => {
+    const { windows } = await ran(() => ["ok", 5], forMs(1_000));
     const { fromMs, toMs, ok, failed, unknown, lateMs } = windows[3]!;
-    assert.deepEqual({ fromMs, toMs, ok, failed, unknown, lateMs }, { fromMs: 300, toMs: 400, ok: 10, failed: {}, unknown: 0, lateMs: 0 });
+    assert.deepEqual(
+      { fromMs, toMs, ok, failed, unknown, lateMs },
+      { fromMs: 300, toMs: 400, ok: 10, failed: {}, unknown: 0, lateMs: 0 },
+    );
     assert.equal(quantile(windows[3], 1), 5);
     assert.equal(windows.length, 11);
   });
 
-  it('has a request in each window where one is due as each begins, though timers run a little early', async () => {
+  it("has a request in each window where one is due as each begins, though timers run a little early", async () => {
     const early = simulatedClock(0);
     const windows: RequestWindow[] = [];
-    const clock = { ...early, now: () => early.now(), schedule: (atMs: number, task: () => void) => early.schedule(atMs - 0.5, task) };
-    const loop = startOpenLoop({ sender: new SimulatedSender(early, () => ['ok', 5]), arrivals: arrivalsAt(10), startAtMs: 100, windowMs: 100, timeoutMs: 50, clock, record: (window) => windows.push(window), blind: () => {} });
+    const clock = {
+      ...early,
+      now: () => early.now(),
+      schedule: (atMs: number, task: () => void) => early.schedule(atMs - 0.5, task),
+    };
+    const loop = startOpenLoop({
+      sender: new SimulatedSender(early, () => ["ok", 5]),
+      arrivals: arrivalsAt(10),
+      startAtMs: 100,
+      windowMs: 100,
+      timeoutMs: 50,
+      clock,
+      record: (window) => windows.push(window),
+      blind: () => {},
+    });
     await early.advance(1_050);
     await loop.stop();
-    assert.deepEqual(windows.map(({ ok }) => ok), Array.from({ length: 10 }, () => 1));
+    assert.deepEqual(
+      windows.map(({ ok }) => ok),
+      Array.from({ length: 10 }, () => 1),
+    );
   });
 
-  it('counts a request that has no answer by its deadline as a timeout, and cancels it', async () => {
-    const { windows, service } = await ran((at) => (at >= 200 && at < 300 ? undefined : ['ok', 1]), forMs(1_000));
+  it("counts a request that has no answer by its deadline as a timeout, and cancels it", async () => {
+    const { windows, service } = await ran((at) => (at >= 200 && at < 300 ? undefined : ["ok", 1]), forMs(1_000));
     assert.deepEqual(windows[2]!.failed, { timeout: 10 });
     assert.equal(windows[2]!.endMs, 540);
     assert.equal(service.cancelled, 10 + windows.at(-1)!.unknown);
   });
 
-  it('tells kinds of failure apart', async () => {
-    const kinds: Outcome[] = ['refused', 'reset', '5xx', 'wrong answer', 'dns', 'tls', 'unreachable', 'ok', 'ok', 'ok'];
+  it("tells kinds of failure apart", async () => {
+    const kinds: Outcome[] = ["refused", "reset", "5xx", "wrong answer", "dns", "tls", "unreachable", "ok", "ok", "ok"];
     const { windows } = await ran((at) => [kinds[(at / 10) % 10]!, 1], forMs(300));
-    assert.deepEqual(windows[1]!.failed, { refused: 1, reset: 1, '5xx': 1, 'wrong answer': 1, dns: 1, tls: 1, unreachable: 1 });
+    assert.deepEqual(windows[1]!.failed, {
+      refused: 1,
+      reset: 1,
+      "5xx": 1,
+      "wrong answer": 1,
+      dns: 1,
+      tls: 1,
+      unreachable: 1,
+    });
     assert.equal(windows[1]!.ok, 3);
   });
 
-  it('says when the good requests around those that failed were due', async () => {
-    const { windows } = await ran((at) => [at >= 130 && at < 160 ? 'refused' : 'ok', at === 160 ? 9 : 2], forMs(300));
-    assert.deepEqual(windows[1]!.bad, { firstMs: 130, lastMs: 150, settledMs: 132, beforeMs: 120, afterMs: 160, answeredMs: 169 });
+  it("says when the good requests around those that failed were due", async () => {
+    const { windows } = await ran((at) => [at >= 130 && at < 160 ? "refused" : "ok", at === 160 ? 9 : 2], forMs(300));
+    assert.deepEqual(windows[1]!.bad, {
+      firstMs: 130,
+      lastMs: 150,
+      settledMs: 132,
+      beforeMs: 120,
+      afterMs: 160,
+      answeredMs: 169,
+    });
     assert.deepEqual(windows[2]!.good, { firstMs: 200, lastMs: 290, answeredMs: 202 });
     assert.equal(windows[2]!.bad, undefined);
   });
 
-  it('counts latency from when a request was due: a harness that is late makes it no shorter', async () => {
-    const { windows } = await ran(() => ['ok', 1], async (clock) => {
-      await clock.advance(105);
-      clock.standStill(40);
-      await clock.advance(300);
-    });
+  it("counts latency from when a request was due: a harness that is late makes it no shorter", async () => {
+    const { windows } = await ran(
+      () => ["ok", 1],
+      async (clock) => {
+        await clock.advance(105);
+        clock.standStill(40);
+        await clock.advance(300);
+      },
+    );
     // Due at 110, sent at 145, answered at 146.
     assert.equal(quantile(windows[1], 1), 36);
     assert.equal(windows[1]!.lateMs, 35);
     assert.equal(windows[1]!.ok, 10);
   });
 
-  it('does not make up for what fell due while the harness stalled for long: that is unknown, and blind', async () => {
-    const { windows, blind, service } = await ran(() => ['ok', 1], async (clock) => {
-      await clock.advance(105);
-      clock.standStill(500);
-      await clock.advance(300);
-    });
+  it("does not make up for what fell due while the harness stalled for long: that is unknown, and blind", async () => {
+    const { windows, blind, service } = await ran(
+      () => ["ok", 1],
+      async (clock) => {
+        await clock.advance(105);
+        clock.standStill(500);
+        await clock.advance(300);
+      },
+    );
     assert.deepEqual(windows.map(({ unknown }) => unknown).slice(0, 7), [0, 9, 10, 10, 10, 6, 0]);
     assert.deepEqual(blind, [[110, 605]]);
     assert.deepEqual(service.sentMs.filter((at) => at === 605).length, 5);
-    assert.deepEqual(windows[1]!.unsure, { firstMs: 110, lastMs: 190, settledMs: 605, beforeMs: 100, afterMs: null, answeredMs: null });
-  });
-
-  it('takes no answer that lay unread for a timeout', async () => {
-    const { windows } = await ran(() => ['ok', 245], async (clock) => {
-      await clock.advance(105);
-      clock.standStill(260);
-      await clock.advance(500);
+    assert.deepEqual(windows[1]!.unsure, {
+      firstMs: 110,
+      lastMs: 190,
+      settledMs: 605,
+      beforeMs: 100,
+      afterMs: null,
+      answeredMs: null,
     });
-    assert.ok(windows.every(({ failed }) => Object.keys(failed).length === 0), JSON.stringify(windows));
   });
 
-  it('counts as unknown what the end of the run cut off', async () => {
+  it("takes no answer that lay unread for a timeout", async () => {
+    const { windows } = await ran(
+      () => ["ok", 245],
+      async (clock) => {
+        await clock.advance(105);
+        clock.standStill(260);
+        await clock.advance(500);
+      },
+    );
+    assert.ok(
+      windows.every(({ failed }) => Object.keys(failed).length === 0),
+      JSON.stringify(windows),
+    );
+  });
+
+  it("counts as unknown what the end of the run cut off", async () => {
     const { windows, service } = await ran(() => undefined, forMs(195));
-    assert.deepEqual(windows.map(({ unknown, failed }) => [unknown, failed]), [[10, {}], [10, {}]]);
+    assert.deepEqual(
+      windows.map(({ unknown, failed }) => [unknown, failed]),
+      [
+        [10, {}],
+        [10, {}],
+      ],
+    );
     assert.equal(service.cancelled, 20);
     assert.equal(service.closed, true);
   });
 
-  it('holds no more than what is under way within a deadline, however long it runs', async () => {
+  it("holds no more than what is under way within a deadline, however long it runs", async () => {
     let most = 0;
     let open = 0;
     const clock = simulatedClock(0);
@@ -154,7 +228,16 @@ describe('an open loop of requests', () => {
       },
       close: () => {},
     };
-    const loop = startOpenLoop({ sender, arrivals: arrivalsAt(100), startAtMs: 0, windowMs: 100, timeoutMs: 250, clock, record: () => {}, blind: () => {} });
+    const loop = startOpenLoop({
+      sender,
+      arrivals: arrivalsAt(100),
+      startAtMs: 0,
+      windowMs: 100,
+      timeoutMs: 250,
+      clock,
+      record: () => {},
+      blind: () => {},
+    });
     await clock.advance(20_000);
     await loop.stop();
     assert.ok(most <= 26, `${most} at once`);

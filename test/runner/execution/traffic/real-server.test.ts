@@ -1,17 +1,17 @@
-import assert from 'node:assert/strict';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ascending } from '../../../../runner/core/latency.ts';
-import { realClock } from '../../../../runner/core/clock.ts';
-import { startOpenLoop } from '../../../../runner/execution/traffic/open-loop.ts';
-import { latenciesIn } from '../../../../runner/judging/traffic/latencies.ts';
-import { connectDns } from '../../../../runner/platform/clients/dns.ts';
-import { lookupBy } from '../../../../runner/platform/clients/http-lookup.ts';
-import { httpSender } from '../../../../runner/platform/clients/http-sender.ts';
-import type { RequestWindow } from '../../../../runner/platform/clients/request-outcome.ts';
-import { failuresOf } from '../../../../runner/platform/clients/request-windows.ts';
-import { requestSchema } from '../../../../scenarios/traffic.ts';
-import { ownPatterns } from '../../platform/clients/own-patterns.ts';
-import { startServer } from '../../platform/clients/http-server.ts';
+import assert from "node:assert/strict";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { ascending } from "../../../../runner/core/latency.ts";
+import { realClock } from "../../../../runner/core/clock.ts";
+import { startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
+import { latenciesIn } from "../../../../runner/judging/traffic/latencies.ts";
+import { connectDns } from "../../../../runner/platform/clients/dns.ts";
+import { lookupBy } from "../../../../runner/platform/clients/http-lookup.ts";
+import { httpSender } from "../../../../runner/platform/clients/http-sender.ts";
+import type { RequestWindow } from "../../../../runner/platform/clients/request-outcome.ts";
+import { failuresOf } from "../../../../runner/platform/clients/request-windows.ts";
+import { requestSchema } from "../../../../scenarios/traffic.ts";
+import { ownPatterns } from "../../platform/clients/own-patterns.ts";
+import { startServer } from "../../platform/clients/http-server.ts";
 
 const spacingMs = 4;
 const downForMs = 300;
@@ -45,9 +45,9 @@ async function live(whenDown: Answer, whenUpAgain: () => void = () => {}): Promi
   const truth = { downMs: Infinity, upMs: Infinity, up: 0, down: 0 };
   const server = await startServer((request, response) => {
     const isDown = truth.downMs < Infinity && truth.upMs === Infinity;
-    truth[isDown ? 'down' : 'up'] += 1;
+    truth[isDown ? "down" : "up"] += 1;
     if (isDown) whenDown(request, response);
-    else response.end('ok');
+    else response.end("ok");
   });
   const windows: RequestWindow[] = [];
   const seenMs: number[] = [];
@@ -57,8 +57,8 @@ async function live(whenDown: Answer, whenUpAgain: () => void = () => {}): Promi
   const startAtMs = realClock.now() + 20;
   const loop = startOpenLoop({
     sender: httpSender(requestSchema.parse({ url: `http://127.0.0.1:${server.port}/` }), {
-      lookup: lookupBy(connectDns('127.0.0.1'), realClock),
-      userAgent: 'test',
+      lookup: lookupBy(connectDns("127.0.0.1"), realClock),
+      userAgent: "test",
       patterns: ownPatterns(),
       clock: realClock,
     }),
@@ -74,7 +74,7 @@ async function live(whenDown: Answer, whenUpAgain: () => void = () => {}): Promi
     record: (window) => windows.push(window),
     blind: () => {},
     settled: (n, outcome) => {
-      if (outcome === 'ok') seenMs.push(realClock.now() - startAtMs - n * spacingMs);
+      if (outcome === "ok") seenMs.push(realClock.now() - startAtMs - n * spacingMs);
       settled += 1;
     },
   });
@@ -96,16 +96,20 @@ async function live(whenDown: Answer, whenUpAgain: () => void = () => {}): Promi
   return { truth, due, windows: windows.sort((a, b) => a.fromMs - b.fromMs), seenMs: seenMs.sort(ascending) };
 }
 
-describe('requests to a real server', () => {
+describe("requests to a real server", () => {
   const kinds: Record<string, Answer> = {
-    '5xx': (_, response) => void response.writeHead(503).end('no'),
+    "5xx": (_, response) => void response.writeHead(503).end("no"),
     reset: (request) => void request.socket.destroy(),
     timeout: () => {},
   };
   for (const [kind, whenDown] of Object.entries(kinds)) {
     it(`fail as ${kind} just as often as it knows, and while it knows to be down`, async () => {
       const { truth, due, windows } = await live(whenDown);
-      const counted = { ok: windows.reduce((sum, { ok }) => sum + ok, 0), failed: failuresOf(windows), unknown: windows.reduce((sum, { unknown }) => sum + unknown, 0) };
+      const counted = {
+        ok: windows.reduce((sum, { ok }) => sum + ok, 0),
+        failed: failuresOf(windows),
+        unknown: windows.reduce((sum, { unknown }) => sum + unknown, 0),
+      };
       assert.deepEqual(counted, { ok: truth.up, failed: { [kind]: truth.down }, unknown: due - truth.up - truth.down });
 
       const first = windows.findIndex(({ bad }) => bad);
@@ -119,18 +123,21 @@ describe('requests to a real server', () => {
     });
   }
 
-  it('take as long as it held them, counted from when they were due', async () => {
+  it("take as long as it held them, counted from when they were due", async () => {
     const waiting: { readonly response: ServerResponse; readonly sinceMs: number }[] = [];
     let heldMs: number[] = [];
     const { truth, windows, seenMs } = await live(
       (_, response) => waiting.push({ response, sinceMs: realClock.now() }),
       () => {
         heldMs = waiting.map(({ sinceMs }) => realClock.now() - sinceMs);
-        for (const { response } of waiting) response.end('ok');
+        for (const { response } of waiting) response.end("ok");
       },
     );
     const all = truth.up + truth.down;
-    assert.equal(windows.reduce((sum, { ok }) => sum + ok, 0), all);
+    assert.equal(
+      windows.reduce((sum, { ok }) => sum + ok, 0),
+      all,
+    );
     assert.ok(truth.down > 0);
     const answered = [...Array<number>(truth.up).fill(0), ...heldMs].sort(ascending);
     const latencies = latenciesIn(windows);
@@ -138,7 +145,10 @@ describe('requests to a real server', () => {
       const nth = Math.round(part * all);
       const { min, max } = latencies.quantile((nth - 0.5) / all);
       const [held, seen] = [answered[nth - 1]!, seenMs[nth - 1]!];
-      assert.ok(held <= max && min <= seen + earlyMs, `${nth} of ${all}: ${held} ms held, ${min} to ${max} ms counted, ${seen} ms seen`);
+      assert.ok(
+        held <= max && min <= seen + earlyMs,
+        `${nth} of ${all}: ${held} ms held, ${min} to ${max} ms counted, ${seen} ms seen`,
+      );
     }
   });
 });

@@ -1,5 +1,5 @@
-import type { Outcome, Sender } from '../../../../runner/platform/clients/request-outcome.ts';
-import type { SimulatedClock } from '../../simulated-clock.ts';
+import type { Outcome, Sender } from "../../../../runner/platform/clients/request-outcome.ts";
+import type { SimulatedClock } from "../../simulated-clock.ts";
 
 /** What becomes of a request that is sent at a moment, and after how long; undefined: no answer ever. */
 export type Answering = (atMs: number) => [outcome: Outcome, afterMs: number] | undefined;

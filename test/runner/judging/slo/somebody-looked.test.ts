@@ -1,23 +1,23 @@
-import assert from 'node:assert/strict';
-import fc from 'fast-check';
-import { EtcdHistory } from '../../../../runner/consistency/etcd-history.ts';
-import type { RawObservation } from '../../../../runner/journal/journal.ts';
-import type { Stall } from '../../../../runner/judging/presence.ts';
-import type { JudgedRun } from '../../../../runner/judging/judged-run.ts';
-import { sloForms, type SloForm } from '../../../../scenarios/schema.ts';
-import { judge } from '../../../judged.ts';
-import { answers, drill, JournalBuilder } from '../../journal-builder.ts';
-import { probeSimulated, type TrueOutage } from '../../simulated-service.ts';
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
+import type { RawObservation } from "../../../../runner/journal/journal.ts";
+import type { Stall } from "../../../../runner/judging/presence.ts";
+import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
+import { sloForms, type SloForm } from "../../../../scenarios/schema.ts";
+import { judge } from "../../../judged.ts";
+import { answers, drill, JournalBuilder } from "../../journal-builder.ts";
+import { probeSimulated, type TrueOutage } from "../../simulated-service.ts";
 
 /** Of each form one that is as easily held as can be. */
 const mild: Record<SloForm, unknown> = {
   always: true,
   never: true,
-  availability: '1%',
-  longestOutage: '10m',
-  recoversWithin: '10m',
-  latency: { p50: '10m' },
-  errorBudget: { slo: '1%', window: '30d', spend: '100%' },
+  availability: "1%",
+  longestOutage: "10m",
+  recoversWithin: "10m",
+  latency: { p50: "10m" },
+  errorBudget: { slo: "1%", window: "30d", spend: "100%" },
   consistent: true,
   lossless: true,
   duplicates: 0,
@@ -26,108 +26,143 @@ const mild: Record<SloForm, unknown> = {
 
 const endMs = 20_000;
 /** Of one key, sent 2 and 3 s after the fault; both have arrived. */
-const twoEvents = { probe: 'writes', keys: 1, published: [0, 8_000, 2, 1, 9_000, 2], arrived: [0, 8_003, 1, 9_003], ended: { readUntil: 25_000, lostMs: 1_000 } };
+const twoEvents = {
+  probe: "writes",
+  keys: 1,
+  published: [0, 8_000, 2, 1, 9_000, 2],
+  arrived: [0, 8_003, 1, 9_003],
+  ended: { readUntil: 25_000, lostMs: 1_000 },
+};
 
 function judged(form: SloForm, streams: readonly (readonly RawObservation[])[], slo: unknown = mild[form]): JudgedRun {
-  const history = new EtcdHistory({ members: ['a', 'b'] });
-  history.add({ watch: 'a', m: 'a', t: 0, from: 2 });
-  for (const m of ['a', 'b']) history.add({ hash: '7', m, t: 5, at: 2, compact: 0 });
+  const history = new EtcdHistory({ members: ["a", "b"] });
+  history.add({ watch: "a", m: "a", t: 0, from: 2 });
+  for (const m of ["a", "b"]) history.add({ hash: "7", m, t: 5, at: 2, compact: 0 });
   history.close();
-  const journal = new JournalBuilder(drill({ slos: [{ name: 'the SLO', probe: 'writes', [form]: slo }] })).fault(0, 'zone');
-  const before = answers(-5_800, 0, form === 'never' ? 'b' : 'g');
+  const journal = new JournalBuilder(drill({ slos: [{ name: "the SLO", probe: "writes", [form]: slo }] })).fault(
+    0,
+    "zone",
+  );
+  const before = answers(-5_800, 0, form === "never" ? "b" : "g");
   if (streams.some((rows) => rows[0]?.[0] === 4_000)) journal.blind(0, 3_990);
-  streams.forEach((rows, index) => journal.observe('writes', [...before, ...rows], `writes/${index}`));
-  if (form === 'lossless' || form === 'duplicates' || form === 'ordered') journal.add(19_000, 'events', twoEvents);
-  journal.add(19_000, 'history', { probe: 'writes', file: 'etcd-history.ndjson', lines: 4 });
-  return judge(journal.end(1_000, endMs).entries, { recorded: new Map([['writes', history]]) });
+  streams.forEach((rows, index) => journal.observe("writes", [...before, ...rows], `writes/${index}`));
+  if (form === "lossless" || form === "duplicates" || form === "ordered") journal.add(19_000, "events", twoEvents);
+  journal.add(19_000, "history", { probe: "writes", file: "etcd-history.ndjson", lines: 4 });
+  return judge(journal.end(1_000, endMs).entries, { recorded: new Map([["writes", history]]) });
 }
 
-describe('an SLO of which nobody saw anything after the fault is never held', () => {
+describe("an SLO of which nobody saw anything after the fault is never held", () => {
   for (const form of sloForms) {
-    const known = answers(0, endMs, form === 'never' ? 'b' : 'g');
+    const known = answers(0, endMs, form === "never" ? "b" : "g");
     it(form, () => {
-      assert.equal(judged(form, [known]).verdict.value, 'held', 'with answers it is');
-      assert.equal(judged(form, [[]]).verdict.value, 'inconclusive', 'without any answer');
-      assert.equal(judged(form, [answers(0, endMs, 'u')]).verdict.value, 'inconclusive', 'with unknown answers alone');
+      assert.equal(judged(form, [known]).verdict.value, "held", "with answers it is");
+      assert.equal(judged(form, [[]]).verdict.value, "inconclusive", "without any answer");
+      assert.equal(judged(form, [answers(0, endMs, "u")]).verdict.value, "inconclusive", "with unknown answers alone");
     });
   }
 
-  for (const form of sloForms.filter((one) => one !== 'availability' && one !== 'latency')) {
+  for (const form of sloForms.filter((one) => one !== "availability" && one !== "latency")) {
     it(`${form}, with one of two streams silent`, () => {
-      const known = answers(0, endMs, form === 'never' ? 'b' : 'g');
-      assert.equal(judged(form, [known, []]).verdict.value, 'inconclusive');
+      const known = answers(0, endMs, form === "never" ? "b" : "g");
+      assert.equal(judged(form, [known, []]).verdict.value, "inconclusive");
     });
   }
 });
 
-for (const [when, hiccupMs] of [['right after the first answer', 4_020], ['long after', 9_000]] as const) {
+for (const [when, hiccupMs] of [
+  ["right after the first answer", 4_020],
+  ["long after", 9_000],
+] as const) {
   describe(`a harness that stood still for 4 s as the fault struck, and saw a hiccup of two answers ${when}`, () => {
     // In truth writes were down for 1.2 s of those 4.
-    const rows = [...answers(4_000, hiccupMs), ...answers(hiccupMs, hiccupMs + 40, 'b'), ...answers(hiccupMs + 40, endMs)];
+    const rows = [
+      ...answers(4_000, hiccupMs),
+      ...answers(hiccupMs, hiccupMs + 40, "b"),
+      ...answers(hiccupMs + 40, endMs),
+    ];
 
-    it('says so in figure, interval, reason and headline', () => {
-      const { slos: [slo], verdict } = judged('longestOutage', [rows], '5s');
-      assert.equal(slo!.verdict, 'held');
-      assert.equal(slo!.measured, 'at most 4.03 s');
+    it("says so in figure, interval, reason and headline", () => {
+      const {
+        slos: [slo],
+        verdict,
+      } = judged("longestOutage", [rows], "5s");
+      assert.equal(slo!.verdict, "held");
+      assert.equal(slo!.measured, "at most 4.03 s");
       assert.deepEqual(slo!.times![0]!.length, { min: 0, max: 4_022 });
-      assert.match(slo!.reason, /^no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s of it: an outage may have been as long; 1 outage was seen elsewhere$/);
+      assert.match(
+        slo!.reason,
+        /^no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s of it: an outage may have been as long; 1 outage was seen elsewhere$/,
+      );
       assert.match(verdict.headline, /^Held: .* for 4.1 s at most/);
     });
 
-    it('can tell no shorter outage, nor how much of an error budget was spent', () => {
-      assert.equal(judged('longestOutage', [rows], '2s').verdict.value, 'inconclusive');
-      assert.equal(judged('latency', [rows], { p99: '100ms' }).verdict.value, 'inconclusive');
-      assert.equal(judged('errorBudget', [rows], budgetOf(2_000)).verdict.value, 'inconclusive');
-      assert.equal(judged('errorBudget', [rows], budgetOf(4_100)).verdict.value, 'held');
+    it("can tell no shorter outage, nor how much of an error budget was spent", () => {
+      assert.equal(judged("longestOutage", [rows], "2s").verdict.value, "inconclusive");
+      assert.equal(judged("latency", [rows], { p99: "100ms" }).verdict.value, "inconclusive");
+      assert.equal(judged("errorBudget", [rows], budgetOf(2_000)).verdict.value, "inconclusive");
+      assert.equal(judged("errorBudget", [rows], budgetOf(4_100)).verdict.value, "held");
     });
   });
 }
 
-it('an outage that is too long may not have been the longest, where the harness stood still for longer', () => {
-  const rows = [...answers(4_000, 9_000), ...answers(9_000, 10_000, 'b'), ...answers(10_000, endMs)];
-  const { slos: [slo] } = judged('longestOutage', [rows], '500ms');
-  assert.equal(slo!.verdict, 'broken');
-  assert.equal(slo!.measured, '1 s (978 ms to 4.03 s)');
+it("an outage that is too long may not have been the longest, where the harness stood still for longer", () => {
+  const rows = [...answers(4_000, 9_000), ...answers(9_000, 10_000, "b"), ...answers(10_000, endMs)];
+  const {
+    slos: [slo],
+  } = judged("longestOutage", [rows], "500ms");
+  assert.equal(slo!.verdict, "broken");
+  assert.equal(slo!.measured, "1 s (978 ms to 4.03 s)");
   assert.equal(slo!.times![0]!.length.max, 4_022);
-  assert.match(slo!.reason, /^the only outage lasted at least 978 ms: connection refused; no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s of it: an outage may have been as long$/);
+  assert.match(
+    slo!.reason,
+    /^the only outage lasted at least 978 ms: connection refused; no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s of it: an outage may have been as long$/,
+  );
 });
 
-it('a harness that stood still for longer than the objective can tell no recovery or latency within it', () => {
+it("a harness that stood still for longer than the objective can tell no recovery or latency within it", () => {
   // No question may take that long, but the harness asked none.
   const rows = answers(950, endMs);
-  for (const [form, short, long] of [['recoversWithin', '500ms', '2s'], ['latency', { p99: '500ms' }, { p99: '2s' }]] as const) {
-    assert.equal(judged(form, [rows], short).verdict.value, 'inconclusive', form);
-    assert.equal(judged(form, [rows], long).verdict.value, 'held', form);
+  for (const [form, short, long] of [
+    ["recoversWithin", "500ms", "2s"],
+    ["latency", { p99: "500ms" }, { p99: "2s" }],
+  ] as const) {
+    assert.equal(judged(form, [rows], short).verdict.value, "inconclusive", form);
+    assert.equal(judged(form, [rows], long).verdict.value, "held", form);
   }
 });
 
 /** An error budget of so many milliseconds. */
 function budgetOf(ms: number): unknown {
-  return { slo: '99.95%', window: '30d', spend: `${(ms / 12_960).toFixed(6)}%` };
+  return { slo: "99.95%", window: "30d", spend: `${(ms / 12_960).toFixed(6)}%` };
 }
 
-describe('an error budget', () => {
-  it('may be spent after a single bad answer that was the last', () => {
-    assert.equal(judged('errorBudget', [[...answers(0, 8_000), ...answers(8_000, 8_020, 'b')]], budgetOf(2_000)).verdict.value, 'inconclusive');
+describe("an error budget", () => {
+  it("may be spent after a single bad answer that was the last", () => {
+    assert.equal(
+      judged("errorBudget", [[...answers(0, 8_000), ...answers(8_000, 8_020, "b")]], budgetOf(2_000)).verdict.value,
+      "inconclusive",
+    );
   });
 
-  it('is not spent by answers that take longer than the interval, and come as often as they are asked for', () => {
-    const { slos: [slo] } = judged('errorBudget', [answers(0, endMs, 'g', { latencyMs: 100 })], budgetOf(200));
-    assert.equal(slo!.verdict, 'held', slo!.reason);
+  it("is not spent by answers that take longer than the interval, and come as often as they are asked for", () => {
+    const {
+      slos: [slo],
+    } = judged("errorBudget", [answers(0, endMs, "g", { latencyMs: 100 })], budgetOf(200));
+    assert.equal(slo!.verdict, "held", slo!.reason);
   });
 });
 
 /** What happens one after another, with pauses between: outages, stalls of the harness, and outages that those hide. */
 const happenings = fc.array(
   fc.record({
-    what: fc.constantFrom('refuse', 'error', 'hang', 'hold', 'stall', 'hidden'),
+    what: fc.constantFrom("refuse", "error", "hang", "hold", "stall", "hidden"),
     afterMs: fc.double({ min: 25, max: 700, noNaN: true }),
     forMs: fc.double({ min: 70, max: 900, noNaN: true }),
   }),
   { minLength: 1, maxLength: 6 },
 );
 
-it('the true outages lie within what is told, wherever the harness stood still', () => {
+it("the true outages lie within what is told, wherever the harness stood still", () => {
   const faultMs = 4_000;
   fc.assert(
     fc.property(happenings, fc.double({ min: 0.05, max: 3, noNaN: true }), fc.nat(), (all, legMs, seed) => {
@@ -137,24 +172,51 @@ it('the true outages lie within what is told, wherever the harness stood still',
       for (const { what, afterMs, forMs } of all) {
         const from = toMs + afterMs;
         toMs = from + forMs;
-        if (what === 'stall' || what === 'hidden') stalledSpans.push({ from, to: toMs });
-        if (what === 'hidden') outages.push({ from: from + forMs / 20, to: toMs - forMs / 20, kind: 'error' });
-        else if (what !== 'stall') outages.push({ from, to: toMs, kind: what });
+        if (what === "stall" || what === "hidden") stalledSpans.push({ from, to: toMs });
+        if (what === "hidden") outages.push({ from: from + forMs / 20, to: toMs - forMs / 20, kind: "error" });
+        else if (what !== "stall") outages.push({ from, to: toMs, kind: what });
       }
-      const seen = probeSimulated({ everyMs: 20, timeoutMs: 1_000, legMs, outages, stalledSpans, endMs: toMs + 1_500, seed });
-      const letters = { good: 'g', bad: 'b', unknown: 'u' } as const;
+      const seen = probeSimulated({
+        everyMs: 20,
+        timeoutMs: 1_000,
+        legMs,
+        outages,
+        stalledSpans,
+        endMs: toMs + 1_500,
+        seed,
+      });
+      const letters = { good: "g", bad: "b", unknown: "u" } as const;
       const lengths = outages.map(({ from, to }) => to - from);
       const sumMs = lengths.reduce((sum, ms) => sum + ms, 0);
-      const slos = [{ longestOutage: '10m' }, { longestOutage: '100ms' }, { errorBudget: budgetOf(0.99 * sumMs) }, { errorBudget: budgetOf(sumMs + 1) }];
-      const journal = new JournalBuilder(drill({ slos: slos.map((slo, index) => ({ name: `${index}`, probe: 'writes', ...slo })) })).fault(0, 'zone');
-      journal.observe('writes', seen.map(({ start, end, value, why }): RawObservation => [start - faultMs, end - faultMs, letters[value], why]));
+      const slos = [
+        { longestOutage: "10m" },
+        { longestOutage: "100ms" },
+        { errorBudget: budgetOf(0.99 * sumMs) },
+        { errorBudget: budgetOf(sumMs + 1) },
+      ];
+      const journal = new JournalBuilder(
+        drill({ slos: slos.map((slo, index) => ({ name: `${index}`, probe: "writes", ...slo })) }),
+      ).fault(0, "zone");
+      journal.observe(
+        "writes",
+        seen.map(({ start, end, value, why }): RawObservation => [start - faultMs, end - faultMs, letters[value], why]),
+      );
       for (const { from, to } of stalledSpans) journal.blind(from - faultMs, to - faultMs);
-      const [longest, strict, less, more] = judge(journal.end(toMs - faultMs + 100, toMs - faultMs + 1_500).entries).slos;
+      const [longest, strict, less, more] = judge(
+        journal.end(toMs - faultMs + 100, toMs - faultMs + 1_500).entries,
+      ).slos;
       const trueMs = Math.max(0, ...lengths);
-      const told = JSON.stringify({ outages, stalledSpans, told: [longest, strict, less, more].map((slo) => slo!.measured) });
-      for (const { length: { min, max } } of [longest, strict].flatMap((slo) => slo!.times ?? [])) assert.ok(min <= trueMs && trueMs <= max, told);
-      assert.ok(sumMs === 0 || less!.verdict !== 'held', told);
-      assert.notEqual(more!.verdict, 'broken', told);
+      const told = JSON.stringify({
+        outages,
+        stalledSpans,
+        told: [longest, strict, less, more].map((slo) => slo!.measured),
+      });
+      for (const {
+        length: { min, max },
+      } of [longest, strict].flatMap((slo) => slo!.times ?? []))
+        assert.ok(min <= trueMs && trueMs <= max, told);
+      assert.ok(sumMs === 0 || less!.verdict !== "held", told);
+      assert.notEqual(more!.verdict, "broken", told);
     }),
     { numRuns: 100, endOnFailure: true },
   );

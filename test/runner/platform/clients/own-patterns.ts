@@ -1,6 +1,6 @@
-import assert from 'node:assert/strict';
-import { realClock } from '../../../../runner/core/clock.ts';
-import { openPatterns, type Patterns } from '../../../../runner/platform/clients/patterns.ts';
+import assert from "node:assert/strict";
+import { realClock } from "../../../../runner/core/clock.ts";
+import { openPatterns, type Patterns } from "../../../../runner/platform/clients/patterns.ts";
 
 /** For tests of what asks them: they have no note to take, and end with the tests. */
 export function ownPatterns(): Patterns {

@@ -1,12 +1,12 @@
-import { EtcdFailure } from '../../../../runner/platform/clients/etcd-failure.ts';
-import type { EtcdFleet, EtcdMemberClient } from '../../../../runner/platform/clients/etcd.ts';
-import { Revisions } from '../../revisions.ts';
-import type { SimulatedClock } from '../../simulated-clock.ts';
+import { EtcdFailure } from "../../../../runner/platform/clients/etcd-failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../../runner/platform/clients/etcd.ts";
+import { Revisions } from "../../revisions.ts";
+import type { SimulatedClock } from "../../simulated-clock.ts";
 
 /** How one member takes questions, and how it lies. */
 export interface SampleMood {
   /** `silent` takes writes and never answers; `deaf` takes none. */
-  answers: 'well' | 'silent' | 'deaf' | 'refused';
+  answers: "well" | "silent" | "deaf" | "refused";
   tookMs: number;
   /** Reads show the state of so many revisions ago. */
   behind: number;
@@ -26,38 +26,50 @@ export class SampleEtcd {
   constructor(size: number, clock: SimulatedClock) {
     this.#clock = clock;
     this.data = new Revisions(clock);
-    this.moods = Array.from({ length: size }, () => ({ answers: 'well', tookMs: 4, behind: 0, skips: 0, hash: 'h' }));
+    this.moods = Array.from({ length: size }, () => ({ answers: "well", tookMs: 4, behind: 0, skips: 0, hash: "h" }));
     const members = this.moods.map((mood, index) => this.#member(mood, index));
     this.fleet = { members, warm: async () => {}, statuses: async () => [], close: async () => {} };
   }
 
   #member(mood: SampleMood, index: number): EtcdMemberClient {
     const asked = async <T>(timeoutMs: number, make: () => T): Promise<T> => {
-      if (mood.answers === 'refused') throw new EtcdFailure('refused', 'connection refused', { unsent: true });
+      if (mood.answers === "refused") throw new EtcdFailure("refused", "connection refused", { unsent: true });
       await this.#clock.sleep(mood.tookMs / 2);
-      if (mood.answers !== 'deaf') {
+      if (mood.answers !== "deaf") {
         const answer = make();
         await this.#clock.sleep(mood.tookMs / 2);
-        if (mood.answers === 'well') return answer;
+        if (mood.answers === "well") return answer;
       }
       await this.#clock.sleep(timeoutMs);
-      throw new EtcdFailure('silent', 'no answer');
+      throw new EtcdFailure("silent", "no answer");
     };
-    const isLeftOut = (revision: number): boolean => mood.answers !== 'well' || (mood.skips > 0 && revision % mood.skips === 0);
+    const isLeftOut = (revision: number): boolean =>
+      mood.answers !== "well" || (mood.skips > 0 && revision % mood.skips === 0);
     return {
       host: `peer-${index}.test`,
       port: 2379,
       takesConnections: async () => true,
       name: `peer-${index}`,
-      status: () => Promise.reject(new Error('not asked')),
-      members: () => Promise.reject(new Error('not asked')),
-      keys: () => Promise.reject(new Error('not asked')),
-      put: () => Promise.reject(new Error('not asked')),
-      hash: (revision, timeoutMs) => asked(timeoutMs, () => ({ hash: `${mood.hash}-${revision}`, compactRevision: String(this.data.compactedAt || -1) })),
+      status: () => Promise.reject(new Error("not asked")),
+      members: () => Promise.reject(new Error("not asked")),
+      keys: () => Promise.reject(new Error("not asked")),
+      put: () => Promise.reject(new Error("not asked")),
+      hash: (revision, timeoutMs) =>
+        asked(timeoutMs, () => ({
+          hash: `${mood.hash}-${revision}`,
+          compactRevision: String(this.data.compactedAt || -1),
+        })),
       deletePrefix: (prefix, timeoutMs) => asked(timeoutMs, () => void this.deleted.push(prefix)),
-      alarms: () => Promise.reject(new Error('not asked')),
-      setNoSpace: () => Promise.reject(new Error('not asked')),
-      store: (prefix) => this.data.below(prefix, { alone: asked, agreed: asked, written: asked, behind: () => mood.behind, tells: (revision) => (isLeftOut(revision) ? 'left out' : 'told') }),
+      alarms: () => Promise.reject(new Error("not asked")),
+      setNoSpace: () => Promise.reject(new Error("not asked")),
+      store: (prefix) =>
+        this.data.below(prefix, {
+          alone: asked,
+          agreed: asked,
+          written: asked,
+          behind: () => mood.behind,
+          tells: (revision) => (isLeftOut(revision) ? "left out" : "told"),
+        }),
     };
   }
 }

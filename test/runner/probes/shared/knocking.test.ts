@@ -1,20 +1,25 @@
-import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { access, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { createServer, type AddressInfo, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { knockedIn, knockingScript, type FarEnd } from '../../../../runner/probes/shared/knocking.ts';
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { access, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { createServer, type AddressInfo, type Server } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { knockedIn, knockingScript, type FarEnd } from "../../../../runner/probes/shared/knocking.ts";
 
 const run = promisify(execFile);
 
 /** A folder with these programs alone, and what the script itself needs. */
 async function folderWith(programs: readonly string[]): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'firedrill-test-'));
-  for (const program of ['tail', ...programs]) {
-    for (const from of ['/usr/bin', '/bin']) {
-      if (await access(join(from, program)).then(() => true, () => false)) {
+  const folder = await mkdtemp(join(tmpdir(), "firedrill-test-"));
+  for (const program of ["tail", ...programs]) {
+    for (const from of ["/usr/bin", "/bin"]) {
+      if (
+        await access(join(from, program)).then(
+          () => true,
+          () => false,
+        )
+      ) {
         await symlink(join(from, program), join(folder, program));
         break;
       }
@@ -23,7 +28,7 @@ async function folderWith(programs: readonly string[]): Promise<string> {
   return folder;
 }
 
-describe('the script that tries connections', () => {
+describe("the script that tries connections", () => {
   const servers: Server[] = [];
   const folders: string[] = [];
   let ends: FarEnd[];
@@ -32,44 +37,61 @@ describe('the script that tries connections', () => {
   async function portsAt(host: string): Promise<[open: number, closed: number]> {
     const [server, other] = [createServer((socket) => socket.end()), createServer()];
     servers.push(server);
-    const ports = await Promise.all([server, other].map((one) => new Promise<number>((resolve) => one.listen(0, host, () => resolve((one.address() as AddressInfo).port)))));
+    const ports = await Promise.all(
+      [server, other].map(
+        (one) =>
+          new Promise<number>((resolve) => one.listen(0, host, () => resolve((one.address() as AddressInfo).port))),
+      ),
+    );
     await new Promise((resolve) => other.close(resolve));
     return ports as [number, number];
   }
 
   before(async () => {
-    const hosts = ['127.0.0.1', '::1'];
-    ends = (await Promise.all(hosts.map(portsAt))).flatMap((ports, index) => ports.map((port) => ({ name: 'vault', host: hosts[index]!, port })));
+    const hosts = ["127.0.0.1", "::1"];
+    ends = (await Promise.all(hosts.map(portsAt))).flatMap((ports, index) =>
+      ports.map((port) => ({ name: "vault", host: hosts[index]!, port })),
+    );
   });
   after(async () => {
     for (const server of servers) server.close();
     await Promise.all(folders.map((folder) => rm(folder, { recursive: true })));
   });
 
-  for (const tools of [['bash', 'timeout'], ['nc'], ['curl']]) {
+  for (const tools of [["bash", "timeout"], ["nc"], ["curl"]]) {
     it(`tells what is open from what is refused by ${tools[0]}, over IPv4 and IPv6, where the machine has it, and never guesses`, async () => {
       const folder = await folderWith(tools);
       folders.push(folder);
-      const { stdout } = await run('/bin/sh', ['-c', knockingScript(ends)], { env: { PATH: folder } });
+      const { stdout } = await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH: folder } });
       const { open, doubt } = knockedIn(stdout, ends);
-      const hasAll = await Promise.all(tools.map((tool) => access(join(folder, tool)))).then(() => true, () => false);
+      const hasAll = await Promise.all(tools.map((tool) => access(join(folder, tool)))).then(
+        () => true,
+        () => false,
+      );
       assert.deepEqual([open, doubt !== undefined], hasAll ? [[ends[0], ends[2]], false] : [[], true], stdout);
     });
   }
 
-  it('takes no tool for a wall that a busy machine had not started in time', async () => {
-    const folder = await folderWith(['timeout', 'sleep']);
+  it("takes no tool for a wall that a busy machine had not started in time", async () => {
+    const folder = await folderWith(["timeout", "sleep"]);
     folders.push(folder);
-    await writeFile(join(folder, 'bash'), '#!/bin/sh\nexec sleep 20\n', { mode: 0o755 });
-    const { stdout } = await run('/bin/sh', ['-c', knockingScript(ends)], { env: { PATH: folder } });
-    assert.deepEqual([knockedIn(stdout, ends).open.length, knockedIn(stdout, ends).doubt !== undefined], [0, true], stdout);
+    await writeFile(join(folder, "bash"), "#!/bin/sh\nexec sleep 20\n", { mode: 0o755 });
+    const { stdout } = await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH: folder } });
+    assert.deepEqual(
+      [knockedIn(stdout, ends).open.length, knockedIn(stdout, ends).doubt !== undefined],
+      [0, true],
+      stdout,
+    );
   }).timeout(20_000);
 
-  it('takes neither a missing tool nor a line that is not there for a wall', async () => {
+  it("takes neither a missing tool nor a line that is not there for a wall", async () => {
     const folder = await folderWith([]);
     folders.push(folder);
-    const { stdout } = await run('/bin/sh', ['-c', knockingScript(ends)], { env: { PATH: folder } });
-    assert.match(knockedIn(stdout, ends).doubt!, /could not check whether vault is reachable on port \d+: bash, nc and curl are all missing/);
-    assert.match(knockedIn('0 shut', ends).doubt!, /it was not tried/);
+    const { stdout } = await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH: folder } });
+    assert.match(
+      knockedIn(stdout, ends).doubt!,
+      /could not check whether vault is reachable on port \d+: bash, nc and curl are all missing/,
+    );
+    assert.match(knockedIn("0 shut", ends).doubt!, /it was not tried/);
   });
 });

@@ -1,81 +1,115 @@
-import assert from 'node:assert/strict';
-import type { EtcdSelf } from '../../../../runner/platform/clients/etcd-data.ts';
-import type { Knocks } from '../../../../runner/platform/clients/etcd-link.ts';
-import type { EtcdMemberClient } from '../../../../runner/platform/clients/etcd.ts';
-import type { Milestone } from '../../../../runner/journal/journal.ts';
-import { MemberHistory } from '../../../../runner/probes/shared/member-history.ts';
-import { simulatedClock } from '../../simulated-clock.ts';
+import assert from "node:assert/strict";
+import type { EtcdSelf } from "../../../../runner/platform/clients/etcd-data.ts";
+import type { Knocks } from "../../../../runner/platform/clients/etcd-link.ts";
+import type { EtcdMemberClient } from "../../../../runner/platform/clients/etcd.ts";
+import type { Milestone } from "../../../../runner/journal/journal.ts";
+import { MemberHistory } from "../../../../runner/probes/shared/member-history.ts";
+import { simulatedClock } from "../../simulated-clock.ts";
 
-const well: EtcdSelf = { leader: '1', term: 2, raftIndex: 100, revision: 50, clusterId: 'c', memberId: '3', dbSizeBytes: 0, version: '3.4.23' };
+const well: EtcdSelf = {
+  leader: "1",
+  term: 2,
+  raftIndex: 100,
+  revision: 50,
+  clusterId: "c",
+  memberId: "3",
+  dbSizeBytes: 0,
+  version: "3.4.23",
+};
 
-const replaced = 'answers for another etcd cluster, cafe';
+const replaced = "answers for another etcd cluster, cafe";
 
 async function setUp() {
   const clock = simulatedClock();
   const milestones: Milestone[] = [];
   const history = new MemberHistory({ clock, milestone: (one) => milestones.push(one) }, 50);
   let knocks: Knocks = { shutMs: undefined, openMs: undefined };
-  const voter = { id: '3', name: 'peer-3', client: { knocks: () => knocks } as EtcdMemberClient };
+  const voter = { id: "3", name: "peer-3", client: { knocks: () => knocks } as EtcdMemberClient };
   const beganMs = clock.now();
   /** Goes on to that time, and asks; `knocked` is what was found at the port until then. */
   const ask = async (atMs: number, answer: EtcdSelf | string, knocked: Partial<Knocks> = {}): Promise<void> => {
     const at = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : beganMs + ms);
     knocks = { shutMs: at(knocked.shutMs), openMs: at(knocked.openMs) };
     await clock.advance(beganMs + atMs - clock.now());
-    const status = typeof answer === 'string' ? undefined : answer;
-    history.saw(history.begin(clock.now()), { voter, status, why: status ? '' : String(answer), ...(answer === replaced && { isReplaced: true }) });
+    const status = typeof answer === "string" ? undefined : answer;
+    history.saw(history.begin(clock.now()), {
+      voter,
+      status,
+      why: status ? "" : String(answer),
+      ...(answer === replaced && { isReplaced: true }),
+    });
   };
-  const told = () => milestones.map(({ state, notYet, seen }) => [state, notYet === null ? null : notYet - beganMs, seen - beganMs]);
+  const told = () =>
+    milestones.map(({ state, notYet, seen }) => [state, notYet === null ? null : notYet - beganMs, seen - beganMs]);
   return { ask, told, milestones };
 }
 
-describe('the history of a member of etcd', () => {
-  it('knows of one that is back only that it was down at the last knock, however late somebody asked again', async () => {
+describe("the history of a member of etcd", () => {
+  it("knows of one that is back only that it was down at the last knock, however late somebody asked again", async () => {
     const { ask, told } = await setUp();
     await ask(0, well);
-    await ask(250, 'connection refused', { shutMs: 240 });
+    await ask(250, "connection refused", { shutMs: 240 });
     // Answered from what the knock at 600 had found; it may have started at 610.
-    await ask(750, 'connection refused', { shutMs: 600 });
+    await ask(750, "connection refused", { shutMs: 600 });
     await ask(1_000, well);
-    assert.deepEqual(told(), [['up', null, 0], ['down', 0, 250], ['up', 600, 1_000]]);
+    assert.deepEqual(told(), [
+      ["up", null, 0],
+      ["down", 0, 250],
+      ["up", 600, 1_000],
+    ]);
   });
 
-  it('tells when its process started, where it has to wait for a majority before it answers', async () => {
+  it("tells when its process started, where it has to wait for a majority before it answers", async () => {
     const { ask, told } = await setUp();
     await ask(0, well);
-    await ask(250, 'connection refused', { shutMs: 240 });
-    await ask(1_000, 'connection refused', { shutMs: 700, openMs: 910 });
-    await ask(5_000, 'no answer', { shutMs: 700, openMs: 910 });
+    await ask(250, "connection refused", { shutMs: 240 });
+    await ask(1_000, "connection refused", { shutMs: 700, openMs: 910 });
+    await ask(5_000, "no answer", { shutMs: 700, openMs: 910 });
     await ask(5_250, well);
-    assert.deepEqual(told(), [['up', null, 0], ['down', 0, 250], ['starting', 700, 910], ['up', 4_800, 5_250]]);
+    assert.deepEqual(told(), [
+      ["up", null, 0],
+      ["down", 0, 250],
+      ["starting", 700, 910],
+      ["up", 4_800, 5_250],
+    ]);
   });
 
-  it('tells why one is not back whose process runs again, in a cluster of its own', async () => {
+  it("tells why one is not back whose process runs again, in a cluster of its own", async () => {
     const { ask, milestones } = await setUp();
     await ask(0, well);
-    await ask(250, 'connection refused', { shutMs: 240 });
-    await ask(1_000, 'connection refused', { shutMs: 700, openMs: 910 });
+    await ask(250, "connection refused", { shutMs: 240 });
+    await ask(1_000, "connection refused", { shutMs: 700, openMs: 910 });
     for (const atMs of [1_250, 1_500]) await ask(atMs, replaced, { shutMs: 700, openMs: 910 });
-    assert.deepEqual(milestones.slice(2).map(({ state, detail }) => [state, detail?.['why']]), [['starting', undefined], ['down', replaced]]);
+    assert.deepEqual(
+      milestones.slice(2).map(({ state, detail }) => [state, detail?.["why"]]),
+      [
+        ["starting", undefined],
+        ["down", replaced],
+      ],
+    );
   });
 
-  it('takes a process that stands still for no new one: its port was never shut', async () => {
+  it("takes a process that stands still for no new one: its port was never shut", async () => {
     const { ask, told } = await setUp();
     await ask(0, well);
-    await ask(1_000, 'no answer', { openMs: 500 });
+    await ask(1_000, "no answer", { openMs: 500 });
     await ask(1_250, well);
-    assert.deepEqual(told(), [['up', null, 0], ['down', 0, 1_000], ['up', 1_000, 1_250]]);
+    assert.deepEqual(told(), [
+      ["up", null, 0],
+      ["down", 0, 1_000],
+      ["up", 1_000, 1_250],
+    ]);
   });
 
-  it('tells each of its own reasons once, and each start of one that ends again, up to a number', async () => {
+  it("tells each of its own reasons once, and each start of one that ends again, up to a number", async () => {
     const { ask, told, milestones } = await setUp();
     await ask(0, well);
     for (let atMs = 1_000; atMs < 101_000; atMs += 1_000) {
-      await ask(atMs, 'connection refused', { shutMs: atMs - 300, openMs: atMs - 100 });
-      await ask(atMs + 500, 'no answer', { shutMs: atMs + 400 });
+      await ask(atMs, "connection refused", { shutMs: atMs - 300, openMs: atMs - 100 });
+      await ask(atMs + 500, "no answer", { shutMs: atMs + 400 });
     }
-    assert.deepEqual(new Set(milestones.slice(1).map(({ state }) => state)), new Set(['down', 'starting']));
+    assert.deepEqual(new Set(milestones.slice(1).map(({ state }) => state)), new Set(["down", "starting"]));
     assert.ok(told().length < 50, `${told().length} milestones`);
-    assert.equal(milestones.at(-1)!.state, 'down');
+    assert.equal(milestones.at(-1)!.state, "down");
   });
 });

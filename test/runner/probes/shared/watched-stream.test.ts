@@ -1,28 +1,31 @@
-import assert from 'node:assert/strict';
-import type { Probe } from '../../../../runner/kinds/probe.ts';
-import endpoints from '../../../../runner/probes/endpoints.ts';
-import nodesReady from '../../../../runner/probes/nodes-ready.ts';
-import podsGone from '../../../../runner/probes/pods-gone.ts';
-import podsReady from '../../../../runner/probes/pods-ready.ts';
-import workloadAvailable from '../../../../runner/probes/workload-available.ts';
-import { openOnCluster } from '../sample-cluster.ts';
+import assert from "node:assert/strict";
+import type { Probe } from "../../../../runner/kinds/probe.ts";
+import endpoints from "../../../../runner/probes/endpoints.ts";
+import nodesReady from "../../../../runner/probes/nodes-ready.ts";
+import podsGone from "../../../../runner/probes/pods-gone.ts";
+import podsReady from "../../../../runner/probes/pods-ready.ts";
+import workloadAvailable from "../../../../runner/probes/workload-available.ts";
+import { openOnCluster } from "../sample-cluster.ts";
 
-const web = { namespace: 'shop', labels: { app: 'web' } };
+const web = { namespace: "shop", labels: { app: "web" } };
 
-describe('a probe that reads what Kubernetes lists', () => {
+describe("a probe that reads what Kubernetes lists", () => {
   // Each kind has a spec of its own.
   // oxlint-disable-next-line typescript/no-explicit-any
   const probes: Record<string, [probe: Probe<any>, spec: Parameters<typeof openOnCluster>[1]]> = {
-    'pods-ready': [podsReady, { select: web }],
-    'pods-gone': [podsGone, { select: web }],
-    'workload-available': [workloadAvailable, { select: { owner: 'deployment/web' } }],
-    endpoints: [endpoints, { select: { namespace: 'shop', names: ['web'] } }],
-    'nodes-ready': [nodesReady, {}],
+    "pods-ready": [podsReady, { select: web }],
+    "pods-gone": [podsGone, { select: web }],
+    "workload-available": [workloadAvailable, { select: { owner: "deployment/web" } }],
+    endpoints: [endpoints, { select: { namespace: "shop", names: ["web"] } }],
+    "nodes-ready": [nodesReady, {}],
   };
   for (const [name, [probe, spec]] of Object.entries(probes)) {
     it(`takes the silence of the API for unknown, and not for an outage: ${name}`, async () => {
       const { open, close } = await openOnCluster(probe, spec);
-      assert.deepEqual(open.streams.map(({ indirect }) => indirect), [true]);
+      assert.deepEqual(
+        open.streams.map(({ indirect }) => indirect),
+        [true],
+      );
       await close();
     });
   }

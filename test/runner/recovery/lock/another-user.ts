@@ -1,11 +1,11 @@
-import { chownSync, lutimesSync, renameSync, symlinkSync } from 'node:fs';
+import { chownSync, lutimesSync, renameSync, symlinkSync } from "node:fs";
 
 /** Everybody's "nobody". */
 export const nobody = 65_534;
 
 /**
- * Makes a file what this user may not believe: another user's, where the tests are run by root; else, as only root can give
- * files away, a link.
+ * Makes a file what this user may not believe: another user's, where the tests are run by root; else, as only root can
+ * give files away, a link.
  *
  * @param changedAgoMs how old it seems
  */

@@ -1,21 +1,21 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { hostname, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { realClock, type Clock } from '../../../../runner/core/clock.ts';
-import { createMask } from '../../../../runner/core/mask.ts';
-import { openJournal } from '../../../../runner/journal/journal-file.ts';
-import { askToStop, breakLock, freeDeadLock } from '../../../../runner/recovery/lock/from-outside.ts';
-import { lockStanding } from '../../../../runner/recovery/lock/left-behind.ts';
-import { takeLock, type Lock } from '../../../../runner/recovery/lock/lock.ts';
-import { brokenBy, untaggedBy, type LockRecord, type LockStore } from '../../../../runner/recovery/lock/record.ts';
-import { sampleEnvironment } from '../../sample-platform.ts';
-import { sampleScenario } from '../../sample-scenario.ts';
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { hostname, tmpdir } from "node:os";
+import { join } from "node:path";
+import { realClock, type Clock } from "../../../../runner/core/clock.ts";
+import { createMask } from "../../../../runner/core/mask.ts";
+import { openJournal } from "../../../../runner/journal/journal-file.ts";
+import { askToStop, breakLock, freeDeadLock } from "../../../../runner/recovery/lock/from-outside.ts";
+import { lockStanding } from "../../../../runner/recovery/lock/left-behind.ts";
+import { takeLock, type Lock } from "../../../../runner/recovery/lock/lock.ts";
+import { brokenBy, untaggedBy, type LockRecord, type LockStore } from "../../../../runner/recovery/lock/record.ts";
+import { sampleEnvironment } from "../../sample-platform.ts";
+import { sampleScenario } from "../../sample-scenario.ts";
 
 const environment = sampleEnvironment();
-const deadPid = (): number => spawnSync(process.execPath, ['-e', '0']).pid;
+const deadPid = (): number => spawnSync(process.execPath, ["-e", "0"]).pid;
 
 /** Real time, and a wall clock that can be ahead. */
 export function shifted(aheadMs: number): Clock {
@@ -29,10 +29,28 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
     let end: () => Promise<void>;
     const notes: string[] = [];
     const take = (run: string, { clock = realClock, restoring = false, undoing = false } = {}): Promise<Lock> =>
-      takeLock({ environment, store, run, folder: `/runs/${run}`, clock, restoring, undoing, note: (text) => notes.push(text) });
+      takeLock({
+        environment,
+        store,
+        run,
+        folder: `/runs/${run}`,
+        clock,
+        restoring,
+        undoing,
+        note: (text) => notes.push(text),
+      });
     const leftBy = async (record: Partial<LockRecord>): Promise<void> => {
       const at = new Date(realClock.wall()).toISOString();
-      const whole = { run: 'run-1', environment: 'staging', host: hostname(), pid: deadPid(), since: at, renewed: at, lastsMs: 60_000, folder: import.meta.dirname };
+      const whole = {
+        run: "run-1",
+        environment: "staging",
+        host: hostname(),
+        pid: deadPid(),
+        since: at,
+        renewed: at,
+        lastsMs: 60_000,
+        folder: import.meta.dirname,
+      };
       await store.change(() => ({ ...whole, ...record }));
     };
     const longAgo = new Date(realClock.wall() - 61_000).toISOString();
@@ -42,199 +60,239 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
     });
     afterEach(() => end());
 
-    it('on hold, ends the run that is under way, lets none start, and never keeps an undo out', async () => {
-      const hold = { reason: 'incident 42', by: 'ada@ops-1', since: '2026-12-01T10:00:00.000Z' };
-      const lock = await take('run-1');
+    it("on hold, ends the run that is under way, lets none start, and never keeps an undo out", async () => {
+      const hold = { reason: "incident 42", by: "ada@ops-1", since: "2026-12-01T10:00:00.000Z" };
+      const lock = await take("run-1");
       await store.setHold(hold);
-      if (!lock.ended.aborted) await once(lock.ended, 'abort');
-      assert.equal((lock.ended.reason as Error).message, 'the environment was put on hold: incident 42 (by ada@ops-1, since 2026-12-01T10:00:00.000Z)');
+      if (!lock.ended.aborted) await once(lock.ended, "abort");
+      assert.equal(
+        (lock.ended.reason as Error).message,
+        "the environment was put on hold: incident 42 (by ada@ops-1, since 2026-12-01T10:00:00.000Z)",
+      );
       await lock.release();
-      await assert.rejects(take('run-2'), { exitCode: 3, message: /on hold: incident 42 \(by ada@ops-1, .*firedrill stop --release$/ });
+      await assert.rejects(take("run-2"), {
+        exitCode: 3,
+        message: /on hold: incident 42 \(by ada@ops-1, .*firedrill stop --release$/,
+      });
       assert.match((await lockStanding(store, realClock)).onHold!, /incident 42/);
 
-      await (await take('run-1', { restoring: true, undoing: true })).release();
+      await (await take("run-1", { restoring: true, undoing: true })).release();
       assert.deepEqual([await store.read(), await store.readHold()], [undefined, hold]);
       await store.setHold(undefined);
-      await (await take('run-2')).release();
+      await (await take("run-2")).release();
     });
 
-    it('is given back when a hold is set just as it is taken', async () => {
-      const change: LockStore['change'] = async (decide) => (await store.setHold({ reason: 'just now', by: 'ada' }), store.change(decide));
-      await assert.rejects(takeLock({ environment, store: { ...store, change }, run: 'run-1', folder: '/runs/run-1', clock: realClock }), /on hold: just now/);
+    it("is given back when a hold is set just as it is taken", async () => {
+      const change: LockStore["change"] = async (decide) => (
+        await store.setHold({ reason: "just now", by: "ada" }),
+        store.change(decide)
+      );
+      await assert.rejects(
+        takeLock({ environment, store: { ...store, change }, run: "run-1", folder: "/runs/run-1", clock: realClock }),
+        /on hold: just now/,
+      );
       assert.equal(await store.read(), undefined);
     });
 
-    it('lets nothing start where its hold can not be read, but an undo', async () => {
-      const input = { environment, store: { ...store, readHold: () => Promise.reject(new Error('no answer')) }, run: 'run-1', folder: '/runs/run-1', clock: realClock };
+    it("lets nothing start where its hold can not be read, but an undo", async () => {
+      const input = {
+        environment,
+        store: { ...store, readHold: () => Promise.reject(new Error("no answer")) },
+        run: "run-1",
+        folder: "/runs/run-1",
+        clock: realClock,
+      };
       await assert.rejects(takeLock(input), /no answer/);
       await (await takeLock({ ...input, restoring: true })).release();
     });
 
-    it('keeps a second run out, says who holds it, and is free again after', async () => {
-      const lock = await take('run-1');
-      await assert.rejects(take('run-2'), {
+    it("keeps a second run out, says who holds it, and is free again after", async () => {
+      const lock = await take("run-1");
+      await assert.rejects(take("run-2"), {
         exitCode: 3,
-        message: new RegExp(`refused: run run-1 \\(process ${process.pid} on ${hostname()}, since .*\\) is in progress in environment staging.*firedrill stop`),
+        message: new RegExp(
+          `refused: run run-1 \\(process ${process.pid} on ${hostname()}, since .*\\) is in progress in environment staging.*firedrill stop`,
+        ),
       });
       await lock.release();
       assert.equal(await store.read(), undefined);
-      await (await take('run-2')).release();
+      await (await take("run-2")).release();
       assert.deepEqual(notes, []);
     });
 
-    it('is got by one of many that want it at once', async () => {
+    it("is got by one of many that want it at once", async () => {
       const wishes = await Promise.allSettled(Array.from({ length: 8 }, (_, index) => take(`run-${index}`)));
-      const got = wishes.filter((wish) => wish.status === 'fulfilled');
+      const got = wishes.filter((wish) => wish.status === "fulfilled");
       assert.equal(got.length, 1);
       await got[0]!.value.release();
     });
 
-    it('outlives a run that died, says how to put back what it left, and ends by itself', async () => {
+    it("outlives a run that died, says how to put back what it left, and ends by itself", async () => {
       await leftBy({});
-      await assert.rejects(take('run-2'), /run run-1 died holding the lock of environment staging .* expires at .*; undo what it may have left: firedrill recover \/\S+\/lock$/);
-      await leftBy({ folder: '/runs/run-1' });
-      await assert.rejects(take('run-2'), /died holding .*; \/runs\/run-1 is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill locks --break run-1$/);
-      await leftBy({ folder: '/runs/run-1', leavesNothing: true });
-      await assert.rejects(take('run-2'), /died holding .* expires at \S+; it had not started, so it broke nothing$/);
-      await (await take('run-2', { clock: shifted(61_000) })).release();
+      await assert.rejects(
+        take("run-2"),
+        /run run-1 died holding the lock of environment staging .* expires at .*; undo what it may have left: firedrill recover \/\S+\/lock$/,
+      );
+      await leftBy({ folder: "/runs/run-1" });
+      await assert.rejects(
+        take("run-2"),
+        /died holding .*; \/runs\/run-1 is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill locks --break run-1$/,
+      );
+      await leftBy({ folder: "/runs/run-1", leavesNothing: true });
+      await assert.rejects(take("run-2"), /died holding .* expires at \S+; it had not started, so it broke nothing$/);
+      await (await take("run-2", { clock: shifted(61_000) })).release();
     });
 
-    it('of a dead run is not taken over, however late, while something is left that it broke, wherever its journal is', async () => {
-      const out = await mkdtemp(join(tmpdir(), 'firedrill-runs-'));
+    it("of a dead run is not taken over, however late, while something is left that it broke, wherever its journal is", async () => {
+      const out = await mkdtemp(join(tmpdir(), "firedrill-runs-"));
       try {
-        await leftBy({ folder: await deadRun(out, 'run-1', false), renewed: longAgo });
-        await assert.rejects(take('run-2'), { exitCode: 3, message: `refused: run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}` });
-        assert.deepEqual((await lockStanding(store, realClock)).left, [`run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`]);
-        await leftBy({ folder: await deadRun(out, 'run-1', true), renewed: longAgo });
+        await leftBy({ folder: await deadRun(out, "run-1", false), renewed: longAgo });
+        await assert.rejects(take("run-2"), {
+          exitCode: 3,
+          message: `refused: run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
+        });
+        assert.deepEqual((await lockStanding(store, realClock)).left, [
+          `run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
+        ]);
+        await leftBy({ folder: await deadRun(out, "run-1", true), renewed: longAgo });
         assert.deepEqual((await lockStanding(store, realClock)).left, []);
-        await (await take('run-2')).release();
+        await (await take("run-2")).release();
       } finally {
         await rm(out, { recursive: true });
       }
     });
 
-    for (const [where, record] of [['on another machine', { host: 'elsewhere' }], ['removed', { folder: '/runs/run-1' }]] as const) {
+    for (const [where, record] of [
+      ["on another machine", { host: "elsewhere" }],
+      ["removed", { folder: "/runs/run-1" }],
+    ] as const) {
       it(`of a dead run whose journal is ${where} is taken over only if it says that nothing was broken`, async () => {
         await leftBy({ ...record, renewed: longAgo });
-        assert.match((await lockStanding(store, realClock)).left.join(), /^run run-1 died on \S+ holding .* no way to tell from here.* firedrill recover --sweep --env <file>; .* --break run-1$/);
+        assert.match(
+          (await lockStanding(store, realClock)).left.join(),
+          /^run run-1 died on \S+ holding .* no way to tell from here.* firedrill recover --sweep --env <file>; .* --break run-1$/,
+        );
         await leftBy({ ...record, renewed: longAgo, leavesNothing: true });
         assert.deepEqual((await lockStanding(store, realClock)).left, []);
       });
     }
 
-    it('says from when on its run may leave something', async () => {
-      const lock = await take('run-1');
+    it("says from when on its run may leave something", async () => {
+      const lock = await take("run-1");
       assert.equal((await store.read())?.leavesNothing, true);
       await lock.mayBreak();
       assert.equal((await store.read())?.leavesNothing, undefined);
-      await leftBy({ run: 'run-2', pid: process.pid });
+      await leftBy({ run: "run-2", pid: process.pid });
       await assert.rejects(lock.mayBreak(), /was taken from this run/);
       await lock.release();
     });
 
-    it('says what a sweep of the platform may not find, also while that is recovered, until it is undone', async () => {
-      const untagged = [{ fault: 'power', byHand: './power.sh on' }];
-      const lock = await take('run-1');
+    it("says what a sweep of the platform may not find, also while that is recovered, until it is undone", async () => {
+      const untagged = [{ fault: "power", byHand: "./power.sh on" }];
+      const lock = await take("run-1");
       await lock.mayBreak(untagged);
       await lock.leave();
       assert.deepEqual((await store.read())?.untagged, untagged);
-      const recovering = await take('run-1', { restoring: true, undoing: true });
+      const recovering = await take("run-1", { restoring: true, undoing: true });
       assert.deepEqual((await store.read())?.untagged, untagged);
       await recovering.leave();
-      await (await take('sweep', { restoring: true })).release();
-      assert.deepEqual(untaggedBy((await store.read())!).map(({ run, fault }) => [run, fault]), [['run-1', 'power']]);
-      await (await take('sweep', { restoring: true })).release(true);
+      await (await take("sweep", { restoring: true })).release();
+      assert.deepEqual(
+        untaggedBy((await store.read())!).map(({ run, fault }) => [run, fault]),
+        [["run-1", "power"]],
+      );
+      await (await take("sweep", { restoring: true })).release(true);
       assert.equal(await store.read(), undefined);
     });
 
-    it('says who holds it to whom only wants to see, and stays with them', async () => {
+    it("says who holds it to whom only wants to see, and stays with them", async () => {
       assert.deepEqual(await lockStanding(store, realClock), { left: [] });
       assert.equal(await store.read(), undefined);
-      await take('run-1');
+      await take("run-1");
       const { left, busy } = await lockStanding(store, realClock);
       assert.deepEqual(left, []);
       assert.match(busy!, /run-1 .* one drill at a time .*end it with: firedrill stop$/);
-      assert.equal((await store.read())!.run, 'run-1');
+      assert.equal((await store.read())!.run, "run-1");
     });
 
-    it('names the runs that came to breaking something, also while one is recovered', async () => {
+    it("names the runs that came to breaking something, also while one is recovered", async () => {
       const dead = async (): Promise<string[]> => brokenBy((await store.read())!).map(({ run }) => run);
-      const lock = await take('run-1');
+      const lock = await take("run-1");
       assert.deepEqual(await dead(), []);
       await lock.mayBreak();
-      assert.deepEqual(await dead(), ['run-1']);
+      assert.deepEqual(await dead(), ["run-1"]);
       await lock.leave();
-      await take('run-2', { restoring: true, undoing: true });
-      assert.deepEqual(await dead(), ['run-2', 'run-1']);
+      await take("run-2", { restoring: true, undoing: true });
+      assert.deepEqual(await dead(), ["run-2", "run-1"]);
     });
 
-    it('goes back to the dead run from which it was taken over for another, unless all was undone', async () => {
+    it("goes back to the dead run from which it was taken over for another, unless all was undone", async () => {
       await leftBy({});
       const dead = await store.read();
-      await (await take('run-0', { restoring: true })).release();
+      await (await take("run-0", { restoring: true })).release();
       assert.deepEqual(await store.read(), dead);
-      await (await take('sweep', { restoring: true })).release(true);
+      await (await take("sweep", { restoring: true })).release(true);
       assert.equal(await store.read(), undefined);
     });
 
-    it('of a dead run is taken over to put that back', async () => {
+    it("of a dead run is taken over to put that back", async () => {
       await leftBy({});
-      await (await take('run-1', { restoring: true })).release();
+      await (await take("run-1", { restoring: true })).release();
       assert.equal(await store.read(), undefined);
     });
 
-    it('of a run that lives is not taken over, whatever for and however old', async () => {
+    it("of a run that lives is not taken over, whatever for and however old", async () => {
       await leftBy({ pid: process.pid, renewed: longAgo });
-      await assert.rejects(take('run-1', { restoring: true }), /is in progress/);
-      await assert.rejects(breakLock(store, 'run-1', realClock), /is in progress/);
-      await freeDeadLock(store, 'run-1', realClock);
-      assert.equal((await store.read())?.run, 'run-1');
+      await assert.rejects(take("run-1", { restoring: true }), /is in progress/);
+      await assert.rejects(breakLock(store, "run-1", realClock), /is in progress/);
+      await freeDeadLock(store, "run-1", realClock);
+      assert.equal((await store.read())?.run, "run-1");
     });
 
-    it('of another machine holds until it is over, and then only if nobody renews it', async () => {
-      await leftBy({ host: 'elsewhere' });
-      await assert.rejects(take('run-2'), /run run-1 \(process \d+ on elsewhere/);
-      await leftBy({ host: 'elsewhere', renewed: longAgo });
+    it("of another machine holds until it is over, and then only if nobody renews it", async () => {
+      await leftBy({ host: "elsewhere" });
+      await assert.rejects(take("run-2"), /run run-1 \(process \d+ on elsewhere/);
+      await leftBy({ host: "elsewhere", renewed: longAgo });
       // Its clock is a minute behind ours: it still renews.
-      const taking = take('run-2');
+      const taking = take("run-2");
       const refused = assert.rejects(taking, /its clock and this one are 6\d s apart/);
       for (let ago = 60_490, done = false; !done; ago -= 10) {
-        await leftBy({ host: 'elsewhere', renewed: new Date(realClock.wall() - ago).toISOString() });
+        await leftBy({ host: "elsewhere", renewed: new Date(realClock.wall() - ago).toISOString() });
         done = await Promise.race([refused.then(() => true), realClock.sleep(300).then(() => false)]);
       }
     });
 
-    it('tells its holder that somebody wants the run to end', async () => {
-      const lock = await take('run-1');
-      assert.equal((await askToStop(store, 'kim@desk', realClock))?.run, 'run-1');
+    it("tells its holder that somebody wants the run to end", async () => {
+      const lock = await take("run-1");
+      assert.equal((await askToStop(store, "kim@desk", realClock))?.run, "run-1");
       await aborted(lock);
       assert.match(String(lock.ended.reason), /firedrill stop, by kim@desk/);
       await lock.release();
-      assert.equal(await askToStop(store, 'kim@desk', realClock), undefined, 'nobody holds it');
+      assert.equal(await askToStop(store, "kim@desk", realClock), undefined, "nobody holds it");
     });
 
-    it('that is removed ends the run, and stays with whom it is now', async () => {
-      const lock = await take('run-1');
-      await leftBy({ run: 'run-2', pid: process.pid });
+    it("that is removed ends the run, and stays with whom it is now", async () => {
+      const lock = await take("run-1");
+      await leftBy({ run: "run-2", pid: process.pid });
       await aborted(lock);
       assert.match(String(lock.ended.reason), /taken from this run .* now held by run run-2/);
       await lock.release();
-      assert.equal((await store.read())?.run, 'run-2');
+      assert.equal((await store.read())?.run, "run-2");
     });
 
-    it('is broken for the run that is named, when that is dead', async () => {
-      await assert.rejects(breakLock(store, 'run-1', realClock), /nobody holds/);
+    it("is broken for the run that is named, when that is dead", async () => {
+      await assert.rejects(breakLock(store, "run-1", realClock), /nobody holds/);
       await leftBy({});
-      await assert.rejects(breakLock(store, 'run-2', realClock), /held by run run-1, not by run-2/);
-      await breakLock(store, 'run-1', realClock);
+      await assert.rejects(breakLock(store, "run-2", realClock), /held by run run-1, not by run-2/);
+      await breakLock(store, "run-1", realClock);
       assert.equal(await store.read(), undefined);
     });
 
-    it('of a dead run that left nothing is given back', async () => {
+    it("of a dead run that left nothing is given back", async () => {
       await leftBy({});
-      await freeDeadLock(store, 'run-2', realClock);
-      assert.equal((await store.read())?.run, 'run-1');
-      await freeDeadLock(store, 'run-1', realClock);
+      await freeDeadLock(store, "run-2", realClock);
+      assert.equal((await store.read())?.run, "run-1");
+      await freeDeadLock(store, "run-1", realClock);
       assert.equal(await store.read(), undefined);
     });
   });
@@ -244,9 +302,26 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
 async function deadRun(out: string, run: string, isUndone: boolean): Promise<string> {
   await rm(join(out, run), { recursive: true, force: true });
   const journal = await openJournal({ folder: join(out, run), clock: realClock, mask: createMask() });
-  journal.append('run.started', { version: 1, run, firedrill: '0', node: '0', command: 'firedrill run drill', seed: 1, scenario: sampleScenario(), source: 'drill', environment });
-  journal.append('fault.intent', { fault: 'f', kind: 'stop', says: 'stop it', sum: '', targets: [], undo: { service: 'f' } });
-  if (isUndone) journal.append('fault.undone', { fault: 'f', verified: true, said: 'done' });
+  journal.append("run.started", {
+    version: 1,
+    run,
+    firedrill: "0",
+    node: "0",
+    command: "firedrill run drill",
+    seed: 1,
+    scenario: sampleScenario(),
+    source: "drill",
+    environment,
+  });
+  journal.append("fault.intent", {
+    fault: "f",
+    kind: "stop",
+    says: "stop it",
+    sum: "",
+    targets: [],
+    undo: { service: "f" },
+  });
+  if (isUndone) journal.append("fault.undone", { fault: "f", verified: true, said: "done" });
   await journal.close();
   return journal.folder;
 }

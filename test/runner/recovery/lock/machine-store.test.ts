@@ -1,22 +1,31 @@
-import assert from 'node:assert/strict';
-import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { realClock } from '../../../../runner/core/clock.ts';
-import { fileStore } from '../../../../runner/recovery/lock/file-store.ts';
-import { takeLock, type Lock } from '../../../../runner/recovery/lock/lock.ts';
-import { locksOfMachine, lockName, machineStore } from '../../../../runner/recovery/lock/machine-store.ts';
-import type { LockStore } from '../../../../runner/recovery/lock/record.ts';
-import { sampleEnvironment } from '../../sample-platform.ts';
-import { handOver, notBelieved } from './another-user.ts';
-import { describeLocks, until } from './any-store.ts';
+import assert from "node:assert/strict";
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { realClock } from "../../../../runner/core/clock.ts";
+import { fileStore } from "../../../../runner/recovery/lock/file-store.ts";
+import { takeLock, type Lock } from "../../../../runner/recovery/lock/lock.ts";
+import { locksOfMachine, lockName, machineStore } from "../../../../runner/recovery/lock/machine-store.ts";
+import type { LockStore } from "../../../../runner/recovery/lock/record.ts";
+import { sampleEnvironment } from "../../sample-platform.ts";
+import { handOver, notBelieved } from "./another-user.ts";
+import { describeLocks, until } from "./any-store.ts";
 
-const name = lockName('0123456789abcdef');
+const name = lockName("0123456789abcdef");
 
 /** A machine of its own: a temporary folder that all share, and the folder that comes with a login. */
 function machine(): { shared: string; login: string; store: LockStore; end(): void } {
-  const folder = mkdtempSync(join(tmpdir(), 'firedrill-machine-'));
-  const [shared, login] = [join(folder, 'tmp'), join(folder, 'login')];
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-machine-"));
+  const [shared, login] = [join(folder, "tmp"), join(folder, "login")];
   mkdirSync(shared);
   mkdirSync(login, { mode: 0o700 });
   return {
@@ -29,12 +38,12 @@ function machine(): { shared: string; login: string; store: LockStore; end(): vo
   };
 }
 
-describeLocks('on a machine', async () => {
+describeLocks("on a machine", async () => {
   const { store, end } = machine();
   return { store, end: async () => end() };
 });
 
-describe('the lock of an environment, on a machine with others', () => {
+describe("the lock of an environment, on a machine with others", () => {
   let here: ReturnType<typeof machine>;
   beforeEach(() => void (here = machine()));
   afterEach(() => here.end());
@@ -43,44 +52,58 @@ describe('the lock of an environment, on a machine with others', () => {
   /** As version 0.1 has it. */
   const released = (): LockStore => fileStore(join(here.shared, name), realClock);
 
-  it('is in a folder that nobody else can look into', async () => {
-    const lock = await take(here.store, 'run-1');
-    assert.equal(here.store.where, `lock ${join(here.login, 'firedrill/.locks', name)}`);
-    for (const path of ['firedrill', 'firedrill/.locks']) assert.equal(lstatSync(join(here.login, path)).mode & 0o777, 0o700, path);
+  it("is in a folder that nobody else can look into", async () => {
+    const lock = await take(here.store, "run-1");
+    assert.equal(here.store.where, `lock ${join(here.login, "firedrill/.locks", name)}`);
+    for (const path of ["firedrill", "firedrill/.locks"])
+      assert.equal(lstatSync(join(here.login, path)).mode & 0o777, 0o700, path);
     await lock.release();
-    assert.deepEqual([...readdirSync(join(here.login, 'firedrill/.locks')), ...readdirSync(here.shared)], []);
+    assert.deepEqual([...readdirSync(join(here.login, "firedrill/.locks")), ...readdirSync(here.shared)], []);
   });
 
-  it('is named by a file that is there, for who has another folder of their own', async () => {
-    const lock = await take(here.store, 'run-1');
-    const elsewhere = join(here.login, 'other');
+  it("is named by a file that is there, for who has another folder of their own", async () => {
+    const lock = await take(here.store, "run-1");
+    const elsewhere = join(here.login, "other");
     mkdirSync(elsewhere, { mode: 0o700 });
-    assert.deepEqual(locksOfMachine({ TMPDIR: here.shared, XDG_RUNTIME_DIR: elsewhere }, realClock).map(({ where }) => where), [`lock ${join(here.shared, name)}`]);
+    assert.deepEqual(
+      locksOfMachine({ TMPDIR: here.shared, XDG_RUNTIME_DIR: elsewhere }, realClock).map(({ where }) => where),
+      [`lock ${join(here.shared, name)}`],
+    );
     await lock.release();
   });
 
-  it('keeps version 0.1 out, and is kept out by it', async () => {
-    const ours = await take(here.store, 'run-1');
-    await assert.rejects(take(released(), 'run-2'), /run run-1 .* is in progress/);
+  it("keeps version 0.1 out, and is kept out by it", async () => {
+    const ours = await take(here.store, "run-1");
+    await assert.rejects(take(released(), "run-2"), /run run-1 .* is in progress/);
     await ours.release();
-    const theirs = await take(released(), 'run-2');
-    await assert.rejects(take(here.store, 'run-3'), /run run-2 .* is in progress/);
-    assert.deepEqual(await Promise.all(locksOfMachine({ TMPDIR: here.shared, XDG_RUNTIME_DIR: here.login }, realClock).map(async (store) => (await store.read())?.run)), ['run-2']);
+    const theirs = await take(released(), "run-2");
+    await assert.rejects(take(here.store, "run-3"), /run run-2 .* is in progress/);
+    assert.deepEqual(
+      await Promise.all(
+        locksOfMachine({ TMPDIR: here.shared, XDG_RUNTIME_DIR: here.login }, realClock).map(
+          async (store) => (await store.read())?.run,
+        ),
+      ),
+      ["run-2"],
+    );
     await theirs.release();
   });
 
-  it('is one for a user with and without a login', async () => {
-    const lock = await take(here.store, 'run-1');
-    await assert.rejects(take(machineStore(name, { TMPDIR: here.shared }, realClock), 'run-2'), /run run-1 .* is in progress/);
+  it("is one for a user with and without a login", async () => {
+    const lock = await take(here.store, "run-1");
+    await assert.rejects(
+      take(machineStore(name, { TMPDIR: here.shared }, realClock), "run-2"),
+      /run run-1 .* is in progress/,
+    );
     await lock.release();
   });
 
-  it('outlives the folder that came with the login', async () => {
-    const lock = await take(here.store, 'run-1');
+  it("outlives the folder that came with the login", async () => {
+    const lock = await take(here.store, "run-1");
     rmSync(here.login, { recursive: true });
-    await assert.rejects(take(here.store, 'run-2'), /run run-1 .* is in progress/);
+    await assert.rejects(take(here.store, "run-2"), /run run-1 .* is in progress/);
     assert.equal(lock.ended.aborted, false);
-    await here.store.change((held) => held && { ...held, stop: { by: 'kim@desk', at: 'now' } });
+    await here.store.change((held) => held && { ...held, stop: { by: "kim@desk", at: "now" } });
     await until(() => lock.ended.aborted);
     assert.match(String(lock.ended.reason), /firedrill stop, by kim@desk/);
     await lock.release();
@@ -88,30 +111,33 @@ describe('the lock of an environment, on a machine with others', () => {
 
   it("of another user's run keeps a run out, whatever the file says, but no undo", async () => {
     const path = join(here.shared, name);
-    writeFileSync(path, 'whatever');
+    writeFileSync(path, "whatever");
     handOver(path);
-    const refused = await take(here.store, 'run-1').then(() => assert.fail('it was taken'), (error: Error) => error.message);
+    const refused = await take(here.store, "run-1").then(
+      () => assert.fail("it was taken"),
+      (error: Error) => error.message,
+    );
     assert.match(refused, notBelieved);
     assert.match(refused, /they seem to be running a drill .* set your own lock in the environment file/);
-    await (await take(here.store, 'run-1', true)).release();
-    assert.equal(readFileSync(path, 'utf8'), 'whatever');
+    await (await take(here.store, "run-1", true)).release();
+    assert.equal(readFileSync(path, "utf8"), "whatever");
   });
 
   it("of another user's run that nobody renews any more is told of, and in nobody's way", async () => {
     const path = join(here.shared, name);
-    writeFileSync(path, 'whatever');
+    writeFileSync(path, "whatever");
     handOver(path, 61_000);
-    const lock = await take(here.store, 'run-1');
+    const lock = await take(here.store, "run-1");
     assert.match(here.store.others!()!.says, /it is ignored, and blocks nobody$/);
-    await assert.rejects(take(here.store, 'run-2'), /run run-1 .* is in progress/);
+    await assert.rejects(take(here.store, "run-2"), /run run-1 .* is in progress/);
     await lock.release();
     assert.ok(existsSync(path));
   });
 
-  it('of a run that died is no longer held when its number is that of another process', async () => {
-    const lock = await take(here.store, 'run-1');
+  it("of a run that died is no longer held when its number is that of another process", async () => {
+    const lock = await take(here.store, "run-1");
     await here.store.change((held) => held && { ...held, startTime: held.startTime! - 1 });
-    await assert.rejects(take(here.store, 'run-2'), /run run-1 died holding the lock/);
+    await assert.rejects(take(here.store, "run-2"), /run run-1 died holding the lock/);
     await lock.release();
   });
 });
