@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import module from "node:module";
 
-const throughDoor = /^import (\{[^}]*\}) from '([^']+\/index\.ts)';$/gm;
-const reExported = /^export (\{[^}]*\}) from '([^']+)';$/gm;
+const throughDoor = /^import (\{[^}]*\}) from "([^"]+\/index\.ts)";$/gm;
+const reExported = /^export (\{[^}]*\}) from "([^"]+)";$/gm;
 
 /** @type {Map<string, Map<string, string>>} what each room's door exports, with the file that has it */
 const doors = new Map();

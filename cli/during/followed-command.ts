@@ -115,11 +115,11 @@ function lineReader(each: (line: string) => void): (chunk: Buffer) => void {
     const lines = (rest + chunk.toString()).split("\n");
     rest = lines.pop()!.slice(-4_000);
     for (const line of lines) {
-      // oxlint-disable-next-line no-control-regex
       const seen = stripVTControlCharacters(line)
         .replace(/\r$/, "")
         .split("\r")
         .at(-1)!
+        // oxlint-disable-next-line no-control-regex
         .replaceAll(/[\u0000-\u001F]/g, " ")
         .trim();
       if (seen !== "") each(seen);

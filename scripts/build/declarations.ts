@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 
 /** `import type { A, B as C } from './file.ts';`, and the same with `export`. */
-const statement = /^(import|export)( type)? \{([^}]*)\} from '(\.[^']+)';\n/gm;
+const statement = /^(import|export)( type)? \{([^}]*)\} from "(\.[^"]+)";\n/gm;
 const anyImport = /(?<=\bfrom |\bimport\()(['"])([^'"]+)\1/g;
 
 interface Name {

@@ -28,7 +28,7 @@ export const ownPlaces = (root: string): Plugin => ({
 const joinedRequire = (text: string): string =>
   text
     .replace(/^const require = createRequire\(createRequire\(.+$/m, "")
-    .replace(/createRequire\(import\.meta\.url\)\((?=')/, "await import(");
+    .replace(/createRequire\(import\.meta\.url\)\((?=")/, "await import(");
 
 /** @param file where the bundled text will be, below the bundle's root */
 export function placed(text: string, file: string): string {

@@ -61,9 +61,9 @@ function honours(format: Format): void {
     it(`shows no unseen or reordering character of ${JSON.stringify(hostile)}`, () => {
       // The end of a line of CSV is two characters.
       const text = format.render(runFullOf(hostile)).replaceAll("\r\n", "\n");
-      // oxlint-disable-next-line no-control-regex -- control characters are what this is about
       assert.doesNotMatch(
         text,
+        // oxlint-disable-next-line no-control-regex -- control characters are what this is about
         /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/,
       );
       assert.ok(text.isWellFormed());

@@ -14,8 +14,8 @@ import { simulatedClock } from "../runner/simulated-clock.ts";
  * @param instances what the platform calls it: one name, or several
  */
 // Each kind has a spec of its own, which its schema has read here.
-// oxlint-disable-next-line typescript/no-explicit-any
 export function faultHere(
+  // oxlint-disable-next-line typescript/no-explicit-any
   fault: Fault<any>,
   machines = clientOf(reachLocal(process.env)),
   instances = samplePlatform().instances.slice(0, 1),

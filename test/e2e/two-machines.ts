@@ -93,8 +93,8 @@ export async function twoMachines(): Promise<TwoMachines> {
 
 /** A fault on the two, as a client reaches them. */
 // Each kind has a spec of its own, which its schema has read here.
-// oxlint-disable-next-line typescript/no-explicit-any
 export function onTwoMachines(
+  // oxlint-disable-next-line typescript/no-explicit-any
   fault: Fault<any>,
   client: MachinesClient,
   clock?: SimulatedClock,

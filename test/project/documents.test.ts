@@ -136,8 +136,8 @@ describe("the documents", () => {
 
   it("docs/safety.md names no tests that npm test leaves out", () => {
     const [, list = ""] = /onlyWithAll\b.*?= \{(.*?)^\};/ms.exec(read("scripts/test.ts")) ?? [];
-    const leftOut = [...list.matchAll(/'(test\/[\w-]+)': \[(.*?)\]/gs)].flatMap(([, folder, names = ""]) =>
-      [...names.matchAll(/'([\w-]+)'/g)].map(([, name]) => `${folder}/${name}.test.ts`),
+    const leftOut = [...list.matchAll(/"(test\/[\w-]+)": \[(.*?)\]/gs)].flatMap(([, folder, names = ""]) =>
+      [...names.matchAll(/"([\w-]+)"/g)].map(([, name]) => `${folder}/${name}.test.ts`),
     );
     assert.ok(leftOut.length > 0, "scripts/test.ts has the list onlyWithAll");
     assert.deepEqual(

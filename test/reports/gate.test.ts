@@ -186,10 +186,10 @@ describe("a gate on the terminal", () => {
   });
 
   it("shows no unseen or reordering character", () => {
-    // oxlint-disable-next-line no-control-regex -- control characters are what this is about
     for (const hostile of hostileTexts)
       assert.doesNotMatch(
         gateText(fullOf(hostile)) + stepSummary(fullOf(hostile)),
+        // oxlint-disable-next-line no-control-regex -- control characters are what this is about
         /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/,
       );
   });

@@ -155,8 +155,8 @@ describe("what is told of many runs", () => {
     const plain = pages([full("plain")]).map(shape);
     for (const hostile of hostileTexts.filter((text) => text !== "" && text.isWellFormed())) {
       assert.deepEqual(pages([full(hostile)]).map(shape), plain);
-      // oxlint-disable-next-line no-control-regex -- control characters are what this is about
       for (const text of texts([full(hostile)]))
+        // oxlint-disable-next-line no-control-regex -- control characters are what this is about
         assert.doesNotMatch(text, /[\u0000-\u0009\u000b-\u001f\u202a-\u202e\u2066-\u2069]/);
       const rows = comparisonMarkdown(compareRuns([{ name: hostile, runs: [full(hostile)] }])[0]!)
         .split("\n")

@@ -3,7 +3,7 @@ export interface Mutant {
   readonly name: string;
   /** From the root of the checkout. */
   readonly file: string;
-  /** Stands there exactly once. */
+  /** Occurs there exactly once; white space and trailing commas don't matter. */
   readonly code: string;
   readonly instead: string;
 }
@@ -30,13 +30,13 @@ export const mutants: readonly Mutant[] = [
   {
     name: "what an injection learns is not written down",
     file: "runner/execution/inject.ts",
-    code: "              journal.append('fault.amended', { fault: spec.id, undo: record });",
+    code: '              journal.append("fault.amended", { fault: spec.id, undo: record });',
     instead: "",
   },
   {
     name: "a recovery does not write down what it has undone",
     file: "runner/recovery/recover.ts",
-    code: "      journal.append('fault.undone', { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });",
+    code: '      journal.append("fault.undone", { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });',
     instead: "",
   },
   {
@@ -60,8 +60,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: "an undo believes what AWS says at first",
     file: "runner/recovery/restore.ts",
-    code: "if (standing === 'as before' && restored.has(thing)) continue;",
-    instead: "if (standing === 'as before') continue;",
+    code: 'if (standing === "as before" && restored.has(thing)) continue;',
+    instead: 'if (standing === "as before") continue;',
   },
   {
     name: "an undo looks for what it made by tags alone, which AWS tells of late",
@@ -72,7 +72,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a volume comes back without its mark that it is deleted with its machine",
     file: "runner/faults/volume-detach.ts",
-    code: "if (deleteOnTermination && standings[index] === 'as before')",
+    code: 'if (deleteOnTermination && standings[index] === "as before")',
     instead: "if (false)",
   },
   {
@@ -102,13 +102,13 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a run that did not come to its own end can be held",
     file: "runner/judging/verdict.ts",
-    code: "outcome === 'finished' && restoreAll",
+    code: 'outcome === "finished" && restoreAll',
     instead: "restoreAll",
   },
   {
     name: "a fault counts that was not seen to take effect",
     file: "runner/judging/effect.ts",
-    code: "return effect?.value === 'hit-nothing' || effect?.value === 'not-seen';",
+    code: 'return effect?.value === "hit-nothing" || effect?.value === "not-seen";',
     instead: "return false;",
   },
   {
@@ -127,19 +127,19 @@ export const mutants: readonly Mutant[] = [
     name: "a drained node stays cordoned",
     file: "runner/faults/node-drain.ts",
     code: "...(cordoned ? { spec: { unschedulable: null } } : {})",
-    instead: "",
+    instead: "...{}",
   },
   {
     name: "a probe leaves its keys in etcd when the run is killed",
     file: "runner/recovery/recover.ts",
-    code: "if (entry.type === 'probe.leaves') left.set(",
-    instead: "if (entry.type === 'probe.cleaned') left.set(",
+    code: 'if (entry.type === "probe.leaves") left.set(',
+    instead: 'if (entry.type === "probe.cleaned") left.set(',
   },
   {
     name: "the watchdog takes the death of the harness for a farewell",
     file: "runner/recovery/watchdog/watch-over.ts",
-    code: "this.#said === farewell ? 'farewell' : 'gone'",
-    instead: "'farewell'",
+    code: 'this.#said === farewell ? "farewell" : "gone"',
+    instead: '"farewell"',
   },
   {
     name: "the watchdog gives up when its first attempt fails",
@@ -181,13 +181,13 @@ export const mutants: readonly Mutant[] = [
   {
     name: "an answer that is not whole is believed",
     file: "runner/platform/clients/aws.ts",
-    code: "requireWholeAnswer(actionOf(context), await next(args), headers['content-type']?.includes('json'))",
+    code: 'requireWholeAnswer(actionOf(context), await next(args), headers["content-type"]?.includes("json"))',
     instead: "next(args)",
   },
   {
     name: "an eviction that is only asked about is made",
     file: "runner/platform/clients/kubernetes-pods.ts",
-    code: "path, body, ...(dryRun ? { query: { dryRun: 'All' } } : {}) }",
+    code: 'path, body, ...(dryRun ? { query: { dryRun: "All" } } : {}) }',
     instead: "path, body }",
   },
   {
@@ -205,7 +205,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "what a call is about to kill counts as gone",
     file: "runner/kinds/strikes.ts",
-    code: "const isUnsure = this.#ended !== 'injected' && ",
+    code: 'const isUnsure = this.#ended !== "injected" && ',
     instead: "const isUnsure = false && ",
   },
   {
@@ -223,8 +223,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: "addresses on a lost node count as ready",
     file: "runner/probes/endpoints.ts",
-    code: "podUid === undefined ? 'ready' : standings.pod({ uid: podUid, node, ready: true })",
-    instead: "'ready'",
+    code: 'podUid === undefined ? "ready" : standings.pod({ uid: podUid, node, ready: true })',
+    instead: '"ready"',
   },
   {
     name: "an acknowledged event that never arrived is no loss",
@@ -260,12 +260,12 @@ export const mutants: readonly Mutant[] = [
     name: "a partition lifts what people have denied in a subnet's own network ACL",
     file: "runner/faults/shared/partition-rules.ts",
     code: "[...denials, ...behind]",
-    instead: "[...denials, ...behind.filter(({ action }) => action === 'allow')]",
+    instead: '[...denials, ...behind.filter(({ action }) => action === "allow")]',
   },
   {
     name: "nobody asks which machines are protected from termination",
     file: "runner/faults/shared/termination.ts",
-    code: "...(await protectedOnes(instances, ['disableApiTermination', 'disableApiStop'], world)), ",
+    code: '...(await protectedOnes(instances, ["disableApiTermination", "disableApiStop"], world)), ',
     instead: "",
   },
   {
@@ -278,7 +278,7 @@ export const mutants: readonly Mutant[] = [
     name: "a drill begins with credentials that end before it does",
     file: "runner/planning/credentials-expiry.ts",
     code: "if (endsMs === undefined)",
-    instead: "if (endsMs !== 'unknown')",
+    instead: 'if (endsMs !== "unknown")',
   },
   {
     name: "a signal is sent to a first process that has no handler for it",
@@ -289,7 +289,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a Deployment is restarted while it is paused",
     file: "runner/faults/rollout-restart.ts",
-    code: "if (spec && 'paused' in spec && spec.paused)",
+    code: 'if (spec && "paused" in spec && spec.paused)',
     instead: "if (false)",
   },
   {
@@ -321,7 +321,7 @@ export const mutants: readonly Mutant[] = [
     name: "a pod counts as ready as long as Kubernetes reports it so",
     file: "runner/probes/shared/pod-tally.ts",
     code: "this.#standings.pod(pod!)",
-    instead: "pod!.ready ? 'ready' : 'not ready'",
+    instead: 'pod!.ready ? "ready" : "not ready"',
   },
   {
     name: "a frozen container that was started again counts as frozen until the undo",
@@ -358,8 +358,15 @@ export const mutants: readonly Mutant[] = [
 
 /** The source of a file with the mistake in it. */
 export function mutated(source: string, { name, file, code, instead }: Mutant): string {
-  const [before, after, ...more] = source.split(code);
+  const [before, after, ...more] = source.split(howeverFormatted(code));
   if (before === undefined || after === undefined || more.length > 0)
     throw new Error(`mutant "${name}": its code is not in ${file} exactly once: adapt test/simulation/mutants.ts`);
   return `${before}${instead}${after}`;
+}
+
+function howeverFormatted(code: string): RegExp {
+  const characters = code.replaceAll(/\s|,(?=\s*[)\]}])/g, "").split("");
+  return new RegExp(
+    characters.map((each) => `${")]}".includes(each) ? ",?\\s*" : ""}${each.replace(/\W/, "\\$&")}`).join("\\s*"),
+  );
 }

@@ -62,9 +62,9 @@ describe("the report of a game day", () => {
       for (const hostile of hostileTexts) {
         it(`shows no unseen or reordering character of ${JSON.stringify(hostile)}`, () => {
           const text = render(judgeDay(sampleDay(hostile)));
-          // oxlint-disable-next-line no-control-regex -- control characters are what this is about
           assert.doesNotMatch(
             text,
+            // oxlint-disable-next-line no-control-regex -- control characters are what this is about
             /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/,
           );
         });

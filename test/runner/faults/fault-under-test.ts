@@ -37,8 +37,8 @@ export interface UnderTest {
 }
 
 // Each kind has a spec of its own, which its schema has read here.
-// oxlint-disable-next-line typescript/no-explicit-any
 export function underTest(
+  // oxlint-disable-next-line typescript/no-explicit-any
   fault: Fault<any>,
   aws = new FakeAws(),
   world = aws.world(),
