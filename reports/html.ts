@@ -29,56 +29,48 @@ export default defineFormat({
 function page(run: JudgedRun): Markup {
   return document(
     `${run.verdict.value}: ${run.run.title}`,
-    html`${patterns} ${alarm(run)}
-      <header class="top">
-        <p class="kind">firedrill <span>recovery report</span></p>
-        <h1>${name(run.run.title)}</h1>
-        <p class="why">${name(run.run.why)}</p>
-        <p class="when">
-          <code>${run.run.drill}</code> in <code>${run.environment.name}</code> · ${utcOf(run.run.startedAt)}
-        </p>
-      </header>
-      <main>
-        ${hero(run)}
-        ${counterexampleSection(run)}${surprises(run)}${section("objectives", "Objectives", objectives(run))}
-        ${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
-        ${
-          run.waterfall.length > 0 &&
-          section("recovery", "Recovery of each target", [
-            html`<p class="faint">
-              Each bar runs from the step before to this one; the whiskers are the interval in which it happened.
-            </p>`,
-            waterfalls(run),
-          ])
-        }
-        ${section("events", "Events", eventTable(run))}
-        ${run.measured ? section("work", "What was measured", workSection(run, run.measured)) : section("faults", "What was broken", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
-        ${section("probes", "What the probes saw", probeTable(run))}
-        ${consistencySection(run)}${run.loads && run.loads.length > 0 && section("loads", "Background load", loadTable(run))}${run.changes && run.changes.length > 0 && section("changes", "Calls that changed something", changeTable(run.changes))}
-        ${notesBesides(run).length > 0 && section("notes", "Notes", notes(run))}
-        <div class="columns">
-          ${section("run", "The run", runFacts(run))}
-          ${section("environment", "The environment", settings(run.environment))}
-        </div>
-        ${section("again", "Run it again", [
-          html`<pre class="command"><code>${run.run.command}</code></pre>`,
-          html`<details>
-            <summary>the drill as it was run</summary>
-            ${settings(run.scenario)}
-          </details>`,
-        ])}
-      </main>
-      <footer>firedrill ${name(run.run.firedrillVersion)} · <code>${run.run.id}</code></footer>
-      ${keysDialog} ${readingsElement(run)}`,
+    html`${patterns}
+${alarm(run)}
+<header class="top"><p class="kind">firedrill <span>recovery report</span></p>
+<h1>${name(run.run.title)}</h1>
+<p class="why">${name(run.run.why)}</p>
+<p class="when"><code>${run.run.drill}</code> in <code>${run.environment.name}</code> · ${utcOf(run.run.startedAt)}</p></header>
+<main>
+${hero(run)}
+${counterexampleSection(run)}${surprises(run)}${section("objectives", "Objectives", objectives(run))}
+${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
+${
+  run.waterfall.length > 0 &&
+  section("recovery", "Recovery of each target", [
+    html`<p class="faint">Each bar runs from the step before to this one; the whiskers are the interval in which it happened.</p>`,
+    waterfalls(run),
+  ])
+}
+${section("events", "Events", eventTable(run))}
+${run.measured ? section("work", "What was measured", workSection(run, run.measured)) : section("faults", "What was broken", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
+${section("probes", "What the probes saw", probeTable(run))}
+${consistencySection(run)}${run.loads && run.loads.length > 0 && section("loads", "Background load", loadTable(run))}${run.changes && run.changes.length > 0 && section("changes", "Calls that changed something", changeTable(run.changes))}
+${notesBesides(run).length > 0 && section("notes", "Notes", notes(run))}
+<div class="columns">
+${section("run", "The run", runFacts(run))}
+${section("environment", "The environment", settings(run.environment))}
+</div>
+${section("again", "Run it again", [
+  html`<pre class="command"><code>${run.run.command}</code></pre>`,
+  html`<details><summary>the drill as it was run</summary>${settings(run.scenario)}</details>`,
+])}
+</main>
+<footer>firedrill ${name(run.run.firedrillVersion)} · <code>${run.run.id}</code></footer>
+${keysDialog}
+${readingsElement(run)}`,
     { element: scriptElement, hash: scriptHash },
   );
 }
 
-const legend = (run: JudgedRun): Markup =>
-  html`<ul class="legend" aria-label="legend">
-    <li><i class="good"></i>good</li>
-    <li><i class="bad"></i>bad</li>
-    <li><i class="unknown"></i>unknown</li>
-    <li><i class="outage-key"></i>outage with error bars</li>
-    <li><i class="injection-key"></i>${run.measured ? "the end of the work" : "injection"}</li>
-  </ul>`;
+const legend = (run: JudgedRun): Markup => html`<ul class="legend" aria-label="legend">
+<li><i class="good"></i>good</li>
+<li><i class="bad"></i>bad</li>
+<li><i class="unknown"></i>unknown</li>
+<li><i class="outage-key"></i>outage with error bars</li>
+<li><i class="injection-key"></i>${run.measured ? "the end of the work" : "injection"}</li>
+</ul>`;

@@ -27,58 +27,32 @@ export function evidencePage(evidence: Evidence, folderOf: RunFolder): string {
     document(
       "Digital operational resilience tests",
       html`${
-          leftBroken.length > 0 &&
-          html`<section class="alarm" role="alert" aria-labelledby="alarm">
-            <h2 id="alarm">Something may still be broken</h2>
-            <ul>
-              ${leftBroken.map(({ run, says }) => html`<li>${name(says)}: run <code>firedrill recover ${quoted(run)}</code></li>`)}
-            </ul>
-          </section>`
-        }
-        <header class="top">
-          <p class="kind">firedrill <span>evidence</span></p>
-          <h1>Digital operational resilience tests</h1>
-          <p class="when">${day(from)} to ${day(until)}</p>
-          <p class="why">
-            ${environments.length === 0 ? "No test was run in this time." : html`In scope: ${name(listed(environments))}`}
-          </p>
-        </header>
-        <main>
-          <dl class="figures">
-            ${figure("tests run", runs.length, count(coverage.length, "drill"))}
-            ${figure("held", howMany(runs, "held"), "every objective was met")}
-            ${figure("broken", howMany(runs, "broken"), "an objective was missed")}
-            ${figure("no answer", howMany(runs, "inconclusive"), "to be repeated")}
-            ${figure("open findings", open.length, `${addressed.length} addressed`)}
-          </dl>
-          ${
-            notes.length > 0 &&
-            section(
-              "limits",
-              "Read this first",
-              html`<ul class="differences">
-                ${notes.map((note) => html`<li>${note}</li>`)}
-              </ul>`,
-            )
-          }
-          ${section("open", "Findings that are open", open.length === 0 ? html`<p>None.</p>` : findingTable(open, folderOf, evidence))}
-          ${section("addressed", "Findings that were addressed", addressed.length === 0 ? html`<p>None.</p>` : [html`<p class="faint">The same drill, on the same platform, held when it was run again.</p>`, findingTable(addressed, folderOf, evidence)])}
-          ${section("coverage", "What is tested, and when it last ran", coverage.length === 0 ? html`<p>Nothing.</p>` : coverageTable(evidence))}
-          ${section("tests", "All tests", runs.length === 0 ? html`<p>None.</p>` : runTable(runs, folderOf))}
-          ${days.length > 0 && section("days", "Game days", dayTable(days, folderOf))}
-          ${section("records", "Records and their hashes", [html`<p class="faint">SHA-256 of each journal. <code>sha256sum --check SHA256SUMS</code> checks this folder, and <code>firedrill verify</code> each run.</p>`, recordTable([...runs, ...days.map((one) => ({ run: one.day, record: one.record }))])])}
-          ${
-            odd.length > 0 &&
-            section(
-              "odd",
-              "Folders that could not be read",
-              html`<ul class="notes">
-                ${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}
-              </ul>`,
-            )
-          }
-        </main>
-        <footer>The same data: evidence.json, tests.csv, findings.csv</footer>`,
+        leftBroken.length > 0 &&
+        html`<section class="alarm" role="alert" aria-labelledby="alarm"><h2 id="alarm">Something may still be broken</h2>
+<ul>${leftBroken.map(({ run, says }) => html`<li>${name(says)}: run <code>firedrill recover ${quoted(run)}</code></li>`)}</ul></section>`
+      }
+<header class="top"><p class="kind">firedrill <span>evidence</span></p>
+<h1>Digital operational resilience tests</h1>
+<p class="when">${day(from)} to ${day(until)}</p>
+<p class="why">${environments.length === 0 ? "No test was run in this time." : html`In scope: ${name(listed(environments))}`}</p></header>
+<main>
+<dl class="figures">
+${figure("tests run", runs.length, count(coverage.length, "drill"))}
+${figure("held", howMany(runs, "held"), "every objective was met")}
+${figure("broken", howMany(runs, "broken"), "an objective was missed")}
+${figure("no answer", howMany(runs, "inconclusive"), "to be repeated")}
+${figure("open findings", open.length, `${addressed.length} addressed`)}
+</dl>
+${notes.length > 0 && section("limits", "Read this first", html`<ul class="differences">${notes.map((note) => html`<li>${note}</li>`)}</ul>`)}
+${section("open", "Findings that are open", open.length === 0 ? html`<p>None.</p>` : findingTable(open, folderOf, evidence))}
+${section("addressed", "Findings that were addressed", addressed.length === 0 ? html`<p>None.</p>` : [html`<p class="faint">The same drill, on the same platform, held when it was run again.</p>`, findingTable(addressed, folderOf, evidence)])}
+${section("coverage", "What is tested, and when it last ran", coverage.length === 0 ? html`<p>Nothing.</p>` : coverageTable(evidence))}
+${section("tests", "All tests", runs.length === 0 ? html`<p>None.</p>` : runTable(runs, folderOf))}
+${days.length > 0 && section("days", "Game days", dayTable(days, folderOf))}
+${section("records", "Records and their hashes", [html`<p class="faint">SHA-256 of each journal. <code>sha256sum --check SHA256SUMS</code> checks this folder, and <code>firedrill verify</code> each run.</p>`, recordTable([...runs, ...days.map((one) => ({ run: one.day, record: one.record }))])])}
+${odd.length > 0 && section("odd", "Folders that could not be read", html`<ul class="notes">${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}</ul>`)}
+</main>
+<footer>The same data: evidence.json, tests.csv, findings.csv</footer>`,
     ).text
   }\n`;
 }
@@ -88,10 +62,7 @@ function howMany(runs: readonly TestedRun[], verdict: TestedRun["verdict"]): num
 }
 
 function figure(called: string, value: number, detail: string): Markup {
-  return html`<div>
-    <dt>${called}</dt>
-    <dd><b>${value}</b><small>${detail}</small></dd>
-  </div>`;
+  return html`<div><dt>${called}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`;
 }
 
 function day(iso: string): string {
@@ -99,14 +70,9 @@ function day(iso: string): string {
 }
 
 function table(columns: readonly string[], rows: readonly Markup[]): Markup {
-  return html`<div class="scroll">
-    <table class="plain" role="table">
-      ${tableHead(columns.map((column) => [column]))}
-      <tbody role="rowgroup">
-        ${rows}
-      </tbody>
-    </table>
-  </div>`;
+  return html`<div class="scroll"><table class="plain" role="table">
+${tableHead(columns.map((column) => [column]))}
+<tbody role="rowgroup">${rows}</tbody></table></div>`;
 }
 
 function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, { runs }: Evidence): Markup {
@@ -119,13 +85,12 @@ function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, {
   return table(
     ["drill", "what was found", "found", "tried again"],
     findings.map(
-      ({ drill, title, environment, what, found, times, last, state, retest }) =>
-        html`<tr role="row">
-          ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>`)}
-          ${cell(what.map((one) => html`<p>${figures(one)}</p>`))}
-          ${cell([link(found), times > 1 && html`<small>seen in ${times} runs, last ${link(last)}</small>`])}
-          ${cell([retest ? link(retest) : "not held since", html`<small>${stateWords[state]}</small>`])}
-        </tr>`,
+      ({ drill, title, environment, what, found, times, last, state, retest }) => html`<tr role="row">
+${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>`)}
+${cell(what.map((one) => html`<p>${figures(one)}</p>`))}
+${cell([link(found), times > 1 && html`<small>seen in ${times} runs, last ${link(last)}</small>`])}
+${cell([retest ? link(retest) : "not held since", html`<small>${stateWords[state]}</small>`])}
+</tr>`,
     ),
   );
 }
@@ -134,11 +99,10 @@ function coverageTable({ coverage }: Evidence): Markup {
   return table(
     ["drill", "environment", "runs", "last run", "last answer"],
     coverage.map(
-      ({ drill, title, environment, runs, last, answered }) =>
-        html`<tr role="row">
-          ${rowHead(html`<code>${drill}</code><small>${name(title)}</small>`)}${cell(name(environment))}${cell(runs, "num left")}
-          ${cell([badge(last.verdict), " ", day(last.at)])}${cell(answered ? day(answered.at) : nothing, "num left")}
-        </tr>`,
+      ({ drill, title, environment, runs, last, answered }) => html`<tr role="row">
+${rowHead(html`<code>${drill}</code><small>${name(title)}</small>`)}${cell(name(environment))}${cell(runs, "num left")}
+${cell([badge(last.verdict), " ", day(last.at)])}${cell(answered ? day(answered.at) : nothing, "num left")}
+</tr>`,
     ),
   );
 }
@@ -147,14 +111,13 @@ function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
   return table(
     ["result", "test", "what was broken", "run by", "approved by"],
     runs.map(
-      (run) =>
-        html`<tr role="row">
-          ${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
-          ${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">Its record was changed: this proves nothing</small>`}`)}
-          ${cell(run.faults.length === 0 ? "nothing" : run.faults.map(({ says }) => html`<p>${name(says)}</p>`))}
-          ${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
-          ${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash}</code></small>`])}
-        </tr>`,
+      (run) => html`<tr role="row">
+${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
+${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">Its record was changed: this proves nothing</small>`}`)}
+${cell(run.faults.length === 0 ? "nothing" : run.faults.map(({ says }) => html`<p>${name(says)}</p>`))}
+${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
+${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash}</code></small>`])}
+</tr>`,
     ),
   );
 }
@@ -163,11 +126,10 @@ function dayTable(days: readonly HeldDay[], folderOf: RunFolder): Markup {
   return table(
     ["game day", "led by", "others who answered", "tests"],
     days.map(
-      ({ day: called, title, environment, startedAt, ledBy, people, runs }) =>
-        html`<tr role="row">
-          ${rowHead(html`${linkTo(called, utcOf(startedAt).slice(0, 16), folderOf)}<small>${name(title)}, in ${name(environment)}</small>`)}
-          ${cell(name(ledBy.join(", ") || nothing))}${cell(name(people.filter((who) => !ledBy.includes(who)).join(", ") || nothing))}${cell(runs.length, "num left")}
-        </tr>`,
+      ({ day: called, title, environment, startedAt, ledBy, people, runs }) => html`<tr role="row">
+${rowHead(html`${linkTo(called, utcOf(startedAt).slice(0, 16), folderOf)}<small>${name(title)}, in ${name(environment)}</small>`)}
+${cell(name(ledBy.join(", ") || nothing))}${cell(name(people.filter((who) => !ledBy.includes(who)).join(", ") || nothing))}${cell(runs.length, "num left")}
+</tr>`,
     ),
   );
 }
@@ -177,9 +139,7 @@ function recordTable(runs: readonly Pick<TestedRun, "run" | "record">[]): Markup
     ["run", "record", "SHA-256"],
     runs.map(
       (run) =>
-        html`<tr role="row">
-          ${rowHead(html`<code>${run.run}</code>`)}${cell(html`<span${run.record.changes.length > 0 && html` class="bad"`}>${name(recordOf(run))}</span>`)}${cell(html`<code>${run.record.sha256}</code>`)}
-        </tr>`,
+        html`<tr role="row">${rowHead(html`<code>${run.run}</code>`)}${cell(html`<span${run.record.changes.length > 0 && html` class="bad"`}>${name(recordOf(run))}</span>`)}${cell(html`<code>${run.record.sha256}</code>`)}</tr>`,
     ),
   );
 }

@@ -38,38 +38,18 @@ export function forecastPage(forecast: Forecast, compared?: Comparison): string 
   return `${
     document(
       `forecast of ${environment}`,
-      html`<header class="top">
-          <p class="kind">firedrill <span>forecast</span></p>
-          <h1>${figures(headline(forecast))}</h1>
-          <p class="when">${name(environment)}, as it was at ${utcOf(seenAt)}. Nothing was touched.</p>
-        </header>
-        <main>
-          ${
-            Object.keys(unread).length > 0 &&
-            section(
-              "unread",
-              "Not read",
-              html`<ul class="notes">
-                ${Object.entries(unread).map(([part, why]) => html`<li><span>${part}</span><span>${name(why ?? "")}</span></li>`)}
-              </ul>`,
-            )
-          }
-          ${compared && section("compared", `Since ${utcOf(compared.before)}`, changes(compared))}
-          ${section("what-if", "What if", [html`<p class="faint">What the loss of machines and zones takes at once, before anything is replaced.</p>`, mapOf(forecast)])}
-          ${
-            settled.length > 0 &&
-            section(
-              "settled",
-              "Settled by drills",
-              html`<ul class="notes">
-                ${settled.map(({ says, as, run }) => html`<li><b${as === "refuted" && html` class="bad"`}>${as}</b><span>${name(says)}<small><code>${run}</code></small></span></li>`)}
-              </ul>`,
-            )
-          }
-          ${section("risks", "Risks", open.length === 0 ? html`<p>None was found.</p>` : riskList(open))}
-          ${closed.length > 0 && section("closed", "Accepted", riskList(closed))}
-          ${services.length > 0 && section("services", "Services", serviceTable(forecast))}
-        </main>`,
+      html`<header class="top"><p class="kind">firedrill <span>forecast</span></p>
+<h1>${figures(headline(forecast))}</h1>
+<p class="when">${name(environment)}, as it was at ${utcOf(seenAt)}. Nothing was touched.</p></header>
+<main>
+${Object.keys(unread).length > 0 && section("unread", "Not read", html`<ul class="notes">${Object.entries(unread).map(([part, why]) => html`<li><span>${part}</span><span>${name(why ?? "")}</span></li>`)}</ul>`)}
+${compared && section("compared", `Since ${utcOf(compared.before)}`, changes(compared))}
+${section("what-if", "What if", [html`<p class="faint">What the loss of machines and zones takes at once, before anything is replaced.</p>`, mapOf(forecast)])}
+${settled.length > 0 && section("settled", "Settled by drills", html`<ul class="notes">${settled.map(({ says, as, run }) => html`<li><b${as === "refuted" && html` class="bad"`}>${as}</b><span>${name(says)}<small><code>${run}</code></small></span></li>`)}</ul>`)}
+${section("risks", "Risks", open.length === 0 ? html`<p>None was found.</p>` : riskList(open))}
+${closed.length > 0 && section("closed", "Accepted", riskList(closed))}
+${services.length > 0 && section("services", "Services", serviceTable(forecast))}
+</main>`,
       forecastScript,
       forecastStyle,
     ).text
@@ -84,9 +64,7 @@ function changes({ worse, better, newRisks, goneRisks }: Comparison): Markup {
     ...goneRisks.map(({ says }): [string, string] => ["gone", says]),
   ];
   if (rows.length === 0) return html`<p>Nothing has become worse or better.</p>`;
-  return html`<ul class="notes">
-    ${rows.map(([what, says]) => html`<li><b${(what === "worse" || what === "new") && html` class="bad"`}>${what}</b><span>${name(says)}</span></li>`)}
-  </ul>`;
+  return html`<ul class="notes">${rows.map(([what, says]) => html`<li><b${(what === "worse" || what === "new") && html` class="bad"`}>${what}</b><span>${name(says)}</span></li>`)}</ul>`;
 }
 
 function riskList(risks: readonly Risk[]): Content {
@@ -100,15 +78,10 @@ function riskList(risks: readonly Risk[]): Content {
 function riskCard(risk: Risk): Markup {
   const { severity, says, evidence, leads, fix, open } = risk;
   const drill = drillCommand(risk);
-  return html`<article class="risk ${severity}${!open && " is-closed"}">
-    <h3>${name(says)}<small>${severity}, ${name(standing(risk))}</small></h3>
-    <ul>
-      ${evidence.map(({ object, field, value }) => html`<li>${name(object)}: <code>${field}</code> is ${name(value)}</li>`)}
-    </ul>
-    <p>${figures(leads)}</p>
-    <p><b>Fix it:</b> ${name(fix)}</p>
-    ${drill !== undefined && html`<pre class="command">${drill}</pre>`}
-  </article>`;
+  return html`<article class="risk ${severity}${!open && " is-closed"}"><h3>${name(says)}<small>${severity}, ${name(standing(risk))}</small></h3>
+<ul>${evidence.map(({ object, field, value }) => html`<li>${name(object)}: <code>${field}</code> is ${name(value)}</li>`)}</ul>
+<p>${figures(leads)}</p><p><b>Fix it:</b> ${name(fix)}</p>
+${drill !== undefined && html`<pre class="command">${drill}</pre>`}</article>`;
 }
 
 function serviceTable(forecast: Forecast): Content {
@@ -122,14 +95,9 @@ function serviceTable(forecast: Forecast): Content {
   };
   const { shown, more } = cut(worstFirst(services), shownServices);
   return [
-    html`<div class="scroll" tabindex="0" role="region" aria-label="what each failure takes of each service">
-      <table class="plain outlook" role="table">
-        ${tableHead([["service"], ["works"], ["down with the loss of"], ...failures.map(({ title }): [string] => [title])])}
-        <tbody role="rowgroup">
-          ${shown.map((service) => serviceRow(service, look))}
-        </tbody>
-      </table>
-    </div>`,
+    html`<div class="scroll" tabindex="0" role="region" aria-label="what each failure takes of each service"><table class="plain outlook" role="table">
+${tableHead([["service"], ["works"], ["down with the loss of"], ...failures.map(({ title }): [string] => [title])])}
+<tbody role="rowgroup">${shown.map((service) => serviceRow(service, look))}</tbody></table></div>`,
     more > 0 && html`<p class="more">and ${more} that take more: --json has all</p>`,
     ...[controlPlane && controlPlaneText(controlPlane), mesh && meshText(mesh)].map(
       (text) => text !== undefined && html`<p class="faint">${name(text)}.</p>`,
@@ -147,11 +115,9 @@ interface Look extends Pick<Forecast, "places"> {
 function serviceRow(service: ServiceForecast, { failures, short, called, places }: Look): Markup {
   const { works, wants, unknown } = service;
   const least = leastFailure(service)?.least;
-  return html`<tr role="row">
-    ${rowHead(name(called(service)))}${labelled("works", html`<span class="works">${unknown === undefined ? `${works} of ${wants}` : "?"}</span>`)}
-    ${labelled("down with the loss of", html`<span class="least">${smallestText(service, short, places)}${least && least.things.length > 0 && html`<small>${figures(backText(least))}</small>`}</span>`)}
-    ${failures.map(({ title, of }) => labelled(title, state(of(service), short)))}
-  </tr>`;
+  return html`<tr role="row">${rowHead(name(called(service)))}${labelled("works", html`<span class="works">${unknown === undefined ? `${works} of ${wants}` : "?"}</span>`)}
+${labelled("down with the loss of", html`<span class="least">${smallestText(service, short, places)}${least && least.things.length > 0 && html`<small>${figures(backText(least))}</small>`}</span>`)}
+${failures.map(({ title, of }) => labelled(title, state(of(service), short)))}</tr>`;
 }
 
 /** A cell that carries its column's name, for screens too narrow for columns. */
@@ -160,8 +126,5 @@ function labelled(title: string, content: Content): Markup {
 }
 
 function state({ state: is, text, says, lost = [] }: Told, short: (name: string) => string): Markup {
-  return html`<span class="told ${is}"
-    ><span class="state ${is}" ${says !== undefined && html` title="${says}"`}>${figures(text)}</span
-    >${lost.length > 0 && html`<small>${lost.map(short).join(", ")}</small>`}</span
-  >`;
+  return html`<span class="told ${is}"><span class="state ${is}"${says !== undefined && html` title="${says}"`}>${figures(text)}</span>${lost.length > 0 && html`<small>${lost.map(short).join(", ")}</small>`}</span>`;
 }

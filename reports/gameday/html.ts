@@ -36,36 +36,28 @@ export function dayHtml(day: JudgedDay): string {
     document(
       `${verdict}: ${title}`,
       html`${alarm(day)}
-        <header class="top">
-          <p class="kind">firedrill <span>game day</span></p>
-          <h1>${name(title)}</h1>
-          ${why !== null && html`<p class="why">${name(why)}</p>`}
-          <p class="when"><code>${environment}</code> · ${dayTimes(day)}</p>
-          ${dayPeople(day).map((line) => html`<p class="when">${name(line)}</p>`)}
-        </header>
-        <main>
-          <section class="hero ${verdict}" aria-labelledby="verdict">
-            <div class="word">
-              ${sign(verdict)}
-              <h2 id="verdict"><span class="unseen-text">The day: </span>${verdict}</h2>
-            </div>
-            <div class="sentence">
-              <p class="headline">${dayHeadline(day)}</p>
-              ${end !== null && html`<p class="odd">${name(end)}</p>`}
-              ${unattended && html`<p class="odd">Nobody was asked (--yes), for all of the day or a part of it</p>`}
-              <p class="exit">exit code <b>${day.exitCode}</b> <span>${dayExit(day)}</span></p>
-            </div>
-          </section>
-          ${section("drills", "Drills", drills(day))}
-          ${section("timeline", "Minutes", [html`<p class="faint">All times are UTC.</p>`, timeline(day)])}
-          ${day.drills.map(objectives)} ${section("findings", "Findings", blanks(["finding"]))}
-          ${section("actions", "Action items", blanks(["what", "who", "by when"]))}
-          ${day.announcement !== null && section("announcement", "Announcement", html`<div class="command">${day.announcement.split("\n").map((line) => html`<span class="row">${line === "" ? "\u00a0" : line}</span>`)}</div>`)}
-          ${section("again", "Run it again", html`<pre class="command"><code>${command}</code></pre>`)}
-        </main>
-        <footer>
-          firedrill ${name(firedrillVersion)} · <code>${id}</code> · seed ${seed} · started by ${name(by)}
-        </footer>`,
+<header class="top"><p class="kind">firedrill <span>game day</span></p>
+<h1>${name(title)}</h1>
+${why !== null && html`<p class="why">${name(why)}</p>`}
+<p class="when"><code>${environment}</code> · ${dayTimes(day)}</p>
+${dayPeople(day).map((line) => html`<p class="when">${name(line)}</p>`)}</header>
+<main>
+<section class="hero ${verdict}" aria-labelledby="verdict">
+<div class="word">${sign(verdict)}<h2 id="verdict"><span class="unseen-text">The day: </span>${verdict}</h2></div>
+<div class="sentence"><p class="headline">${dayHeadline(day)}</p>
+${end !== null && html`<p class="odd">${name(end)}</p>`}
+${unattended && html`<p class="odd">Nobody was asked (--yes), for all of the day or a part of it</p>`}
+<p class="exit">exit code <b>${day.exitCode}</b> <span>${dayExit(day)}</span></p></div>
+</section>
+${section("drills", "Drills", drills(day))}
+${section("timeline", "Minutes", [html`<p class="faint">All times are UTC.</p>`, timeline(day)])}
+${day.drills.map(objectives)}
+${section("findings", "Findings", blanks(["finding"]))}
+${section("actions", "Action items", blanks(["what", "who", "by when"]))}
+${day.announcement !== null && section("announcement", "Announcement", html`<div class="command">${day.announcement.split("\n").map((line) => html`<span class="row">${line === "" ? "\u00a0" : line}</span>`)}</div>`)}
+${section("again", "Run it again", html`<pre class="command"><code>${command}</code></pre>`)}
+</main>
+<footer>firedrill ${name(firedrillVersion)} · <code>${id}</code> · seed ${seed} · started by ${name(by)}</footer>`,
     ).text
   }\n`;
 }
@@ -74,29 +66,23 @@ function alarm(day: JudgedDay): Markup | null {
   const left = leftBroken(day);
   if (left.length === 0) return null;
   return html`<section class="alarm" role="alert" aria-labelledby="alarm">
-    <h2 id="alarm">Something may still be broken</h2>
-    <ul>
-      ${left.map(({ planned, runId }) => html`<li><b>${name(planned.title)}</b>: run <code>${`firedrill recover ${runId ? quoted(runId) : ""}`.trim()}</code>, then check by hand.</li>`)}
-    </ul>
-  </section>`;
+<h2 id="alarm">Something may still be broken</h2>
+<ul>${left.map(({ planned, runId }) => html`<li><b>${name(planned.title)}</b>: run <code>${`firedrill recover ${runId ? quoted(runId) : ""}`.trim()}</code>, then check by hand.</li>`)}</ul>
+</section>`;
 }
 
 function drills(day: JudgedDay): Markup {
-  return html`<div class="scroll">
-    <table class="plain keys slos" role="table">
-      ${tableHead([["verdict"], ["drill"], ["outcome"], ["go or no-go"], ["report"]])}
-      <tbody role="rowgroup">
-        ${day.drills.map(
-          (drill) =>
-            html`<tr role="row">
-              ${cell(badge(drill))}
-              ${rowHead(html`${drill.number}. ${name(drill.planned.title)}<small><code>${drill.planned.drill}</code>${drill.planned.drawnBy !== null && html` · drawn by <code>${drill.planned.drawnBy}</code>`} · seed ${drill.planned.seed}</small>`)}
-              ${cell(figures(drillSays(drill)))} ${cell(name(answersText(drill) ?? nothing))} ${cell(link(drill))}
-            </tr>`,
-        )}
-      </tbody>
-    </table>
-  </div>`;
+  return html`<div class="scroll"><table class="plain keys slos" role="table">
+${tableHead([["verdict"], ["drill"], ["outcome"], ["go or no-go"], ["report"]])}
+<tbody role="rowgroup">${day.drills.map(
+    (drill) => html`<tr role="row">
+${cell(badge(drill))}
+${rowHead(html`${drill.number}. ${name(drill.planned.title)}<small><code>${drill.planned.drill}</code>${drill.planned.drawnBy !== null && html` · drawn by <code>${drill.planned.drawnBy}</code>`} · seed ${drill.planned.seed}</small>`)}
+${cell(figures(drillSays(drill)))}
+${cell(name(answersText(drill) ?? nothing))}
+${cell(link(drill))}
+</tr>`,
+  )}</tbody></table></div>`;
 }
 
 function badge(drill: DayDrill): Markup {
@@ -115,45 +101,30 @@ function objectives(drill: DayDrill): Markup | null {
   const { slos } = drill.run;
   return section(`drill-${drill.number}`, `${drill.number}. ${drill.planned.title}`, [
     html`<p>${figures(drillSays(drill))} ${link(drill)}</p>`,
-    html`<div class="scroll">
-      <table class="plain keys slos" role="table">
-        ${tableHead([["verdict"], ["objective"], ["measured"], ["margin"], ["why"]])}
-        <tbody role="rowgroup">
-          ${slos.map(
-            ({ verdict, name: called, objective, measured, margin, reason }) =>
-              html`<tr role="row">
-                ${cell(html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
-                ${rowHead(html`${figures(called)}<small>${figures(objective)}</small>`)}
-                ${cell(html`<b class="measured">${figures(measured)}</b>`)}
-                ${cell(margin === "" ? nothing : figures(margin))} ${cell(figures(reason))}
-              </tr>`,
-          )}
-        </tbody>
-      </table>
-    </div>`,
+    html`<div class="scroll"><table class="plain keys slos" role="table">
+${tableHead([["verdict"], ["objective"], ["measured"], ["margin"], ["why"]])}
+<tbody role="rowgroup">${slos.map(
+      ({ verdict, name: called, objective, measured, margin, reason }) => html`<tr role="row">
+${cell(html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
+${rowHead(html`${figures(called)}<small>${figures(objective)}</small>`)}
+${cell(html`<b class="measured">${figures(measured)}</b>`)}
+${cell(margin === "" ? nothing : figures(margin))}
+${cell(figures(reason))}
+</tr>`,
+    )}</tbody></table></div>`,
   ]);
 }
 
 function timeline(day: JudgedDay): Markup {
   const { shown, more } = cut(day.timeline, mostMoments);
-  return html`<ul class="notes">
-    ${shown.map((moment) => html`<li><span class="num">${momentTime(moment)}</span><span>${name(momentText(moment))}</span></li>`)}${
-      more > 0 && html`<li><span></span><span>and ${more} more, in day.ndjson</span></li>`
-    }
-  </ul>`;
+  return html`<ul class="notes">${shown.map((moment) => html`<li><span class="num">${momentTime(moment)}</span><span>${name(momentText(moment))}</span></li>`)}${
+    more > 0 && html`<li><span></span><span>and ${more} more, in day.ndjson</span></li>`
+  }</ul>`;
 }
 
 /** To be filled in by hand, on paper or in the Markdown. */
 function blanks(columns: readonly string[]): Markup {
   return html`<table class="plain keys" role="table">
-    ${tableHead(columns.map((column) => [column]))}
-    <tbody role="rowgroup">
-      ${blankRows.map(
-        () =>
-          html`<tr role="row">
-            ${columns.map(() => cell("\u00a0"))}
-          </tr>`,
-      )}
-    </tbody>
-  </table>`;
+${tableHead(columns.map((column) => [column]))}
+<tbody role="rowgroup">${blankRows.map(() => html`<tr role="row">${columns.map(() => cell("\u00a0"))}</tr>`)}</tbody></table>`;
 }

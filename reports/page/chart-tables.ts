@@ -17,11 +17,9 @@ export function chartTables(run: JudgedRun): Markup | null {
   const { lanes, texts } = readingsOf(run);
   if (lanes.length === 0) return null;
   const { shown, more } = cut(lanes, most.lanes);
-  return html`<details id="chart-tables">
-    <summary>the charts as tables</summary>
-    ${shown.map((lane) => laneTable(lane, texts))}
-    ${more > 0 && html`<p class="more">and ${count(more, "more lane")}, in report.json</p>`}
-  </details>`;
+  return html`<details id="chart-tables"><summary>the charts as tables</summary>
+${shown.map((lane) => laneTable(lane, texts))}
+${more > 0 && html`<p class="more">and ${count(more, "more lane")}, in report.json</p>`}</details>`;
 }
 
 function laneTable({ group, name: called, spans }: LaneReading, texts: readonly string[]): Markup {
@@ -30,19 +28,14 @@ function laneTable({ group, name: called, spans }: LaneReading, texts: readonly 
     (_, index) => spans.slice(3 * index, 3 * index + 3) as [number, number, number],
   );
   const { shown, more } = cut(rows, most.spans);
-  return html`<table class="plain said" role="table">
-      <caption role="caption">
-        ${name(group === called ? called : `${group}: ${called}`)}
-      </caption>
-      ${tableHead([["from"], ["to"], ["what it says"]])}
-      <tbody role="rowgroup">
-        ${shown.map(
-          ([fromMs, forMs, text]) =>
-            html`<tr role="row">
-              ${rowHead(moment(fromMs))}${cell(moment(fromMs + forMs), "num left")}${cell(name(texts[text]!))}
-            </tr> `,
-        )}
-      </tbody>
-    </table>
-    ${more > 0 && html`<p class="more">and ${count(more, "more row")}, in report.json</p>`}`;
+  return html`<table class="plain said" role="table"><caption role="caption">${name(group === called ? called : `${group}: ${called}`)}</caption>
+${tableHead([["from"], ["to"], ["what it says"]])}
+<tbody role="rowgroup">${shown.map(
+    ([
+      fromMs,
+      forMs,
+      text,
+    ]) => html`<tr role="row">${rowHead(moment(fromMs))}${cell(moment(fromMs + forMs), "num left")}${cell(name(texts[text]!))}</tr>
+`,
+  )}</tbody></table>${more > 0 && html`<p class="more">and ${count(more, "more row")}, in report.json</p>`}`;
 }

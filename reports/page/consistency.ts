@@ -12,10 +12,9 @@ export function counterexampleSection(run: JudgedRun): Markup | null {
     "counterexample",
     "Consistency violations",
     found.map(
-      ({ probe, check, shown }) =>
-        html`<h3>${name(probe)}: ${check}</h3>
-          <p>${name(shown.says)}</p>
-          ${counterexampleDrawing(shown)}`,
+      ({ probe, check, shown }) => html`<h3>${name(probe)}: ${check}</h3>
+<p>${name(shown.says)}</p>
+${counterexampleDrawing(shown)}`,
     ),
   );
 }
@@ -26,11 +25,9 @@ export function consistencySection(run: JudgedRun): Markup | null {
   return section(
     "consistency",
     "Consistency",
-    html`<ul>
-      ${run.consistency.map((one) => {
-        const { verdict, cost } = consistencyInWords(one);
-        return html`<li><b>${name(one.probe)}</b>: ${name(verdict)}${cost !== null && html`<br />${cost}`}</li>`;
-      })}
-    </ul>`,
+    html`<ul>${run.consistency.map((one) => {
+      const { verdict, cost } = consistencyInWords(one);
+      return html`<li><b>${name(one.probe)}</b>: ${name(verdict)}${cost !== null && html`<br/>${cost}`}</li>`;
+    })}</ul>`,
   );
 }

@@ -35,72 +35,29 @@ function drawing({ operations, says, stuckAtMs }: JudgedCounterexample, style: M
   const height = box.top + rows.count * box.row + box.axis;
   const lines = wrap(says, 140);
   const up = (lines.length - 1) * 16;
-  return html`<svg
-    xmlns="http://www.w3.org/2000/svg"
-    width="${box.width}"
-    height="${height + up}"
-    viewBox="0 ${-up} ${box.width} ${height + up}"
-    role="img"
-    aria-label="${says}"
-    font-family="system-ui, sans-serif"
-    font-size="12"
-    fill="#1c2330"
-  >
-    <title>${says}</title>
-    ${style}
-    <rect class="cx-ground" y="${-up}" width="${box.width}" height="${height + up}" fill="#ffffff" />
-    ${lines.map((line, index) => html`<text x="16" y="${28 + index * 16 - up}" font-weight="600">${line}</text>`)}
-    ${clients.map((client) => html`<text class="cx-faint" fill="#5a6475" x="16" y="${box.top + rows.first(client) * box.row + 18}">${cut(`client ${client}`, box.left - 24)}</text>`)}
-    ${drawn.map((operation, index) => barOf(operation, rows.of[index]!, x, toMs + pastMs))}
-    ${stuckAtMs !== null && stuckLine(Math.min(Math.max(stuckAtMs, fromMs), toMs), x, height)}
-    <line
-      class="cx-rule"
-      stroke="#d5dae2"
-      x1="${box.left}"
-      x2="${box.width - box.right}"
-      y1="${height - box.axis + 6}"
-      y2="${height - box.axis + 6}"
-    />
-    ${x.ticks(8).map((tick) => html`<text class="cx-faint" fill="#5a6475" x="${round(x(tick))}" y="${height - box.axis + 22}" text-anchor="middle">${String(tick)}</text>`)}
-    ${operations.length > most && html`<text class="cx-faint" fill="#5a6475" x="16" y="${height - 6}">and ${operations.length - most} more operations</text>`}
-  </svg>`;
+  return html`<svg xmlns="http://www.w3.org/2000/svg" width="${box.width}" height="${height + up}" viewBox="0 ${-up} ${box.width} ${height + up}" role="img" aria-label="${says}" font-family="system-ui, sans-serif" font-size="12" fill="#1c2330">
+<title>${says}</title>
+${style}
+<rect class="cx-ground" y="${-up}" width="${box.width}" height="${height + up}" fill="#ffffff"/>
+${lines.map((line, index) => html`<text x="16" y="${28 + index * 16 - up}" font-weight="600">${line}</text>`)}
+${clients.map((client) => html`<text class="cx-faint" fill="#5a6475" x="16" y="${box.top + rows.first(client) * box.row + 18}">${cut(`client ${client}`, box.left - 24)}</text>`)}
+${drawn.map((operation, index) => barOf(operation, rows.of[index]!, x, toMs + pastMs))}
+${stuckAtMs !== null && stuckLine(Math.min(Math.max(stuckAtMs, fromMs), toMs), x, height)}
+<line class="cx-rule" stroke="#d5dae2" x1="${box.left}" x2="${box.width - box.right}" y1="${height - box.axis + 6}" y2="${height - box.axis + 6}"/>
+${x.ticks(8).map((tick) => html`<text class="cx-faint" fill="#5a6475" x="${round(x(tick))}" y="${height - box.axis + 22}" text-anchor="middle">${String(tick)}</text>`)}
+${operations.length > most && html`<text class="cx-faint" fill="#5a6475" x="16" y="${height - 6}">and ${operations.length - most} more operations</text>`}
+</svg>`;
 }
 
 /**
  * Where it is dark; else the colours are those that the elements bring along, as a page's policy allows nothing else.
  */
 const ownStyle = html`<style>
-  :root {
-    color-scheme: light dark;
-  }
-  @media (prefers-color-scheme: dark) {
-    .cx-ground {
-      fill: #14181f;
-    }
-    text {
-      fill: #e6eaf1;
-    }
-    .cx-faint {
-      fill: #9aa5b6;
-    }
-    .cx-rule {
-      stroke: #333b48;
-    }
-    .cx-bar {
-      fill: #1f3556;
-      stroke: #7ba6e8;
-    }
-    .cx-bad {
-      fill: #55201c;
-      stroke: #ff8a80;
-    }
-    .cx-stuck {
-      stroke: #ff8a80;
-    }
-    .cx-stuck-text {
-      fill: #ff8a80;
-    }
-  }
+:root { color-scheme: light dark; }
+@media (prefers-color-scheme: dark) {
+.cx-ground { fill: #14181f; } text { fill: #e6eaf1; } .cx-faint { fill: #9aa5b6; } .cx-rule { stroke: #333b48; }
+.cx-bar { fill: #1f3556; stroke: #7ba6e8; } .cx-bad { fill: #55201c; stroke: #ff8a80; } .cx-stuck { stroke: #ff8a80; } .cx-stuck-text { fill: #ff8a80; }
+}
 </style>`;
 
 /** A client has one row; a second where an operation without an answer is still open when the next is called. */
@@ -142,42 +99,13 @@ function barOf(
   const y = box.top + row * box.row;
   // A text that begins in the bar and leaves the picture is moved to the left.
   const textX = Math.max(4, Math.min(from + 6, box.width - 8 - textWidth(text)));
-  return html`<g
-    ><title>${text}</title
-    ><rect
-      class="cx-bar${impossible && " cx-bad"}"
-      fill="${impossible ? "#fbdcd9" : "#dbe7fb"}"
-      stroke="${impossible ? "#b3261e" : "#3f6fb5"}"
-      ${returnMs === null && html` stroke-dasharray="4 3"`}
-      x="${round(from)}"
-      y="${y}"
-      width="${round(width)}"
-      height="${box.bar}"
-      rx="3"
-    /><text x="${round(textX)}" y="${y + 17}">${cut(text, box.width - 16)}</text></g
-  >`;
+  return html`<g><title>${text}</title><rect class="cx-bar${impossible && " cx-bad"}" fill="${impossible ? "#fbdcd9" : "#dbe7fb"}" stroke="${impossible ? "#b3261e" : "#3f6fb5"}"${returnMs === null && html` stroke-dasharray="4 3"`} x="${round(from)}" y="${y}" width="${round(width)}" height="${box.bar}" rx="3"/><text x="${round(textX)}" y="${y + 17}">${cut(text, box.width - 16)}</text></g>`;
 }
 
 function stuckLine(atMs: number, x: (ms: number) => number, height: number): Markup {
   const at = round(x(atMs));
   const right = at > box.width / 2;
-  return html`<line
-      class="cx-stuck"
-      stroke="#b3261e"
-      stroke-width="2"
-      x1="${at}"
-      x2="${at}"
-      y1="${box.top - 18}"
-      y2="${height - box.axis}"
-    /><text
-      class="cx-stuck-text"
-      fill="#b3261e"
-      font-weight="600"
-      x="${right ? at - 6 : at + 6}"
-      y="${box.top - 10}"
-      text-anchor="${right ? "end" : "start"}"
-      >it can't go on here</text
-    >`;
+  return html`<line class="cx-stuck" stroke="#b3261e" stroke-width="2" x1="${at}" x2="${at}" y1="${box.top - 18}" y2="${height - box.axis}"/><text class="cx-stuck-text" fill="#b3261e" font-weight="600" x="${right ? at - 6 : at + 6}" y="${box.top - 10}" text-anchor="${right ? "end" : "start"}">it can't go on here</text>`;
 }
 
 function textWidth(text: string): number {

@@ -26,27 +26,24 @@ export function document(
 ): Markup {
   const policy = own === "" ? usualPolicy : policyFor(style + own);
   return html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta http-equiv="Content-Security-Policy" content="${policy}${script && `; script-src '${script.hash}'`}" />
-        <meta name="viewport" content="width=device-width, initial-scale=1" />
-        <meta name="color-scheme" content="light dark" />
-        <meta name="referrer" content="no-referrer" />
-        <title>${title}</title>
-        <style>${new Markup(style + own)}</style>
-        ${script && html` ${script.element}`}
-      </head>
-      <body>
-        ${body}
-      </body>
-    </html>`;
+<html lang="en">
+<head>
+<meta charset="utf-8"/>
+<meta http-equiv="Content-Security-Policy" content="${policy}${script && `; script-src '${script.hash}'`}"/>
+<meta name="viewport" content="width=device-width, initial-scale=1"/>
+<meta name="color-scheme" content="light dark"/>
+<meta name="referrer" content="no-referrer"/>
+<title>${title}</title>
+<style>${new Markup(style + own)}</style>${script && html`\n${script.element}`}
+</head>
+<body>
+${body}
+</body>
+</html>`;
 }
 
 /** A part of the page under a heading of its own. */
 export function section(id: string, title: string, content: Content): Markup {
-  return html`<section class="part" aria-labelledby="${id}">
-    <h2 id="${id}">${title}</h2>
-    ${content}
-  </section>`;
+  return html`<section class="part" aria-labelledby="${id}"><h2 id="${id}">${title}</h2>
+${content}</section>`;
 }

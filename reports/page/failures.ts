@@ -48,11 +48,9 @@ export function failureLane(view: View, { name, slices, slos }: DrawnRequests): 
     drawing: [
       kinds.map(
         ({ kind, look }) =>
-          html`<g class="failure ${look}"
-            ><title>${kind}</title>${(stacks.get(kind) ?? []).map((block) => drawn(block, view.axis))}</g
-          >`,
+          html`<g class="failure ${look}"><title>${kind}</title>${(stacks.get(kind) ?? []).map((block) => drawn(block, view.axis))}</g>`,
       ),
-      html`<line class="tick" x1="0" x2="100%" y1="${y(0)}" y2="${y(0)}" />`,
+      html`<line class="tick" x1="0" x2="100%" y1="${y(0)}" y2="${y(0)}"/>`,
       html`<text class="scale" x="4" y="${box.padPx}" dy="0.8em">${share(end)}</text>`,
       limitLines(view, limits),
     ],
@@ -115,13 +113,11 @@ function stacked(
 
 function drawn({ fromMs, toMs, top, heightPx }: Block, axis: Axis): Content {
   const x = axis.at(fromMs);
-  return html`<rect x="${percent(x)}" width="${percent(axis.at(toMs) - x)}" y="${top}" height="${heightPx}" />`;
+  return html`<rect x="${percent(x)}" width="${percent(axis.at(toMs) - x)}" y="${top}" height="${heightPx}"/>`;
 }
 
 function swatch(look: string): Markup {
-  return html`<svg class="swatch" width="18" height="11" aria-hidden="true">
-    <g class="failure ${look}"><rect width="18" height="11" /></g>
-  </svg>`;
+  return html`<svg class="swatch" width="18" height="11" aria-hidden="true"><g class="failure ${look}"><rect width="18" height="11"/></g></svg>`;
 }
 
 function share(value: number): string {

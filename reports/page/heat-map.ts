@@ -36,8 +36,7 @@ export function heatLane(view: View, { name, slices, latencies, slos }: DrawnReq
   const limits = asked.map(({ ms, text, part, during }): Limit => ({ y: y(ms), text, part, during }));
   return laneRow(view, {
     name: html`${name} latency`,
-    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key p999">p99.9</span>,
-      shade: share`,
+    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key p999">p99.9</span>, shade: share`,
     label: `${name} latency: ${inWords(view, shown)}${asked.map(({ text }) => `; limit ${text}`).join("")}`,
     heightPx: box.heightPx,
     drawing: [
@@ -46,28 +45,22 @@ export function heatLane(view: View, { name, slices, latencies, slos }: DrawnReq
         box.heightPx,
         shades.map(
           (_, shade) =>
-            html`<path
-              class="heat-${shade}"
-              d="${cellPath(
-                cells.filter((cell) => cell.shade === shade),
-                view.axis,
-                y,
-              )}"
-            />`,
+            html`<path class="heat-${shade}" d="${cellPath(
+              cells.filter((cell) => cell.shade === shade),
+              view.axis,
+              y,
+            )}"/>`,
         ),
       ),
       decades.map(
-        (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}" />`,
+        (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/>`,
       ),
       stretched(
         "curves over",
         box.heightPx,
         curves.map((curve) => {
           const path = percentileStairs(shown, curve, view, y);
-          return html`${curve !== "p99.9" && html`<path class="casing" d="${path}" />`}<path
-              class="${curve.replace(".", "")}"
-              d="${path}"
-            />`;
+          return html`${curve !== "p99.9" && html`<path class="casing" d="${path}"/>`}<path class="${curve.replace(".", "")}" d="${path}"/>`;
         }),
       ),
       decades.map((tick) => html`<text class="scale" x="4" y="${rounded(y(tick))}" dy="-0.3em">${time(tick)}</text>`),

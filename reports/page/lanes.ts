@@ -25,12 +25,10 @@ export interface Lane {
 
 export function laneRow(view: View, lane: Lane): Markup {
   return html`<div class="lane${lane.compact && " compact"}">
-    <div class="lane-name"><span>${lane.name}</span>${lane.detail && html`<small>${lane.detail}</small>`}</div>
-    <svg class="lane-chart" role="img" aria-label="${lane.label}" width="100%" height="${lane.heightPx}">
-      <use href="#${view.gridId}" />
-      ${lane.drawing}
-    </svg>
-  </div>`;
+<div class="lane-name"><span>${lane.name}</span>${lane.detail && html`<small>${lane.detail}</small>`}</div>
+<svg class="lane-chart" role="img" aria-label="${lane.label}" width="100%" height="${lane.heightPx}">
+<use href="#${view.gridId}"/>${lane.drawing}</svg>
+</div>`;
 }
 
 export interface Block {
@@ -58,10 +56,9 @@ export function block(
   const width = Math.max(0, axis.at(toMs) - x);
   const place = html`x="${percent(x)}" y="${y}" width="${percent(width)}" height="${heightPx}"`;
   if (text === undefined) return html`<rect class="block ${look}" ${place}><title>${hint}</title></rect>`;
-  return html`<svg ${place}>
-    <rect class="block ${look}" width="100%" height="100%"><title>${hint}</title></rect>
-    ${text !== "" && html`<text class="in ${look}" x="5" y="${heightPx / 2}" dy="0.35em">${text}</text>`}
-  </svg>`;
+  return html`<svg ${place}><rect class="block ${look}" width="100%" height="100%"><title>${hint}</title></rect>${
+    text !== "" && html`<text class="in ${look}" x="5" y="${heightPx / 2}" dy="0.35em">${text}</text>`
+  }</svg>`;
 }
 
 /**
@@ -128,14 +125,10 @@ function brackets(axis: Axis, outages: readonly Outage[], y: number): Content {
 /** From where it certainly had begun to where it certainly still was: thick. The error bars: thin, with whiskers. */
 function bracket(axis: Axis, outage: Outage, y: number): Markup {
   const end = outage.end ?? { min: axis.toMs, max: axis.toMs };
-  return html`<g class="outage">
-    <title>
-      outage of ${outageInWords(outage)}: ${outage.why} from ${momentWithError(outage.start)} to
-      ${outage.end === null ? "after the run" : momentWithError(outage.end)}
-    </title>
-    ${line(axis, outage.start.max, Math.max(outage.start.max, end.min), y, "sure")}
-    ${errorBar(axis, outage.start, y)}${outage.end && errorBar(axis, outage.end, y)}</g
-  >`;
+  return html`<g class="outage"><title>outage of ${outageInWords(outage)}: ${outage.why}
+from ${momentWithError(outage.start)} to ${outage.end === null ? "after the run" : momentWithError(outage.end)}</title>
+${line(axis, outage.start.max, Math.max(outage.start.max, end.min), y, "sure")}
+${errorBar(axis, outage.start, y)}${outage.end && errorBar(axis, outage.end, y)}</g>`;
 }
 
 function outageInWords(outage: Outage): string {
@@ -171,17 +164,7 @@ function drawnText({ outage, text, x, anchor }: BracketText, y: number): Markup 
   const look = anchor === "middle" ? "note over" : "note";
   const dx = { start: 5, middle: 0, end: -5 }[anchor];
   const until = outage.end && html` data-to="${outage.end.max}"`;
-  return html`<text
-    class="${look}"
-    data-from="${outage.start.min}"
-    ${until}
-    x="${percent(x)}"
-    y="${y}"
-    dx="${dx}"
-    dy="0.35em"
-    text-anchor="${anchor}"
-    >${text}</text
-  >`;
+  return html`<text class="${look}" data-from="${outage.start.min}"${until} x="${percent(x)}" y="${y}" dx="${dx}" dy="0.35em" text-anchor="${anchor}">${text}</text>`;
 }
 
 export function errorBar(
@@ -195,13 +178,7 @@ export function errorBar(
 }
 
 export function line(axis: Axis, fromMs: number, toMs: number, y: number, look: string): Markup {
-  return html`<line
-    class="${look}"
-    x1="${percent(axis.at(fromMs))}"
-    x2="${percent(axis.at(toMs))}"
-    y1="${y}"
-    y2="${y}"
-  />`;
+  return html`<line class="${look}" x1="${percent(axis.at(fromMs))}" x2="${percent(axis.at(toMs))}" y1="${y}" y2="${y}"/>`;
 }
 
 /** An upright line at a moment; nothing when it lies outside. */
@@ -214,7 +191,7 @@ export function upright(
 ): Markup | null {
   if (!(atMs >= axis.fromMs && atMs <= axis.toMs)) return null;
   const x = percent(axis.at(atMs));
-  return html`<line class="${look}" x1="${x}" x2="${x}" y1="${y1}" y2="${y2}" />`;
+  return html`<line class="${look}" x1="${x}" x2="${x}" y1="${y1}" y2="${y2}"/>`;
 }
 
 /**
@@ -225,10 +202,7 @@ export function grid(view: View, run: JudgedRun): Markup {
     (atMs) => atMs !== null,
   );
   return html`<svg class="defs" aria-hidden="true" width="0" height="0">
-    <symbol id="${view.gridId}" width="100%" height="100%">
-      ${view.axis.ticks.map((tick) =>
-        upright(view.axis, tick, "0", "100%", "tick"),
-      )}${injections.map((atMs) => upright(view.axis, atMs, "0", "100%", "injection"))}
-    </symbol>
-  </svg>`;
+<symbol id="${view.gridId}" width="100%" height="100%">${view.axis.ticks.map((tick) =>
+    upright(view.axis, tick, "0", "100%", "tick"),
+  )}${injections.map((atMs) => upright(view.axis, atMs, "0", "100%", "injection"))}</symbol></svg>`;
 }

@@ -41,16 +41,15 @@ export function latencyLane(view: View, probe: JudgedProbe, stream: JudgedStream
   const decades = y.ticks().filter((tick) => Number.isInteger(Math.log10(tick)));
   return laneRow(view, {
     name: stream.name === probe.name ? html`${probe.name} latency` : html`${stream.name} latency`,
-    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key max">max</span>, log
-      scale`,
+    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key max">max</span>, log scale`,
     label: `${stream.name} latency: ${inWords(slices)}`,
     heightPx: box.heightPx,
     drawing: [
-      decades.map((tick) => html`<line class="tick" x1="0" x2="100%" y1="${round(y(tick))}" y2="${round(y(tick))}" />`),
+      decades.map((tick) => html`<line class="tick" x1="0" x2="100%" y1="${round(y(tick))}" y2="${round(y(tick))}"/>`),
       stretched(
         "curves",
         box.heightPx,
-        curves.map((curve) => html`<path class="${curve}" d="${percentileStairs(slices, curve, view, y)}" />`),
+        curves.map((curve) => html`<path class="${curve}" d="${percentileStairs(slices, curve, view, y)}"/>`),
       ),
       decades.map((tick) => html`<text class="scale" x="4" y="${round(y(tick))}" dy="-0.3em">${time(tick)}</text>`),
     ],

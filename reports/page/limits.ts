@@ -41,11 +41,7 @@ export function limitLines({ axis }: View, limits: readonly Limit[]): readonly M
           ? html`x="${percent(to)}" dx="-3" text-anchor="end"`
           : html`x="${percent(from)}" dx="3"`;
     const below = to < roomyAt ? "0.35em" : "-0.3em";
-    return html`<g class="limit-line"
-      ><line x1="${percent(from)}" x2="${percent(to)}" y1="${rounded(y)}" y2="${rounded(y)}" />
-      <text class="scale" ${place} y="${rounded(Math.max(y, textPx - 2))}" dy="${below}"
-        >${text}${words[during]}</text
-      ></g
-    >`;
+    return html`<g class="limit-line"><line x1="${percent(from)}" x2="${percent(to)}" y1="${rounded(y)}" y2="${rounded(y)}"/>
+<text class="scale" ${place} y="${rounded(Math.max(y, textPx - 2))}" dy="${below}">${text}${words[during]}</text></g>`;
   });
 }

@@ -48,12 +48,10 @@ export function workLane(run: JudgedRun, view: View, work: MeasuredWork): Markup
 function mark(axis: Axis, { atMs, text }: OutputLine, nextMs: number): Markup {
   const letters = Math.floor((axis.at(Math.min(nextMs, axis.toMs)) - axis.at(atMs)) * lettersInPercent);
   const shortened = text.length > letters ? `${text.slice(0, Math.max(0, letters - 1))}…` : text;
-  return html`<g class="output"
-    ><title>${moment(atMs)}: ${text}</title>${upright(axis, atMs, 24, 42, "line")}${
-      letters >= fewestLetters &&
-      html`<text class="faint" x="${percent(axis.at(atMs))}" dx="4" y="37">${shortened}</text>`
-    }</g
-  >`;
+  return html`<g class="output"><title>${moment(atMs)}: ${text}</title>${upright(axis, atMs, 24, 42, "line")}${
+    letters >= fewestLetters &&
+    html`<text class="faint" x="${percent(axis.at(atMs))}" dx="4" y="37">${shortened}</text>`
+  }</g>`;
 }
 
 /** What was down in which step, and all that the command said. */
@@ -61,36 +59,22 @@ export function workSection(run: JudgedRun, work: MeasuredWork): Markup {
   const outages = cut(outagesByStep(run), most.outages);
   const output = cut(outputOf(run), most.lines);
   const at = (atMs: number): Markup => html`<a href="${timeLink(atMs)}">${moment(atMs)}</a>`;
-  return html`<p>
-      ${work.of === "command" ? html`<code>${work.says}</code> ${endOfWork(work)}.` : `${work.says}; it ${endOfWork(work)}.`}
-      firedrill itself broke nothing.
-    </p>
-    ${
-      outages.shown.length === 0
-        ? html`<p>No outage was seen.</p>`
-        : html`<div class="scroll" tabindex="0" role="region" aria-label="what was down">
-              <table class="plain">
-                ${tableHead([["from"], ["what was down"], ["for"], ["reason"], ...(output.shown.length > 0 ? [["after this line"] as const] : [])])}
-                <tbody>
-                  ${outages.shown.map(
-                    ({ atMs, stream, lasted, why, after }) =>
-                      html`<tr>
-                        ${rowHead(at(atMs))}${cell(name(stream))}${cell(lasted, "num left")}${cell(name(why))}${output.shown.length > 0 && cell(name(after ?? "none yet"))}
-                      </tr>`,
-                  )}
-                </tbody>
-              </table>
-            </div>
-            ${outages.more > 0 && html`<p class="more">and ${count(outages.more, "more time", "more times")}, in report.json</p>`}`
-    }
-    ${
-      output.shown.length > 0 &&
-      html`<details>
-        <summary>${count(output.shown.length + output.more, "line")} of output</summary>
-        <ol class="notes">
-          ${output.shown.map(({ atMs, text }) => html`<li><span class="num">${at(atMs)}</span> <span>${name(text)}</span></li>`)}
-        </ol>
-        ${output.more > 0 && html`<p class="more">and ${count(output.more, "more line")}, in report.json</p>`}
-      </details>`
-    }`;
+  return html`<p>${work.of === "command" ? html`<code>${work.says}</code> ${endOfWork(work)}.` : `${work.says}; it ${endOfWork(work)}.`}
+firedrill itself broke nothing.</p>
+${
+  outages.shown.length === 0
+    ? html`<p>No outage was seen.</p>`
+    : html`<div class="scroll" tabindex="0" role="region" aria-label="what was down"><table class="plain">
+${tableHead([["from"], ["what was down"], ["for"], ["reason"], ...(output.shown.length > 0 ? [["after this line"] as const] : [])])}
+<tbody>${outages.shown.map(
+        ({ atMs, stream, lasted, why, after }) =>
+          html`<tr>${rowHead(at(atMs))}${cell(name(stream))}${cell(lasted, "num left")}${cell(name(why))}${output.shown.length > 0 && cell(name(after ?? "none yet"))}</tr>`,
+      )}</tbody></table></div>${outages.more > 0 && html`<p class="more">and ${count(outages.more, "more time", "more times")}, in report.json</p>`}`
+}
+${
+  output.shown.length > 0 &&
+  html`<details><summary>${count(output.shown.length + output.more, "line")} of output</summary>
+<ol class="notes">${output.shown.map(({ atMs, text }) => html`<li><span class="num">${at(atMs)}</span> <span>${name(text)}</span></li>`)}</ol>
+${output.more > 0 && html`<p class="more">and ${count(output.more, "more line")}, in report.json</p>`}</details>`
+}`;
 }

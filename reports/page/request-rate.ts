@@ -24,8 +24,8 @@ export function rateLane(view: View, { name, slices }: DrawnRequests): Markup | 
     heightPx: box.heightPx,
     drawing: [
       stretched("rates", box.heightPx, [
-        html`<path class="answered" d="${filled(answered, view.axis, y(0))}" />`,
-        html`<path class="due" d="${stairs(due, view.axis)}" />`,
+        html`<path class="answered" d="${filled(answered, view.axis, y(0))}"/>`,
+        html`<path class="due" d="${stairs(due, view.axis)}"/>`,
       ]),
       html`<text class="scale" x="4" y="${box.padPx + 3}" dy="0.8em">${rounded(most)} a second</text>`,
     ],

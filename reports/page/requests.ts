@@ -34,19 +34,14 @@ export function totalLanes(view: View, total: TotalRequests, slos: readonly Judg
 export function loadRequests(view: View, run: JudgedRun): Markup {
   const { shown, more } = cut(run.loads ?? [], mostLoads);
   return html`${shown.map((load) => ofLoad(view, load))}
-  ${more > 0 && html`<p class="more">and ${count(more, "more endpoint")} of loads, in report.json</p>`}`;
+${more > 0 && html`<p class="more">and ${count(more, "more endpoint")} of loads, in report.json</p>`}`;
 }
 
 function ofLoad(view: View, { load, endpoint, copiedTo, slices, latencies }: JudgedLoad): Markup {
   const copies = copiedTo === undefined ? "" : ", its shadow";
-  return html`<div class="lane-group">
-      <div class="lane-name"><span>${name(load)}</span></div>
-      <small
-        >background load, endpoint
-        ${name(endpoint)}${copiedTo !== undefined && html`, copied to ${name(copiedTo)}`}</small
-      >
-    </div>
-    ${requestLanes(view, { name: `${load}/${endpoint}${copies}`, slices, latencies, slos: [] })}`;
+  return html`<div class="lane-group"><div class="lane-name"><span>${name(load)}</span></div>
+<small>background load, endpoint ${name(endpoint)}${copiedTo !== undefined && html`, copied to ${name(copiedTo)}`}</small></div>
+${requestLanes(view, { name: `${load}/${endpoint}${copies}`, slices, latencies, slos: [] })}`;
 }
 
 function requestLanes(view: View, requests: DrawnRequests): Markup {
@@ -55,5 +50,7 @@ function requestLanes(view: View, requests: DrawnRequests): Markup {
     (slice) => slice.forMs > 0 && spanOf(slice).toMs >= axis.fromMs && spanOf(slice).fromMs <= axis.toMs,
   );
   const shown = { ...requests, slices };
-  return html`${rateLane(view, shown)} ${failureLane(view, shown)} ${heatLane(view, shown)}`;
+  return html`${rateLane(view, shown)}
+${failureLane(view, shown)}
+${heatLane(view, shown)}`;
 }

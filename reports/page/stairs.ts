@@ -9,15 +9,7 @@ const width = 1_000;
 
 /** A drawing whose units are pixels from top to bottom, and that is as wide as there is room. */
 export function stretched(look: string, heightPx: number, drawing: Content): Markup {
-  return html`<svg
-    class="${look}"
-    width="100%"
-    height="${heightPx}"
-    viewBox="0 0 ${width} ${heightPx}"
-    preserveAspectRatio="none"
-  >
-    ${drawing}
-  </svg>`;
+  return html`<svg class="${look}" width="100%" height="${heightPx}" viewBox="0 0 ${width} ${heightPx}" preserveAspectRatio="none">${drawing}</svg>`;
 }
 
 /** Where a moment is in a stretched drawing. Not clamped as the axis is: a step may begin before the chart does. */

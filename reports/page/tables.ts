@@ -10,18 +10,14 @@ export type Column = readonly [title: Content, look?: string];
  */
 export function tableHead(columns: readonly Column[]): Markup {
   const cells = columns.map(
-    ([title, look]) => html`<th scope="col" role="columnheader" ${look && html` class="${look}"`}>${title}</th>`,
+    ([title, look]) => html`<th scope="col" role="columnheader"${look && html` class="${look}"`}>${title}</th>`,
   );
-  return html`<thead role="rowgroup">
-    <tr role="row">
-      ${cells}
-    </tr>
-  </thead>`;
+  return html`<thead role="rowgroup"><tr role="row">${cells}</tr></thead>`;
 }
 
 /** A cell, and a row header. */
 export function cell(content: Content, look = ""): Markup {
-  return html`<td role="cell" ${look !== "" && html` class="${look}"`}>${content}</td>`;
+  return html`<td role="cell"${look !== "" && html` class="${look}"`}>${content}</td>`;
 }
 
 export function rowHead(content: Content): Markup {

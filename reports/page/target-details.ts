@@ -39,27 +39,18 @@ export function targetDetails(run: JudgedRun, recovery: Recovery, all: readonly 
     subjects.some((subject) => subject === recovery.target || subject === called || subject === recovery.node),
   );
   const events = cut(own, most.events);
-  return html`<details>
-    <summary>details of ${name(called)}</summary>
-    <div class="scroll" tabindex="0" role="region" aria-label="steps of ${called}">
-      <table class="plain" role="table">
-        ${tableHead([["step"], ["not before"], ["not after"], ["UTC, about"], ["took", "num"], ["seen by"]])}
-        <tbody role="rowgroup">
-          ${shown.map(({ step, at, tookMs, source, note }) => {
-            const head =
-              at === null || !Number.isFinite(middle(at))
-                ? name(step)
-                : html`<a href="${timeLink(middle(at))}">${name(step)}</a>`;
-            return html`<tr role="row">
-              ${rowHead(head)}${cell(at === null ? nothing : moment(at.min), "num left")}${cell(at === null ? nothing : moment(at.max), "num left")}
-              ${cell(at === null ? nothing : clock(run, middle(at)), "num left")}${cell(tookMs === null ? nothing : time(tookMs), "num")}${cell(name([source, note].filter(Boolean).join(", ")))}
-            </tr>`;
-          })}
-        </tbody>
-      </table>
-    </div>
-    ${more > 0 && html`<p class="more">and ${count(more, "more step")}, in report.json</p>`}
-    ${events.shown.length > 0 && eventRows(run, events.shown, `events of ${called}`)}
-    ${events.more > 0 && html`<p class="more">and ${count(events.more, "more event")}, in report.json</p>`}
-  </details>`;
+  return html`<details><summary>details of ${name(called)}</summary>
+<div class="scroll" tabindex="0" role="region" aria-label="steps of ${called}"><table class="plain" role="table">
+${tableHead([["step"], ["not before"], ["not after"], ["UTC, about"], ["took", "num"], ["seen by"]])}
+<tbody role="rowgroup">${shown.map(({ step, at, tookMs, source, note }) => {
+    const head =
+      at === null || !Number.isFinite(middle(at))
+        ? name(step)
+        : html`<a href="${timeLink(middle(at))}">${name(step)}</a>`;
+    return html`<tr role="row">${rowHead(head)}${cell(at === null ? nothing : moment(at.min), "num left")}${cell(at === null ? nothing : moment(at.max), "num left")}
+${cell(at === null ? nothing : clock(run, middle(at)), "num left")}${cell(tookMs === null ? nothing : time(tookMs), "num")}${cell(name([source, note].filter(Boolean).join(", ")))}</tr>`;
+  })}</tbody></table></div>
+${more > 0 && html`<p class="more">and ${count(more, "more step")}, in report.json</p>`}
+${events.shown.length > 0 && eventRows(run, events.shown, `events of ${called}`)}
+${events.more > 0 && html`<p class="more">and ${count(events.more, "more event")}, in report.json</p>`}</details>`;
 }

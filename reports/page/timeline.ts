@@ -24,12 +24,16 @@ const most = { faults: 12, lives: 40, segments: 400 };
 /** All that happened on one time axis, lane under lane. */
 export function timeline(run: JudgedRun, view: View): Markup {
   return html`<div class="lanes" data-from="${rounded(view.axis.fromMs)}" data-to="${rounded(view.axis.toMs)}">
-    ${grid(view, run)} ${axisLane(run, view)} ${phaseLane(run, view)}
-    ${run.measured ? workLane(run, view, run.measured) : run.faults.length > 0 && faultLane(run, view, "faults", run.faults)}${run.responses && run.responses.given.length > 0 && faultLane(run, view, "responses", run.responses.given)}
-    ${run.probes.map((probe) => probeLanes(run, view, probe))}
-    ${run.loads && run.loads.length > 0 && loadRequests(view, run)} ${run.leader.length > 0 && leaderLane(run, view)}
-    ${run.lives.length > 0 && lifeLanes(run, view)} ${axisLane(run, view)}
-  </div>`;
+${grid(view, run)}
+${axisLane(run, view)}
+${phaseLane(run, view)}
+${run.measured ? workLane(run, view, run.measured) : run.faults.length > 0 && faultLane(run, view, "faults", run.faults)}${run.responses && run.responses.given.length > 0 && faultLane(run, view, "responses", run.responses.given)}
+${run.probes.map((probe) => probeLanes(run, view, probe))}
+${run.loads && run.loads.length > 0 && loadRequests(view, run)}
+${run.leader.length > 0 && leaderLane(run, view)}
+${run.lives.length > 0 && lifeLanes(run, view)}
+${axisLane(run, view)}
+</div>`;
 }
 
 function axisLane(run: JudgedRun, view: View): Markup {
@@ -40,27 +44,18 @@ function axisLane(run: JudgedRun, view: View): Markup {
   const label = `time axis from ${moment(axis.fromMs)} to ${moment(axis.toMs)}; t counts from ${zeroOf(run)}`;
   const spacing = wanted.length > 1 ? axis.at(wanted[1]!) - axis.at(wanted[0]!) : 100;
   return html`<div class="lane axis">
-    <div class="lane-name">
-      <small
-        >from ${run.run.firstFaultAt === null ? "the start" : run.measured ? "its start" : "the first fault"}<br />UTC</small
-      >
-    </div>
-    <svg class="lane-chart" role="img" aria-label="${label}" width="100%" height="34">
-      ${wanted.map((tick, index) => {
-        const x = axis.at(tick);
-        const rank = ["whole", "odd", "half", "odd"][Math.abs(index - zero) % 4];
-        const place = html`x="${percent(x)}" text-anchor="${anchorAt(x)}"`;
-        // The time of day is wide: close to an end it is left out where it would run into its neighbour or off the
-        // page.
-        const roomy = (x > 4.6 && x < 95.4) || (anchorAt(x) !== "middle" && spacing > 14);
-        return html` <g class="${rank}${x < 13 && " early"}${x > 87 && " late"}"
-          ><text ${place} y="13">${tickName(tick)}</text>${
-            roomy && html`<text class="faint" ${place} y="28">${clock(run, tick)}</text>`
-          }</g
-        >`;
-      })}
-    </svg>
-  </div>`;
+<div class="lane-name"><small>from ${run.run.firstFaultAt === null ? "the start" : run.measured ? "its start" : "the first fault"}<br/>UTC</small></div>
+<svg class="lane-chart" role="img" aria-label="${label}" width="100%" height="34">${wanted.map((tick, index) => {
+    const x = axis.at(tick);
+    const rank = ["whole", "odd", "half", "odd"][Math.abs(index - zero) % 4];
+    const place = html`x="${percent(x)}" text-anchor="${anchorAt(x)}"`;
+    // The time of day is wide: close to an end it is left out where it would run into its neighbour or off the page.
+    const roomy = (x > 4.6 && x < 95.4) || (anchorAt(x) !== "middle" && spacing > 14);
+    return html`
+<g class="${rank}${x < 13 && " early"}${x > 87 && " late"}"><text ${place} y="13">${tickName(tick)}</text>${
+      roomy && html`<text class="faint" ${place} y="28">${clock(run, tick)}</text>`
+    }</g>`;
+  })}</svg></div>`;
 }
 
 function phaseLane(run: JudgedRun, view: View): Markup {
@@ -111,8 +106,8 @@ export function faultInWords(fault: JudgedFault): string {
 /** Requests of more streams than these are folded: their total and their outages are there without. */
 const mostOpen = 2;
 
-const cross = html`<line x1="-5" y1="-5" x2="5" y2="5" /><line x1="-5" y1="5" x2="5" y2="-5" />`;
-const bull = html`<circle r="6" /><circle class="core" r="2" />`;
+const cross = html`<line x1="-5" y1="-5" x2="5" y2="5"/><line x1="-5" y1="5" x2="5" y2="-5"/>`;
+const bull = html`<circle r="6"/><circle class="core" r="2"/>`;
 
 /** From intent to injection and on to the undo, or to the end of the run when it is open; a kill is a mark alone. */
 function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): Markup {
@@ -128,15 +123,11 @@ function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): 
     fault.injectedMs === null && "not injected",
     fault.open && "may still be in place",
   ];
-  return html`<g class="fault ${look}">
-    <title>${hint}</title>
-    ${endMs > startMs && block(axis, { fromMs: startMs, toMs: endMs, look: `fault-span ${look}`, hint }, y - 8, 16)}
-    ${fault.undone && upright(axis, fault.undone.atMs, y - 8, y + 8, "undo")}
-    <svg class="mark" x="${percent(x)}" y="${y}">${fault.injectedMs === null ? cross : bull}</svg>
-    <text class="note" x="${percent(x)}" y="${y}" dx="${side.dx}" dy="0.35em" text-anchor="${side.anchor}"
-      >${words.filter(Boolean).join(", ")}</text
-    ></g
-  >`;
+  return html`<g class="fault ${look}"><title>${hint}</title>
+${endMs > startMs && block(axis, { fromMs: startMs, toMs: endMs, look: `fault-span ${look}`, hint }, y - 8, 16)}
+${fault.undone && upright(axis, fault.undone.atMs, y - 8, y + 8, "undo")}
+<svg class="mark" x="${percent(x)}" y="${y}">${fault.injectedMs === null ? cross : bull}</svg>
+<text class="note" x="${percent(x)}" y="${y}" dx="${side.dx}" dy="0.35em" text-anchor="${side.anchor}">${words.filter(Boolean).join(", ")}</text></g>`;
 }
 
 function probeLanes(run: JudgedRun, view: View, probe: JudgedProbe): Markup {
@@ -146,8 +137,8 @@ function probeLanes(run: JudgedRun, view: View, probe: JudgedProbe): Markup {
   const only = probe.streams.length === 1 ? probe.streams[0] : undefined;
   if (only) {
     return html`${streamLane(view, only, name(probe.name), `${probe.name}: ${streamInWords(only)}`, every)}
-    ${only.requests ? streamRequests(view, only, slos) : latencyLane(view, probe, only, judged)}
-    ${slowdownLane(view, probe.name, only.latency)}`;
+${only.requests ? streamRequests(view, only, slos) : latencyLane(view, probe, only, judged)}
+${slowdownLane(view, probe.name, only.latency)}`;
   }
   const { shown, withRequests } = drawnStreams(probe);
   const left = probe.streams.length - shown.length;
@@ -160,23 +151,16 @@ function probeLanes(run: JudgedRun, view: View, probe: JudgedProbe): Markup {
     slowdownLane(view, stream.name, stream.latency),
   ]);
   const single = total ? shown.filter((stream) => withRequests.has(stream)) : [];
-  return html`<div class="lane-group">
-      <div class="lane-name"><span>${name(probe.name)}</span></div>
-      <small>${every}${probe.streams.length === 0 && ", no stream"}</small>
-    </div>
-    ${[
-      total && totalLanes(view, total, slos),
-      lanes,
-      total &&
-        html`<details class="single" ${single.length <= mostOpen && html` open=""`}>
-          <summary>
-            requests of
-            ${single.length < probe.streams.length ? `the ${single.length} that were down longest` : `each of the ${single.length}`}
-          </summary>
-          ${single.map((stream) => streamRequests(view, stream, []))}
-        </details>`,
-    ]}
-    ${left > 0 && html`<p class="more">and ${count(left, "more stream")} of ${probe.name}, in report.json</p>`}`;
+  return html`<div class="lane-group"><div class="lane-name"><span>${name(probe.name)}</span></div>
+<small>${every}${probe.streams.length === 0 && ", no stream"}</small></div>
+${[
+  total && totalLanes(view, total, slos),
+  lanes,
+  total &&
+    html`<details class="single"${single.length <= mostOpen && html` open=""`}><summary>requests of ${single.length < probe.streams.length ? `the ${single.length} that were down longest` : `each of the ${single.length}`}</summary>
+${single.map((stream) => streamRequests(view, stream, []))}</details>`,
+]}
+${left > 0 && html`<p class="more">and ${count(left, "more stream")} of ${probe.name}, in report.json</p>`}`;
 }
 
 function leaderLane(run: JudgedRun, view: View): Markup {
@@ -251,39 +235,35 @@ const oneLine = 24;
 
 function lifeGroup(lives: JudgedRun["lives"], view: View, title: string, states: readonly string[]): Content {
   const { shown, more } = cut(lives, most.lives);
-  return html`<div class="lane-group">
-      <div class="lane-name"><span>${title}</span></div>
-      <small
-        >${states.map((state) => html`<span class="state-key"><i class="${lookOf(state)}"></i>${state}</span> `)}</small
-      >
-    </div>
-    ${shown.map((life) => {
-      const [called, where] = [life.kind === "node" ? firstLabel(life.name) : life.name, firstLabel(life.zone)];
-      return laneRow(view, {
-        name: name(called),
-        detail: name(where),
-        compact: life.kind !== "pod" && called.length + where.length <= oneLine,
-        label: `${life.name} in ${life.zone}: ${listed(
-          life.segments.map((one) => `${one.instanceId} ${one.state} from ${moment(one.fromMs)}`),
-          20,
-        )}`,
-        heightPx: 22,
-        drawing: cut(life.segments, most.segments).shown.map((one) =>
-          block(
-            view.axis,
-            {
-              ...one,
-              look: lookOf(one.state),
-              hint: `${one.instanceId} ${one.state}\n${moment(one.fromMs)} to ${moment(one.toMs)}, ${time(one.toMs - one.fromMs)}`,
-              text: one.state === "running" ? one.instanceId : "",
-            },
-            3,
-            16,
-          ),
-        ),
-      });
-    })}
-    ${more > 0 && html`<p class="more">and ${count(more, `more ${title.slice(0, -1)}`)}, in report.json</p>`}`;
+  return html`<div class="lane-group"><div class="lane-name"><span>${title}</span></div>
+<small>${states.map((state) => html`<span class="state-key"><i class="${lookOf(state)}"></i>${state}</span> `)}</small></div>
+${shown.map((life) => {
+  const [called, where] = [life.kind === "node" ? firstLabel(life.name) : life.name, firstLabel(life.zone)];
+  return laneRow(view, {
+    name: name(called),
+    detail: name(where),
+    compact: life.kind !== "pod" && called.length + where.length <= oneLine,
+    label: `${life.name} in ${life.zone}: ${listed(
+      life.segments.map((one) => `${one.instanceId} ${one.state} from ${moment(one.fromMs)}`),
+      20,
+    )}`,
+    heightPx: 22,
+    drawing: cut(life.segments, most.segments).shown.map((one) =>
+      block(
+        view.axis,
+        {
+          ...one,
+          look: lookOf(one.state),
+          hint: `${one.instanceId} ${one.state}\n${moment(one.fromMs)} to ${moment(one.toMs)}, ${time(one.toMs - one.fromMs)}`,
+          text: one.state === "running" ? one.instanceId : "",
+        },
+        3,
+        16,
+      ),
+    ),
+  });
+})}
+${more > 0 && html`<p class="more">and ${count(more, `more ${title.slice(0, -1)}`)}, in report.json</p>`}`;
 }
 
 function lookOf(state: string): string {

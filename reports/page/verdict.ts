@@ -18,45 +18,29 @@ export function alarm(run: JudgedRun): Markup | null {
   const open = openFaults(run);
   if (open.length === 0) return null;
   return html`<section class="alarm" role="alert" aria-labelledby="alarm">
-    <h2 id="alarm">Something may still be broken</h2>
-    <p>${count(open.length, "fault was", "faults were")} injected or begun, and no undo was verified:</p>
-    <ul>
-      ${open.map(
-        (fault) =>
-          html`<li>
-            <b>${name(fault.id)}</b>:
-            ${name(fault.says)}${fault.error !== null && html`; it failed: ${name(fault.error)}`}${
-              fault.undone && html`; the undo at ${moment(fault.undone.atMs)} said: ${name(fault.undone.said)}`
-            }
-          </li>`,
-      )}
-    </ul>
-    <p>Run <code>${recoverCommand(run)}</code>, then check by hand.</p>
-  </section>`;
+<h2 id="alarm">Something may still be broken</h2>
+<p>${count(open.length, "fault was", "faults were")} injected or begun, and no undo was verified:</p>
+<ul>${open.map(
+    (fault) =>
+      html`<li><b>${name(fault.id)}</b>: ${name(fault.says)}${fault.error !== null && html`; it failed: ${name(fault.error)}`}${
+        fault.undone && html`; the undo at ${moment(fault.undone.atMs)} said: ${name(fault.undone.said)}`
+      }</li>`,
+  )}</ul>
+<p>Run <code>${recoverCommand(run)}</code>, then check by hand.</p>
+</section>`;
 }
 
 /** The verdict in one word and one sentence, how the run ended, and the figures that everyone asks for. */
 export function hero(run: JudgedRun): Markup {
   const { value, exitCode } = run.verdict;
   return html`<section class="hero ${value}" aria-labelledby="verdict">
-      <div class="word">
-        ${sign(value)}
-        <h2 id="verdict"><span class="unseen-text">Verdict: </span>${value}</h2>
-      </div>
-      <div class="sentence">
-        <p class="headline">${figures(run.verdict.summary)}</p>
-        <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p>
-      </div>
-    </section>
-    <dl class="figures">
-      ${keyFigures(run).map(
-        (figure) =>
-          html`<div>
-            <dt>${figure.name}</dt>
-            <dd><b>${figure.value}</b><small>${figure.detail}</small></dd>
-          </div>`,
-      )}
-    </dl>`;
+<div class="word">${sign(value)}<h2 id="verdict"><span class="unseen-text">Verdict: </span>${value}</h2></div>
+<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>
+<p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
+</section>
+<dl class="figures">${keyFigures(run).map(
+    (figure) => html`<div><dt>${figure.name}</dt><dd><b>${figure.value}</b><small>${figure.detail}</small></dd></div>`,
+  )}</dl>`;
 }
 
 interface Figure {
@@ -136,9 +120,7 @@ export function surprises(run: JudgedRun): Markup | null {
   return section(
     "surprises",
     "Surprises",
-    html`<ul class="surprises">
-      ${found.map((slo) => html`<li><b>${figures(slo.name)}</b> ${figures(slo.surprise!)}</li>`)}
-    </ul>`,
+    html`<ul class="surprises">${found.map((slo) => html`<li><b>${figures(slo.name)}</b> ${figures(slo.surprise!)}</li>`)}</ul>`,
   );
 }
 
@@ -146,20 +128,17 @@ export function surprises(run: JudgedRun): Markup | null {
 export function objectives(run: JudgedRun): Markup {
   if (run.slos.length === 0) return html`<p>No objective was judged.</p>`;
   return html`<table class="slos" role="table">
-    ${tableHead([["verdict"], ["objective"], ["measured"], ["used of what is allowed", "chart"]])}
-    <tbody role="rowgroup">
-      ${run.slos.map(sloRow)}
-    </tbody>
-  </table>`;
+${tableHead([["verdict"], ["objective"], ["measured"], ["used of what is allowed", "chart"]])}
+<tbody role="rowgroup">${run.slos.map(sloRow)}</tbody></table>`;
 }
 
 function sloRow(slo: JudgedSlo): Markup {
   return html`<tr role="row" class="${slo.verdict}">
-    ${cell(html`<span class="badge ${slo.verdict}">${sign(slo.verdict)}${slo.verdict}</span>`, "value")}
-    ${rowHead(html`${figures(slo.name)}<small>${figures(slo.objective)} · probe ${name(slo.probe)}</small>`)}
-    ${cell(html`<b class="measured">${figures(slo.measured)}</b>${reasonOf(slo) !== "" && html`<small>${figures(reasonOf(slo))}</small>`}${slo.expected !== undefined && html`<small>expected: ${figures(slo.expected)}</small>`}`)}
-    ${cell(html`${usedBar(slo)}<small>${slo.margin === "" ? nothing : figures(slo.margin)}</small>`, "chart")}
-  </tr>`;
+${cell(html`<span class="badge ${slo.verdict}">${sign(slo.verdict)}${slo.verdict}</span>`, "value")}
+${rowHead(html`${figures(slo.name)}<small>${figures(slo.objective)} · probe ${name(slo.probe)}</small>`)}
+${cell(html`<b class="measured">${figures(slo.measured)}</b>${reasonOf(slo) !== "" && html`<small>${figures(reasonOf(slo))}</small>`}${slo.expected !== undefined && html`<small>expected: ${figures(slo.expected)}</small>`}`)}
+${cell(html`${usedBar(slo)}<small>${slo.margin === "" ? nothing : figures(slo.margin)}</small>`, "chart")}
+</tr>`;
 }
 
 /** The limit is at four fifths of the bar, so that an overrun is visible. */
@@ -169,36 +148,25 @@ const allowed = 80;
 export function usedBar(slo: JudgedSlo): Markup {
   if (slo.used === null || Number.isNaN(slo.used)) {
     return html`<svg class="used" width="100%" height="16" role="img" aria-label="not known">
-      <rect class="track unknown" width="${percent(allowed)}" y="3" height="10" />
-    </svg>`;
+<rect class="track unknown" width="${percent(allowed)}" y="3" height="10"/></svg>`;
   }
   const used = Math.max(0, slo.used) * allowed;
   const share = Number.isFinite(slo.used)
     ? `${Math.round(slo.used * 100)} % of what is allowed was used`
     : "far over what is allowed";
-  return html`<svg class="used" width="100%" height="16" role="img" aria-label="${share}">
-    <title>${share}</title>
-    <rect class="track" width="${percent(allowed)}" y="3" height="10" />
-    <rect class="part ${slo.verdict}" width="${percent(Math.min(used, allowed))}" y="3" height="10" />
-    ${
-      used > allowed &&
-      html`<rect
-        class="over"
-        x="${percent(allowed)}"
-        width="${percent(Math.min(used, 100) - allowed)}"
-        y="3"
-        height="10"
-      />`
-    }
-    <line class="limit" x1="${percent(allowed)}" x2="${percent(allowed)}" y1="0" y2="16" />
-  </svg>`;
+  return html`<svg class="used" width="100%" height="16" role="img" aria-label="${share}"><title>${share}</title>
+<rect class="track" width="${percent(allowed)}" y="3" height="10"/>
+<rect class="part ${slo.verdict}" width="${percent(Math.min(used, allowed))}" y="3" height="10"/>${
+    used > allowed &&
+    html`<rect class="over" x="${percent(allowed)}" width="${percent(Math.min(used, 100) - allowed)}" y="3" height="10"/>`
+  }<line class="limit" x1="${percent(allowed)}" x2="${percent(allowed)}" y1="0" y2="16"/></svg>`;
 }
 
 /** The verdict's sign, drawn: a tick, a cross, a question mark. */
 export function sign(value: VerdictValue): Markup {
   const drawings: Readonly<Record<VerdictValue, Markup>> = {
-    held: html`<polyline points="5,12.5 10,17.5 19,7" />`,
-    broken: html`<line x1="6" y1="6" x2="18" y2="18" /><line x1="6" y1="18" x2="18" y2="6" />`,
+    held: html`<polyline points="5,12.5 10,17.5 19,7"/>`,
+    broken: html`<line x1="6" y1="6" x2="18" y2="18"/><line x1="6" y1="18" x2="18" y2="6"/>`,
     inconclusive: html`<text x="12" y="20" text-anchor="middle">?</text>`,
   };
   return html`<svg class="sign" viewBox="0 0 24 24" aria-hidden="true">${drawings[value]}</svg>`;

@@ -18,18 +18,15 @@ export function timelines(run: JudgedRun): Markup {
   const choices = choicesOf(run);
   if (choices.length === 1) return timeline(run, { axis: choices[0]!.axis, gridId: "grid-0" });
   return html`<div class="views">
-    ${choices.map(
-      (choice, index) =>
-        html`<input type="radio" name="view" id="view-${index}" ${index === 0 && html` checked=""`} />
-          <label for="view-${index}"
-            >${choice.name} <span class="faint">${time(choice.axis.toMs - choice.axis.fromMs)}</span></label
-          >`,
-    )}
-    ${choices.map(
-      ({ axis }, index) =>
-        html`<div class="view view-${index}">${timeline(run, { axis, gridId: `grid-${index}` })}</div>`,
-    )}
-  </div>`;
+${choices.map(
+  (choice, index) =>
+    html`<input type="radio" name="view" id="view-${index}"${index === 0 && html` checked=""`}/>
+<label for="view-${index}">${choice.name} <span class="faint">${time(choice.axis.toMs - choice.axis.fromMs)}</span></label>`,
+)}
+${choices.map(
+  ({ axis }, index) => html`<div class="view view-${index}">${timeline(run, { axis, gridId: `grid-${index}` })}</div>`,
+)}
+</div>`;
 }
 
 /** A close-up is offered when it is less than this part of the view before it. */

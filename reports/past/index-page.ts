@@ -21,44 +21,26 @@ export function indexPage(listing: Listing, trends: ReadonlyMap<string, string> 
   return `${
     document(
       "firedrill: runs",
-      html`<header class="top">
-          <p class="kind">firedrill <span>runs</span></p>
-          <h1>${count(runs.length, "run")}</h1>
-          ${newest !== undefined && html`<p class="when">the newest began ${utcOf(newest)}</p>`}
-        </header>
-        <main>
-          ${areas.length > 0 && section("areas", "Score by area", [html`<p class="faint">What the worst SLO of the worst drill left of its limit, by the newest run of each drill. What is not known counts as not known.</p>`, areaTable(listing)])}
-          ${section("runs", "Runs", runs.length === 0 ? html`<p>None.</p>` : [filter(runs), runTable(runs, trends)])}
-          ${campaigns.length > 0 && section("campaigns", "Gates and game days", campaignTable(campaigns))}
-          ${
-            odd.length > 0 &&
-            section(
-              "odd",
-              "Not listed",
-              html`<ul class="notes">
-                ${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}
-              </ul>`,
-            )
-          }
-        </main>`,
+      html`<header class="top"><p class="kind">firedrill <span>runs</span></p>
+<h1>${count(runs.length, "run")}</h1>
+${newest !== undefined && html`<p class="when">the newest began ${utcOf(newest)}</p>`}</header>
+<main>
+${areas.length > 0 && section("areas", "Score by area", [html`<p class="faint">What the worst SLO of the worst drill left of its limit, by the newest run of each drill. What is not known counts as not known.</p>`, areaTable(listing)])}
+${section("runs", "Runs", runs.length === 0 ? html`<p>None.</p>` : [filter(runs), runTable(runs, trends)])}
+${campaigns.length > 0 && section("campaigns", "Gates and game days", campaignTable(campaigns))}
+${odd.length > 0 && section("odd", "Not listed", html`<ul class="notes">${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}</ul>`)}
+</main>`,
     ).text
   }\n`;
 }
 
 function areaTable({ areas }: Listing): Markup {
-  return html`<div class="scroll">
-    <table class="plain" role="table">
-      ${tableHead([["area"], ["score"], ["decided by"], ["drills"]])}
-      <tbody role="rowgroup">
-        ${areas.map(
-          ({ area, value, drill, drills }) =>
-            html`<tr role="row">
-              ${rowHead(name(area))}${cell(figures(scoreText(value)), "num left")}${cell(html`<code>${drill}</code>`)}${cell(drills, "num left")}
-            </tr>`,
-        )}
-      </tbody>
-    </table>
-  </div>`;
+  return html`<div class="scroll"><table class="plain" role="table">
+${tableHead([["area"], ["score"], ["decided by"], ["drills"]])}
+<tbody role="rowgroup">${areas.map(
+    ({ area, value, drill, drills }) =>
+      html`<tr role="row">${rowHead(name(area))}${cell(figures(scoreText(value)), "num left")}${cell(html`<code>${drill}</code>`)}${cell(drills, "num left")}</tr>`,
+  )}</tbody></table></div>`;
 }
 
 const shownStates = ["held", "broken", "inconclusive", "running"] as const;
@@ -67,12 +49,12 @@ const shownStates = ["held", "broken", "inconclusive", "running"] as const;
 function filter(runs: readonly ListedRun[]): Markup | null {
   const states = shownStates.filter((state) => runs.some((run) => stateOf(run) === state));
   if (states.length < 2) return null;
-  const choice = (value: string, count: number): Markup =>
-    html`<input type="radio" name="show" id="show-${value}" ${value === "all" && html` checked=""`} />
-      <label for="show-${value}">${value} <span class="faint">${count}</span></label>`;
-  return html`<div class="views" role="radiogroup" aria-label="Which runs to show">
-    ${choice("all", runs.length)}${states.map((state) => choice(state, runs.filter((run) => stateOf(run) === state).length))}
-  </div>`;
+  const choice = (
+    value: string,
+    count: number,
+  ): Markup => html`<input type="radio" name="show" id="show-${value}"${value === "all" && html` checked=""`}/>
+<label for="show-${value}">${value} <span class="faint">${count}</span></label>`;
+  return html`<div class="views" role="radiogroup" aria-label="Which runs to show">${choice("all", runs.length)}${states.map((state) => choice(state, runs.filter((run) => stateOf(run) === state).length))}</div>`;
 }
 
 function stateOf({ summary }: ListedRun): (typeof shownStates)[number] {
@@ -80,30 +62,18 @@ function stateOf({ summary }: ListedRun): (typeof shownStates)[number] {
 }
 
 function campaignTable(campaigns: readonly ListedCampaign[]): Markup {
-  return html`<div class="scroll">
-    <table class="plain" role="table">
-      ${tableHead([["what"], ["outcome"], ["report"]])}
-      <tbody role="rowgroup">
-        ${campaigns.map(
-          ({ kind, folder, says, page }) =>
-            html`<tr role="row">
-              ${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says))}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}
-            </tr>`,
-        )}
-      </tbody>
-    </table>
-  </div>`;
+  return html`<div class="scroll"><table class="plain" role="table">
+${tableHead([["what"], ["outcome"], ["report"]])}
+<tbody role="rowgroup">${campaigns.map(
+    ({ kind, folder, says, page }) =>
+      html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says))}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
+  )}</tbody></table></div>`;
 }
 
 function runTable(runs: readonly ListedRun[], trends: ReadonlyMap<string, string>): Markup {
-  return html`<div class="scroll">
-    <table class="plain runs" role="table">
-      ${tableHead([["verdict"], ["drill"], ["began"], ["took"], ["back after"], ["score"], ["outcome"], ["report"]])}
-      <tbody role="rowgroup">
-        ${runs.map((run) => runRow(run, trends.get(run.summary.drill)))}
-      </tbody>
-    </table>
-  </div>`;
+  return html`<div class="scroll"><table class="plain runs" role="table">
+${tableHead([["verdict"], ["drill"], ["began"], ["took"], ["back after"], ["score"], ["outcome"], ["report"]])}
+<tbody role="rowgroup">${runs.map((run) => runRow(run, trends.get(run.summary.drill)))}</tbody></table></div>`;
 }
 
 function runRow(run: ListedRun, trend: string | undefined): Markup {
@@ -111,12 +81,13 @@ function runRow(run: ListedRun, trend: string | undefined): Markup {
   const { verdict, drill, title, environment, startedAt, tookMs, score, headline } = summary;
   const isRunning = summary.running === true;
   return html`<tr role="row" class="run is-${stateOf(run)}">
-    ${cell(isRunning ? html`<b>running</b>` : html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
-    ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>${trend !== undefined && html`<small><a href="${encodeURIComponent(trend)}">over time</a></small>`}`)}
-    ${cell(utcOf(startedAt).slice(0, 16), "num left")} ${cell(figures(time(tookMs)), "num left")}
-    ${cell(figures(backAfter(summary)), "num left")}
-    ${cell(isRunning ? nothing : figures(scoreText(score.value)), "num left")}
-    ${cell([isRunning ? "only its beginning is known" : figures(headline), problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
-    ${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : nothing)}
-  </tr>`;
+${cell(isRunning ? html`<b>running</b>` : html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
+${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>${trend !== undefined && html`<small><a href="${encodeURIComponent(trend)}">over time</a></small>`}`)}
+${cell(utcOf(startedAt).slice(0, 16), "num left")}
+${cell(figures(time(tookMs)), "num left")}
+${cell(figures(backAfter(summary)), "num left")}
+${cell(isRunning ? nothing : figures(scoreText(score.value)), "num left")}
+${cell([isRunning ? "only its beginning is known" : figures(headline), problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
+${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : nothing)}
+</tr>`;
 }

@@ -48,46 +48,26 @@ export function nowMarkup(state: WallState): Markup {
   const broken = state.faults.filter((fault) => !isOver(fault, state.missing.length > 0));
   const over = state.faults.length - broken.length;
   const { shown, more } = cut(state.missing, mostLines);
-  return html`<div class="now-part">
-      <h2>${state.measures ? "Measured now" : "Broken now"}</h2>
-      ${
-        broken.length === 0
-          ? html`<p class="quiet">${state.faults.length === 0 ? "nothing yet" : "nothing any more"}</p>`
-          : html`<ul class="hits">
-              ${broken.slice(0, mostLines).map((fault) => faultLine(fault, state.measures))}
-            </ul>`
-      }
-      ${over > 0 && html`<p class="faint">${count(over, "fault")} over or restored</p>`}
-    </div>
-    <div class="now-part">
-      <h2>Not back yet</h2>
-      ${
-        state.missing.length === 0
-          ? html`<p class="quiet">${state.faults.length === 0 ? "nothing was hit" : "nothing: all are back"}</p>`
-          : html`<ul class="hits">
-              ${shown.map(
-                ({ name: who, last, waitsFor }) =>
-                  html`<li>
-                    <b>${name(who)}</b>
-                    <span>${waitsFor === undefined ? name(last) : html`next: ${name(waitsFor)}`}</span>
-                  </li>`,
-              )}${more > 0 && html`<li>and ${more} more</li>`}
-            </ul>`
-      }
-    </div>
-    <div class="now-part">
-      <h2>Probes</h2>
-      <p class="tally">${state.streams.length - bad.length} of ${state.streams.length} good</p>
-      <ul class="hits">
-        ${bad.slice(0, mostLines).map(
-          ({ name: who, value, why }) =>
-            html`<li class="${value === "b" ? "is-bad" : "is-unknown"}">
-              <b>${name(who)}</b>
-              <span>${value === "b" ? "bad" : "unknown"}${why !== "" && html`: ${name(why)}`}</span>
-            </li>`,
-        )}${bad.length > mostLines && html`<li>and ${bad.length - mostLines} more</li>`}
-      </ul>
-    </div>`;
+  return html`<div class="now-part"><h2>${state.measures ? "Measured now" : "Broken now"}</h2>
+${broken.length === 0 ? html`<p class="quiet">${state.faults.length === 0 ? "nothing yet" : "nothing any more"}</p>` : html`<ul class="hits">${broken.slice(0, mostLines).map((fault) => faultLine(fault, state.measures))}</ul>`}
+${over > 0 && html`<p class="faint">${count(over, "fault")} over or restored</p>`}</div>
+<div class="now-part"><h2>Not back yet</h2>
+${
+  state.missing.length === 0
+    ? html`<p class="quiet">${state.faults.length === 0 ? "nothing was hit" : "nothing: all are back"}</p>`
+    : html`<ul class="hits">${shown.map(
+        ({ name: who, last, waitsFor }) =>
+          html`<li><b>${name(who)}</b> <span>${waitsFor === undefined ? name(last) : html`next: ${name(waitsFor)}`}</span></li>`,
+      )}${more > 0 && html`<li>and ${more} more</li>`}</ul>`
+}</div>
+<div class="now-part"><h2>Probes</h2>
+<p class="tally">${state.streams.length - bad.length} of ${state.streams.length} good</p>
+<ul class="hits">${bad
+    .slice(0, mostLines)
+    .map(
+      ({ name: who, value, why }) =>
+        html`<li class="${value === "b" ? "is-bad" : "is-unknown"}"><b>${name(who)}</b> <span>${value === "b" ? "bad" : "unknown"}${why !== "" && html`: ${name(why)}`}</span></li>`,
+    )}${bad.length > mostLines && html`<li>and ${bad.length - mostLines} more</li>`}</ul></div>`;
 }
 
 const mostLines = 4;
@@ -101,13 +81,7 @@ function isOver({ state, stays }: WallState["faults"][number], isMissing: boolea
 /** The page's script counts how long it has been broken. */
 function faultLine({ id, says, state, atMs }: WallState["faults"][number], measures = false): Markup {
   const lasts = state === "injected" || (measures && state === "under way");
-  return html`<li class="${!measures && "is-bad"}">
-    <b>${name(id)}</b>
-    <em
-      >${lasts ? faultWords.injected : faultWords[state]}${lasts && html` <i data-since="${Math.round(atMs)}"></i>`}</em
-    >
-    <span>${name(says)}</span>
-  </li>`;
+  return html`<li class="${!measures && "is-bad"}"><b>${name(id)}</b> <em>${lasts ? faultWords.injected : faultWords[state]}${lasts && html` <i data-since="${Math.round(atMs)}"></i>`}</em> <span>${name(says)}</span></li>`;
 }
 
 /** The first limit that would be passed if nothing changed, in the run's own times. */
@@ -171,15 +145,11 @@ export function slosMarkup(run: JudgedRun, badProbes: ReadonlySet<string>): Mark
   const all = run.slos
     .map((slo) => ({ slo, standing: standingOf(slo, ended ? new Set() : badProbes, isBroken && !ended) }))
     .sort((a, b) => rank.indexOf(a.standing) - rank.indexOf(b.standing));
-  return html`<ul class="slo-list">
-    ${all.map(({ slo, standing }) => {
-      const look = signOf[standing];
-      return html`<li class="standing ${standing.replaceAll(" ", "-")}">
-        <span class="badge ${look ?? "open"}">${look && sign(look)}${ended ? slo.verdict : standing}</span>
-        <b>${name(slo.name)}</b><span class="measured">${name(slo.measured)}</span>${usedBar(slo)}
-      </li>`;
-    })}
-  </ul>`;
+  return html`<ul class="slo-list">${all.map(({ slo, standing }) => {
+    const look = signOf[standing];
+    return html`<li class="standing ${standing.replaceAll(" ", "-")}"><span class="badge ${look ?? "open"}">${look && sign(look)}${ended ? slo.verdict : standing}</span>
+<b>${name(slo.name)}</b><span class="measured">${name(slo.measured)}</span>${usedBar(slo)}</li>`;
+  })}</ul>`;
 }
 
 /** The same picture as in the report, as far as it has come. */
