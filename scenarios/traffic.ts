@@ -45,9 +45,11 @@ export const requestShape = {
     .prefault({})
     .describe("The expected response; any other is a failure"),
   connection: z
-    .enum(["keep-alive", "close"])
-    .default("keep-alive")
-    .describe("`keep-alive` reuses connections; `close` opens a new one for each request"),
+    .enum(["mixed", "keep-alive", "close"])
+    .default("mixed")
+    .describe(
+      "`mixed` reuses connections for as long as new ones work too; `keep-alive` always reuses them; `close` opens a new one for each request",
+    ),
   serverName: z
     .string()
     .min(1)

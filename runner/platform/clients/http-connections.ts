@@ -9,8 +9,7 @@ export interface ConnectionsOptions {
   connect(onread: OnReadOpts): Socket;
   /** The whole request, a character for each byte. */
   readonly request: string;
-  /** Whether a connection may take another request after an answer. */
-  readonly keepAlive: boolean;
+  readonly reuse: "mixed" | "keep-alive" | "close";
   /** See {@link AnswerReader}. */
   readonly mostBodyBytes: number;
   readonly clock: Clock;
@@ -26,6 +25,7 @@ interface Connection {
   tell: Told | undefined;
   /** A request sent after this may race with the server closing the connection. */
   reusableUntilMs: number;
+  state: "connecting" | "unused" | "used";
 }
 
 export interface Connections {
@@ -42,19 +42,27 @@ export interface Connections {
 /** Idle connections that are kept. */
 const mostIdle = 1_024;
 
-/** Connections to one server, for requests that are all alike. */
-export function openConnections({
-  connect,
-  request,
-  keepAlive,
-  mostBodyBytes,
-  clock,
-}: ConnectionsOptions): Connections {
+/** With `mixed`: how often a spare connection is opened, and how long it waits for a request. */
+const spareEveryMs = 500;
+const spareLifeMs = 3_000;
+/** With `mixed`: old connections are dropped once no new one has been answered for this long. */
+const provenForMs = 1_000;
+
+/**
+ * Connections to one server, for requests that are all alike.
+ *
+ * Old connections go on working after a server has stopped accepting new ones, or its name no longer resolves. So
+ * `mixed` keeps trying new ones. They are opened ahead of their request, which keeps handshakes out of the latency.
+ */
+export function openConnections({ connect, request, reuse, mostBodyBytes, clock }: ConnectionsOptions): Connections {
   const open = new Set<Connection>();
   // The most recently used one is taken first, so that surplus ones age and are closed by the server.
   const idle: Connection[] = [];
   // Shared by all connections: each read is consumed before the next.
   const buffer = Buffer.allocUnsafeSlow(65_536);
+  let spare: Connection | undefined;
+  let spareOpenedMs = -Infinity;
+  let provenUntilMs = -Infinity;
 
   function start(): Connection {
     const onread: OnReadOpts = {
@@ -69,8 +77,10 @@ export function openConnections({
       reader: new AnswerReader(mostBodyBytes),
       tell: undefined,
       reusableUntilMs: 0,
+      state: "connecting",
     };
     connection.socket
+      .once("encrypted" in connection.socket ? "secureConnect" : "connect", () => (connection.state = "unused"))
       .on("error", (error) => end(connection, outcomeOfError(error)))
       .on("end", () => end(connection, connection.reader.ended() ?? "reset"))
       .on("close", () => end(connection, "reset"));
@@ -89,9 +99,15 @@ export function openConnections({
       return end(connection, "wrong answer");
     }
     if (!answer) return;
+    if (reuse === "mixed" && connection.state !== "used") {
+      provenUntilMs = clock.now() + provenForMs;
+      // It replaces the one that has been idle the longest.
+      if (idle[0]) end(idle[0], "reset");
+    }
+    connection.state = "used";
     // A response may arrive before its request is fully sent, and the server may never read the rest.
     if (connection.socket.writableLength > 0) return end(connection, answer);
-    if (keepAlive && answer.reusableMs > 0 && idle.length < mostIdle) {
+    if (reuse !== "close" && answer.reusableMs > 0 && idle.length < mostIdle) {
       // Most servers announce no timeout, which saves reading the clock once more per request.
       connection.reusableUntilMs = answer.reusableMs === Infinity ? Infinity : clock.now() + answer.reusableMs;
       idle.push(connection);
@@ -107,6 +123,7 @@ export function openConnections({
 
   function end(connection: Connection, what: HttpAnswer | Outcome): void {
     if (!open.delete(connection)) return;
+    if (connection === spare) spare = undefined;
     const index = idle.lastIndexOf(connection);
     if (index >= 0) idle.splice(index, 1);
     connection.socket.destroy();
@@ -121,9 +138,20 @@ export function openConnections({
     return undefined;
   }
 
+  /** The spare if it is ready, else an old connection for as long as new ones work too. */
+  function takeMixed(): Connection | undefined {
+    const nowMs = clock.now();
+    if (nowMs > provenUntilMs) for (const old of idle.splice(0)) end(old, "reset");
+    if (spare && nowMs > spareOpenedMs + spareLifeMs) end(spare, "reset");
+    const ready = spare?.state === "unused" ? spare : undefined;
+    if (ready) spare = undefined;
+    if (!spare && nowMs >= spareOpenedMs + spareEveryMs) [spare, spareOpenedMs] = [start(), nowMs];
+    return ready ?? takeIdle();
+  }
+
   return {
     ask(tell) {
-      const connection = takeIdle() ?? start();
+      const connection = (reuse === "mixed" ? takeMixed() : takeIdle()) ?? start();
       connection.tell = tell;
       connection.socket.write(request, "latin1");
       return () => {

@@ -37,7 +37,7 @@ export function httpSender(
   const connections = openConnections({
     connect: connector(spec, lookup, ca),
     request: requestText(spec, userAgent),
-    keepAlive: spec.connection === "keep-alive",
+    reuse: spec.connection,
     mostBodyBytes: isRead ? mostBodyBytes : 0,
     clock,
   });
@@ -104,7 +104,7 @@ function requestText(
     "user-agent": userAgent,
     ...(isChunked || (method === "GET" && bytes.length === 0) ? {} : { "content-length": bytes.length }),
     ...own,
-    connection,
+    connection: connection === "close" ? "close" : "keep-alive",
   };
   const lines = [
     `${method} ${proxy === undefined ? "" : url.origin}${url.pathname}${url.search} HTTP/1.1`,

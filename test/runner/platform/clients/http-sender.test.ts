@@ -26,7 +26,10 @@ const own: SenderOptions = {
 };
 
 const senderTo = ({ port }: TestServer, options: Partial<SenderOptions> = {}): Sender =>
-  httpSender(requestSchema.parse({ url: `http://127.0.0.1:${port}/` }), { ...own, ...options });
+  httpSender(requestSchema.parse({ url: `http://127.0.0.1:${port}/`, connection: "keep-alive" }), {
+    ...own,
+    ...options,
+  });
 const told = (sender: Sender): Promise<Outcome> => new Promise((resolve) => void sender.send(resolve));
 
 /** What becomes of one request after another. */
@@ -71,7 +74,7 @@ describe("a sender of requests", () => {
   it("uses a connection again, or makes one for each request", async () => {
     const server = await serve((_, response) => void response.end("ok"));
     const url = `http://127.0.0.1:${server.port}/`;
-    assert.deepEqual(await ask({ url }, 5), Array(5).fill("ok"));
+    assert.deepEqual(await ask({ url, connection: "keep-alive" }, 5), Array(5).fill("ok"));
     assert.equal(server.connections.size, 1);
     assert.deepEqual(await ask({ url, connection: "close" }, 5), Array(5).fill("ok"));
     assert.equal(server.connections.size, 6);
@@ -170,6 +173,55 @@ describe("a sender of requests", () => {
     await once(socket, "close");
     await ask(3);
     sender.close();
+  });
+
+  describe("when a server stops serving new connections but keeps serving old ones", () => {
+    const ok = "HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
+
+    /** Sends a request every 100 ms of its own clock: for two seconds before the trouble, and two after. */
+    async function outcomesAround(trouble: "refuses" | "resets", connection?: string) {
+      let [nowMs, isTroubled, accepted] = [0, false, 0];
+      const server = createServer((socket) => {
+        const isServed = !isTroubled;
+        accepted += 1;
+        socket.on("error", () => socket.destroy()).on("data", () => (isServed ? socket.write(ok) : socket.destroy()));
+      }).listen(0, "127.0.0.1");
+      await once(server, "listening");
+      const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+      const sender = httpSender(requestSchema.parse({ url, connection }), {
+        ...own,
+        clock: { ...realClock, now: () => nowMs },
+      });
+      const twoSeconds = async (): Promise<Outcome[]> => {
+        const outcomes: Outcome[] = [];
+        for (; outcomes.length < 20; nowMs += 100) outcomes.push(await told(sender));
+        return outcomes;
+      };
+      const before = await twoSeconds();
+      const opened = accepted;
+      isTroubled = true;
+      if (trouble === "refuses") server.close();
+      const after = await twoSeconds();
+      sender.close();
+      server.close();
+      return { before, opened, after };
+    }
+
+    for (const [trouble, failure] of [
+      ["refuses", "refused"],
+      ["resets", "reset"],
+    ] as const) {
+      it(`fails every request within a second, if it ${trouble} them`, async () => {
+        const { before, opened, after } = await outcomesAround(trouble);
+        assert.deepEqual(before, Array(20).fill("ok"));
+        assert.ok(opened <= 5, `${opened} connections for 20 requests`);
+        assert.deepEqual(after.slice(10), Array(10).fill(failure));
+      });
+    }
+
+    it("notices nothing with connection: keep-alive", async () => {
+      assert.deepEqual((await outcomesAround("refuses", "keep-alive")).after, Array(20).fill("ok"));
+    });
   });
 
   it("takes no answer for that to the next request", async () => {
