@@ -4,7 +4,7 @@
  * Makes `dist/`, what the package runs: firedrill with what it uses of other packages, bundled into a few files. So
  * nothing else has to be installed, and Node finds it all at once. What is loaded by its path keeps its place: kinds,
  * formats, the programs of the lab's machines, and the functions of the report page. Beside it are the types of what
- * can be imported, the licences, and a list of its components.
+ * can be imported, the licences, and a list of its components. `schema/` is written next to `dist/`.
  */
 import { spawnSync } from "node:child_process";
 import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -17,6 +17,7 @@ import { oneFile } from "./build/one-file.ts";
 import { ownPlaces, placed } from "./build/own-places.ts";
 import { packages } from "./build/packages.ts";
 import { softwareBill } from "./build/sbom.ts";
+import { writeSchemas } from "./build/schemas.ts";
 
 const root = join(import.meta.dirname, "..");
 const dist = resolve(process.argv[2] ?? join(root, "dist"));
@@ -140,3 +141,4 @@ if (nameless)
 const parts = packagesIn([check, validate, together].map(({ metafile }) => metafile));
 write("LICENSES", licences(root, parts));
 write("sbom.cdx.json", softwareBill(root, parts));
+await writeSchemas(dirname(dist));

@@ -31,15 +31,7 @@ describe("the built package", function () {
     mkdirSync(archives);
     mkdirSync(installed);
     // Not in the checkout, where `npm pack` would build.
-    for (const part of [
-      "package.json",
-      "scenarios/catalogue",
-      "schema",
-      "docs",
-      "CHANGELOG.md",
-      "README.md",
-      "LICENSE",
-    ])
+    for (const part of ["package.json", "scenarios/catalogue", "docs", "CHANGELOG.md", "README.md", "LICENSE"])
       cpSync(join(root, part), join(sources, part), { recursive: true });
     succeed(process.execPath, [join(root, "scripts/build.ts"), join(sources, "dist")]);
     succeed("npm", ["pack", "--ignore-scripts", "--silent", "--pack-destination", archives], { cwd: sources });
@@ -91,6 +83,13 @@ describe("the built package", function () {
 
   it("can be run by its name, also where an earlier install has linked it", () => {
     accessSync(join(installed, "dist/cli/main.js"), constants.X_OK);
+  });
+
+  it("has each JSON Schema at the address that editors are given", () => {
+    for (const [kind, name] of [["drill", "scenario"], ["environment"], ["suite"], ["gameday"], ["report"]] as const) {
+      const file = join(installed, `schema/${name ?? kind}.schema.json`);
+      assert.equal(readFileSync(file, "utf8"), firedrill("schema", kind).stdout);
+    }
   });
 
   it("knows its version", () => {

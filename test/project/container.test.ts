@@ -94,7 +94,10 @@ describe("the container image", () => {
       "tsconfig.build.json",
     ];
     const { files } = JSON.parse(read("package.json")) as { files: string[] };
-    const needed = [...sources, ...files.filter((path) => path !== "dist").map((path) => path.split("/")[0]!)];
+    const needed = [
+      ...sources,
+      ...files.filter((path) => !["dist", "schema"].includes(path)).map((path) => path.split("/")[0]!),
+    ];
     assert.deepEqual(
       needed.filter((path) => !kept.includes(path)),
       [],

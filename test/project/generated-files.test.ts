@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fillPage, type Part } from "../../scripts/generate/fill-page.ts";
 import { generatedFiles } from "../../scripts/generate/generated-files.ts";
@@ -7,16 +7,12 @@ import { generatedFiles } from "../../scripts/generate/generated-files.ts";
 const root = resolve(import.meta.dirname, "../..");
 
 describe("files that are made from the code", () => {
-  it("are up to date: schema/ and the reference parts of docs/", async () => {
+  it("are up to date: the reference parts of docs/", async () => {
     const files = await generatedFiles(root);
     const outdated = files
       .filter(({ path, text }) => readFileSync(join(root, path), "utf8") !== text)
       .map(({ path }) => path);
     assert.deepEqual(outdated, [], "they are out of date; run: npm run generate");
-    assert.deepEqual(
-      files.flatMap(({ path }) => /^schema\/(.+)/.exec(path)?.[1] ?? []).toSorted(),
-      readdirSync(join(root, "schema")).toSorted(),
-    );
   });
 });
 

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import type { SchemaKind } from "../../cli/choices.ts";
 import { createMask, messageOf, type Mask } from "../../runner/core/index.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
 import { maskSecrets, type Environment } from "../../runner/environment/index.ts";
@@ -9,6 +8,7 @@ import { loadGameday } from "../../scenarios/gameday.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import { loadSuite } from "../../scenarios/load-suite.ts";
 import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
+import { shippedSchema } from "../shipped-schema.ts";
 
 type Schema = Record<string, unknown>;
 /** A key, and a file that has nothing but a value there, and the kinds that lead to it. */
@@ -24,10 +24,8 @@ const inAddresses = [
   `https://host.example/hook?a=b&api_key=${marked}`,
 ];
 
-function placesIn(name: string): Place[] {
-  const whole = JSON.parse(
-    readFileSync(join(import.meta.dirname, `../../schema/${name}.schema.json`), "utf8"),
-  ) as Schema;
+async function placesIn(name: string): Promise<Place[]> {
+  const whole = (await shippedSchema(name as SchemaKind)) as Schema;
   const below = (schema: Schema, kind: object = {}): Place[] => {
     const {
       $ref,
@@ -79,7 +77,7 @@ function placesIn(name: string): Place[] {
 const vocabulary = await loadKinds();
 const loaders: Readonly<Record<string, (text: string, mask: Mask) => unknown>> = {
   environment: (text, mask) => parseEnvironment(text, "file.yaml", { variables: {}, mask }),
-  scenario: (text) => loadScenario(text, { file: "file.yaml", vocabulary }),
+  drill: (text) => loadScenario(text, { file: "file.yaml", vocabulary }),
   suite: (text) => loadSuite(text, "file.yaml"),
   gameday: (text) => loadGameday(text, "file.yaml"),
 };
@@ -98,9 +96,9 @@ async function written(name: string, file: unknown): Promise<string> {
 
 describe("a marked secret", function () {
   this.timeout("2m");
-  for (const [name, fewest] of Object.entries({ environment: 150, scenario: 400, suite: 10, gameday: 25 })) {
+  for (const [name, fewest] of Object.entries({ environment: 150, drill: 400, suite: 10, gameday: 25 })) {
     it(`in an address is neither repeated nor recorded, at any key of the schema ${name}`, async () => {
-      const places = placesIn(name);
+      const places = await placesIn(name);
       assert.ok(places.length >= fewest, `${places.length} keys`);
       const leaks: string[] = [];
       for (const { key, file } of places)
@@ -113,7 +111,7 @@ describe("a marked secret", function () {
 
   it("is hidden as it is at each key of an environment that is called as secrets are", async () => {
     // The path of a file.
-    const places = placesIn("environment").filter(
+    const places = (await placesIn("environment")).filter(
       ({ key }) => isSecretName(key.split(".").at(-1)!) && !/(credentials|accessKeyId)$/.test(key),
     );
     assert.ok(places.length >= 9, `${places.length} keys`);

@@ -3,15 +3,13 @@ import { readdirSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import json from "../../reports/json.ts";
 import type { Entry } from "../../runner/journal/journal.ts";
-import type { JsonSchema } from "../../scenarios/json-schema.ts";
 import { judge } from "../judged.ts";
 import { violations } from "../scenarios/json-schema-validator.ts";
+import { shippedSchema } from "../shipped-schema.ts";
 import { anyRun } from "./any-run.ts";
 import { heldRun, sampleRuns } from "./sample-runs.ts";
 
-const shipped = JSON.parse(
-  readFileSync(new URL("../../schema/report.schema.json", import.meta.url), "utf8"),
-) as JsonSchema;
+const shipped = await shippedSchema("report");
 
 /** The same schema, but for keys that it doesn't know, which it lets through: here each has to be described. */
 function strict(schema: unknown): unknown {

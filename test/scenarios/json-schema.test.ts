@@ -5,20 +5,16 @@ import fc from "fast-check";
 import { parse } from "yaml";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
-import { drillJsonSchema, type JsonSchema } from "../../scenarios/json-schema.ts";
+import { drillJsonSchema } from "../../scenarios/json-schema.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { shippedSchema } from "../shipped-schema.ts";
 import { drillInput } from "./drill-arbitrary.ts";
 import { violations } from "./json-schema-validator.ts";
 import { goodDrill, vocabulary } from "./vocabulary.ts";
 
-describe("the JSON Schema of drills", () => {
-  let shipped: JsonSchema;
-  before(() => {
-    shipped = JSON.parse(
-      readFileSync(join(import.meta.dirname, "../../schema/scenario.schema.json"), "utf8"),
-    ) as JsonSchema;
-  });
+const [shipped, ofGamedays] = await Promise.all([shippedSchema("drill"), shippedSchema("gameday")]);
 
+describe("the JSON Schema of drills", () => {
   it("is one of draft 2020-12", () => assert.equal(shipped.$schema, "https://json-schema.org/draft/2020-12/schema"));
 
   it("accepts every drill of the catalogue", async () => {
@@ -81,13 +77,10 @@ describe("the JSON Schema of drills", () => {
 });
 
 describe("the JSON Schema of game days", () => {
-  const shipped = JSON.parse(
-    readFileSync(join(import.meta.dirname, "../../schema/gameday.schema.json"), "utf8"),
-  ) as JsonSchema;
   const example = readFileSync(join(import.meta.dirname, "../../docs/gameday.yaml"), "utf8");
 
   it("accepts the example of the guide, as the loader does", () => {
-    assert.deepEqual(violations(shipped, parse(example)), []);
+    assert.deepEqual(violations(ofGamedays, parse(example)), []);
     assert.ok(loadGameday(example, "docs/gameday.yaml").drills!.length > 3);
   });
 
@@ -98,7 +91,7 @@ describe("the JSON Schema of game days", () => {
       ["pause: 15m", "pause: 15", /^\/drills\/\d+\/pause/],
     ] as const) {
       assert.ok(example.includes(from));
-      assert.match(violations(shipped, parse(example.replace(from, to)))[0] ?? "accepted", where);
+      assert.match(violations(ofGamedays, parse(example.replace(from, to)))[0] ?? "accepted", where);
     }
   });
 });

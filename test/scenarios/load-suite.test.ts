@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { parse } from "yaml";
 import { isSuite, loadSuite, suiteOf } from "../../scenarios/load-suite.ts";
 import { ScenarioError } from "../../scenarios/load.ts";
+import { shippedSchema } from "../shipped-schema.ts";
 import { violations } from "./json-schema-validator.ts";
 
 const good = `name: before-a-change
@@ -183,11 +182,9 @@ describe("loading a suite", () => {
   });
 });
 
-describe("the JSON Schema of suites", () => {
-  const shipped = JSON.parse(
-    readFileSync(join(import.meta.dirname, "../../schema/suite.schema.json"), "utf8"),
-  ) as Record<string, unknown>;
+const shipped = await shippedSchema("suite");
 
+describe("the JSON Schema of suites", () => {
   it("accepts a suite, and not what is no suite", () => {
     assert.deepEqual(violations(shipped, parse(good)), []);
     assert.match(violations(shipped, parse(good.replace("repeat: 10", "repat: 10")))[0] ?? "", /repat is not allowed/);
