@@ -16,7 +16,7 @@ import { environmentSchema } from "../runner/environment/environment.ts";
 import { openJournal } from "../runner/journal/journal-file.ts";
 import { startWatching } from "../runner/execution/run-probes.ts";
 import { loadKinds } from "../runner/kinds/kinds.ts";
-import { connect } from "../runner/platform/clients/connect.ts";
+import { connect } from "../runner/platform/clients.ts";
 import type { Scenario } from "../scenarios/schema.ts";
 import { makeStream, startLocalNats } from "../test/e2e/local-nats.ts";
 import { printFigures } from "./figures.ts";

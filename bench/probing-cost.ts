@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { journalWords } from "../reports/words/journal.ts";
-import { connect } from "../runner/platform/clients/connect.ts";
+import { connect } from "../runner/platform/clients.ts";
 import { realClock } from "../runner/core/clock.ts";
 import { environmentSchema } from "../runner/environment/environment.ts";
 import { keepHeapSmall } from "../runner/core/heap.ts";

@@ -101,7 +101,7 @@ const KEPT: { packages: RegExp; place: string; why: string }[] = [
   },
   {
     packages: /^(@aws-sdk\/|@smithy\/|@kubernetes\/|etcd3$)/,
-    place: "runner/platform/clients/",
+    place: "runner/platform/",
     why: "a client there hides the SDK's retries, errors and weight from the rest",
   },
   {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, createWriteStream } from "node:fs";
 import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Row } from "../../runner/platform/clients/etcd-data.ts";
+import type { Row } from "../../runner/platform/etcd/data.ts";
 import { checkEtcd } from "../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../runner/consistency/read-history.ts";
 import { historyVersion, recordLine, type OperationRecord } from "../../runner/consistency/records.ts";

@@ -12,8 +12,8 @@ import { startWatching } from "../../runner/execution/run-probes.ts";
 import { openJournal } from "../../runner/journal/journal-file.ts";
 import type { Entry } from "../../runner/journal/journal.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { connect } from "../../runner/platform/clients/connect.ts";
-import type { KubernetesRequest } from "../../runner/platform/clients/kubernetes-connection.ts";
+import { connect } from "../../runner/platform/clients.ts";
+import type { KubernetesRequest } from "../../runner/platform/kubernetes/connection.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 
 export interface ProbeCost {

@@ -4,10 +4,10 @@ import { keepHeapSmall } from "../../runner/core/heap.ts";
 import { arrivalsAt } from "../../runner/execution/traffic/arrivals.ts";
 import { startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
 import { Latencies } from "../../runner/judging/traffic/latencies.ts";
-import { connectDns } from "../../runner/platform/clients/dns.ts";
-import { lookupBy } from "../../runner/platform/clients/http-lookup.ts";
-import { httpSender } from "../../runner/platform/clients/http-sender.ts";
-import { openPatterns } from "../../runner/platform/clients/patterns.ts";
+import { connectDns } from "../../runner/platform/dns.ts";
+import { lookupBy } from "../../runner/platform/lookup.ts";
+import { httpSender } from "../../runner/platform/http/sender.ts";
+import { openPatterns } from "../../runner/platform/patterns.ts";
 import { requestSchema } from "../../scenarios/traffic.ts";
 import { measure, type Measured } from "./measured.ts";
 

@@ -4,8 +4,8 @@ import { parse } from "yaml";
 import { realClock } from "../../runner/core/clock.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
-import { connect } from "../../runner/platform/clients/connect.ts";
-import type { MachineRef } from "../../runner/platform/clients/machine-way.ts";
+import { connect } from "../../runner/platform/clients.ts";
+import type { MachineRef } from "../../runner/platform/machines/way.ts";
 
 export interface Reached {
   readonly commandMs: number;

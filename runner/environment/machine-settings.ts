@@ -23,7 +23,7 @@ export const machinesSchema = z
 export const usualWayImage =
   "docker.io/library/busybox:1.37.0@sha256:a7dbc319b1438115a207e11930dc4bb3e643dcb3ec0bdd694bb36cd8fad289ec";
 
-/** How commands get onto machines. Each way is a file in `runner/platform/clients/`: `machine-ssh.ts` is `ssh`. */
+/** How commands get onto machines. Each way is a file in `runner/platform/machines/`: `ssh.ts` is `ssh`. */
 export const reachSchema = z
   .strictObject({
     ssh: z

@@ -8,10 +8,10 @@ import {
   type Inventory,
   type Node,
 } from "../core/index.ts";
-import type { Ec2Instance } from "./clients/ec2.ts";
-import { hostsOf, isAmong } from "./clients/etcd-address.ts";
-import { resources } from "./clients/kubernetes-list.ts";
-import { whereToList } from "./clients/kubernetes-review.ts";
+import type { Ec2Instance } from "./aws/ec2.ts";
+import { hostsOf, isAmong } from "./etcd/address.ts";
+import { resources } from "./kubernetes/list.ts";
+import { whereToList } from "./kubernetes/review.ts";
 import { discoverEtcd } from "./etcd-discovery.ts";
 import type { World } from "./world.ts";
 

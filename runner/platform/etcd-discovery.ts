@@ -7,10 +7,10 @@ import {
   type EtcdMember,
   type EtcdState,
 } from "../core/index.ts";
-import { hostOf, portOf } from "./clients/etcd-address.ts";
-import type { EtcdSelf } from "./clients/etcd-data.ts";
-import { EtcdFailure, otherCluster } from "./clients/etcd-failure.ts";
-import type { EtcdListed, EtcdMemberClient } from "./clients/etcd.ts";
+import { hostOf, portOf } from "./etcd/address.ts";
+import type { EtcdSelf } from "./etcd/data.ts";
+import { EtcdFailure, otherCluster } from "./etcd/failure.ts";
+import type { EtcdListed, EtcdMemberClient } from "./etcd/client.ts";
 import { etcdRefusals } from "./identity.ts";
 import type { World } from "./world.ts";
 

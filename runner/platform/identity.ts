@@ -1,6 +1,6 @@
 import type { Inventory } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { isCluster } from "./clients/etcd-data.ts";
+import { isCluster } from "./etcd/data.ts";
 import type { World } from "./world.ts";
 
 /** The platform's identity, according to its APIs. Undefined: the environment file doesn't call for it. */

@@ -1,5 +1,5 @@
 import type { Group, Instance, Volume } from "../core/index.ts";
-import type { Activity } from "./clients/auto-scaling.ts";
+import type { Activity } from "./aws/auto-scaling.ts";
 
 /** Instances and groups as they were at some moment between the two times, on `Clock.now`. */
 export interface PlatformView {

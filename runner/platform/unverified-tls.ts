@@ -1,7 +1,7 @@
 import { addressesIn, type Environment } from "../environment/index.ts";
-import { configuredEndpoints } from "./clients/aws-endpoints.ts";
-import { isLoopback } from "./clients/loopback.ts";
-import type { Variables } from "./clients/proxy.ts";
+import { configuredEndpoints } from "./aws/endpoints.ts";
+import { isLoopback } from "./loopback.ts";
+import type { Variables } from "./proxy.ts";
 import type { World } from "./world.ts";
 
 /** A connection whose peer is not verified. */

@@ -1,5 +1,5 @@
 import type { Clock, Inventory } from "../core/index.ts";
-import { versionOf } from "./clients/kubernetes-review.ts";
+import { versionOf } from "./kubernetes/review.ts";
 import type { Identity } from "./identity.ts";
 import { ifTold } from "./who-we-are.ts";
 import type { World } from "./world.ts";

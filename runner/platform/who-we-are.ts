@@ -1,7 +1,7 @@
 import { Refused, withDeadline, type Clock, type Grantor } from "../core/index.ts";
-import { isDenied } from "./clients/aws-codes.ts";
-import { KubernetesFailure } from "./clients/kubernetes-failure.ts";
-import { whoAreWe } from "./clients/kubernetes-review.ts";
+import { isDenied } from "./aws/codes.ts";
+import { KubernetesFailure } from "./kubernetes/failure.ts";
+import { whoAreWe } from "./kubernetes/review.ts";
 import type { World } from "./world.ts";
 
 /** Our identity on each platform; omitted if it isn't reported. */

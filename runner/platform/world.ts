@@ -1,4 +1,4 @@
-import type { connect } from "./clients/connect.ts";
+import type { connect } from "./clients.ts";
 
 /** The platform that the environment file names, reached through its APIs: a client for each, created on first use. */
 export type World = Readonly<ReturnType<typeof connect>>;

@@ -29,9 +29,7 @@ export const oneFile = (root: string): Plugin => ({
       };
     });
     onResolve({ filter: /./ }, ({ path, kind, importer }) =>
-      kind === "dynamic-import" && importer.includes("/runner/platform/clients/")
-        ? { path, namespace: "elsewhere" }
-        : null,
+      kind === "dynamic-import" && importer.includes("/runner/platform/") ? { path, namespace: "elsewhere" } : null,
     );
     onLoad({ filter: /./, namespace: "elsewhere" }, ({ path }) => ({
       contents: `throw new Error(${JSON.stringify(`${path} is not part of this command`)});`,

@@ -3,9 +3,9 @@ import { builtinModules, createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { OnLoadResult, Plugin } from "esbuild";
 import protobuf from "protobufjs";
-import { led } from "../../runner/platform/clients/kubernetes-library.ts";
+import { led } from "../../runner/platform/kubernetes/library.ts";
 
-const clients = "runner/platform/clients";
+const clients = "runner/platform";
 const isBuiltIn = new Set(builtinModules);
 const builtIn = (path: string): string | undefined =>
   [path.replace(/^node:/, ""), path].find((name) => isBuiltIn.has(name));
@@ -58,7 +58,7 @@ export const packages = (root: string): Plugin => ({
     );
     onLoad({ filter: /./, namespace: "used" }, ({ path }): OnLoadResult => {
       words ??= new Set(
-        globSync(`${clients}/*.ts`, { cwd: root }).flatMap(
+        globSync(`${clients}/**/*.ts`, { cwd: root }).flatMap(
           (file) => readFileSync(join(root, file), "utf8").match(/\w+/g) ?? [],
         ),
       );
@@ -83,14 +83,14 @@ export const packages = (root: string): Plugin => ({
       };
     });
 
-    // As kubernetes-library.ts redirects the library's imports in a checkout.
+    // As kubernetes/library.ts redirects the library's imports in a checkout.
     onResolve({ filter: new RegExp(`^(${Object.keys(led).join("|")})$`) }, ({ path, importer }) => {
       const [, file] = /\/@kubernetes\/client-node\/dist\/(.+)$/.exec(importer) ?? [];
       const less = led[path]!;
-      return file?.endsWith(less.from) ? { path: join(root, clients, `${less.to}.ts`) } : null;
+      return file?.endsWith(less.from) ? { path: join(root, clients, "kubernetes", less.to) } : null;
     });
     onResolve({ filter: /^(undici|socks)/ }, ({ path, importer, kind, pluginData }) =>
-      pluginData !== "resolved" && importer.endsWith("/kubernetes-transports.ts")
+      pluginData !== "resolved" && importer.endsWith("/platform/kubernetes/transports.ts")
         ? resolve(path, {
             kind,
             resolveDir: dirname(require.resolve("@kubernetes/client-node")),

@@ -1,5 +1,5 @@
-import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/clients/etcd.ts";
+import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/etcd/client.ts";
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 
 /** The nine members on the machines of a platform in memory: each answers while its machine runs. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import type { z } from "zod";
 import { realClock } from "../../runner/core/clock.ts";
-import { connect } from "../../runner/platform/clients/connect.ts";
+import { connect } from "../../runner/platform/clients.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { ExpectedError } from "../../runner/core/errors.ts";
 import { drillWithProbe } from "../../runner/kinds/example-drill.ts";

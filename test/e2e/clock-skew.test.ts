@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import clockSkew from "../../runner/faults/clock-skew.ts";
-import { clientOf } from "../../runner/platform/clients/machines.ts";
+import { clientOf } from "../../runner/platform/machines/client.ts";
 import { faultHere } from "./fault-here.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 

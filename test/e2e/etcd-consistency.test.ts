@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startEtcdLayer } from "../../lab/lies/etcd-layer.ts";
-import { connect } from "../../runner/platform/clients/connect.ts";
+import { connect } from "../../runner/platform/clients.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { costOf } from "../../runner/consistency/cost.ts";
 import { checkEtcd } from "../../runner/consistency/etcd/check.ts";

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "../../runner/platform/clients/connect.ts";
-import { connectDns } from "../../runner/platform/clients/dns.ts";
-import { connectEtcd } from "../../runner/platform/clients/etcd.ts";
+import { connect } from "../../runner/platform/clients.ts";
+import { connectDns } from "../../runner/platform/dns.ts";
+import { connectEtcd } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";

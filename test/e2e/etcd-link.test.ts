@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connectEtcd, type EtcdFleet } from "../../runner/platform/clients/etcd.ts";
+import { connectEtcd, type EtcdFleet } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { createMask } from "../../runner/core/mask.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Answer } from "../../runner/core/answer.ts";
-import { connect } from "../../runner/platform/clients/connect.ts";
-import type { EtcdFleet } from "../../runner/platform/clients/etcd.ts";
+import { connect } from "../../runner/platform/clients.ts";
+import type { EtcdFleet } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import type { Milestone } from "../../runner/journal/journal.ts";

@@ -11,8 +11,8 @@ import { credsAuthenticator, type ConnectionOptions } from "@nats-io/transport-n
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
-import { connect } from "../../runner/platform/clients/connect.ts";
-import { readStream } from "../../runner/platform/clients/nats-reader.ts";
+import { connect } from "../../runner/platform/clients.ts";
+import { readStream } from "../../runner/platform/events/nats-reader.ts";
 import { writeCertificates } from "./certificates.ts";
 import type { KafkaLogin } from "./kafka-sasl.ts";
 import { startMockKafka } from "./local-kafka.ts";

@@ -1,6 +1,6 @@
 import { realClock } from "../../runner/core/clock.ts";
-import { reachLocal } from "../../runner/platform/clients/machine-local.ts";
-import { clientOf } from "../../runner/platform/clients/machines.ts";
+import { reachLocal } from "../../runner/platform/machines/local.ts";
+import { clientOf } from "../../runner/platform/machines/client.ts";
 import type { Fault } from "../../runner/kinds/fault.ts";
 import { FakeAws } from "../runner/faults/fake-aws.ts";
 import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Change } from "../../runner/platform/changes.ts";
-import type { KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
+import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 

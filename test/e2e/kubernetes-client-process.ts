@@ -1,5 +1,5 @@
 import { realClock } from "../../runner/core/clock.ts";
-import { watchCluster } from "../../runner/platform/clients/kubernetes-watches.ts";
+import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 
 /**

@@ -8,12 +8,12 @@ import {
   isGone,
   isNotStarted,
   isPassing,
-} from "../../runner/platform/clients/kubernetes-failure.ts";
-import type { KubernetesConnection } from "../../runner/platform/clients/kubernetes-connection.ts";
-import { listAll, resources } from "../../runner/platform/clients/kubernetes-list.ts";
-import type { PodRef } from "../../runner/platform/clients/kubernetes-pods.ts";
-import { mayWe, versionOf, whoAreWe } from "../../runner/platform/clients/kubernetes-review.ts";
-import type { KubernetesClient, V1EndpointSlice } from "../../runner/platform/clients/kubernetes.ts";
+} from "../../runner/platform/kubernetes/failure.ts";
+import type { KubernetesConnection } from "../../runner/platform/kubernetes/connection.ts";
+import { listAll, resources } from "../../runner/platform/kubernetes/list.ts";
+import type { PodRef } from "../../runner/platform/kubernetes/pods.ts";
+import { mayWe, versionOf, whoAreWe } from "../../runner/platform/kubernetes/review.ts";
+import type { KubernetesClient, V1EndpointSlice } from "../../runner/platform/kubernetes/client.ts";
 import { patiently } from "../../runner/recovery/ownership-annotations.ts";
 import { openWire } from "./cut-connections.ts";
 import { connectTo, withClient } from "./kubernetes-clients.ts";

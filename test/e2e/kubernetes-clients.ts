@@ -1,7 +1,7 @@
 import { realClock } from "../../runner/core/clock.ts";
 import { createMask } from "../../runner/core/mask.ts";
-import type { KubernetesOptions } from "../../runner/platform/clients/kubernetes-connection.ts";
-import { connectKubernetes, type KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
+import type { KubernetesOptions } from "../../runner/platform/kubernetes/connection.ts";
+import { connectKubernetes, type KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 
 /** Our client, by a kubeconfig of a local API server. */
 export function connectTo(kubeconfig: string, options: Partial<KubernetesOptions> = {}): Promise<KubernetesClient> {

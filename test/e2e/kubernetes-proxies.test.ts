@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import { KubernetesFailure } from "../../runner/platform/clients/kubernetes-failure.ts";
+import { KubernetesFailure } from "../../runner/platform/kubernetes/failure.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Change, ClusterWatch, WatchedCollection, WatchedPod } from "../../runner/core/cluster-watch.ts";
-import { snapshotOf } from "../../runner/platform/clients/kubernetes-check.ts";
-import type { KubernetesConnection, KubernetesRequest } from "../../runner/platform/clients/kubernetes-connection.ts";
-import { watchCluster } from "../../runner/platform/clients/kubernetes-watches.ts";
+import { snapshotOf } from "../../runner/platform/kubernetes/check.ts";
+import type { KubernetesConnection, KubernetesRequest } from "../../runner/platform/kubernetes/connection.ts";
+import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
 import { realClock } from "../../runner/core/clock.ts";
 import { openWire, type Wire } from "./cut-connections.ts";
 import { connectTo } from "./kubernetes-clients.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { realClock } from "../../runner/core/clock.ts";
-import type { KubernetesConnection } from "../../runner/platform/clients/kubernetes-connection.ts";
+import type { KubernetesConnection } from "../../runner/platform/kubernetes/connection.ts";
 import { lockStore, takeLock } from "../../runner/recovery/lock/lock.ts";
 import type { LockStore } from "../../runner/recovery/lock/record.ts";
 import type { World } from "../../runner/platform/world.ts";

@@ -3,10 +3,10 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
-import { reachLocal } from "../../runner/platform/clients/machine-local.ts";
-import { runThrough } from "../../runner/platform/clients/machine-shell.ts";
-import { clientOf } from "../../runner/platform/clients/machines.ts";
-import type { MachineChange } from "../../runner/platform/clients/machine-changes.ts";
+import { reachLocal } from "../../runner/platform/machines/local.ts";
+import { runThrough } from "../../runner/platform/machines/shell.ts";
+import { clientOf } from "../../runner/platform/machines/client.ts";
+import type { MachineChange } from "../../runner/platform/machines/changes.ts";
 
 const machines = clientOf(reachLocal(process.env));
 const here = { id: "here", name: "here" };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { clientOf } from "../../runner/platform/clients/machines.ts";
+import { clientOf } from "../../runner/platform/machines/client.ts";
 import { faultHere } from "./fault-here.ts";
 import { clockBefore, onOwnKernel, ownUnits } from "./fault-table.ts";
 import { openWay, ways } from "./own-kernel-ways.ts";

@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Node } from "../../runner/core/index.ts";
 import { realClock } from "../../runner/core/clock.ts";
-import { reachByKubernetes } from "../../runner/platform/clients/machine-kubernetes.ts";
-import { readsScript } from "../../runner/platform/clients/machine-shell.ts";
-import { reachBySsh } from "../../runner/platform/clients/machine-ssh.ts";
-import { reachBySsm } from "../../runner/platform/clients/machine-ssm.ts";
-import type { KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
-import type { MachineWay } from "../../runner/platform/clients/machine-way.ts";
+import { reachByKubernetes } from "../../runner/platform/machines/kubernetes.ts";
+import { readsScript } from "../../runner/platform/machines/shell.ts";
+import { reachBySsh } from "../../runner/platform/machines/ssh.ts";
+import { reachBySsm } from "../../runner/platform/machines/ssm.ts";
+import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
+import type { MachineWay } from "../../runner/platform/machines/way.ts";
 import type { OwnMachine } from "./own-kernel.ts";
 
 export const ways = ["ssh", "ssm", "kubernetes", "local"] as const;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { Answer } from "../../runner/core/answer.ts";
-import { connect } from "../../runner/platform/clients/connect.ts";
+import { connect } from "../../runner/platform/clients.ts";
 import { realClock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import type { World } from "../../runner/platform/world.ts";
-import { startServer, type TestServer } from "../runner/platform/clients/http-server.ts";
+import { startServer, type TestServer } from "../runner/platform/http/server.ts";
 import { sampleContext } from "../runner/probes/sample-fleet.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";
 import { startLocalPrometheus, type LocalPrometheus } from "./local-prometheus.ts";

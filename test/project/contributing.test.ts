@@ -40,7 +40,7 @@ describe("the guide in CONTRIBUTING.md", () => {
         JSON.stringify({
           extends: "./tsconfig.json",
           include: [],
-          files: [...added, "runner/platform/clients/connect.ts"],
+          files: [...added, "runner/platform/clients.ts"],
         }),
       );
       const { status, stdout } = spawnSync(

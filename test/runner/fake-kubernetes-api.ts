@@ -1,6 +1,6 @@
-import { KubernetesFailure } from "../../runner/platform/clients/kubernetes-failure.ts";
-import type { KubernetesRequest } from "../../runner/platform/clients/kubernetes-connection.ts";
-import type { KubernetesApi } from "../../runner/platform/clients/kubernetes-watch.ts";
+import { KubernetesFailure } from "../../runner/platform/kubernetes/failure.ts";
+import type { KubernetesRequest } from "../../runner/platform/kubernetes/connection.ts";
+import type { KubernetesApi } from "../../runner/platform/kubernetes/watch.ts";
 import type { Clock } from "../../runner/core/clock.ts";
 
 export interface RawObject {

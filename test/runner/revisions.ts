@@ -1,6 +1,6 @@
-import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from "../../runner/platform/clients/etcd-data.ts";
-import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdStore, ReadOptions, WatchListener } from "../../runner/platform/clients/etcd-store.ts";
+import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from "../../runner/platform/etcd/data.ts";
+import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
+import type { EtcdStore, ReadOptions, WatchListener } from "../../runner/platform/etcd/store.ts";
 import type { SimulatedClock } from "./simulated-clock.ts";
 
 /** What a key held from a revision on; without a value, it was deleted then. */

@@ -1,7 +1,7 @@
 import type { Rng } from "../../runner/core/rng.ts";
 import type { Clock } from "../../runner/core/clock.ts";
-import { codeOf } from "../../runner/platform/clients/aws-codes.ts";
-import { explain } from "../../runner/platform/clients/aws.ts";
+import { codeOf } from "../../runner/platform/aws/codes.ts";
+import { explain } from "../../runner/platform/aws/sdk.ts";
 import { failure } from "../runner/faults/fake-kubernetes.ts";
 import type { Moment, Weather } from "./life.ts";
 import type { SimulatedProcess } from "./process.ts";

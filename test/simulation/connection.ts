@@ -2,9 +2,9 @@ import type {
   CallOptions,
   KubernetesConnection,
   KubernetesRequest,
-} from "../../runner/platform/clients/kubernetes-connection.ts";
-import { resources } from "../../runner/platform/clients/kubernetes-list.ts";
-import type { KubernetesClient } from "../../runner/platform/clients/kubernetes.ts";
+} from "../../runner/platform/kubernetes/connection.ts";
+import { resources } from "../../runner/platform/kubernetes/list.ts";
+import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 import type { FakeKubernetesApi } from "../runner/fake-kubernetes-api.ts";
 import { failure } from "../runner/faults/fake-kubernetes.ts";
 import type { SimulatedProcess } from "./process.ts";

@@ -1,8 +1,8 @@
 import type { Rng } from "../../runner/core/rng.ts";
 import type { EtcdAlarm } from "../../runner/core/inventory.ts";
-import type { EtcdSelf } from "../../runner/platform/clients/etcd-data.ts";
-import { EtcdFailure } from "../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/clients/etcd.ts";
+import type { EtcdSelf } from "../../runner/platform/etcd/data.ts";
+import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/etcd/client.ts";
 import { Revisions, type Way } from "../runner/revisions.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import type { SimulatedProcess } from "./process.ts";

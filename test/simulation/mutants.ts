@@ -180,25 +180,25 @@ export const mutants: readonly Mutant[] = [
   // These are between a client's method and the service: only lives with the real clients can show them.
   {
     name: "an answer that is not whole is believed",
-    file: "runner/platform/clients/aws.ts",
+    file: "runner/platform/aws/sdk.ts",
     code: 'requireWholeAnswer(actionOf(context), await next(args), headers["content-type"]?.includes("json"))',
     instead: "next(args)",
   },
   {
     name: "an eviction that is only asked about is made",
-    file: "runner/platform/clients/kubernetes-pods.ts",
+    file: "runner/platform/kubernetes/pods.ts",
     code: 'path, body, ...(dryRun ? { query: { dryRun: "All" } } : {}) }',
     instead: "path, body }",
   },
   {
     name: "of a list of Kubernetes the first page is read",
-    file: "runner/platform/clients/kubernetes-list.ts",
+    file: "runner/platform/kubernetes/list.ts",
     code: "metadata?.continue ? ask(metadata.continue) : undefined",
     instead: "undefined",
   },
   {
     name: "of several pages of machines the first is read",
-    file: "runner/platform/clients/ec2.ts",
+    file: "runner/platform/aws/ec2.ts",
     code: "found.push(...Instances.map(toInstance));",
     instead: "found.push(...Instances.map(toInstance));\n          break;",
   },

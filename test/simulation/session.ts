@@ -1,4 +1,4 @@
-import type { StsClient } from "../../runner/platform/clients/sts.ts";
+import type { StsClient } from "../../runner/platform/aws/sts.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import type { Weather } from "./life.ts";
 

@@ -11,7 +11,7 @@ import { createMask } from "../../../runner/core/mask.ts";
 import { seeded, seedFor } from "../../../runner/core/rng.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { Forecast } from "../../../runner/forecast/report.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../runner/platform/clients.ts";
 import { Chance } from "../../../test/simulation/chance.ts";
 import type { Claimed } from "../tally.ts";
 import { countAnswers, doorsOf, type Door } from "./ask.ts";

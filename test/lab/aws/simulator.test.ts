@@ -3,7 +3,7 @@ import { GetCallerIdentityCommand } from "@aws-sdk/client-sts";
 import type { PolicyDocument } from "../../../lab/aws/index.ts";
 import { realClock } from "../../../runner/core/clock.ts";
 import { createMask } from "../../../runner/core/mask.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../runner/platform/clients.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { accountId, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";

@@ -3,8 +3,8 @@ import type { BalancerFleet, NodeSettings } from "../../../lab/balancer/settings
 import { realClock } from "../../../runner/core/clock.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
-import type { ZonalShiftClient } from "../../../runner/platform/clients/zonal-shift.ts";
+import { connect } from "../../../runner/platform/clients.ts";
+import type { ZonalShiftClient } from "../../../runner/platform/aws/zonal-shift.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { accountId, eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 

@@ -1,9 +1,9 @@
 import { letterOf } from "../../../runner/journal/journal.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { latencyEncoder } from "../../../runner/judging/traffic/latencies.ts";
-import type { Outcome, RequestWindow } from "../../../runner/platform/clients/request-outcome.ts";
+import type { Outcome, RequestWindow } from "../../../runner/platform/http/outcome.ts";
 import { rawWindow } from "../../../runner/judging/traffic/raw-window.ts";
-import { valueOfWindow } from "../../../runner/platform/clients/request-windows.ts";
+import { valueOfWindow } from "../../../runner/platform/http/windows.ts";
 import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
 import { judge } from "../../judged.ts";
 import { drill, faultAtMs, JournalBuilder } from "../../runner/journal-builder.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { findingInWords } from "../../../reports/words/findings.ts";
-import type { WatchEvent } from "../../../runner/platform/clients/etcd-data.ts";
+import type { WatchEvent } from "../../../runner/platform/etcd/data.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { checkEtcd } from "../../../runner/consistency/etcd/check.ts";
 import type { HistoryRecord, OperationRecord } from "../../../runner/consistency/records.ts";

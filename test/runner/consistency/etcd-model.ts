@@ -1,4 +1,4 @@
-import type { Compare, Kv, Row, Step, StepAnswer } from "../../../runner/platform/clients/etcd-data.ts";
+import type { Compare, Kv, Row, Step, StepAnswer } from "../../../runner/platform/etcd/data.ts";
 import type { OperationRecord } from "../../../runner/consistency/records.ts";
 
 type Held = { value: string; mod: number; create: number; version: number; lease: string | undefined };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Kv, Row } from "../../../runner/platform/clients/etcd-data.ts";
+import type { Kv, Row } from "../../../runner/platform/etcd/data.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { judgeEtcd } from "../../../runner/consistency/etcd/linearizability.ts";
 import { BadRecord, type GetRecord, type OperationRecord } from "../../../runner/consistency/records.ts";

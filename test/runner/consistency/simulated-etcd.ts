@@ -1,4 +1,4 @@
-import type { Compare, Step } from "../../../runner/platform/clients/etcd-data.ts";
+import type { Compare, Step } from "../../../runner/platform/etcd/data.ts";
 import type { OperationRecord } from "../../../runner/consistency/records.ts";
 import { seeded, type Rng } from "../../../runner/core/rng.ts";
 import { ModelEtcd } from "./etcd-model.ts";

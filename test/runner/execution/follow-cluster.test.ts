@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { journalWords } from "../../../reports/words/journal.ts";
-import { watchCluster } from "../../../runner/platform/clients/kubernetes-watches.ts";
+import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import { followCluster } from "../../../runner/execution/follow-cluster.ts";
 import type { Milestone } from "../../../runner/journal/journal.ts";
 import type { Target } from "../../../runner/core/plan.ts";

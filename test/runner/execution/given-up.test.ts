@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { journalWords } from "../../../reports/words/journal.ts";
 import type { Cluster, Pod, Target } from "../../../runner/core/index.ts";
 import { failedJobs, failedRefreshes } from "../../../runner/execution/given-up.ts";
-import { refusal } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import type { KubernetesClient } from "../../../runner/platform/index.ts";
-import { startQueryServer, type Said } from "../platform/clients/query-server.ts";
-import { worldAt } from "../platform/clients/world-at.ts";
+import { startQueryServer, type Said } from "../platform/monitoring/query-server.ts";
+import { worldAt } from "../platform/aws/world-at.ts";
 
 const pod: Target = {
   kind: "pod",

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Activity } from "../../../runner/platform/clients/auto-scaling.ts";
+import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
 import type { Target } from "../../../runner/core/plan.ts";
 import { scalingActivities } from "../../../runner/execution/scaling-activities.ts";
 import { simulatedClock } from "../simulated-clock.ts";

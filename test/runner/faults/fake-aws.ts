@@ -1,10 +1,10 @@
-import { isIpv6, ruleText, type AclRule } from "../../../runner/platform/clients/acl-rule.ts";
-import type { AutoScalingClient } from "../../../runner/platform/clients/auto-scaling.ts";
-import type { PublishedEvent } from "../../../runner/platform/clients/event-log.ts";
-import type { FilterMap } from "../../../runner/platform/clients/ec2-connection.ts";
-import type { InstancesCall } from "../../../runner/platform/clients/ec2-machines.ts";
-import type { NetworkAcl, NetworkInterface, SecurityGroup } from "../../../runner/platform/clients/ec2-network.ts";
-import type { Ec2Client, Ec2Instance } from "../../../runner/platform/clients/ec2.ts";
+import { isIpv6, ruleText, type AclRule } from "../../../runner/platform/aws/acl-rule.ts";
+import type { AutoScalingClient } from "../../../runner/platform/aws/auto-scaling.ts";
+import type { PublishedEvent } from "../../../runner/platform/events/event-log.ts";
+import type { FilterMap } from "../../../runner/platform/aws/ec2-connection.ts";
+import type { InstancesCall } from "../../../runner/platform/aws/ec2-machines.ts";
+import type { NetworkAcl, NetworkInterface, SecurityGroup } from "../../../runner/platform/aws/ec2-network.ts";
+import type { Ec2Client, Ec2Instance } from "../../../runner/platform/aws/ec2.ts";
 import type { Clock } from "../../../runner/core/clock.ts";
 import type { Group, Instance, Volume } from "../../../runner/core/inventory.ts";
 import { matchesPattern, matchesPatterns } from "../../../runner/core/names-and-tags.ts";
@@ -13,7 +13,7 @@ import type {
   LoadBalancingClient,
   RegisteredTarget,
   TargetGroup,
-} from "../../../runner/platform/clients/load-balancing.ts";
+} from "../../../runner/platform/aws/load-balancing.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { copyOf } from "../copy-of.ts";
 import { nothingWritten, sampleEnvironment, samplePlatform, zones } from "../sample-platform.ts";

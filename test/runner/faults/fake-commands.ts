@@ -1,4 +1,4 @@
-import type { CommandMark, CommandsClient } from "../../../runner/platform/clients/commands.ts";
+import type { CommandMark, CommandsClient } from "../../../runner/platform/machines/commands.ts";
 
 /** What the sample environment file names: a program that cuts the power of machines, by a board in each of them. */
 export const sampleCommands = {

@@ -1,7 +1,7 @@
 import type { EtcdAlarm } from "../../../runner/core/inventory.ts";
-import { EtcdFailure } from "../../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdStore } from "../../../runner/platform/clients/etcd-store.ts";
-import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/clients/etcd.ts";
+import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
+import type { EtcdStore } from "../../../runner/platform/etcd/store.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
 import { samplePlatform } from "../sample-platform.ts";
 
 /** An etcd of three members that knows alarms and keys: with an alarm it refuses writes, and takes deletions. */

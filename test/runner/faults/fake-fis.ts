@@ -1,4 +1,4 @@
-import { readExperiment, readTemplate, type Chosen, type FisClient } from "../../../runner/platform/clients/fis.ts";
+import { readExperiment, readTemplate, type Chosen, type FisClient } from "../../../runner/platform/aws/fis.ts";
 
 interface Machine {
   readonly id: string;

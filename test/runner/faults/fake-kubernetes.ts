@@ -1,5 +1,5 @@
-import type { KubernetesObject, ObjectRef } from "../../../runner/platform/clients/kubernetes-changes.ts";
-import { KubernetesFailure, refusal } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import type { KubernetesObject, ObjectRef } from "../../../runner/platform/kubernetes/changes.ts";
+import { KubernetesFailure, refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import {
   daemonSetOf,
   deploymentOf,
@@ -7,8 +7,8 @@ import {
   nodeOf,
   podOf,
   statefulSetOf,
-} from "../../../runner/platform/clients/kubernetes-objects.ts";
-import type { KubernetesClient } from "../../../runner/platform/clients/kubernetes.ts";
+} from "../../../runner/platform/kubernetes/objects.ts";
+import type { KubernetesClient } from "../../../runner/platform/kubernetes/client.ts";
 import type { Cluster } from "../../../runner/core/cluster.ts";
 import { delayKeys } from "../../../runner/faults/shared/mesh-delay.ts";
 import { copyOf } from "../copy-of.ts";

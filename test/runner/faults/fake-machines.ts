@@ -1,6 +1,6 @@
-import { MachineUnreachable, type Ran } from "../../../runner/platform/clients/machine-shell.ts";
-import type { MachineRef } from "../../../runner/platform/clients/machine-way.ts";
-import type { MachinesClient } from "../../../runner/platform/clients/machines.ts";
+import { MachineUnreachable, type Ran } from "../../../runner/platform/machines/shell.ts";
+import type { MachineRef } from "../../../runner/platform/machines/way.ts";
+import type { MachinesClient } from "../../../runner/platform/machines/client.ts";
 
 /**
  * What is in force on machines, in memory: as the real client tells it, without running the scripts. Those have tests

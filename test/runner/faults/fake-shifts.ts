@@ -1,5 +1,5 @@
-import type { LoadBalancer } from "../../../runner/platform/clients/load-balancing.ts";
-import type { ZonalShift, ZonalShiftClient } from "../../../runner/platform/clients/zonal-shift.ts";
+import type { LoadBalancer } from "../../../runner/platform/aws/load-balancing.ts";
+import type { ZonalShift, ZonalShiftClient } from "../../../runner/platform/aws/zonal-shift.ts";
 import { tagsOfShift } from "../../../runner/recovery/zonal-shifts.ts";
 import { zones } from "../sample-platform.ts";
 

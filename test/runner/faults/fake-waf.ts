@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import type { HttpClient } from "../../../runner/platform/clients/http.ts";
-import type { HeaderRule, WafClient, WebAcl } from "../../../runner/platform/clients/waf.ts";
+import type { HttpClient } from "../../../runner/platform/http/client.ts";
+import type { HeaderRule, WafClient, WebAcl } from "../../../runner/platform/aws/waf.ts";
 
 /** The firewall of a platform in memory: one web ACL, before everything that can be asked. */
 export class FakeWaf {

@@ -11,7 +11,7 @@ import {
   ModifyInstanceAttributeCommand,
   RunInstancesCommand,
 } from "@aws-sdk/client-ec2";
-import { connect } from "../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../runner/platform/clients.ts";
 import { realClock } from "../../../runner/core/clock.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { Fault, InjectContext } from "../../../runner/kinds/fault.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "../../../runner/core/clock.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import type { KubernetesRequest } from "../../../runner/platform/clients/kubernetes-connection.ts";
-import { KubernetesFailure } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import type { KubernetesRequest } from "../../../runner/platform/kubernetes/connection.ts";
+import { KubernetesFailure } from "../../../runner/platform/kubernetes/failure.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeKubernetesApi } from "../fake-kubernetes-api.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { postJson } from "../../../runner/notifying/post.ts";
-import { startServer, type TestServer } from "../platform/clients/http-server.ts";
+import { startServer, type TestServer } from "../platform/http/server.ts";
 
 describe("posting a message", () => {
   let server: TestServer;

@@ -7,7 +7,7 @@ import { createClusterCertificates } from "../../../lab/kubernetes/certificates.
 import { endOfCredentials } from "../../../runner/planning/credentials-expiry.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { realClock } from "../../../runner/core/clock.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../runner/platform/clients.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 
 const minuteMs = 60_000;

@@ -24,7 +24,7 @@ import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { examine, type Diagnosis } from "../../../runner/planning/doctor.ts";
 import { inPolicies, statementsFor } from "../../../runner/planning/iam/policy.ts";
 import { rightsOf } from "../../../runner/planning/permissions.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../runner/platform/clients.ts";
 import { takeInventory } from "../../../runner/platform/discovery.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import {

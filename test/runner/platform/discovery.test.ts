@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DescribeInstancesCommand, RunInstancesCommand } from "@aws-sdk/client-ec2";
-import { connect } from "../../../runner/platform/clients/connect.ts";
-import type { EtcdFleet } from "../../../runner/platform/clients/etcd.ts";
+import { connect } from "../../../runner/platform/clients.ts";
+import type { EtcdFleet } from "../../../runner/platform/etcd/client.ts";
 import { realClock } from "../../../runner/core/clock.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { takeInventory } from "../../../runner/platform/discovery.ts";

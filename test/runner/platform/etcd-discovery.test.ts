@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { EtcdFailure, otherCluster } from "../../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdFleet } from "../../../runner/platform/clients/etcd.ts";
+import { EtcdFailure, otherCluster } from "../../../runner/platform/etcd/failure.ts";
+import type { EtcdFleet } from "../../../runner/platform/etcd/client.ts";
 import { discoverEtcd } from "../../../runner/platform/etcd-discovery.ts";
 import type { World } from "../../../runner/platform/world.ts";
 

@@ -6,7 +6,7 @@ import { realClock } from "../../../runner/core/clock.ts";
 import { Refused } from "../../../runner/core/errors.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { requireVerifiedTls } from "../../../runner/planning/verified-tls.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../runner/platform/clients.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 
 // No server is behind any of these addresses: only files and variables are read.

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { realClock } from "../../../runner/core/clock.ts";
-import { clientOn } from "../../../runner/platform/clients/kubernetes.ts";
+import { clientOn } from "../../../runner/platform/kubernetes/client.ts";
 import { whichPlatform } from "../../../runner/platform/which-platform.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
-import { connectTo, startKubernetesServer } from "./clients/kubernetes-server.ts";
+import { connectTo, startKubernetesServer } from "./kubernetes/server.ts";
 
 describe("what a platform is told by", () => {
   it("is whose it is, and of a lab, which is made anew each time, what it consists of", async function () {

@@ -1,7 +1,7 @@
 import type { Clock } from "../../../runner/core/clock.ts";
 import type { Rng } from "../../../runner/core/rng.ts";
-import { EtcdFailure } from "../../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/clients/etcd.ts";
+import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
 
 /** An etcd whose outage is known to the moment. Times on the clock, in milliseconds. */
 export interface FailingEtcd {

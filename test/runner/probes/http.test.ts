@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { connect } from "../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../runner/platform/clients.ts";
 import { realClock } from "../../../runner/core/clock.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { arrivalsAt } from "../../../runner/execution/traffic/arrivals.ts";
 import { startOpenLoop } from "../../../runner/execution/traffic/open-loop.ts";
-import type { RequestWindow } from "../../../runner/platform/clients/request-outcome.ts";
-import type { RequestSpec } from "../../../runner/platform/clients/http-request.ts";
-import { startServer } from "../platform/clients/http-server.ts";
+import type { RequestWindow } from "../../../runner/platform/http/outcome.ts";
+import type { RequestSpec } from "../../../runner/platform/http/request.ts";
+import { startServer } from "../platform/http/server.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { openOnCluster } from "./sample-cluster.ts";
 import { sampleContext } from "./sample-fleet.ts";

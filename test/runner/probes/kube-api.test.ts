@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { KubernetesFailure } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import { KubernetesFailure } from "../../../runner/platform/kubernetes/failure.ts";
 import kubeApi from "../../../runner/probes/kube-api.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { refused } from "../fake-kubernetes-api.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Instance } from "../../../runner/core/inventory.ts";
 import type { Change } from "../../../runner/platform/changes.ts";
-import type { Ec2Client } from "../../../runner/platform/clients/ec2.ts";
-import type { MachineRole } from "../../../runner/platform/clients/iam.ts";
-import type { BucketAccess } from "../../../runner/platform/clients/s3.ts";
+import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
+import type { MachineRole } from "../../../runner/platform/aws/iam.ts";
+import type { BucketAccess } from "../../../runner/platform/aws/s3.ts";
 import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import policyUnchanged from "../../../runner/probes/policy-unchanged.ts";

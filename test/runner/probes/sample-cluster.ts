@@ -1,10 +1,10 @@
 import { journalWords } from "../../../reports/words/journal.ts";
-import { watchCluster } from "../../../runner/platform/clients/kubernetes-watches.ts";
+import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";
 import { followHeartbeats } from "../../../runner/execution/heartbeats.ts";
 import { leasesOfNodes } from "../../../runner/kinds/rbac.ts";
-import type { AskablePod } from "../../../runner/platform/clients/pods.ts";
+import type { AskablePod } from "../../../runner/platform/kubernetes/pod-probing.ts";
 import type { Target } from "../../../runner/core/plan.ts";
 import type { OpenProbe, Probe, Turn } from "../../../runner/kinds/probe.ts";
 import type { World } from "../../../runner/platform/world.ts";

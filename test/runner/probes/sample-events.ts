@@ -1,5 +1,5 @@
 import type { Clock } from "../../../runner/core/clock.ts";
-import type { EventLog, PublishedEvent } from "../../../runner/platform/clients/event-log.ts";
+import type { EventLog, PublishedEvent } from "../../../runner/platform/events/event-log.ts";
 
 /** A log that does to events what a test tells it to. */
 export interface SampleEvents extends EventLog {

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import type { Answer } from "../../../runner/core/answer.ts";
 import type { Change } from "../../../runner/platform/changes.ts";
-import type { EtcdSelf } from "../../../runner/platform/clients/etcd-data.ts";
-import { EtcdFailure } from "../../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdFleet, EtcdListed, EtcdMemberClient } from "../../../runner/platform/clients/etcd.ts";
+import type { EtcdSelf } from "../../../runner/platform/etcd/data.ts";
+import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
+import type { EtcdFleet, EtcdListed, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
 import type { ClusterWatch } from "../../../runner/core/cluster-watch.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { openFile } from "../../../runner/journal/journal-file.ts";

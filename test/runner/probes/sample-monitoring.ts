@@ -3,8 +3,8 @@ import { realClock } from "../../../runner/core/clock.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
-import { startServer, type TestServer } from "../platform/clients/http-server.ts";
+import { connect } from "../../../runner/platform/clients.ts";
+import { startServer, type TestServer } from "../platform/http/server.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { sampleContext } from "./sample-fleet.ts";
 

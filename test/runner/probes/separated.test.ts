@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Pod } from "../../../runner/core/cluster.ts";
 import type { Instance } from "../../../runner/core/inventory.ts";
-import { MachineUnreachable } from "../../../runner/platform/clients/machine-shell.ts";
-import { clientOf } from "../../../runner/platform/clients/machines.ts";
+import { MachineUnreachable } from "../../../runner/platform/machines/shell.ts";
+import { clientOf } from "../../../runner/platform/machines/client.ts";
 import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import separated from "../../../runner/probes/separated.ts";

@@ -9,7 +9,7 @@ import type { UndoRecord } from "../../../runner/core/plan.ts";
 import { openJournal } from "../../../runner/journal/journal-file.ts";
 import { readJournal } from "../../../runner/journal/read-journal.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
-import { refusal } from "../../../runner/platform/clients/kubernetes-failure.ts";
+import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import {
   deleteLeftovers,

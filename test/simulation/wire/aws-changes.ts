@@ -5,9 +5,9 @@ import { AwsError } from "../../../lab/aws/protocol/errors.ts";
 import type { Params } from "../../../lab/aws/protocol/params.ts";
 import type { XmlObject } from "../../../lab/aws/protocol/xml.ts";
 import type { AclEntry } from "../../../lab/aws/state.ts";
-import type { AclRule } from "../../../runner/platform/clients/acl-rule.ts";
-import type { AutoScalingClient } from "../../../runner/platform/clients/auto-scaling.ts";
-import type { Ec2Client } from "../../../runner/platform/clients/ec2.ts";
+import type { AclRule } from "../../../runner/platform/aws/acl-rule.ts";
+import type { AutoScalingClient } from "../../../runner/platform/aws/auto-scaling.ts";
+import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
 import type { FakeAws } from "../../runner/faults/fake-aws.ts";
 
 /** The platform in memory, and its own clients, which change it. */

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { spoilt } from "../../../lab/aws/weather.ts";
-import { linkToAws, type AwsLink } from "../../../runner/platform/clients/aws-link.ts";
+import { linkToAws, type AwsLink } from "../../../runner/platform/aws/link.ts";
 import type { Mask } from "../../../runner/core/mask.ts";
 import { carry, type CallsInput } from "../calls.ts";
 import { mannerOf, type AwsAnswer, type AwsServer } from "./aws-server.ts";

@@ -1,6 +1,6 @@
 import type { Rng } from "../../../runner/core/rng.ts";
-import { KubernetesFailure } from "../../../runner/platform/clients/kubernetes-failure.ts";
-import type { KubernetesClient } from "../../../runner/platform/clients/kubernetes.ts";
+import { KubernetesFailure } from "../../../runner/platform/kubernetes/failure.ts";
+import type { KubernetesClient } from "../../../runner/platform/kubernetes/client.ts";
 import type { FakeKubernetesApi } from "../../runner/fake-kubernetes-api.ts";
 import type { Gate, Sent } from "../calls.ts";
 import {

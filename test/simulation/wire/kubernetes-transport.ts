@@ -1,5 +1,5 @@
-import type { LoadedKubeconfig } from "../../../runner/platform/clients/kubernetes-config.ts";
-import { loadKubernetesLibrary } from "../../../runner/platform/clients/kubernetes-library.ts";
+import type { LoadedKubeconfig } from "../../../runner/platform/kubernetes/config.ts";
+import { loadKubernetesLibrary } from "../../../runner/platform/kubernetes/library.ts";
 import { carry, kubernetesManner, type CallsInput, type Manner } from "../calls.ts";
 import { unauthorized } from "./kubernetes-api.ts";
 import type { KubernetesAnswer, KubernetesServer } from "./kubernetes-server.ts";

@@ -1,8 +1,8 @@
 import { createMask } from "../../../runner/core/mask.ts";
 import { seeded, seedFor } from "../../../runner/core/rng.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
-import { connect } from "../../../runner/platform/clients/connect.ts";
-import { loadKubernetesLibrary } from "../../../runner/platform/clients/kubernetes-library.ts";
+import { connect } from "../../../runner/platform/clients.ts";
+import { loadKubernetesLibrary } from "../../../runner/platform/kubernetes/library.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import type { CallsInput } from "../calls.ts";
 import type { SimulatedPlatform } from "../platform.ts";
@@ -56,8 +56,8 @@ export class Wire {
 export async function loadSdks(): Promise<void> {
   const [{ loadSharedConfigFiles }] = await Promise.all([
     import("@smithy/core/config"),
-    ...["ec2", "auto-scaling", "sts", "aws-link", "kubernetes", "kubernetes-watch"].map(
-      (name) => import(`../../../runner/platform/clients/${name}.ts`) as Promise<unknown>,
+    ...["aws/ec2", "aws/auto-scaling", "aws/sts", "aws/link", "kubernetes/client", "kubernetes/watch"].map(
+      (name) => import(`../../../runner/platform/${name}.ts`) as Promise<unknown>,
     ),
     ...["ec2", "auto-scaling", "sts"].map((name) => import(`@aws-sdk/client-${name}`) as Promise<unknown>),
   ]);

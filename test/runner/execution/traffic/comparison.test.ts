@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { Comparison } from "../../../../runner/execution/traffic/comparison.ts";
-import { ownPatterns } from "../../platform/clients/own-patterns.ts";
-import { mostHeard, type Compared, type HeardAnswer } from "../../../../runner/platform/clients/request-outcome.ts";
+import { ownPatterns } from "../../platform/own-patterns.ts";
+import { mostHeard, type Compared, type HeardAnswer } from "../../../../runner/platform/http/outcome.ts";
 
 const mask = createMask();
 const secret = "tok-4f1c-92aa-77b0";

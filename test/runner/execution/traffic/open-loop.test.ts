@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { arrivalsAt } from "../../../../runner/execution/traffic/arrivals.ts";
 import { Latencies } from "../../../../runner/judging/traffic/latencies.ts";
 import { startOpenLoop, type OpenLoopOptions } from "../../../../runner/execution/traffic/open-loop.ts";
-import type { Outcome, RequestWindow, Sender } from "../../../../runner/platform/clients/request-outcome.ts";
+import type { Outcome, RequestWindow, Sender } from "../../../../runner/platform/http/outcome.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 import { SimulatedSender, type Answering } from "./simulated-sender.ts";
 

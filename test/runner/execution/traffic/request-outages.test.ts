@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { arrivalsAt } from "../../../../runner/execution/traffic/arrivals.ts";
 import { startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
-import type { RequestWindow, Sender } from "../../../../runner/platform/clients/request-outcome.ts";
+import type { RequestWindow, Sender } from "../../../../runner/platform/http/outcome.ts";
 import type { Outage } from "../../../../runner/judging/judged-run.ts";
 import { findRequestOutages } from "../../../../runner/judging/traffic/request-outages.ts";
-import { valueOfWindow } from "../../../../runner/platform/clients/request-windows.ts";
+import { valueOfWindow } from "../../../../runner/platform/http/windows.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 
 interface World {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "../../../../runner/platform/clients/connect.ts";
+import { connect } from "../../../../runner/platform/clients.ts";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import type { Entry, EntryBodies } from "../../../../runner/journal/journal.ts";
@@ -9,7 +9,7 @@ import { startLoads } from "../../../../runner/execution/traffic/load.ts";
 import type { JudgedLoad } from "../../../../runner/judging/judged-run.ts";
 import { loadSchema } from "../../../../scenarios/traffic.ts";
 import { judge } from "../../../judged.ts";
-import { startServer, type TestServer } from "../../platform/clients/http-server.ts";
+import { startServer, type TestServer } from "../../platform/http/server.ts";
 import { drill, JournalBuilder } from "../../journal-builder.ts";
 
 type Answering = Parameters<typeof startServer>[0];

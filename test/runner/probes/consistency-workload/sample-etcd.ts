@@ -1,5 +1,5 @@
-import { EtcdFailure } from "../../../../runner/platform/clients/etcd-failure.ts";
-import type { EtcdFleet, EtcdMemberClient } from "../../../../runner/platform/clients/etcd.ts";
+import { EtcdFailure } from "../../../../runner/platform/etcd/failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../../runner/platform/etcd/client.ts";
 import { Revisions } from "../../revisions.ts";
 import type { SimulatedClock } from "../../simulated-clock.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { EtcdFailure } from "../../../../runner/platform/clients/etcd-failure.ts";
+import { EtcdFailure } from "../../../../runner/platform/etcd/failure.ts";
 import { outcomeOf } from "../../../../runner/probes/consistency-workload/ask.ts";
 import { Workload } from "../../../../runner/probes/consistency-workload/workload.ts";
 import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";

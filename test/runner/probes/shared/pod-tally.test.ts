@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { PodTally } from "../../../../runner/probes/shared/pod-tally.ts";
 import { rawPod } from "../../fake-kubernetes-api.ts";
 import { podTarget, sampleClusterApi } from "../sample-cluster.ts";
-import { watchCluster } from "../../../../runner/platform/clients/kubernetes-watches.ts";
+import { watchCluster } from "../../../../runner/platform/kubernetes/watches.ts";
 import type { HitTarget } from "../../../../runner/kinds/strikes.ts";
 
 it("of hundreds of pods only those are looked at again of which there is news", async () => {

@@ -1,0 +1,48 @@
+import { profileName } from "./endpoints.ts";
+import { readAwsFiles, sourcesOf } from "./files.ts";
+import type { AwsEnvironment, AwsLink } from "./link.ts";
+import type { Variables } from "../proxy.ts";
+
+/** A UTC time in milliseconds, or `unknown`: every session expires, but not all say when. */
+export type SessionEnd = number | "unknown";
+
+/**
+ * When the credentials expire for good, if that is before `untilMs` or unknown; undefined if they last or renew
+ * themselves. The SDK renews what it can: assumed roles, machine and pod roles, and a credential_process. It can't
+ * renew a session copied into variables or files, or log in to SSO again.
+ */
+export async function endOfCredentials(
+  { credentials }: AwsLink,
+  aws: AwsEnvironment,
+  variables: Variables,
+  untilMs: number,
+): Promise<SessionEnd | undefined> {
+  const first = typeof credentials === "function" ? await credentials() : credentials;
+  const endsMs = first.expiration?.getTime() ?? NaN;
+  if (Number.isNaN(endsMs)) return first.sessionToken ? "unknown" : undefined;
+  if (endsMs >= untilMs) return undefined;
+  // This is where the SDK records their source.
+  const { $source = {} } = first as { readonly $source?: object };
+  if ("CREDENTIALS_ENV_VARS" in $source) return endsMs;
+  const loginEndsMs = await endOfLogin(profileName(aws, variables), untilMs);
+  if (loginEndsMs === undefined || loginEndsMs === "unknown") return loginEndsMs;
+  // Credentials already issued outlive the login that produced them.
+  return loginEndsMs >= untilMs ? undefined : Math.max(endsMs, loginEndsMs);
+}
+
+/**
+ * The end of the session or login of a profile or its source profile; undefined if there is none. A login that
+ * refreshes its token also ends, after a time that its administrator sets and that no file records.
+ */
+async function endOfLogin(name: string, untilMs: number): Promise<SessionEnd | undefined> {
+  const { getSSOTokenFromFile } = await import("@smithy/core/config");
+  for (const { settings = {} } of sourcesOf(await readAwsFiles(), name)) {
+    if (settings["aws_session_token"] || settings["login_session"]) return "unknown";
+    const login = settings["sso_session"] || settings["sso_start_url"];
+    if (!login) continue;
+    const token = await getSSOTokenFromFile(login);
+    const endsMs = Date.parse(token.expiresAt);
+    return token.refreshToken && endsMs < untilMs ? "unknown" : endsMs;
+  }
+  return undefined;
+}

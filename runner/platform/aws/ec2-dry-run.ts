@@ -1,0 +1,175 @@
+import type { Instance } from "@aws-sdk/client-ec2";
+import { exitCodes, messageOf } from "../../core/index.ts";
+import { codeOf, DryRunIgnored, isDenied, isLook, missingRight } from "./codes.ts";
+import { pagesOf, type Ec2Connection, type FilterMap } from "./ec2-connection.ts";
+import {
+  changesNothing,
+  questionsAbout,
+  takeBack,
+  unmarkedQuestion,
+  type Examples,
+  type Launch,
+} from "./ec2-dry-run-questions.ts";
+
+/**
+ * The result of a dry run: EC2 checks permissions first, but not every action can be tested. `ignored`: the service
+ * carried out a read-only dry run. It may do the same with mutating ones, so those must not be sent.
+ */
+export type DryRun = "allowed" | "denied" | "unknown" | "ignored" | LacksAnother;
+
+/** The call itself is allowed, but something it involves is not, such as tagging what it creates. */
+export interface LacksAnother {
+  /** Such as `ec2:CreateTags`; for `iam:PassRole`, with the role. */
+  readonly lacks: string;
+}
+
+export interface Ec2DryRun {
+  /**
+   * Whether these credentials may make this call, asked as a dry run: nothing is touched.
+   *
+   * @param action such as `TerminateInstances`
+   * @param examples existing resources that the call can name
+   * @throws DryRunIgnored when the call was carried out, and wasn't read-only
+   */
+  mayWe(action: string, examples: Examples, signal?: AbortSignal): Promise<DryRun>;
+
+  /**
+   * Finds resources for the dry runs of these actions to name: a dry run without one proves nothing.
+   *
+   * @param actions without their service
+   * @param targets the ids of the instances concerned, since permissions may depend on tags, and the launches of groups
+   *   that have none; without ids, any running instance is used
+   */
+  examples(actions: readonly string[], targets: readonly (string | Launch)[], signal?: AbortSignal): Promise<Examples>;
+}
+
+export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
+  /** Reverts what was done, and says how that went. */
+  const clean = async (action: string, command: Command, done: object): Promise<string> => {
+    if (changesNothing.includes(action)) return "it changed nothing";
+    const { DryRun: _asked, ...about } = command.input;
+    const back = takeBack(sdk, command, done);
+    if (!back) return `that can't be reverted; look at ${brief(about)}`;
+    try {
+      await client.send(back as never);
+      return "the change was reverted";
+    } catch (error) {
+      return `the change could not be reverted (${messageOf(error)}); look at ${brief({ ...about, ...done, $metadata: undefined })}`;
+    }
+  };
+  const ask = async (action: string, command: Command, signal: AbortSignal | undefined): Promise<DryRun> => {
+    try {
+      const done = await client.send(command as never, signal ? { abortSignal: signal } : {});
+      if (isLook(action)) return "ignored";
+      throw new DryRunIgnored(
+        `AWS carried out ${action}, although it was only a dry run (DryRun): ${await clean(action, command, done)}; no more requests are sent to this endpoint`,
+        exitCodes.refused,
+      );
+    } catch (error) {
+      if (error instanceof DryRunIgnored) throw error;
+      signal?.throwIfAborted();
+      const code = codeOf(error);
+      if (code === "DryRunOperation") return "allowed";
+      if (isDenied(error)) {
+        const lacks = missingRight(error);
+        return lacks === undefined || lacks.endsWith(`:${action}`) ? "denied" : { lacks };
+      }
+      // It failed on the resource, which some calls check before permissions.
+      if (/^(Invalid|Incorrect|Missing|Unsupported|VolumeInUse)/.test(code)) return "unknown";
+      throw error;
+    }
+  };
+  return {
+    async mayWe(action, examples, signal) {
+      const commands = questionsAbout(action, sdk, examples);
+      let answer: DryRun = commands.length > 0 ? "allowed" : "unknown";
+      for (const command of commands) {
+        const one = await ask(action, command as Command, signal);
+        if (isRefused(one)) {
+          const unmarked = unmarkedQuestion(action, sdk, examples);
+          return unmarked && isRefused(await ask(action, unmarked as Command, signal)) ? "unknown" : one;
+        }
+        if (one === "ignored") return one;
+        if (one === "unknown") answer = one;
+      }
+      return answer;
+    },
+
+    async examples(actions, about, signal) {
+      const targets = about.filter((one) => typeof one === "string");
+      const launches = about.filter((one) => typeof one !== "string");
+      const isAbout = (sort: RegExp): boolean => actions.some((action) => sort.test(action));
+      const [instances = [], acls = [], templates = []] = await Promise.all([
+        look("DescribeInstances", async (options) => {
+          const found: Instance[] = [];
+          // Use a filter, since one of them may be gone by now.
+          const filters: FilterMap =
+            targets.length > 0 ? { "instance-id": targets } : { "instance-state-name": ["running"] };
+          const pages = pagesOf(filters, async function* (input) {
+            yield await client.send(new sdk.DescribeInstancesCommand(input), options);
+          });
+          for await (const { Reservations = [] } of pages)
+            found.push(...Reservations.flatMap(({ Instances = [] }) => Instances));
+          return targets.length > 0 ? found : fullest(found);
+        }),
+        isAbout(/NetworkAcl/)
+          ? look(
+              "DescribeNetworkAcls",
+              async (options) => (await client.send(new sdk.DescribeNetworkAclsCommand({}), options)).NetworkAcls,
+            )
+          : [],
+        isAbout(/LaunchTemplate|RunInstances/)
+          ? look(
+              "DescribeLaunchTemplates",
+              async (options) =>
+                (await client.send(new sdk.DescribeLaunchTemplatesCommand({}), options)).LaunchTemplates,
+            )
+          : [],
+      ]);
+      const launchedFrom = instances[0]?.Tags?.find(({ Key }) => Key === "aws:ec2launchtemplate:id")?.Value;
+      const template = templates.find(({ LaunchTemplateId }) => LaunchTemplateId === launchedFrom) ?? templates[0];
+      const subnets = new Set(
+        instances.flatMap(({ NetworkInterfaces = [] }) => NetworkInterfaces.map(({ SubnetId }) => SubnetId)),
+      );
+      const theirs = acls.filter(({ Associations = [] }) => Associations.some(({ SubnetId }) => subnets.has(SubnetId)));
+      return {
+        instances,
+        ...(launches.length > 0 && { launches }),
+        acls: theirs.length > 0 ? theirs : acls,
+        ...(template && { template }),
+        ...(actions.includes("DetachVolume") && { tagsVolumes: true }),
+      };
+
+      /** Undefined if the lookup itself is denied. */
+      async function look<T>(
+        action: string,
+        work: (options: { abortSignal?: AbortSignal }) => Promise<T | undefined>,
+      ): Promise<T | undefined> {
+        try {
+          return await call(action, signal, work);
+        } catch (error) {
+          if (isDenied(error)) return undefined;
+          throw error;
+        }
+      }
+    },
+  };
+}
+
+function isRefused(answer: DryRun): boolean {
+  return answer === "denied" || typeof answer === "object";
+}
+
+interface Command {
+  readonly input: { readonly DryRun?: boolean };
+}
+
+function brief(things: object): string {
+  return JSON.stringify(things).slice(0, 200);
+}
+
+/** Prefers one that has a volume. */
+function fullest(instances: readonly Instance[]): readonly Instance[] {
+  const found = instances.find(({ BlockDeviceMappings = [] }) => BlockDeviceMappings.length > 0) ?? instances[0];
+  return found ? [found] : [];
+}

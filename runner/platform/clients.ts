@@ -1,0 +1,210 @@
+import { ExpectedError, type Clock, type Mask } from "../core/index.ts";
+import type { Environment, EnvironmentPart } from "../environment/index.ts";
+import { changeFeed } from "./changes.ts";
+import type { OwnPlace } from "./own-place.ts";
+import type { AwsLink } from "./aws/link.ts";
+import type { AwsHooks } from "./aws/sdk.ts";
+import { callPace, type CallCounts } from "./aws/call-pace.ts";
+import { lookupBy } from "./lookup.ts";
+import type { LoadedKubeconfig } from "./kubernetes/config.ts";
+import type { KubernetesConnection, KubernetesOptions } from "./kubernetes/connection.ts";
+import type { Variables } from "./proxy.ts";
+
+export interface ConnectOptions {
+  /** The run's id, for the user agent that audit logs show; left out by commands that belong to no run. */
+  readonly run?: string | undefined;
+  readonly version: string;
+  readonly clock: Clock;
+  /** Receives the credentials that clients find or are given. */
+  readonly mask: Mask;
+  /** Where the harness itself runs, if it is a pod. */
+  readonly ownPlace?: OwnPlace | undefined;
+  /** This process's variables: proxy and certificate settings are honoured the way the platforms' own tools do. */
+  readonly variables?: Variables;
+  /**
+   * Overrides how AWS and Kubernetes are reached, ignoring this machine's variables and files, so that requests needn't
+   * go to sockets.
+   */
+  readonly links?: { aws?(): Promise<AwsLink>; kubernetes?(): Promise<LoadedKubeconfig> } | undefined;
+}
+
+const throttledEveryMs = 5000;
+
+/**
+ * The platform that an environment file names. Nothing is loaded or dialled before somebody asks for a client.
+ *
+ * To add a client, add its file and a line here.
+ */
+export function connect(
+  environment: Environment,
+  { run, version, clock, mask, ownPlace, variables = {}, links = {} }: ConnectOptions,
+) {
+  const pace = callPace(clock);
+  const agent: [string, string][] = [
+    ["firedrill", version],
+    ...(run === undefined ? [] : [["run", run] as [string, string]]),
+  ];
+  const userAgent = agent.map((words) => words.join("/")).join(" ");
+  const notes = notesFor(clock);
+  const changes = changeFeed();
+  const part = <Name extends EnvironmentPart>(name: Name): NonNullable<Environment[Name]> => {
+    const settings = environment[name];
+    if (settings) return settings;
+    throw new ExpectedError(`environment ${environment.name} has no ${name} section, which this needs`);
+  };
+  const closers: (() => Promise<unknown>)[] = [];
+  /** For clients that need other clients to clean up. */
+  const firstClosers: typeof closers = [];
+  /** Creates a client on first use; later callers get the same one. */
+  const client = <T extends object>(make: () => Promise<T>, among = closers): (() => Promise<T>) =>
+    once(async () => {
+      const made = await make();
+      if ("close" in made) among.push(async () => (made as { close(): unknown }).close());
+      return made;
+    });
+  const hooks: AwsHooks = {
+    userAgent: agent,
+    turn: (action) => pace.turn(action),
+    mask,
+    throttled: notes.throttled,
+    changed: changes.tell,
+    clock,
+    variables,
+    link: once(links.aws ?? (async () => (await import("./aws/link.ts")).linkToAws(part("aws"), { variables, mask }))),
+  };
+  const dns = client(async () => (await import("./dns.ts")).connectDns(environment.dns?.server));
+  const ssm = client(async () => (await import("./aws/ssm.ts")).connectSsm(part("aws"), hooks));
+  const kubernetes = client(async () =>
+    (await import("./kubernetes/client.ts")).connectKubernetes(part("kubernetes"), {
+      userAgent,
+      clock,
+      mask,
+      changed: changes.tell,
+      variables,
+      load: links.kubernetes,
+    }),
+  );
+  const patterns = client(async () => (await import("./patterns.ts")).openPatterns({ clock, note: notes.tell }));
+  return {
+    environment,
+    /** Removes this platform's secrets from everything that is recorded. */
+    mask,
+    /** Where the harness itself runs, if it is a pod. */
+    ownPlace,
+    variables,
+
+    // Each throws an ExpectedError when the environment file has no such part.
+    ec2: client(async () => (await import("./aws/ec2.ts")).connectEc2(part("aws"), hooks)),
+    autoScaling: client(async () => (await import("./aws/auto-scaling.ts")).connectAutoScaling(part("aws"), hooks)),
+    loadBalancing: client(async () =>
+      (await import("./aws/load-balancing.ts")).connectLoadBalancing(part("aws"), hooks),
+    ),
+    waf: client(async () => (await import("./aws/waf.ts")).connectWaf(part("aws"), hooks)),
+    zonalShift: client(async () => (await import("./aws/zonal-shift.ts")).connectZonalShift(part("aws"), hooks)),
+    cloudTrail: client(async () => (await import("./aws/cloudtrail.ts")).connectCloudTrail(part("aws"), hooks)),
+    cloudWatch: client(async () => (await import("./aws/cloudwatch.ts")).connectCloudWatch(part("aws"), hooks)),
+    fis: client(async () => (await import("./aws/fis.ts")).connectFis(part("aws"), hooks)),
+    iam: client(async () => (await import("./aws/iam.ts")).connectIam(part("aws"), hooks)),
+    s3: client(async () => (await import("./aws/s3.ts")).connectS3(part("aws"), hooks)),
+    sts: client(async () => (await import("./aws/sts.ts")).connectSts(part("aws"), hooks, variables)),
+    /** Credentials stored in files, if they state their expiry. */
+    written: {
+      kubernetes: async () => (await import("./written-credentials.ts")).kubeconfigCredential(part("kubernetes")),
+      etcd: async () => (await import("./written-credentials.ts")).etcdCredential(part("etcd")),
+    },
+    etcd: client(async () =>
+      (await import("./etcd/client.ts")).connectEtcd(part("etcd"), { dns: await dns(), clock, userAgent, mask }),
+    ),
+    kubernetes,
+    /** For asking whether they answer. */
+    pods: client(async () =>
+      (await import("./kubernetes/pod-probing.ts")).connectPods({ kubernetes, userAgent, clock }),
+    ),
+    machines: client(
+      async () =>
+        (await import("./machines/client.ts")).connectMachines(part("reach"), {
+          variables,
+          clock,
+          connectSsm: ssm,
+          connectKubernetes: kubernetes,
+        }),
+      firstClosers,
+    ),
+    commands: client(async () => {
+      part("commands");
+      return (await import("./machines/commands.ts")).connectCommands({ variables, clock });
+    }),
+    dns,
+    /** For the regular expressions of the drill. */
+    patterns,
+    http: client(async () =>
+      (await import("./http/client.ts")).connectHttp(part("traffic"), {
+        dns: await dns(),
+        clock,
+        userAgent,
+        patterns: await patterns(),
+      }),
+    ),
+    events: client(async () =>
+      (await import("./events/client.ts")).connectEvents(part("events"), {
+        name: userAgent,
+        mask,
+        clock,
+        aws: async () => ({ region: part("aws").region, credentials: (await hooks.link()).credentials }),
+      }),
+    ),
+    prometheus: client(async () =>
+      (await import("./monitoring/prometheus.ts")).connectPrometheus(part("prometheus"), {
+        lookup: lookupBy(await dns(), clock),
+        userAgent,
+      }),
+    ),
+    datadog: client(async () =>
+      (await import("./monitoring/datadog.ts")).connectDatadog(part("datadog"), { clock, userAgent, variables }),
+    ),
+
+    /** How many requests were made so far, retries included, by AWS action: `DescribeInstances`. */
+    calls: pace as CallCounts,
+    /**
+     * Reports problems between us and the platform, such as throttling, as sentences for the journal. Replaces the
+     * previous listener.
+     */
+    onNote: notes.listen,
+    /**
+     * Reports each mutating call once its outcome is known, starting with those made so far. Replaces the previous
+     * listener.
+     */
+    onChange: changes.listen,
+    async close(): Promise<void> {
+      for (const some of [firstClosers, closers]) await Promise.all(some.splice(0).map((close) => close()));
+    },
+  };
+}
+
+/** Notes for the journal. A throttled action gets one every so often, not one per request. */
+function notesFor(clock: Clock) {
+  const toldAtMs = new Map<string, number>();
+  let tell: (text: string) => void = () => {};
+  return {
+    tell: (text: string): void => tell(text),
+    throttled(action: string, code: string): void {
+      const nowMs = clock.now();
+      if (nowMs - (toldAtMs.get(action) ?? -Infinity) < throttledEveryMs) return;
+      toldAtMs.set(action, nowMs);
+      tell(`AWS is throttling ${action} (${code}): polling less often, so changes are seen later`);
+    },
+    listen(listener: (text: string) => void): void {
+      tell = listener;
+    },
+  };
+}
+
+/** The API server of the cluster in which this process runs as a pod, using its service account. */
+export async function connectInCluster(options: KubernetesOptions): Promise<KubernetesConnection> {
+  return (await import("./kubernetes/connection.ts")).openInCluster(options);
+}
+
+function once<T>(make: () => Promise<T>): () => Promise<T> {
+  let made: Promise<T> | undefined;
+  return () => (made ??= make());
+}

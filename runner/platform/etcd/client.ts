@@ -1,0 +1,222 @@
+import type { CallOptions } from "@grpc/grpc-js";
+import type { Etcd3, IHashKVResponse } from "etcd3";
+import { ExpectedError, shortName, type Clock, type EtcdAlarm, type Mask } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { DnsClient } from "../dns.ts";
+import { etcdDialler } from "./connection.ts";
+import type { EtcdSelf } from "./data.ts";
+import { EtcdFailure, failureOf } from "./failure.ts";
+import { EtcdLink, type Knocks } from "./link.ts";
+import { endOfPrefix, storeBelow, type EtcdStore } from "./store.ts";
+
+/** How often to check which members have gone silent while waiting for them, in milliseconds. */
+const lookEveryMs = 25;
+
+/** An entry of the member list. */
+export interface EtcdListed {
+  /** Hexadecimal. */
+  readonly id: string;
+  readonly name: string;
+  readonly learner: boolean;
+  readonly clientUrls: readonly string[];
+}
+
+/** What a member's store holds up to a revision, as one number. */
+export interface EtcdHash {
+  readonly hash: string;
+  /** Hashes are comparable only between stores that were compacted up to the same revision. */
+  readonly compactRevision: string;
+}
+
+/**
+ * One member, asked alone: no failover, no retries, no back-off, no circuit breaker. Each question has its own
+ * deadline, `timeoutMs` from now. All throw {@link EtcdFailure}.
+ */
+export interface EtcdMemberClient {
+  /** The endpoint's host name. */
+  readonly host: string;
+  readonly port: number;
+  /** The short name: the first label of its host name, such as `peer-3`; an address is given with its port. */
+  readonly name: string;
+  /** What is known about its port while it doesn't answer. */
+  knocks?(): Knocks;
+  /** Whether its port accepts a new connection, regardless of existing ones. Throws if its name has no address. */
+  takesConnections(timeoutMs: number): Promise<boolean>;
+  /** Answered by the member alone, even without quorum. */
+  status(timeoutMs: number): Promise<EtcdSelf>;
+  /** As this member knows it: etcd 3.4 answers from its own state, without asking the others. */
+  members(timeoutMs: number): Promise<EtcdListed[]>;
+  /** One write, acknowledged by a quorum when it resolves. */
+  put(key: string, value: string, timeoutMs: number): Promise<void>;
+  /** The keys with this prefix, by a linearizable read. */
+  keys(prefix: string, timeoutMs: number): Promise<string[]>;
+  /** HashKV: answered by the member alone. Fails if it hasn't reached that revision, or has compacted it. */
+  hash(revision: number, timeoutMs: number): Promise<EtcdHash>;
+  /** Deletes every key with this prefix. */
+  deletePrefix(prefix: string, timeoutMs: number): Promise<void>;
+  /** The active alarms, as agreed by a quorum. */
+  alarms(timeoutMs: number): Promise<EtcdAlarm[]>;
+  /**
+   * Raises the NOSPACE alarm for a member, or clears it and leaves all other alarms active.
+   *
+   * @param id hexadecimal; etcd accepts any, even one that no member has
+   */
+  setNoSpace(id: string, isRaised: boolean, timeoutMs: number): Promise<void>;
+  /** The keys with this prefix, with all of etcd's operations on them. */
+  store(prefix: string): EtcdStore;
+}
+
+export interface EtcdFleet {
+  /** In the order of the environment file's endpoints. */
+  readonly members: readonly EtcdMemberClient[];
+  /**
+   * Waits until each member has been dialled or `timeoutMs` is over, so that the first question doesn't pay for it.
+   *
+   * @throws ExpectedError if TLS fails with every member: that won't fix itself
+   */
+  warm(timeoutMs: number): Promise<void>;
+  /**
+   * Every member's status or failure, in member order. Waits at most `timeoutMs`, and stops waiting for members that
+   * have left all requests (including other callers') unanswered for `silenceMs`.
+   */
+  statuses(timeoutMs: number, silenceMs: number): Promise<(EtcdSelf | EtcdFailure)[]>;
+  close(): Promise<void>;
+}
+
+/**
+ * One client for each endpoint. Nothing is dialled before the first question or {@link EtcdFleet.warm}.
+ *
+ * @throws ExpectedError when a TLS file can't be read
+ */
+export async function connectEtcd(
+  etcd: NonNullable<Environment["etcd"]>,
+  {
+    dns,
+    clock,
+    userAgent,
+    mask,
+  }: { readonly dns: DnsClient; readonly clock: Clock; readonly userAgent: string; readonly mask: Mask },
+): Promise<EtcdFleet> {
+  const dial = await etcdDialler(etcd, { clock, userAgent, mask });
+  const links = etcd.endpoints.map((endpoint) => new EtcdLink({ endpoint: new URL(endpoint), dial, dns, clock }));
+  const members = links.map((link) => memberOf(link, clock));
+  return {
+    members,
+    async statuses(timeoutMs, silenceMs) {
+      const answers = members.map((): EtcdSelf | EtcdFailure | undefined => undefined);
+      let asking = true;
+      const all = Promise.all(
+        members.map(async (member, index) => {
+          answers[index] = await member.status(timeoutMs).catch(failureOf);
+        }),
+      ).then(() => {
+        asking = false;
+      });
+      while (asking) {
+        const nextMs = clock.now() + lookEveryMs;
+        await Promise.race([all, clock.sleep(lookEveryMs)]);
+        // After this process has stalled, answers may be waiting unread: check again before calling a member silent.
+        const late = clock.now() - nextMs > lookEveryMs;
+        if (!late && links.every((link, index) => answers[index] !== undefined || link.silentMs() >= silenceMs)) break;
+      }
+      return answers.map((answer) => answer ?? new EtcdFailure("silent", "no answer"));
+    },
+    async warm(timeoutMs) {
+      await Promise.all(links.map((link) => link.warm(timeoutMs)));
+      const failures = links.map((link) => link.tlsFailure()?.message);
+      if (failures.includes(undefined)) return;
+      throw new ExpectedError(
+        `etcd can't be reached at ${links.map(({ host, port }) => `${host}:${port}`).join(", ")}: ${[...new Set(failures)].join("; ")}`,
+      );
+    },
+    async close() {
+      for (const link of links) link.close();
+    },
+  };
+}
+
+function memberOf(link: EtcdLink, clock: Clock): EtcdMemberClient {
+  return {
+    host: link.host,
+    port: link.port,
+    name: /^[\d.]+$|:/.test(link.host) ? `${link.host}:${link.port}` : shortName(link.host),
+    knocks: () => link.knocks(),
+    status: (timeoutMs) => link.status(timeoutMs),
+    async members(timeoutMs) {
+      const { members } = await link.ask(timeoutMs, (client, options) => client.cluster.memberList({}, options));
+      return members.map((member) => ({
+        id: hexadecimal(member.ID),
+        name: member.name,
+        learner: member.isLearner ?? false,
+        clientUrls: member.clientURLs,
+      }));
+    },
+    put: (key, value, timeoutMs) => link.put(bytes(key), bytes(value), timeoutMs),
+    async keys(prefix, timeoutMs) {
+      const key = Buffer.from(prefix);
+      const request = { key, range_end: endOfPrefix(key), keys_only: true };
+      const { kvs } = await link.ask(timeoutMs, (client, options) => client.kv.range(request, options));
+      return kvs.map((pair) => pair.key.toString());
+    },
+    async hash(revision, timeoutMs) {
+      const answer = await link.ask(timeoutMs, (client, options) => hashKv(client, revision, options));
+      return { hash: String(answer.hash), compactRevision: String(answer.compact_revision) };
+    },
+    async deletePrefix(prefix, timeoutMs) {
+      const key = Buffer.from(prefix);
+      await link.ask(timeoutMs, (client, options) =>
+        client.kv.deleteRange({ key, range_end: endOfPrefix(key) }, options),
+      );
+    },
+    async alarms(timeoutMs) {
+      const { alarms } = await link.ask(timeoutMs, (client, options) =>
+        client.maintenance.alarm({ action: "Get" }, options),
+      );
+      return alarms.map(({ alarm, memberID }) => ({
+        name: String(alarm).toUpperCase(),
+        memberId: hexadecimal(memberID),
+      }));
+    },
+    async setNoSpace(id, isRaised, timeoutMs) {
+      const request = {
+        action: isRaised ? "Activate" : "Deactivate",
+        memberID: BigInt(`0x${id}`).toString(),
+        alarm: "Nospace",
+      } as const;
+      await link.ask(timeoutMs, (client, options) => client.maintenance.alarm(request, options));
+    },
+    takesConnections: (timeoutMs) => link.isOpen(timeoutMs),
+    store: (prefix) => storeBelow({ prefix, link, clock }),
+  };
+}
+
+/** The library's own `hashKV` asks for a method that its gRPC client doesn't have under that name. */
+function hashKv(client: Etcd3, revision: number, options: CallOptions): Promise<IHashKVResponse> {
+  const { client: pool } = client.maintenance as unknown as {
+    client: { exec(...args: unknown[]): Promise<IHashKVResponse> };
+  };
+  return pool.exec("Maintenance", "HashKV", { revision }, options);
+}
+
+/** The same few strings come up again and again. */
+const known = { hexadecimal: new Map<string, string>(), bytes: new Map<string, Buffer>() };
+const maxKnown = 1000;
+
+/** etcd's 64-bit ids as `etcdctl` prints them; the library gives them as decimal text. */
+function hexadecimal(decimal: string): string {
+  return remember(known.hexadecimal, decimal, () => BigInt(decimal).toString(16));
+}
+
+function bytes(text: string): Buffer {
+  return remember(known.bytes, text, () => Buffer.from(text));
+}
+
+function remember<T>(memory: Map<string, T>, key: string, make: () => T): T {
+  let value = memory.get(key);
+  if (value === undefined) {
+    value = make();
+    if (memory.size >= maxKnown) memory.clear();
+    memory.set(key, value);
+  }
+  return value;
+}

@@ -1,0 +1,266 @@
+import { scheduleOnceRead, withDeadline, type Clock } from "../../core/index.ts";
+import type { DnsClient } from "../dns.ts";
+import { hostOf, portOf } from "./address.ts";
+import type { EtcdConnection, EtcdDialler } from "./connection.ts";
+import type { EtcdSelf } from "./data.ts";
+import { EtcdFailure, failureOf, TlsFailure } from "./failure.ts";
+import type { EtcdCall } from "./library.ts";
+import { knock } from "../knock.ts";
+
+export interface EtcdLinkInput {
+  readonly endpoint: URL;
+  readonly dial: EtcdDialler;
+  readonly dns: DnsClient;
+  readonly clock: Clock;
+}
+
+/**
+ * The results of probing a member's port since it fell silent, in milliseconds on the clock. An etcd member opens its
+ * port when its process starts, and answers once it has found a majority.
+ */
+export interface Knocks {
+  /** The start of the latest attempt that found the port closed; undefined if none has. */
+  readonly shutMs: number | undefined;
+  /** When the port was first found open after that, though there is no answer yet. */
+  readonly openMs: number | undefined;
+}
+
+/** After this long without any answer to pending requests, the connection is in doubt. */
+const doubtAfterMs = 250;
+/** While in doubt, the port at the member's current address is probed this often. */
+const knockEveryMs = 200;
+const knockTimeoutMs = 1000;
+const firstAnswerTimeoutMs = 2000;
+/** A connection in doubt gets this long to answer before anything is dialled. */
+const graceMs = 60;
+
+/**
+ * The link to one member. When a machine dies, its connection just goes silent, and the member comes back at another
+ * address. So a link in doubt keeps resolving the name and probing the port, until the old connection answers after all
+ * or a new one does and replaces it. Requests are never retried.
+ *
+ * HTTP/2's own pings can't do this: etcd ends connections that ping more often than every 5 s.
+ */
+export class EtcdLink {
+  readonly host: string;
+  readonly port: number;
+  readonly #input: EtcdLinkInput;
+  readonly #closed = new AbortController();
+  #connection: EtcdConnection | undefined;
+  /** Why there is no connection, according to the last attempt. */
+  #why: EtcdFailure | undefined;
+  /** Resolves when the first attempt to connect has finished. */
+  #tried = Promise.withResolvers<void>();
+  #open = 0;
+  /** While requests are pending: when the oldest was sent, or the last answer came. */
+  #silentSinceMs = 0;
+  #doubt = false;
+  #pursuing = false;
+  #attempts = 0;
+  #knocks: Knocks = { shutMs: undefined, openMs: undefined };
+
+  constructor(input: EtcdLinkInput) {
+    this.#input = input;
+    this.host = hostOf(input.endpoint);
+    this.port = portOf(input.endpoint);
+  }
+
+  /** @throws EtcdFailure */
+  status(timeoutMs: number): Promise<EtcdSelf> {
+    return this.#ask(timeoutMs, (connection, leftMs) => connection.status(leftMs));
+  }
+
+  /** @throws EtcdFailure */
+  put(key: Buffer, value: Buffer, timeoutMs: number): Promise<void> {
+    return this.#ask(timeoutMs, (connection, leftMs) => connection.put(key, value, leftMs));
+  }
+
+  /** Anything else that the library can ask. @throws EtcdFailure */
+  ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T> {
+    if (this.#connection?.isLost()) this.#forget();
+    return this.#ask(timeoutMs, (connection, leftMs) => connection.ask(leftMs, call));
+  }
+
+  async #ask<T>(timeoutMs: number, question: (connection: EtcdConnection, leftMs: number) => Promise<T>): Promise<T> {
+    const startMs = this.#input.clock.now();
+    let leftMs = timeoutMs;
+    if (!this.#connection) {
+      await this.warm(timeoutMs);
+      leftMs -= this.#input.clock.now() - startMs;
+    }
+    const connection = this.#connection;
+    if (!connection)
+      throw new EtcdFailure(this.#why?.kind ?? "silent", this.#why?.message ?? "no answer", {
+        unsent: true,
+        clusterId: this.#why?.clusterId,
+        cause: this.#why,
+      });
+    if (this.#open === 0) this.#silentSinceMs = startMs;
+    else if (startMs - this.#silentSinceMs > doubtAfterMs) this.#pursue();
+    this.#open += 1;
+    try {
+      const answer = await question(connection, leftMs);
+      this.#heard(connection);
+      return answer;
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure.kind === "answered") this.#heard(connection);
+      else if (connection === this.#connection) this.#pursue();
+      // A broken connection doesn't know the cause, but the port probe does.
+      throw failure.kind === "lost" ? (this.#why ?? failure) : failure;
+    } finally {
+      this.#open -= 1;
+    }
+  }
+
+  /** How long all requests have gone unanswered; 0 if none is pending. */
+  silentMs(): number {
+    return this.#open === 0 ? 0 : this.#input.clock.now() - this.#silentSinceMs;
+  }
+
+  knocks(): Knocks {
+    return this.#knocks;
+  }
+
+  /** The TLS failure, if that is why there has never been a connection. */
+  tlsFailure(): TlsFailure | undefined {
+    return !this.#connection && this.#why instanceof TlsFailure ? this.#why : undefined;
+  }
+
+  /** Resolves when there is a connection, or it is known why not, or `timeoutMs` is over. */
+  async warm(timeoutMs: number): Promise<void> {
+    if (this.#connection) return;
+    this.#pursue();
+    const { clock } = this.#input;
+    const late = Promise.withResolvers<void>();
+    const takeBack = clock.schedule(clock.now() + timeoutMs, late.resolve);
+    await Promise.race([this.#tried.promise, late.promise]);
+    takeBack();
+  }
+
+  close(): void {
+    this.#closed.abort(new EtcdFailure("lost", "closed"));
+    this.#connection?.close();
+    this.#tried.resolve();
+  }
+
+  /** The library would redial by itself, and mistake whatever listens there now for the member. */
+  #forget(): void {
+    this.#connection?.close();
+    this.#connection = undefined;
+    this.#tried = Promise.withResolvers();
+  }
+
+  #heard(connection: EtcdConnection): void {
+    if (connection !== this.#connection) return;
+    this.#silentSinceMs = this.#input.clock.now();
+    this.#doubt = false;
+  }
+
+  #pursue(): void {
+    this.#doubt = true;
+    if (this.#pursuing || this.#closed.signal.aborted) return;
+    this.#pursuing = true;
+    this.#knocks = { shutMs: undefined, openMs: undefined };
+    this.#untilHeard().then(
+      () => {
+        this.#pursuing = false;
+      },
+      (error: unknown) => {
+        this.#pursuing = false;
+        this.#why = failureOf(error);
+      },
+    );
+  }
+
+  async #untilHeard(): Promise<void> {
+    const { clock } = this.#input;
+    const { signal } = this.#closed;
+    const old = this.#connection;
+    if (old) {
+      old.greet(firstAnswerTimeoutMs).then(
+        () => this.#heard(old),
+        () => {
+          // Still silent, which the attempts below deal with.
+        },
+      );
+      await clock.sleep(graceMs, signal);
+    }
+    while ((this.#doubt || !this.#connection) && !signal.aborted) {
+      this.#attempts += 1;
+      this.#attempt(this.#attempts).then(
+        () => this.#tried.resolve(),
+        (error: unknown) => {
+          this.#why = failureOf(error);
+          this.#tried.resolve();
+        },
+      );
+      await clock.sleep(knockEveryMs, signal);
+    }
+  }
+
+  /** Resolves the name, probes the port, dials and asks. The first attempt to get an answer becomes the connection. */
+  async #attempt(attempt: number): Promise<void> {
+    const { endpoint, dial } = this.#input;
+    const address = await this.#knock(attempt);
+    const connection = await dial(endpoint, address);
+    try {
+      await connection.greet(firstAnswerTimeoutMs);
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+    const wanted = (this.#doubt || !this.#connection) && !this.#closed.signal.aborted;
+    if (!wanted) {
+      connection.close();
+      return;
+    }
+    const old = this.#connection;
+    this.#connection = connection;
+    this.#why = undefined;
+    this.#heard(connection);
+    old?.close();
+  }
+
+  /**
+   * Whether it accepts a new connection: existing ones may survive whatever blocks new ones.
+   *
+   * @throws when its name has no address: that says nothing about the member
+   */
+  async isOpen(timeoutMs: number): Promise<boolean> {
+    const { dns, clock } = this.#input;
+    const untilMs = clock.now() + timeoutMs;
+    const [address] = await withDeadline(clock, timeoutMs, "DNS", (signal) => dns.addresses(this.host, signal));
+    if (address === undefined) throw new EtcdFailure("refused", `${this.host} has no address`);
+    const late = new AbortController();
+    const takeBack = scheduleOnceRead(clock, untilMs, () => late.abort(new Error("silent")));
+    try {
+      await knock(address, this.port, late.signal);
+      return true;
+    } catch {
+      // Refused or silent: it makes no difference to a client.
+      return false;
+    } finally {
+      takeBack();
+    }
+  }
+
+  /** @returns the member's address, if something is listening there. @throws if nothing is */
+  async #knock(attempt: number): Promise<string> {
+    const { dns, clock } = this.#input;
+    const beganMs = clock.now();
+    try {
+      const addresses = await withDeadline(clock, knockTimeoutMs, "DNS", (signal) => dns.addresses(this.host, signal));
+      if (addresses.length === 0) throw new EtcdFailure("refused", `${this.host} has no address`);
+      const address = addresses[attempt % addresses.length]!;
+      await withDeadline(clock, knockTimeoutMs, "knock", (signal) => knock(address, this.port, signal));
+      this.#knocks = { ...this.#knocks, openMs: this.#knocks.openMs ?? clock.now() };
+      return address;
+    } catch (error) {
+      // A timeout is known a second later than a refusal, so newer results take precedence.
+      const { shutMs = -Infinity, openMs } = this.#knocks;
+      if (beganMs > (openMs ?? shutMs)) this.#knocks = { shutMs: beganMs, openMs: undefined };
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,28 @@
+import type { Clock, Mask } from "../../core/index.ts";
+import type { EventSettings } from "../../environment/index.ts";
+import type { AwsLink } from "../aws/link.ts";
+import type { EventLog } from "./event-log.ts";
+
+export interface EventsOptions {
+  /** The client name shown in the brokers' logs. */
+  readonly name: string;
+  readonly mask: Mask;
+  readonly clock: Clock;
+  /** The AWS region and credentials; only for MSK. */
+  readonly aws: () => Promise<{ readonly region: string } & Pick<AwsLink, "credentials">>;
+}
+
+/**
+ * The event log that an environment file names. Only the client that is needed gets loaded.
+ *
+ * @throws ExpectedError when it can't be reached
+ */
+export async function connectEvents(
+  { nats, kafka }: EventSettings,
+  { name, mask, clock, aws }: EventsOptions,
+): Promise<EventLog> {
+  if (nats) return (await import("./nats.ts")).connectNats(nats, { name, mask, clock });
+  const token = async (): Promise<string> =>
+    (await import("./msk-token.ts")).mskToken({ ...(await aws()), userAgent: name });
+  return (await import("./kafka.ts")).connectKafka(kafka!, { name, clock, token });
+}

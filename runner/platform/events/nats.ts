@@ -1,0 +1,192 @@
+import { readFile } from "node:fs/promises";
+import { isIP } from "node:net";
+import { checkServerIdentity, type ConnectionOptions as TlsConnectionOptions } from "node:tls";
+import { jetstreamManager } from "@nats-io/jetstream";
+import {
+  connect,
+  createInbox,
+  credsAuthenticator,
+  type ConnectionOptions,
+  type Msg,
+  type NatsConnection,
+} from "@nats-io/transport-node";
+import { ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
+import type { EventSettings } from "../../environment/index.ts";
+import { hostOf } from "../etcd/address.ts";
+import type { EventLog, PublishedEvent } from "./event-log.ts";
+import { readStream } from "./nats-reader.ts";
+import { keptStreams } from "./nats-streams.ts";
+import type { FailureKind } from "../http/outcome.ts";
+
+type NatsSettings = NonNullable<EventSettings["nats"]>;
+
+const dialTimeoutMs = 3_000;
+const askTimeoutMs = 2_000;
+/** After two unanswered pings, the client switches to another server. */
+const pingEveryMs = 1_000;
+const dialAgainMs = 100;
+
+/**
+ * NATS with JetStream: a topic is a subject, and a group a durable consumer of the stream that keeps it.
+ *
+ * @throws ExpectedError when no server can be reached
+ */
+export async function connectNats(
+  settings: NatsSettings,
+  { name, mask, clock }: { readonly name: string; readonly mask: Mask; readonly clock: Clock },
+): Promise<EventLog> {
+  const connection = await dial(settings, name, mask);
+  const publisher = new Publisher(connection);
+  const manager = await jetstreamManager(connection, { checkAPI: false, timeout: askTimeoutMs });
+  const streams = new Map<string, string>();
+  const streamOf = async (topic: string): Promise<string> => {
+    const stream =
+      streams.get(topic) ?? (await found(manager.streams.find(topic), `no NATS stream holds the subject ${topic}`));
+    streams.set(topic, stream);
+    return stream;
+  };
+  return {
+    publish: (event, done) => publisher.publish(event, done),
+    read: async (topic, arrived) => readStream({ manager, topic, stream: await streamOf(topic), clock, arrived }),
+    async backlog(topic, group) {
+      const stream = await streamOf(topic);
+      const { num_pending: notSent, num_ack_pending: inHand } = await found(
+        manager.consumers.info(stream, group),
+        `NATS stream ${stream} has no consumer ${group}`,
+      );
+      return notSent + inHand;
+    },
+    async inHand() {
+      let all = 0;
+      for await (const stream of manager.streams.names())
+        for await (const { num_ack_pending: its } of manager.consumers.list(stream)) all += its;
+      return all;
+    },
+    kept: (patterns) =>
+      keptStreams({ manager, addresses: settings.servers, connectedTo: connection.info?.server_name ?? "", patterns }),
+    close: () => publisher.close(),
+  };
+}
+
+async function dial(settings: NatsSettings, name: string, mask: Mask): Promise<NatsConnection> {
+  const { servers, username, password, token, credentials, tls } = settings;
+  try {
+    const options: ConnectionOptions = {
+      servers,
+      name,
+      timeout: dialTimeoutMs,
+      maxReconnectAttempts: -1,
+      reconnectTimeWait: dialAgainMs,
+      reconnectJitter: 0,
+      reconnectJitterTLS: 0,
+      pingInterval: pingEveryMs,
+      ...(username === undefined ? {} : { user: username, pass: password ?? "" }),
+      ...(token === undefined ? {} : { token }),
+      ...(tls
+        ? {
+            tls: {
+              ...(tls.ca && { caFile: tls.ca }),
+              ...(tls.cert && { certFile: tls.cert }),
+              ...(tls.key && { keyFile: tls.key }),
+              ...knownBy(servers),
+            },
+          }
+        : {}),
+    };
+    if (credentials === undefined) return await connect(options);
+    const text = await readFile(credentials, "utf8");
+    mask.add(text, { of: "events.nats.credentials" });
+    return await connect({ ...options, authenticator: credsAuthenticator(new TextEncoder().encode(text)) });
+  } catch (error) {
+    throw new ExpectedError(
+      `NATS can't be reached at ${servers.join(", ")}: ${messageOf(error)}; check events.nats in the environment file`,
+      undefined,
+      { cause: error },
+    );
+  }
+}
+
+/**
+ * How a server's certificate is checked. The library checks the server's name, and uses "localhost" for a server given
+ * by IP address; its certificate must then be valid for one of the addresses in the environment file.
+ */
+function knownBy(servers: readonly string[]): Pick<TlsConnectionOptions, "checkServerIdentity"> {
+  const addresses = servers.map((server) => hostOf(new URL(`nats://${server}`))).filter((host) => isIP(host) !== 0);
+  if (addresses.length === 0) return {};
+  return {
+    checkServerIdentity(host, certificate) {
+      const wrong = checkServerIdentity(host, certificate);
+      if (wrong === undefined || host !== "localhost") return wrong;
+      const answers = addresses.map((address) => checkServerIdentity(address, certificate));
+      return answers.includes(undefined) ? undefined : answers[0];
+    },
+  };
+}
+
+/**
+ * Sends events over one connection, and gets JetStream's acknowledgement for each. The library's own `publish` retries
+ * events that found no stream, and buffers those that can't be sent: both would hide an outage.
+ */
+class Publisher {
+  readonly #connection: NatsConnection;
+  readonly #inbox = createInbox();
+  readonly #waiting = new Map<string, (why?: FailureKind) => void>();
+  readonly #following: Promise<void>;
+  #isConnected = true;
+  #next = 0;
+
+  constructor(connection: NatsConnection) {
+    this.#connection = connection;
+    connection.subscribe(`${this.#inbox}.*`, { callback: (_, answer) => this.#heard(answer) });
+    this.#following = this.#followConnection();
+  }
+
+  publish({ topic, text }: PublishedEvent, done: (why?: FailureKind) => void): void {
+    if (!this.#isConnected) return done("unreachable");
+    const reply = `${this.#inbox}.${(this.#next += 1)}`;
+    this.#waiting.set(reply, done);
+    this.#connection.publish(topic, text, { reply });
+  }
+
+  async close(): Promise<void> {
+    await this.#connection.close();
+    await this.#following;
+  }
+
+  #heard(answer: Msg): void {
+    const done = this.#waiting.get(answer.subject);
+    this.#waiting.delete(answer.subject);
+    done?.(whyNot(answer));
+  }
+
+  async #followConnection(): Promise<void> {
+    for await (const { type } of this.#connection.status()) {
+      if (type === "reconnect") this.#isConnected = true;
+      if (type !== "disconnect") continue;
+      this.#isConnected = false;
+      const lost = [...this.#waiting.values()];
+      this.#waiting.clear();
+      for (const done of lost) done("reset");
+    }
+  }
+}
+
+/**
+ * Undefined when JetStream has stored the event. Without a stream, or while it has no leader, nobody is there to
+ * answer.
+ */
+function whyNot(answer: Msg): FailureKind | undefined {
+  if (answer.data.length === 0) return "unreachable";
+  return "error" in answer.json<object>() ? "refused" : undefined;
+}
+
+/** @throws ExpectedError when JetStream says that there is no such thing */
+async function found<T>(asked: Promise<T>, otherwise: string): Promise<T> {
+  try {
+    return await asked;
+  } catch (error) {
+    if (/not found|no stream matches/.test(messageOf(error)))
+      throw new ExpectedError(otherwise, undefined, { cause: error });
+    throw error;
+  }
+}

@@ -1,0 +1,170 @@
+import type { OnReadOpts, Socket } from "node:net";
+import type { Clock } from "../../core/index.ts";
+import { AnswerReader, NoHttp, type HttpAnswer } from "./answer.ts";
+import { outcomeOfError } from "./failure.ts";
+import type { Outcome } from "./outcome.ts";
+
+export interface ConnectionsOptions {
+  /** Opens a connection that hands over what it reads. */
+  connect(onread: OnReadOpts): Socket;
+  /** The whole request, a character for each byte. */
+  readonly request: string;
+  readonly reuse: "mixed" | "keep-alive" | "close";
+  /** See {@link AnswerReader}. */
+  readonly mostBodyBytes: number;
+  readonly clock: Clock;
+}
+
+/** An answer, or why there is none. */
+type Told = (what: HttpAnswer | Outcome) => void;
+
+interface Connection {
+  readonly socket: Socket;
+  readonly reader: AnswerReader;
+  /** For the request in flight. There is never more than one: a second response would have to wait for the first. */
+  tell: Told | undefined;
+  /** A request sent after this may race with the server closing the connection. */
+  reusableUntilMs: number;
+  state: "connecting" | "unused" | "used";
+}
+
+export interface Connections {
+  /**
+   * Sends the request at once, over an idle connection or a new one.
+   *
+   * @param tell called at most once; must be a distinct function for each request
+   * @returns a function that abandons the request and its connection
+   */
+  ask(tell: Told): () => void;
+  close(): void;
+}
+
+/** Idle connections that are kept. */
+const mostIdle = 1_024;
+
+/** With `mixed`: how often a spare connection is opened, and how long it waits for a request. */
+const spareEveryMs = 500;
+const spareLifeMs = 3_000;
+/** With `mixed`: old connections are dropped once no new one has been answered for this long. */
+const provenForMs = 1_000;
+
+/**
+ * Connections to one server, for requests that are all alike.
+ *
+ * Old connections go on working after a server has stopped accepting new ones, or its name no longer resolves. So
+ * `mixed` keeps trying new ones. They are opened ahead of their request, which keeps handshakes out of the latency.
+ */
+export function openConnections({ connect, request, reuse, mostBodyBytes, clock }: ConnectionsOptions): Connections {
+  const open = new Set<Connection>();
+  // The most recently used one is taken first, so that surplus ones age and are closed by the server.
+  const idle: Connection[] = [];
+  // Shared by all connections: each read is consumed before the next.
+  const buffer = Buffer.allocUnsafeSlow(65_536);
+  let spare: Connection | undefined;
+  let spareOpenedMs = -Infinity;
+  let provenUntilMs = -Infinity;
+
+  function start(): Connection {
+    const onread: OnReadOpts = {
+      buffer,
+      callback(count) {
+        onRead(connection, buffer.subarray(0, count));
+        return true;
+      },
+    };
+    const connection: Connection = {
+      socket: connect(onread),
+      reader: new AnswerReader(mostBodyBytes),
+      tell: undefined,
+      reusableUntilMs: 0,
+      state: "connecting",
+    };
+    connection.socket
+      .once("encrypted" in connection.socket ? "secureConnect" : "connect", () => (connection.state = "unused"))
+      .on("error", (error) => end(connection, outcomeOfError(error)))
+      .on("end", () => end(connection, connection.reader.ended() ?? "reset"))
+      .on("close", () => end(connection, "reset"));
+    open.add(connection);
+    return connection;
+  }
+
+  function onRead(connection: Connection, bytes: Buffer): void {
+    // Data that arrives without a request must not be mistaken for the next response.
+    if (!connection.tell) return end(connection, "reset");
+    let answer: HttpAnswer | undefined;
+    try {
+      answer = connection.reader.read(bytes);
+    } catch (error) {
+      if (!(error instanceof NoHttp)) throw error;
+      return end(connection, "wrong answer");
+    }
+    if (!answer) return;
+    if (reuse === "mixed" && connection.state !== "used") {
+      provenUntilMs = clock.now() + provenForMs;
+      // It replaces the one that has been idle the longest.
+      if (idle[0]) end(idle[0], "reset");
+    }
+    connection.state = "used";
+    // A response may arrive before its request is fully sent, and the server may never read the rest.
+    if (connection.socket.writableLength > 0) return end(connection, answer);
+    if (reuse !== "close" && answer.reusableMs > 0 && idle.length < mostIdle) {
+      // Most servers announce no timeout, which saves reading the clock once more per request.
+      connection.reusableUntilMs = answer.reusableMs === Infinity ? Infinity : clock.now() + answer.reusableMs;
+      idle.push(connection);
+    } else connection.socket.destroySoon();
+    settle(connection, answer);
+  }
+
+  function settle(connection: Connection, what: HttpAnswer | Outcome): void {
+    const { tell } = connection;
+    connection.tell = undefined;
+    tell?.(what);
+  }
+
+  function end(connection: Connection, what: HttpAnswer | Outcome): void {
+    if (!open.delete(connection)) return;
+    if (connection === spare) spare = undefined;
+    const index = idle.lastIndexOf(connection);
+    if (index >= 0) idle.splice(index, 1);
+    connection.socket.destroy();
+    settle(connection, what);
+  }
+
+  function takeIdle(): Connection | undefined {
+    for (let connection = idle.pop(); connection; connection = idle.pop()) {
+      if (connection.reusableUntilMs === Infinity || clock.now() < connection.reusableUntilMs) return connection;
+      end(connection, "reset");
+    }
+    return undefined;
+  }
+
+  /** The spare if it is ready, else an old connection for as long as new ones work too. */
+  function takeMixed(): Connection | undefined {
+    const nowMs = clock.now();
+    if (nowMs > provenUntilMs) for (const old of idle.splice(0)) end(old, "reset");
+    if (spare && nowMs > spareOpenedMs + spareLifeMs) end(spare, "reset");
+    const ready = spare?.state === "unused" ? spare : undefined;
+    if (ready) spare = undefined;
+    if (!spare && nowMs >= spareOpenedMs + spareEveryMs) [spare, spareOpenedMs] = [start(), nowMs];
+    return ready ?? takeIdle();
+  }
+
+  return {
+    ask(tell) {
+      const connection = (reuse === "mixed" ? takeMixed() : takeIdle()) ?? start();
+      connection.tell = tell;
+      connection.socket.write(request, "latin1");
+      return () => {
+        if (connection.tell !== tell) return;
+        connection.tell = undefined;
+        end(connection, "reset");
+      };
+    },
+    close() {
+      for (const connection of open) {
+        connection.tell = undefined;
+        end(connection, "reset");
+      }
+    },
+  };
+}

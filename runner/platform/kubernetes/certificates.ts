@@ -1,0 +1,73 @@
+import type { KubeConfig } from "@kubernetes/client-node";
+import { request, type Agent, type RequestOptions } from "node:https";
+import type { TLSSocket } from "node:tls";
+import { seenOn, type SeenCertificate } from "../seen-certificate.ts";
+import { whyOursRefused, whyRefused, whyUntrusted } from "../tls-failure.ts";
+
+const ends = {
+  server: "the API server",
+  ca: "the certificate-authority of the kubeconfig",
+  cert: "client-certificate in the kubeconfig",
+};
+
+/**
+ * The certificates of an API server and of the kubeconfig's user, as a connection to that server shows them. None
+ * without TLS.
+ */
+export async function certificatesOf(config: KubeConfig, signal: AbortSignal): Promise<SeenCertificate[]> {
+  const { protocol, host } = new URL(config.getCurrentCluster()!.server);
+  if (protocol !== "https:") return [];
+  const user = config.getCurrentUser();
+  // A plugin's certificate renews itself, often every hour.
+  const isWritten = Boolean(user?.certData ?? user?.certFile);
+  return onConnection(config, signal, (socket) =>
+    seenOn(socket, host, ["api-server", isWritten ? "kubeconfig" : undefined]),
+  );
+}
+
+/** Why the API server's certificate isn't trusted; undefined when it is, or can't be seen. */
+export async function whyServerUntrusted(
+  config: KubeConfig,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    return await onConnection(config, signal, (socket) => whyUntrusted(socket, ends, nowMs));
+  } catch (error) {
+    return whyRefused(error as Error, undefined, ends, nowMs);
+  }
+}
+
+/**
+ * An API server accepts any certificate in the handshake, then answers 401 without a reason. Undefined if a token is
+ * sent as well.
+ */
+export async function whyUserRefused(config: KubeConfig, nowMs: number): Promise<string | undefined> {
+  const options: RequestOptions = {};
+  await config.applyToHTTPSOptions(options);
+  return options.headers && "Authorization" in options.headers
+    ? undefined
+    : whyOursRefused(options.cert as Buffer, ends, nowMs);
+}
+
+/**
+ * Inspects a connection that takes the same route as all requests, including proxies. It skips verification, since an
+ * expired certificate must be seen too. That is safe as long as nothing of value is sent: no token, and no request
+ * except for the version.
+ */
+async function onConnection<T>(config: KubeConfig, signal: AbortSignal, look: (socket: TLSSocket) => T): Promise<T> {
+  const { hostname, port } = new URL(config.getCurrentCluster()!.server);
+  const options: RequestOptions = {};
+  await config.applyToHTTPSOptions(options);
+  const agent = options.agent as Agent;
+  agent.options.rejectUnauthorized = false;
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const asked = request({ host: hostname.replace(/^\[|\]$/g, ""), port: port || 443, path: "/version", agent, signal });
+  asked.on("socket", (socket) => void socket.once("secureConnect", () => resolve(look(socket as TLSSocket))));
+  asked.on("error", reject).end();
+  try {
+    return await promise;
+  } finally {
+    asked.destroy();
+  }
+}

@@ -1,0 +1,98 @@
+import type { WatchScope } from "../../core/index.ts";
+import type { CallOptions, KubernetesConnection } from "./connection.ts";
+import { listAll, pathOf, queryOf, resources } from "./list.ts";
+
+/** One version of one object. */
+export interface ObjectVersion {
+  readonly uid: string;
+  readonly version: string;
+}
+
+/** A collection according to a list, to compare with a watch. */
+export interface Snapshot {
+  /** The list's resourceVersion: it reflects everything up to that point. */
+  readonly version: string;
+  readonly objects: readonly ObjectVersion[];
+  /** Whether these are all of the objects. */
+  readonly complete: boolean;
+}
+
+/** A check needs only names and versions. Servers that don't support this format send whole objects. */
+const metadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+
+interface RawObject {
+  readonly metadata: { readonly uid: string; readonly resourceVersion: string };
+}
+
+interface RawList {
+  readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
+  /** Null if there are none: that is how API servers write an empty metadata list. */
+  readonly items: readonly RawObject[] | null;
+}
+
+const versionOf = ({ metadata }: RawObject): ObjectVersion => ({
+  uid: metadata.uid,
+  version: metadata.resourceVersion,
+});
+
+/**
+ * Lists the versions of a collection's first objects, or of all.
+ *
+ * @throws KubernetesFailure
+ */
+export async function snapshotOf(
+  api: Pick<KubernetesConnection, "request">,
+  scope: WatchScope,
+  limit: number | "all",
+  options: CallOptions,
+): Promise<Snapshot> {
+  const { collection: resource, namespace } = scope;
+  const request: KubernetesConnection["request"] = (asked, how) => api.request({ ...asked, accept: metadataOnly }, how);
+  if (limit === "all") {
+    const { items, resourceVersion } = await listAll({ request }, resources[resource], scope, versionOf, options);
+    return { version: resourceVersion, objects: items, complete: true };
+  }
+  const { metadata, items } = await request<RawList>(
+    {
+      verb: "list",
+      resource,
+      namespace,
+      path: pathOf(resources[resource], namespace),
+      query: { ...queryOf(scope), limit },
+    },
+    options,
+  );
+  return { version: metadata.resourceVersion, objects: (items ?? []).map(versionOf), complete: !metadata.continue };
+}
+
+/**
+ * Whether a watch has delivered everything that a list shows. A watch delivers in order, so once it has delivered
+ * something newer than the list, it has delivered everything before that too. It may be ahead of the list, never
+ * behind.
+ *
+ * @param heard the newest resourceVersion that the watch has delivered, bookmarks included
+ */
+export function isAsNewAs(snapshot: Snapshot, items: ReadonlyMap<string, ObjectVersion>, heard: string): boolean {
+  const listed = new Set<string>();
+  for (const { uid, version } of snapshot.objects) {
+    listed.add(uid);
+    const known = items.get(uid);
+    // An unknown object may have been deleted since the list was made.
+    if (known ? isNewer(version, known.version) : isNewer(snapshot.version, heard)) return false;
+  }
+  if (!snapshot.complete) return true;
+  for (const { uid, version } of items.values()) {
+    const gone = !listed.has(uid) && !isNewer(version, snapshot.version);
+    if (gone) return false;
+  }
+  return true;
+}
+
+/**
+ * Whether one resourceVersion is later than another. Within a collection they compare as numbers, since they are etcd
+ * revisions. If they aren't numbers, any different one counts as newer, so that nothing is trusted too early.
+ */
+export function isNewer(version: string, than: string): boolean {
+  const [a, b] = [Number(version), Number(than)];
+  return Number.isNaN(a) || Number.isNaN(b) ? version !== than : a > b;
+}

@@ -1,0 +1,314 @@
+import type { ResponseContext } from "@kubernetes/client-node";
+import { exitCodes, ExpectedError, withDeadline, type Clock, type Mask } from "../../core/index.ts";
+import { inCluster } from "../../environment/index.ts";
+import type { Change } from "../changes.ts";
+import { auditHeader, isChange, toldOf, type AuditId } from "./change.ts";
+import { clockAhead } from "./clock.ts";
+import { loadKubeconfig, whyUnverified, type KubernetesEnvironment, type LoadedKubeconfig } from "./config.ts";
+import type { ExecResult, ExecTarget } from "./exec.ts";
+import {
+  isTlsFailure,
+  KubernetesFailure,
+  notAccepted,
+  refusal,
+  silence,
+  wrongAnswer,
+  type KubernetesCall,
+} from "./failure.ts";
+import { readItems, type ItemsOptions } from "./items.ts";
+import { loadKubernetesLibrary } from "./library.ts";
+import { keepConnections } from "./pools.ts";
+import type { Variables } from "../proxy.ts";
+import type { SeenCertificate } from "../seen-certificate.ts";
+
+export interface KubernetesRequest extends KubernetesCall {
+  /** `GET` when left out. */
+  readonly method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+  /** From the root: `/api/v1/namespaces/shop/pods`. */
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string | number | boolean>>;
+  /** Sent as JSON. */
+  readonly body?: object;
+  /** Of the body; `application/json` when left out, and a patch must say which kind it is. */
+  readonly contentType?: string;
+  /** The response format; plain JSON by default. */
+  readonly accept?: string;
+  /** A probe's request that happens to be a write. There are many, so they aren't reported as changes. */
+  readonly isProbing?: true;
+}
+
+export interface CallOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Overrides the default; milliseconds. */
+  readonly deadlineMs?: number;
+}
+
+export interface RequestOptions extends CallOptions, ItemsOptions {
+  /** Gets each item of a list as it arrives; the response may then omit them. */
+  readonly eachItem?: (item: unknown) => void;
+}
+
+/** The API server, one request at a time: no retries, no hidden waiting. */
+export interface KubernetesConnection {
+  readonly environment: KubernetesEnvironment;
+  /** The API server's URL. */
+  readonly server: string;
+  /**
+   * Why the server's identity isn't verified, as a phrase that follows the kubeconfig's name; omitted if TLS is
+   * verified.
+   */
+  readonly unverified?: string;
+  /**
+   * Makes one request and reads its JSON.
+   *
+   * @throws KubernetesFailure for a refusal, a broken connection, no answer in time; the signal's reason
+   */
+  request<T>(request: KubernetesRequest, options?: RequestOptions): Promise<T>;
+  /**
+   * The same for a streaming response, such as a watch: resolves with its bytes once the server has accepted the
+   * request. The deadline only covers that; afterwards only the signal ends it.
+   */
+  stream(request: KubernetesRequest, options?: CallOptions): Promise<AsyncIterable<Uint8Array>>;
+  /**
+   * Runs a command in a container.
+   *
+   * @returns its exit code, and its output
+   * @throws KubernetesFailure when it could not be run at all
+   */
+  exec(target: ExecTarget, options?: CallOptions): Promise<ExecResult>;
+  /**
+   * The certificates of the API server and of the kubeconfig's user; none without TLS.
+   *
+   * @throws KubernetesFailure when there is no connection
+   */
+  certificates(options?: CallOptions): Promise<SeenCertificate[]>;
+  /**
+   * How far the API server's clock is ahead of this machine's, going by its latest response: milliseconds, 0 if
+   * unknown.
+   */
+  clockAheadMs(): number;
+  close(): Promise<void>;
+}
+
+export interface KubernetesOptions {
+  readonly userAgent: string;
+  readonly clock: Clock;
+  /** Masks any credentials that turn up in messages. */
+  readonly mask: Mask;
+  /** Called for each mutating call, once its outcome is known. */
+  changed(change: Change): void;
+  /** This process's variables: passed to plugins, and used for proxies and the in-cluster address. */
+  readonly variables?: Variables;
+  /** In place of reading the kubeconfig. */
+  readonly load?: (() => Promise<LoadedKubeconfig>) | undefined;
+}
+
+/** The default timeout of a call, in milliseconds. */
+const usualDeadlineMs = 10_000;
+/** For the extra connection that diagnoses a TLS failure. */
+const lookDeadlineMs = 2_000;
+
+/** Connects from inside a pod, using its service account. */
+export function openInCluster(options: KubernetesOptions): Promise<KubernetesConnection> {
+  return openKubernetes({ kubeconfig: inCluster, context: inCluster }, options);
+}
+
+/**
+ * Loads the library and the kubeconfig. Requests go through the library's own authentication and transport, as raw
+ * JSON: its typed calls drop query parameters if there is a body, ignore signals, and turn ten thousand pods into
+ * classes.
+ */
+export async function openKubernetes(
+  environment: KubernetesEnvironment,
+  { userAgent, clock, mask, changed, variables = {}, load }: KubernetesOptions,
+): Promise<KubernetesConnection> {
+  const library = await loadKubernetesLibrary();
+  const { config, credentials } = await (load?.() ?? loadKubeconfig(environment, library, { mask, clock, variables }));
+  const connections = keepConnections(config);
+  const transport = new library.IsomorphicFetchHttpLibrary();
+  const cluster = config.getCurrentCluster()!;
+  const { server } = cluster;
+  const unverified = whyUnverified(cluster);
+  const closed = new AbortController();
+  let aheadMs = 0;
+
+  const send = async (
+    {
+      method = "GET",
+      path,
+      query = {},
+      body,
+      contentType = "application/json",
+      accept: form = "application/json",
+    }: KubernetesRequest,
+    signal: AbortSignal,
+    audit?: AuditId,
+  ): Promise<ResponseContext> => {
+    const url = new URL(`${server}${path}`);
+    for (const [key, value] of Object.entries(query)) url.searchParams.set(key, String(value));
+    const context = new library.RequestContext(url.href, library.HttpMethod[method]);
+    context.setHeaderParam("Accept", form);
+    context.setHeaderParam("User-Agent", userAgent);
+    if (audit) context.setHeaderParam(auditHeader, audit.id);
+    if (body !== undefined) {
+      context.setHeaderParam("Content-Type", contentType);
+      context.setBody(JSON.stringify(body));
+    }
+    await config.applySecurityAuthentication(context);
+    closed.signal.throwIfAborted();
+    context.setSignal(signal);
+    const askedMs = clock.wall();
+    const response = await transport.send(context).toPromise();
+    aheadMs = clockAhead(response.headers["date"], askedMs, clock.wall());
+    if (audit) audit.id = response.headers[auditHeader.toLowerCase()] ?? audit.id;
+    return response;
+  };
+
+  /**
+   * A request refused with 401 had no effect, so it is retried once with newer credentials, or fresh ones from a
+   * plugin.
+   */
+  const withValidCredentials = async <T>(ask: () => Promise<T>): Promise<T> => {
+    const generation = credentials?.generation() ?? 0;
+    try {
+      return await ask();
+    } catch (error) {
+      const isRefused = error instanceof KubernetesFailure && error.status === 401;
+      if (!isRefused || !credentials?.refused(Math.max(generation, 1))) throw error;
+      return ask();
+    }
+  };
+
+  const calling = async <T>(
+    call: KubernetesCall,
+    { signal, deadlineMs = usualDeadlineMs }: CallOptions,
+    work: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> => {
+    let answer: T;
+    try {
+      answer = await withDeadline(
+        clock,
+        deadlineMs,
+        "Kubernetes",
+        (ended) => withValidCredentials(() => work(ended)),
+        signal,
+      );
+    } catch (error) {
+      signal?.throwIfAborted();
+      closed.signal.throwIfAborted();
+      if (error instanceof KubernetesFailure && error.status === 401) throw await explained(error);
+      if (error instanceof Error && "exitCode" in error) throw error;
+      throw silence(error, call, server, isTlsFailure(error) ? await untrusted() : undefined);
+    }
+    return answer;
+  };
+  const explained = async (failure: KubernetesFailure): Promise<KubernetesFailure> => {
+    const user = config.getCurrentUser();
+    const why =
+      (user?.certData ?? user?.certFile) &&
+      (await (await import("./certificates.ts")).whyUserRefused(config, clock.wall()));
+    return why ? new KubernetesFailure(notAccepted(environment.context, why), failure) : failure;
+  };
+  const untrusted = (): Promise<string | undefined> =>
+    withDeadline(clock, lookDeadlineMs, "Kubernetes", async (ended) =>
+      (await import("./certificates.ts")).whyServerUntrusted(config, clock.wall(), ended),
+    ).catch(() => undefined);
+
+  const accept = async (response: ResponseContext, call: KubernetesCall): Promise<ResponseContext> => {
+    if (response.httpStatusCode < 300) return response;
+    // Masked before it is truncated: half a token is still a secret.
+    throw refusal(
+      response.httpStatusCode,
+      mask.text(await response.body.text()),
+      call,
+      environment.context,
+      aheadMs,
+      response.headers["retry-after"],
+    );
+  };
+
+  return {
+    environment,
+    server,
+    ...(unverified === undefined ? {} : { unverified }),
+    request: <T>(request: KubernetesRequest, { eachItem, head, unread, ...options }: RequestOptions = {}) => {
+      const make = (audit?: AuditId): Promise<T> =>
+        calling(request, options, async (signal) => {
+          const response = await accept(await send(request, signal, audit), request);
+          const body = eachItem && response.body.stream();
+          const answer = body
+            ? await readItems(body, eachItem, { head, unread })
+            : parsed(await response.body.text(), request, server);
+          // Every API response has a kind, except the version.
+          if (
+            typeof (answer as Record<string, unknown> | null)?.[request.path === "/version" ? "gitVersion" : "kind"] !==
+            "string"
+          )
+            throw wrongAnswer("it has no kind", request, server);
+          return answer as T;
+        });
+      return isChange(request) ? toldOf(request, { clock, changed }, make) : make();
+    },
+    async stream(request, options = {}) {
+      // The body outlives the deadline for the head, so it has its own signal.
+      const ended = new AbortController();
+      const signal = AbortSignal.any([ended.signal, closed.signal, ...(options.signal ? [options.signal] : [])]);
+      try {
+        const response = await calling(request, options, async () => accept(await send(request, signal), request));
+        return bytesOf(response, request, server, signal);
+      } catch (error) {
+        ended.abort(error);
+        throw error;
+      }
+    },
+    exec: (target, options = {}) => {
+      const call = { verb: "create", resource: "pods/exec", namespace: target.namespace, name: target.pod };
+      return toldOf(call, { clock, changed: target.isLook ? () => {} : changed }, (audit) =>
+        calling(call, options, async (signal) => {
+          const { runInContainer } = await import("./exec.ts");
+          // The answer comes from the kubelet, which knows nothing of the id.
+          const headers = { "User-Agent": userAgent, [auditHeader]: audit.id };
+          return runInContainer(config, { ...target, call, context: environment.context, headers, mask }, signal);
+        }),
+      );
+    },
+    certificates: (options = {}) =>
+      calling({ verb: "get", resource: "version" }, options, async (signal) => {
+        const { certificatesOf } = await import("./certificates.ts");
+        return certificatesOf(config, signal);
+      }),
+    clockAheadMs: () => aheadMs,
+    async close() {
+      closed.abort(
+        new ExpectedError("Kubernetes: a request was made after the connection was closed", exitCodes.inconclusive),
+      );
+      await connections.close();
+    },
+  };
+}
+
+/** Node's own error would quote the surrounding text. */
+function parsed(text: string, call: KubernetesCall, server: string): unknown {
+  try {
+    return JSON.parse(text) as unknown;
+  } catch (error) {
+    if (error instanceof SyntaxError) throw wrongAnswer("it is not JSON", call, server);
+    throw error;
+  }
+}
+
+async function* bytesOf(
+  response: ResponseContext,
+  call: KubernetesCall,
+  server: string,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const body = response.body.stream();
+  if (!body) return;
+  try {
+    yield* body;
+  } catch (error) {
+    signal.throwIfAborted();
+    throw silence(error, call, server);
+  }
+}

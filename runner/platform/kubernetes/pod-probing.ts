@@ -1,0 +1,109 @@
+import { DeadlineExceeded, withDeadline, type Clock, type PodQuestion, type WayToPods } from "../../core/index.ts";
+import type { KubernetesConnection } from "./connection.ts";
+import { KubernetesFailure } from "./failure.ts";
+import { mayWe } from "./review.ts";
+import { knock } from "../knock.ts";
+import http from "../node-http.ts";
+
+/** A pod that can be asked. */
+export interface AskablePod {
+  readonly namespace: string;
+  readonly name: string;
+  readonly address: string;
+  readonly question: PodQuestion;
+}
+
+/** `unsure`: the proxy that should have forwarded the request failed. */
+export type PodSays = "answers" | "silent" | "unsure";
+
+/**
+ * Checks whether pods answer, as their kubelets do: with a new connection each time, following no redirects and
+ * verifying no certificate.
+ */
+export interface PodsClient {
+  ask(pod: AskablePod, way: WayToPods): Promise<PodSays>;
+  /** Whether the API server proxies to pods for these credentials. */
+  hasProxy(namespace: string): Promise<boolean>;
+}
+
+export interface PodsOptions {
+  readonly clock: Clock;
+  readonly userAgent: string;
+  kubernetes(): Promise<{ readonly connection: Pick<KubernetesConnection, "request" | "stream"> }>;
+}
+
+export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): PodsClient {
+  const directly = async ({ address, question }: AskablePod): Promise<PodSays> => {
+    try {
+      return await withDeadline(clock, question.timeoutMs, address, async (signal) => {
+        if (question.http) return get(address, question, { userAgent, signal });
+        await knock(address, question.port, signal);
+        return "answers";
+      });
+    } catch {
+      // Refused, reset or timed out: it makes no difference to a client.
+      return "silent";
+    }
+  };
+
+  const byProxy = async ({ namespace, name, question }: AskablePod): Promise<PodSays> => {
+    const { port, http: asked, timeoutMs } = question;
+    const path = `/api/v1/namespaces/${namespace}/pods/${asked?.isTls ? "https:" : ""}${name}:${port}/proxy${asked?.path ?? "/"}`;
+    const { connection } = await kubernetes();
+    const enough = new AbortController();
+    try {
+      await connection.stream(
+        { verb: "get", resource: "pods/proxy", namespace, name, path, accept: "*/*" },
+        { signal: enough.signal, deadlineMs: timeoutMs },
+      );
+      return "answers";
+    } catch (error) {
+      if (!(error instanceof KubernetesFailure)) throw error;
+      return proxySays(error, asked !== undefined);
+    } finally {
+      enough.abort(new Error("its answer has begun"));
+    }
+  };
+  return {
+    ask: (pod, way) => (way === "direct" ? directly(pod) : byProxy(pod)),
+    hasProxy: async (namespace) =>
+      mayWe({ apiGroup: "", resource: "pods/proxy", verb: "get", namespace }, (await kubernetes()).connection),
+  };
+}
+
+/** Interprets the API server's error for a pod that it couldn't reach, or that didn't answer with 2xx. */
+function proxySays({ status, reason, message, cause }: KubernetesFailure, isHttp: boolean): PodSays {
+  if (status === 0) return cause instanceof DeadlineExceeded ? "silent" : "unsure";
+  if (/error trying to reach service/.test(message))
+    return !isHttp && /malformed|EOF|reset/.test(message) ? "answers" : "silent";
+  // The error is the API server's own: those always have a reason.
+  if (reason !== "") return reason === "NotFound" ? "silent" : "unsure";
+  return isHttp && status >= 400 ? "silent" : "answers";
+}
+
+function get(
+  address: string,
+  { port, http: asked }: PodQuestion,
+  { userAgent, signal }: { readonly userAgent: string; readonly signal: AbortSignal },
+): Promise<PodSays> {
+  const { isTls, path, host, codes = "100-399" } = asked!;
+  const { promise, resolve, reject } = Promise.withResolvers<PodSays>();
+  const headers = { "User-Agent": userAgent, Connection: "close", ...(host === undefined ? {} : { Host: host }) };
+  const { request } = isTls ? process.getBuiltinModule("node:https") : http;
+  const sent = request(
+    { host: address, port, path, headers, signal, agent: false, rejectUnauthorized: false },
+    (answer) => {
+      resolve(isAmong(answer.statusCode ?? 500, codes) ? "answers" : "silent");
+      answer.destroy();
+    },
+  );
+  sent.on("error", reject).end();
+  return promise;
+}
+
+function isAmong(code: number, codes: string): boolean {
+  return codes.split(",").some((range) => {
+    const [from = 0, to = from] = range.split("-").map(Number);
+    return from <= code && code <= to;
+  });
+}

@@ -1,0 +1,173 @@
+import type {
+  V1DaemonSet,
+  V1Deployment,
+  V1EndpointSlice,
+  V1Lease,
+  V1Node,
+  V1ObjectMeta,
+  V1Pod,
+  V1ReplicaSet,
+  V1StatefulSet,
+} from "@kubernetes/client-node";
+import {
+  keptByFinalizer,
+  type CollectionName,
+  type WatchedLease,
+  type WatchedNode,
+  type WatchedObject,
+  type WatchedObjects,
+  type WatchedPod,
+  type WatchedSlice,
+  type WatchedWorkload,
+} from "../../core/index.ts";
+import { nodeOf, ownerOf, podOf } from "./objects.ts";
+import { noticedMs } from "./question.ts";
+
+/** Reduces each collection's objects to the fields we need: there may be ten thousand, of several kilobytes each. */
+export const shrinkers: { readonly [C in CollectionName]: (raw: never) => WatchedObjects[C] } = {
+  pods: watchedPod,
+  nodes: watchedNode,
+  deployments: (raw: V1Deployment) => watchedWorkload("deployment", raw),
+  replicasets: (raw: V1ReplicaSet) => watchedWorkload("replicaset", raw),
+  statefulsets: (raw: V1StatefulSet) => watchedWorkload("statefulset", raw),
+  daemonsets: watchedDaemonSet,
+  endpointslices: watchedSlice,
+  leases: watchedLease,
+};
+
+function identityOf(metadata: V1ObjectMeta | undefined): WatchedObject {
+  return {
+    uid: metadata?.uid ?? "",
+    name: metadata?.name ?? "",
+    namespace: metadata?.namespace ?? "",
+    version: metadata?.resourceVersion ?? "",
+    labels: metadata?.labels ?? {},
+  };
+}
+
+function watchedPod(raw: V1Pod): WatchedPod {
+  const { node, phase, ready, terminating, apart, address, question } = podOf(raw, () => "");
+  const containers = raw.status?.containerStatuses ?? [];
+  const hasRun = containers.every(
+    ({ state, restartCount }) => restartCount > 0 || state?.running !== undefined || state?.terminated !== undefined,
+  );
+  const waits = whyKept(raw) ?? (ready ? undefined : whyWaiting(raw));
+  const restarts = containers.find(({ name }) => name === raw.spec?.containers[0]?.name)?.restartCount;
+  return {
+    ...identityOf(raw.metadata),
+    node,
+    workload: ownerOf(raw.metadata),
+    phase,
+    ready,
+    terminating,
+    started: containers.length > 0 && hasRun,
+    address,
+    question,
+    // A container that has exited is noticed at once.
+    noticedMs: containers.every(({ state }) => state?.running) ? noticedMs(raw.spec) : 0,
+    ...(apart && { apart }),
+    ...(waits === undefined ? {} : { waits }),
+    ...(restarts && { restarts }),
+  };
+}
+
+/** A grace period of 0 means that its kubelet is done with it, or isn't waited for: then only finalizers keep it. */
+function whyKept({ metadata: { deletionGracePeriodSeconds, finalizers = [] } = {} }: V1Pod): string | undefined {
+  return deletionGracePeriodSeconds === 0 && finalizers.length > 0
+    ? `${keptByFinalizer}: ${finalizers.join(", ")}`
+    : undefined;
+}
+
+/** The reasons that every container waits for during start-up. */
+const ordinary = new Set(["ContainerCreating", "PodInitializing"]);
+
+/** The reason and the message of the container that can't run, or of the scheduler that finds no node. */
+function whyWaiting({ status }: V1Pod): string | undefined {
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const held = containers
+    .map(({ state }) => state?.waiting)
+    .find((waiting) => waiting?.reason !== undefined && !ordinary.has(waiting.reason));
+  const unscheduled = status?.conditions?.find(
+    ({ type, status: value }) => type === "PodScheduled" && value === "False",
+  );
+  const { reason, message } = held ?? unscheduled ?? {};
+  return reason === undefined ? undefined : [reason, ...(message ? [message] : [])].join(": ");
+}
+
+function watchedNode(raw: V1Node): WatchedNode {
+  const { zone, instanceId, ready, address } = nodeOf(raw);
+  return {
+    ...identityOf(raw.metadata),
+    zone,
+    instanceId,
+    ...(address === undefined ? {} : { address }),
+    ready,
+    terminating: raw.metadata?.deletionTimestamp !== undefined,
+  };
+}
+
+function watchedWorkload(
+  kind: string,
+  { metadata, spec, status }: V1Deployment | V1ReplicaSet | V1StatefulSet,
+): WatchedWorkload {
+  const identity = identityOf(metadata);
+  const scaledBy = scalerOf(metadata);
+  const updated = status && "updatedReplicas" in status ? status.updatedReplicas : undefined;
+  return {
+    ...identity,
+    ref: `${kind}/${identity.name}`,
+    desired: spec?.replicas ?? 1,
+    // A ReplicaSet makes one version only, and the field is left out where it is 0.
+    updated: updated ?? (kind === "replicaset" ? (status?.replicas ?? 0) : 0),
+    all: status?.replicas ?? 0,
+    ready: status?.readyReplicas ?? 0,
+    available: status?.availableReplicas ?? 0,
+    observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    podLabels: spec?.template?.metadata?.labels ?? {},
+    ...(scaledBy === undefined ? {} : { scaledBy }),
+  };
+}
+
+/** Who last set the number of replicas. Lists omit this; watches don't. */
+function scalerOf(metadata: V1ObjectMeta | undefined): string | undefined {
+  const setters = (metadata?.managedFields ?? []).filter(
+    ({ fieldsV1 }) => "f:replicas" in ((fieldsV1 as { "f:spec"?: object } | undefined)?.["f:spec"] ?? {}),
+  );
+  return setters.sort((a, b) => (String(a.time) < String(b.time) ? 1 : -1))[0]?.manager;
+}
+
+function watchedLease({ metadata, spec }: V1Lease): WatchedLease {
+  return { ...identityOf(metadata), lastsMs: (spec?.leaseDurationSeconds ?? 0) * 1_000 };
+}
+
+function watchedDaemonSet({ metadata, spec, status }: V1DaemonSet): WatchedWorkload {
+  const identity = identityOf(metadata);
+  return {
+    ...identity,
+    ref: `daemonset/${identity.name}`,
+    desired: status?.desiredNumberScheduled ?? 0,
+    updated: status?.updatedNumberScheduled ?? 0,
+    // A node has one pod, old or new.
+    all: status?.updatedNumberScheduled ?? 0,
+    ready: status?.numberReady ?? 0,
+    available: status?.numberAvailable ?? 0,
+    observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    podLabels: spec?.template.metadata?.labels ?? {},
+  };
+}
+
+function watchedSlice({ metadata, endpoints }: V1EndpointSlice): WatchedSlice {
+  // A Service without addresses has null there.
+  const all: V1EndpointSlice["endpoints"] | null | undefined = endpoints;
+  return {
+    ...identityOf(metadata),
+    service: metadata?.labels?.["kubernetes.io/service-name"],
+    endpoints: (all ?? []).map(({ addresses, conditions, nodeName, targetRef }) => ({
+      address: addresses[0] ?? "",
+      podUid: targetRef?.uid,
+      node: nodeName,
+      // Missing or null means unknown, which counts as ready.
+      ready: conditions?.ready !== false,
+    })),
+  };
+}

@@ -1,0 +1,79 @@
+import type {
+  Clock,
+  ClusterWatch,
+  CollectionName,
+  WatchedCollection,
+  WatchedObject,
+  WatchedObjects,
+  WatchScope,
+} from "../../core/index.ts";
+import { skewInWords } from "./clock.ts";
+import type { KubernetesConnection } from "./connection.ts";
+import { joined } from "./joined.ts";
+import { listAll, resources } from "./list.ts";
+import { whereToList } from "./review.ts";
+import type { OpenCollection } from "./watch.ts";
+import { shrinkers } from "./watched.ts";
+
+export interface WatchesInput {
+  /** Connects when it is first needed. */
+  api(): Promise<Pick<KubernetesConnection, "request" | "stream" | "clockAheadMs">>;
+  readonly clock: Clock;
+  /**
+   * The namespaces that the environment allows: watched for a scope without a namespace, if these credentials can't
+   * watch cluster-wide.
+   */
+  readonly namespaces?: readonly string[] | undefined;
+  /** A line for the journal. */
+  note(text: string): void;
+}
+
+/** The watches of a run: one for each scope, however many ask for it. */
+export function watchCluster({ api, clock, namespaces, note }: WatchesInput): ClusterWatch {
+  const opened = new Map<string, Promise<OpenCollection<WatchedObject>>>();
+  let toldSkew = false;
+  /** The scopes that a scope expands to with these credentials. */
+  const scopesOf = async <C extends CollectionName>(scope: WatchScope<C>): Promise<readonly WatchScope<C>[]> => {
+    if (scope.namespace !== undefined || scope.collection === "nodes") return [scope];
+    const places = await whereToList(resources[scope.collection], namespaces, await api());
+    return places?.map((namespace) => ({ ...scope, namespace })) ?? [scope];
+  };
+  const begin = async (scope: WatchScope): Promise<OpenCollection<WatchedObject>> => {
+    // Loaded on demand: it is too heavy for code that merely imports this room.
+    const [connected, { watchCollection }, scopes] = await Promise.all([api(), import("./watch.ts"), scopesOf(scope)]);
+    const parts = await Promise.all(
+      scopes.map((one) =>
+        watchCollection<WatchedObject>({ api: connected, clock, scope: one, shrink: shrinkers[one.collection], note }),
+      ),
+    );
+    const collection = parts.length === 1 ? parts[0]! : joined(parts);
+    const skew = skewInWords(connected.clockAheadMs());
+    // We never calculate with the API's timestamps (creation, transitions), but a reader who compares them needs to
+    // know.
+    if (skew !== undefined && !toldSkew) note(`Kubernetes: ${skew}; all times in this run are by this machine's clock`);
+    toldSkew ||= skew !== undefined;
+    return collection;
+  };
+  return {
+    open<C extends CollectionName>(scope: WatchScope<C>) {
+      const key = JSON.stringify([scope.collection, scope.namespace, scope.labelSelector]);
+      const shared = opened.get(key) ?? begin(scope);
+      opened.set(key, shared);
+      return shared as Promise<WatchedCollection<WatchedObject>> as Promise<WatchedCollection<WatchedObjects[C]>>;
+    },
+    async list<C extends CollectionName>(scope: WatchScope<C>) {
+      const connected = await api();
+      const lists = await Promise.all(
+        (await scopesOf(scope)).map((one) =>
+          listAll(connected, resources[one.collection], one, shrinkers[one.collection]),
+        ),
+      );
+      return lists.flatMap(({ items }) => items);
+    },
+    async close() {
+      // One that failed to open has already reported that to its caller.
+      const collections = await Promise.allSettled(opened.values());
+      await Promise.all(collections.flatMap((one) => (one.status === "fulfilled" ? [one.value.close()] : [])));
+    },
+  };
+}

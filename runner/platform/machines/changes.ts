@@ -1,0 +1,196 @@
+import { z } from "zod";
+import { quoted } from "../../../scenarios/shell.ts";
+import { notesServices, revivesServices, startedAgain } from "./services.ts";
+
+/**
+ * A change that a fault makes on a machine, as scripts for its `/bin/sh`. They run in the change's own folder there,
+ * which is in memory and is removed at the end, so the other scripts can read what `begin` writes to it.
+ */
+export interface MachineChange {
+  /** Names the folder: the same for the same fault of the same run. */
+  readonly key: string;
+  /** Its owner, for a sweep that has no journal. */
+  readonly tags: Readonly<Record<string, string>>;
+  /** The machine restores it by itself after this time, whatever happens to us; milliseconds. */
+  readonly lastsMs: number;
+  /** The systemd services whose processes it hits. */
+  readonly services?: readonly string[] | undefined;
+  /** Makes the change. If it fails, `restore` is run. */
+  readonly begin: string;
+  /**
+   * Restores the original state, and fails if it can't. May run at any time after the folder was created, and twice.
+   */
+  readonly restore: string;
+  /**
+   * Reports what can be seen on the machine now: `took …`, `idle …` if it is active but hits nothing, or `not …`. Also
+   * runs when the folder is gone.
+   */
+  readonly seen: string;
+}
+
+/** A change that was found on a machine. */
+export interface MachineMark {
+  readonly key: string;
+  readonly tags: Readonly<Record<string, string>>;
+}
+
+/** Leaves time for a regular undo: the machine only acts by itself if that didn't happen. */
+const graceSeconds = 2;
+
+/** When a machine restores a change of this duration by itself, counted from when it was made. */
+export function restoresItselfAfterMs(lastsMs: number): number {
+  return (Math.ceil(lastsMs / 1_000) + graceSeconds) * 1_000;
+}
+
+/** The output of a machine with nothing left to restore. */
+export const restoredBefore = "restored by the machine itself";
+
+/**
+ * Definitions for all scripts, using shell built-ins: every program started delays the fault by milliseconds. Root's
+ * programs aren't in every user's PATH. `runs` uses a process's start time to distinguish it from a later one with the
+ * same pid.
+ */
+const common = `PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin LC_ALL=C; export PATH LC_ALL
+while read -r field real uid rest; do if [ "$field" = Uid: ]; then break; fi; done < /proc/self/status
+if [ "$uid" = 0 ]; then home=/run/firedrill-faults; else home=\${XDG_RUNTIME_DIR:-/tmp}/firedrill-faults-$uid; fi
+nap() { sleep 0.1 2>/dev/null || sleep 1; }
+tell() { if [ -S /dev/log ]; then logger -t firedrill -- "$*" < /dev/null > /dev/null 2>&1 & fi; }
+start_of() { start=; read -r stat 2>/dev/null < "/proc/$1/stat" || return 1; set -- \${stat##*) }; start=\${20}; }
+runs() { [ -n "$1" ] && start_of "$1" && [ "$start" = "$2" ]; }`;
+
+const inFolder = (key: string): string => `${common}\nkey=${quoted(key)}\nd=$home/$key`;
+
+/** A file with this text. */
+const file = (name: string, text: string): string => `printf '%s\\n' ${quoted(text)} > ${name}`;
+
+/**
+ * Restores a change: run by the machine's own timer, by us, or by hand. It waits until the change is fully made, or one
+ * that takes longer to make than it lasts would stay forever. A second caller waits for the first, which the lock's
+ * link names.
+ */
+const restoringFile = ({ key, restore }: MachineChange): string => `${inFolder(key)}
+cd "$d" 2>/dev/null || exit 0
+while read -r pid since 2>/dev/null < maker && runs "$pid" "$since"; do nap; done
+start_of "$$"
+until ln -s "$$ $start" lock 2>/dev/null; do
+  [ -d "$d" ] || exit 0
+  if (runs $(readlink lock)); then nap; else rm -f lock; fi
+done
+if ! said=$( { [ -e restored ] || (
+${restore}
+); } 2>&1) || ! said=$( (
+${revivesServices}
+) 2>&1 && echo "$said"); then
+  rm -f lock
+  tell "$key could not be restored: $said"
+  echo "$said"
+  exit 1
+fi
+if [ "$1" != timer ] && read -r timer 2>/dev/null < timer; then
+  case $timer in
+    systemd) systemctl stop "$key.timer" ;;
+    *) kill -- "-$timer" ;;
+  esac 2>/dev/null
+fi
+cd /
+rm -rf "$d"
+rmdir "$home" 2>/dev/null
+tell "$key is restored"
+echo "$said"`;
+
+/**
+ * Without systemd, a separate process acts as the timer: in its own session, it outlives the one that started it. It
+ * prints its pid once it is running, and is waited for until it closes its output.
+ */
+const timer = `waits='while [ -e "$0/restore.sh" ]; do sh "$0/restore.sh" timer && break; sleep 5; done'
+if [ -d /run/systemd/system ] && systemd-run --quiet --collect --unit="$key" --on-active="$lasts" --timer-property=AccuracySec=100ms /bin/sh -c "$waits" "$d"; then
+  timer=systemd
+else
+  timer=$(setsid /bin/sh -c 'echo $$; exec > /dev/null; sleep "$1"; '"$waits" "$d" "$lasts" < /dev/null 2> /dev/null &)
+fi
+[ -n "$timer" ] || { rm -rf "$d"; echo 'this machine has no timer to restore it with: install setsid, from the util-linux package'; exit 1; }
+echo "$timer" > timer`;
+
+export const beginningScript = (change: MachineChange): string => `${inFolder(change.key)}
+umask 077
+[ -d "$home" ] || mkdir -p "$home"
+[ -O "$home" ] || { echo "$home can't be used"; exit 1; }
+mkdir "$d" 2>/dev/null || { echo "$key is already in force here"; exit 1; }
+cd "$d" || exit 1
+lasts=${restoresItselfAfterMs(change.lastsMs) / 1_000}
+${file("tags", JSON.stringify(change.tags))}
+${file("restore.sh", restoringFile(change))}
+start_of "$$"
+echo "$$ $start" > maker
+${notesServices((change.services ?? []).map(quoted).join(" "))}
+${timer}
+said=$({
+set -e
+${change.begin}
+} 2>&1)
+code=$?
+: > maker
+if [ "$code" = 0 ]; then
+  tell "$key is in force, for $lasts s at most"
+else
+  echo "$said"
+  sh restore.sh
+  exit 1
+fi`;
+
+export const restoringScript = (key: string): string => `${inFolder(key)}
+if [ -e "$d/restore.sh" ]; then sh "$d/restore.sh" now || exit; else echo '${restoredBefore}'; fi
+if [ -e "$d.started" ]; then cat "$d.started"; rm "$d.started"; rmdir "$home" 2>/dev/null || :; fi`;
+
+/** What restoring a change has done. */
+export interface Restored {
+  readonly said: string;
+  /** The units that systemd had given up on, and that run again. */
+  readonly started: readonly string[];
+}
+
+export function restoredIn(output: string): Restored {
+  const { started = [], said = [] } = Object.groupBy(output.split("\n"), (line) =>
+    line.startsWith(startedAgain) ? "started" : "said",
+  );
+  return { said: said.join("\n").trim(), started: started.map((line) => line.slice(startedAgain.length).trim()) };
+}
+
+export const seeingScript = ({ key, seen }: Pick<MachineChange, "key" | "seen">): string => `${inFolder(key)}
+cd "$d" 2>/dev/null
+${seen}`;
+
+/** For a plan: where changes are kept for a user who can't become root, as the fact `folder`. */
+export const tellsFolder = `(${common}
+[ "$uid" = 0 ] || echo "fact: folder $home")`;
+
+/** A command that needs root, to run by hand: a user who logs in as root may have no sudo. */
+export const asRoot = (command: string): string => `$(command -v sudo) ${command}`;
+
+/**
+ * What a human runs there.
+ *
+ * @param folder as {@link tellsFolder} reported it
+ */
+export function restoringCommand(key: string, folder?: string): string {
+  return folder === undefined
+    ? asRoot(`sh /run/firedrill-faults/${key}/restore.sh now`)
+    : `sh ${quoted(`${folder}/${key}/restore.sh`)} now`;
+}
+
+export const listingScript = `${common}
+for tags in "$home"/*/tags; do
+  [ -e "$tags" ] || continue
+  key=\${tags%/tags}
+  echo "mark \${key##*/} $(cat "$tags")"
+done`;
+
+const tagsSchema = z.record(z.string(), z.string());
+
+/** @throws when somebody has edited them */
+export function marksIn(said: string): MachineMark[] {
+  return [...said.matchAll(/^mark (\S+) (.*)$/gm)].map(([, key, text]) => ({
+    key: key!,
+    tags: tagsSchema.parse(JSON.parse(text!)),
+  }));
+}

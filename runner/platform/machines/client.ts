@@ -1,0 +1,158 @@
+import { quoted } from "../../../scenarios/shell.ts";
+import type { Clock } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import {
+  restoredIn,
+  restoringScript,
+  beginningScript,
+  listingScript,
+  marksIn,
+  seeingScript,
+  type MachineChange,
+  type MachineMark,
+  type Restored,
+} from "./changes.ts";
+import type { KubernetesClient } from "../kubernetes/client.ts";
+import { podByHand, reachByKubernetes } from "./kubernetes.ts";
+import { reachLocal } from "./local.ts";
+import { MachineUnreachable, type Ran } from "./shell.ts";
+import { reachBySsh, sshByHand } from "./ssh.ts";
+import type { MachineRef, MachineWay } from "./way.ts";
+import { reachBySsm } from "./ssm.ts";
+import type { Variables } from "../proxy.ts";
+import type { SsmClient } from "../aws/ssm.ts";
+
+interface Options {
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Whether a change is active on a machine, and has a visible effect. */
+export interface MachineSighting {
+  readonly took: boolean;
+  /** It is active, whether or not its effect is visible right now. */
+  readonly inForce: boolean;
+  /** `etcd is stopped` */
+  readonly says: string;
+}
+
+export type MachinesClient = ReturnType<typeof clientOf>;
+
+type Reach = NonNullable<Environment["reach"]>;
+
+/** What ways need besides their own settings. */
+export interface Links {
+  readonly variables: Variables;
+  readonly clock: Clock;
+  readonly connectSsm: () => Promise<SsmClient>;
+  readonly connectKubernetes: () => Promise<KubernetesClient>;
+}
+
+/** Reaches machines the way the environment file says. */
+export function connectMachines(reach: Reach, links: Links): MachinesClient {
+  return clientOf(wayOf(reach, links));
+}
+
+function wayOf(
+  { ssh, ssm, kubernetes }: Reach,
+  { variables, clock, connectSsm, connectKubernetes }: Links,
+): MachineWay {
+  if (ssh) return reachBySsh(ssh, { variables, clock });
+  if (ssm) return reachBySsm(connectSsm);
+  if (kubernetes) return reachByKubernetes(kubernetes, { connect: connectKubernetes, clock });
+  return reachLocal(variables);
+}
+
+/** What a human types to run a command on a machine. */
+export function onMachineByHand({ reach }: Pick<Environment, "reach">, machine: MachineRef, command: string): string {
+  if (reach?.ssh) return sshByHand(reach.ssh, machine, command);
+  if (reach?.kubernetes) return podByHand(reach.kubernetes, machine, command);
+  return reach?.ssm
+    ? `aws ssm send-command --document-name AWS-RunShellScript --instance-ids ${machine.id} --parameters commands=${quoted(JSON.stringify([command]))}`
+    : command;
+}
+
+/** Everything that is done on machines, however they are reached. */
+export function clientOf(way: MachineWay) {
+  const succeed = async (machine: MachineRef, script: string, { signal }: Options): Promise<string> => {
+    const { exitCode, output } = await way.run(machine, script, signal);
+    if (exitCode !== 0) throw new Error(`${machine.name}: ${output || `it exited with ${exitCode}`}`);
+    return output;
+  };
+  const see = async (
+    machine: MachineRef,
+    change: Pick<MachineChange, "key" | "seen">,
+    options: Options = {},
+  ): Promise<MachineSighting> => {
+    const said = await succeed(machine, seeingScript(change), options);
+    const [, how, says] = /^(took|idle|not) (.*)$/m.exec(said) ?? [];
+    if (how === undefined || says === undefined)
+      throw new Error(
+        `cannot tell whether it took effect on ${machine.name}: the check printed ${said === "" ? "nothing; make sure that the output of commands there gets back to firedrill" : `“${said}”`}`,
+      );
+    return { took: how === "took", inForce: how !== "not", says };
+  };
+  return {
+    ...(way.isOneMachine && { isOneMachine: way.isOneMachine }),
+    /** Runs a script that changes nothing. */
+    run: (machine: MachineRef, script: string, { signal }: Options = {}): Promise<Ran> =>
+      way.run(machine, script, signal),
+    /**
+     * Runs a script that makes an irreversible change.
+     *
+     * @returns its output
+     * @throws if it didn't exit with 0
+     */
+    act: (machine: MachineRef, script: string, options: Options = {}): Promise<string> =>
+      succeed(machine, script, options),
+    /** Writes a file there, readable only by its owner. */
+    async copy(
+      machine: MachineRef,
+      { path, content }: { readonly path: string; readonly content: string | Uint8Array },
+      options: Options = {},
+    ): Promise<void> {
+      const text = Buffer.from(content).toString("base64").replaceAll(/.{76}/g, "$&\n");
+      await succeed(
+        machine,
+        `umask 077\nbase64 -d > ${JSON.stringify(path)} <<'firedrill-end'\n${text}\nfiredrill-end`,
+        options,
+      );
+    },
+    /** Whether it answers. */
+    async isAlive(machine: MachineRef, { signal }: Options = {}): Promise<boolean> {
+      try {
+        return (await way.run(machine, "true", signal)).exitCode === 0;
+      } catch (error) {
+        if (error instanceof MachineUnreachable) return false;
+        throw error;
+      }
+    },
+    /**
+     * Makes a change that the machine restores by itself when its time is up; the timer is set before the change is
+     * made.
+     *
+     * @throws if it couldn't be made, or already exists; nothing of it is left behind then
+     */
+    begin: async (machine: MachineRef, change: MachineChange, options: Options = {}): Promise<void> =>
+      void (await succeed(machine, beginningScript(change), options)),
+    see,
+    /**
+     * Restores a change now, unless the machine already has, and checks that it is gone.
+     *
+     * @throws when it is still in force, or a service that failed meanwhile stays down
+     */
+    async restore(
+      machine: MachineRef,
+      change: Pick<MachineChange, "key" | "seen">,
+      options: Options = {},
+    ): Promise<Restored> {
+      const said = await succeed(machine, restoringScript(change.key), options);
+      const { took, says } = await see(machine, change, options);
+      if (took) throw new Error(`${machine.name}: ${says}`);
+      return restoredIn(said);
+    },
+    /** All changes that are in force there, whoever made them. */
+    marks: async (machine: MachineRef, options: Options = {}): Promise<MachineMark[]> =>
+      marksIn(await succeed(machine, listingScript, options)),
+    close: async () => way.close?.(),
+  };
+}

@@ -1,0 +1,202 @@
+import { randomBytes } from "node:crypto";
+import { quoted } from "../../../scenarios/shell.ts";
+import { ExpectedError, matchesPatterns, messageOf, type Clock, type Node } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import { isGone } from "../kubernetes/failure.ts";
+import { resources } from "../kubernetes/list.ts";
+import type { PodRef } from "../kubernetes/pods.ts";
+import type { KubernetesClient, V1Pod } from "../kubernetes/client.ts";
+import { MachineUnreachable } from "./shell.ts";
+import type { MachineRef, MachineWay } from "./way.ts";
+
+type KubernetesWay = NonNullable<NonNullable<Environment["reach"]>["kubernetes"]>;
+
+interface Links {
+  readonly connect: () => Promise<KubernetesClient>;
+  readonly clock: Clock;
+}
+
+const container = "way";
+/** The labels of our pods that give access to nodes. */
+export const wayLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "way" };
+/** A killed firedrill deletes no pods: they then exit by themselves, and the next run deletes them. */
+const lastsSeconds = 3_600;
+const startsWithinMs = 60_000;
+const lookEveryMs = 100;
+
+/**
+ * Reads a script of a given length, since not every client can close a container's input, and runs it in a shell on the
+ * node. What it starts must outlive the pod, so it leaves the pod's control groups first.
+ */
+const shell = (bytes: number): string => `groups=/sys/fs/cgroup
+if [ -e $groups/cgroup.controllers ]; then set -- $groups; else set -- $groups/*; fi
+for group; do [ ! -w "$group/cgroup.procs" ] || echo $$ > "$group/cgroup.procs"; done 2>/dev/null
+eval "$(head -c ${bytes})" < /dev/null 2>&1`;
+
+/**
+ * Reaches each node through a pod that enters the namespaces of the node's first process, like `kubectl debug node`.
+ */
+export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect, clock }: Links): MachineWay {
+  const pods = new Map<string, Promise<PodRef>>();
+  let nodes: Promise<readonly Node[]> | undefined;
+
+  const nodeOf = async (machine: MachineRef): Promise<string> => {
+    nodes ??= connect().then((client) => client.nodes());
+    const node = (await nodes).find(
+      ({ name, instanceId, address }) =>
+        [name, instanceId].includes(machine.id) ||
+        name === machine.name ||
+        (address !== undefined && address === machine.address),
+    );
+    if (!node)
+      throw new MachineUnreachable(
+        `${machine.name} is not a node of the cluster, and reach.kubernetes only works for nodes`,
+      );
+    return node.name;
+  };
+
+  const start = async (node: string, signal: AbortSignal | undefined): Promise<PodRef> => {
+    const client = await connect();
+    await removeEnded(client, namespace);
+    const made = await client.create<V1Pod>(resources.pods, namespace, podOn(node, image), { signal });
+    const pod = { namespace, name: made.metadata!.name!, uid: made.metadata!.uid! };
+    try {
+      await untilItRuns(client, pod, { node, image, clock, signal });
+      return pod;
+    } catch (error) {
+      await end(client, pod);
+      throw error;
+    }
+  };
+
+  return {
+    async run(machine, script, signal) {
+      const node = await nodeOf(machine);
+      let started = pods.get(node);
+      if (!started) {
+        started = start(node, signal);
+        pods.set(node, started);
+      }
+      try {
+        const { name } = await started;
+        const text = `(\n${script}\n)`;
+        const command = [
+          "nsenter",
+          "-t",
+          "1",
+          "-m",
+          "-u",
+          "-i",
+          "-n",
+          "-p",
+          "--",
+          "/bin/sh",
+          "-c",
+          shell(Buffer.byteLength(text)),
+        ];
+        const { exitCode, output } = await (
+          await connect()
+        ).exec({ namespace, pod: name, container, command, input: text, isLook: true }, { signal });
+        if (exitCode === undefined)
+          throw new MachineUnreachable(
+            `the image ${image} has no nsenter; set reach.kubernetes.image to one that does, such as busybox`,
+          );
+        return { exitCode, output: output.trimEnd() };
+      } catch (error) {
+        if (pods.get(node) === started) pods.delete(node);
+        started.then(async (pod) => end(await connect(), pod)).catch(() => {});
+        signal?.throwIfAborted();
+        throw error instanceof MachineUnreachable
+          ? error
+          : new MachineUnreachable(
+              `${machine.name} can't be reached by a pod: ${obstacle(error, namespace)}`,
+              undefined,
+              { cause: error },
+            );
+      }
+    },
+    async close() {
+      await Promise.allSettled([...pods.values()].map(async (pod) => end(await connect(), await pod)));
+    },
+  };
+}
+
+/** A namespace that forbids such pods lists everything wrong with them, but not what to do. */
+function obstacle(error: unknown, namespace: string): string {
+  const said = messageOf(error);
+  const level = /violates PodSecurity "(\w+)/.exec(said)?.[1];
+  if (level === undefined) return said;
+  return `namespace ${namespace} has the Pod Security level ${level}, but only a privileged pod can access its node; set reach.kubernetes.namespace to one with the level privileged, or use a fault that needs no pod, such as container-signal`;
+}
+
+function podOn(node: string, image: string): object {
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: {
+      name: `firedrill-way-${randomBytes(4).toString("hex")}`,
+      labels: wayLabels,
+      annotations: { "firedrill/node": node },
+    },
+    spec: {
+      // Bypasses the scheduler, which skips nodes that are cordoned or under pressure.
+      nodeName: node,
+      tolerations: [{ operator: "Exists" }],
+      hostPID: true,
+      restartPolicy: "Never",
+      terminationGracePeriodSeconds: 0,
+      activeDeadlineSeconds: lastsSeconds,
+      containers: [
+        { name: container, image, command: ["sleep", String(lastsSeconds)], securityContext: { privileged: true } },
+      ],
+    },
+  };
+}
+
+async function untilItRuns(
+  client: KubernetesClient,
+  { namespace, name }: PodRef,
+  {
+    node,
+    image,
+    clock,
+    signal,
+  }: { readonly node: string; readonly image: string; readonly clock: Clock; readonly signal: AbortSignal | undefined },
+): Promise<void> {
+  const deadlineMs = clock.now() + startsWithinMs;
+  for (;;) {
+    const pod = await client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal });
+    const phase = pod?.status?.phase;
+    if (phase === "Running") return;
+    const { reason, message } = pod?.status?.containerStatuses?.[0]?.state?.waiting ?? {};
+    if (!pod || phase === "Failed" || phase === "Succeeded" || clock.now() > deadlineMs) {
+      const why = [reason ?? pod?.status?.reason, message ?? pod?.status?.message].filter(Boolean).join(": ");
+      throw new ExpectedError(`the pod with image ${image} on ${node} is not running${why && ` (${why})`}`);
+    }
+    await clock.sleep(lookEveryMs, signal);
+  }
+}
+
+async function end(client: KubernetesClient, pod: PodRef): Promise<void> {
+  try {
+    await client.deletePod(pod, { graceSeconds: 0 });
+  } catch (error) {
+    if (!isGone(error)) throw error;
+  }
+}
+
+/** Removes the pods left by a killed firedrill. */
+async function removeEnded(client: KubernetesClient, namespace: string): Promise<void> {
+  const isOurs = ({ metadata }: V1Pod): boolean => matchesPatterns(metadata?.labels ?? {}, wayLabels);
+  const ended = await client.all<V1Pod, PodRef>(resources.pods, { namespace }, (pod) =>
+    isOurs(pod) && ["Failed", "Succeeded"].includes(pod.status?.phase ?? "")
+      ? { namespace, name: pod.metadata!.name!, uid: pod.metadata!.uid! }
+      : undefined,
+  );
+  await Promise.all(ended.map((pod) => end(client, pod)));
+}
+
+/** What a human types to run a command on a node. */
+export function podByHand({ image }: KubernetesWay, { name }: MachineRef, command: string): string {
+  return `kubectl debug node/${name} -it --image=${image} --profile=sysadmin -- chroot /host ${command.startsWith("sudo ") ? command.slice(5) : `sh -c ${quoted(command)}`}`;
+}

@@ -1,0 +1,267 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import { realClock, type Clock } from "../../../../runner/core/clock.ts";
+import { createMask } from "../../../../runner/core/mask.ts";
+import { environmentSchema } from "../../../../runner/environment/environment.ts";
+import type { Change } from "../../../../runner/platform/changes.ts";
+import { connect } from "../../../../runner/platform/clients.ts";
+import type { SsmClient } from "../../../../runner/platform/aws/ssm.ts";
+import { activeShifts } from "../../../../runner/recovery/zonal-shifts.ts";
+import type { World } from "../../../../runner/platform/world.ts";
+
+interface Said {
+  readonly status?: number;
+  readonly type?: string;
+  /** A text is a web page. */
+  readonly body: object | string;
+}
+
+describe("services of AWS that are asked without a client of their own", () => {
+  let server: Server;
+  let world: World;
+  let asked: {
+    readonly what: string;
+    readonly signedFor: string;
+    readonly target: string | undefined;
+    readonly body: unknown;
+  }[];
+  let say: (what: string) => Said;
+  before(async () => {
+    server = createServer((request, response) => {
+      const chunks: Buffer[] = [];
+      request.on("data", (chunk: Buffer) => chunks.push(chunk));
+      request.on("end", () => {
+        const what = `${request.method} ${request.url}`;
+        const text = Buffer.concat(chunks).toString();
+        asked.push({
+          what,
+          signedFor: /\/([a-z]+)\/aws4_request/.exec(request.headers.authorization ?? "")?.[1] ?? "",
+          target: request.headers["x-amz-target"] as string | undefined,
+          body: text === "" ? undefined : JSON.parse(text),
+        });
+        const { status = 200, type, body } = say(what);
+        if (typeof body === "string")
+          return void response.writeHead(status, { "content-type": "text/html; charset=utf-8" }).end(body);
+        response
+          .writeHead(status, {
+            "content-type": "application/json",
+            "x-amzn-requestid": `req-${asked.length}`,
+            ...(type && { "x-amzn-errortype": type }),
+          })
+          .end(JSON.stringify(body));
+      });
+    });
+    server.listen(0, "127.0.0.1");
+    await once(server, "listening");
+  });
+  beforeEach(() => {
+    asked = [];
+    const { port } = server.address() as { port: number };
+    const aws = {
+      region: "eu-west-1",
+      accountId: "123456789012",
+      endpoint: `http://127.0.0.1:${port}`,
+      credentials: { accessKeyId: "tester", secretAccessKey: "a-secret-key" },
+    };
+    world = connect(environmentSchema.parse({ name: "x", aws }), {
+      version: "0",
+      clock: realClock,
+      mask: createMask(),
+    });
+  });
+  afterEach(() => world.close());
+  after(async () => {
+    server.closeAllConnections();
+    await once(server.close(), "close");
+  });
+
+  const experiment = {
+    id: "EXP1",
+    experimentTemplateId: "EXT1",
+    state: { status: "running", reason: "Experiment is running." },
+    tags: { a: "b" },
+    startTime: 1616432509.662,
+    targets: {
+      t: {
+        resourceType: "aws:ec2:instance",
+        resourceArns: ["arn:aws:ec2:eu-west-1:123456789012:instance/i-0a"],
+        selectionMode: "ALL",
+      },
+    },
+    actions: {
+      stop: {
+        actionId: "aws:ec2:stop-instances",
+        parameters: { startInstancesAfterDuration: "PT1M" },
+        targets: { Instances: "t" },
+        state: { status: "running" },
+        startTime: 1616432509.662,
+      },
+    },
+  };
+
+  it("says so where a web page answers in place of a service, and a sweep looks for nothing in what is not served", async () => {
+    say = () => ({ status: 404, body: "<!doctype html><title>Not Found</title>" });
+    await assert.rejects(
+      (await world.zonalShift()).active(),
+      /^NotServed: AWS ListZonalShifts: http:\S+ answered with a web page \(HTTP 404\), not an AWS response: this service does not seem to be available there$/,
+    );
+    assert.deepEqual(await activeShifts(world), []);
+    say = () => ({ status: 403, body: "<h1>Blocked</h1>" });
+    await assert.rejects(activeShifts(world), /\(HTTP 403\), not an AWS response; check what sits in front of it/);
+  });
+
+  it("FIS: starts, follows and stops an experiment by its REST API", async () => {
+    const changes: Change[] = [];
+    world.onChange((change) => void changes.push(change));
+    const fis = await world.fis();
+    say = () => ({ body: { experiment } });
+    assert.equal(await fis.start({ template: "EXT1", token: "once", tags: { a: "b" } }), "EXP1");
+    const { state, actions, targets } = await fis.experiment("EXP1");
+    assert.deepEqual(
+      [state.status, actions["stop"]!.startTime, actions["stop"]!.startAfter, targets["t"]!.filters],
+      ["running", 1616432509.662, [], []],
+    );
+    await fis.stop("EXP1");
+    assert.deepEqual(
+      asked.map(({ what, signedFor, body }) => [what, signedFor, body]),
+      [
+        ["POST /experiments", "fis", { experimentTemplateId: "EXT1", clientToken: "once", tags: { a: "b" } }],
+        ["GET /experiments/EXP1", "fis", undefined],
+        ["DELETE /experiments/EXP1", "fis", undefined],
+      ],
+    );
+    assert.deepEqual(
+      changes.map(({ service, action, target, requestId, outcome }) => [service, action, target, requestId, outcome]),
+      [
+        ["fis", "StartExperiment", "EXT1", "req-1", "done"],
+        ["fis", "StopExperiment", "EXP1", "req-3", "done"],
+      ],
+    );
+  });
+
+  it("FIS: reads every page of experiments, and of what one has chosen", async () => {
+    const fis = await world.fis();
+    const chosen = (id: string) => ({
+      resourceType: "aws:ec2:instance",
+      targetName: "t",
+      targetInformation: { arn: `arn:aws:ec2:eu-west-1:123456789012:instance/${id}` },
+    });
+    say = (what) => {
+      const isLast = what.includes("nextToken=more");
+      const next = isLast ? {} : { nextToken: "more" };
+      return {
+        body: what.includes("resolvedTargets")
+          ? { resolvedTargets: [chosen(isLast ? "i-0b" : "i-0a")], ...next }
+          : { experiments: [{ ...experiment, id: isLast ? "EXP2" : "EXP1" }], ...next },
+      };
+    };
+    assert.deepEqual(await fis.chosen("EXP1"), [
+      { target: "t", instance: "i-0a" },
+      { target: "t", instance: "i-0b" },
+    ]);
+    assert.deepEqual(
+      (await fis.experiments("EXT1")).map(({ id }) => id),
+      ["EXP1", "EXP2"],
+    );
+    assert.deepEqual(
+      asked.map(({ what }) => what),
+      [
+        "GET /experiments/EXP1/resolvedTargets",
+        "GET /experiments/EXP1/resolvedTargets?nextToken=more",
+        "GET /experiments?experimentTemplateId=EXT1",
+        "GET /experiments?experimentTemplateId=EXT1&nextToken=more",
+      ],
+    );
+  });
+
+  it("FIS: names its errors", async () => {
+    const fis = await world.fis();
+    say = () => ({
+      status: 404,
+      type: "ResourceNotFoundException",
+      body: { message: "Experiment template EXT1 does not exist." },
+    });
+    await assert.rejects(fis.template("EXT1"), {
+      name: "ResourceNotFoundException",
+      message: "Experiment template EXT1 does not exist.",
+    });
+    say = () => ({ status: 403, type: "AccessDeniedException", body: { message: "no" } });
+    await assert.rejects(
+      fis.template("EXT1"),
+      /AWS GetExperimentTemplate is not allowed for these credentials \(AccessDeniedException\)/,
+    );
+  });
+
+  describe("Systems Manager", () => {
+    let ssm: SsmClient;
+    beforeEach(async () => {
+      const { connectSsm } = await import("../../../../runner/platform/aws/ssm.ts");
+      const { aws } = world.environment;
+      const hurried: Clock = { ...realClock, sleep: (_ms, signal) => realClock.sleep(1, signal) };
+      const link = async () => ({
+        requestHandler: { connectionTimeout: 1_000, requestTimeout: 1_000, throwOnRequestTimeout: true as const },
+        credentials: aws!.credentials as { accessKeyId: string; secretAccessKey: string },
+      });
+      ssm = await connectSsm(aws!, {
+        userAgent: [],
+        turn: async () => {},
+        throttled: () => {},
+        mask: createMask(),
+        changed: () => {},
+        clock: hurried,
+        variables: {},
+        link,
+      });
+    });
+    afterEach(() => ssm.close());
+    const sent = { body: { Command: { CommandId: "c-1" } } };
+    const refused = (type: string) => ({ status: 400, type, body: { message: "Rate exceeded" } });
+    const calls = (): string[] => asked.map(({ target }) => target!.replace("AmazonSSM.", ""));
+
+    it("runs a script, and waits for what it says", async () => {
+      say = () =>
+        asked.length === 1 ? sent : { body: { Status: "Success", ResponseCode: 0, StandardOutputContent: "hello\n" } };
+      assert.deepEqual(await ssm.run("i-1", "echo hello"), { exitCode: 0, output: "hello" });
+      assert.deepEqual(
+        asked.map(({ target, signedFor }) => [target, signedFor]),
+        [
+          ["AmazonSSM.SendCommand", "ssm"],
+          ["AmazonSSM.GetCommandInvocation", "ssm"],
+        ],
+      );
+      assert.deepEqual((asked[0]!.body as { Parameters: object }).Parameters, { commands: ["echo hello"] });
+      assert.equal((asked[1]!.body as { CommandId: string }).CommandId, "c-1");
+    });
+
+    it("sends a command again that was refused as one too many, and goes on asking for one that runs", async () => {
+      const answers = [
+        refused("ThrottlingException"),
+        sent,
+        refused("InvocationDoesNotExist"),
+        ...Array.from({ length: 5 }, () => refused("ThrottlingException")),
+        { body: { Status: "Success", ResponseCode: 0 } },
+      ];
+      say = () => answers[asked.length - 1]!;
+      assert.deepEqual(await ssm.run("i-1", "true"), { exitCode: 0, output: "" });
+      assert.deepEqual(calls().filter((call) => call === "SendCommand").length, 2);
+    }).timeout(30_000);
+
+    it("never sends a command again that may have begun", async () => {
+      say = () => ({ status: 500, type: "InternalServerError", body: {} });
+      await assert.rejects(ssm.run("i-1", "true"));
+      assert.deepEqual(calls(), ["SendCommand"]);
+    });
+
+    it("takes neither a machine without an agent nor half an output for an answer", async () => {
+      say = () => refused("InvalidInstanceId");
+      assert.deepEqual(await ssm.run("i-1", "true"), { why: "Systems Manager has no running agent on that instance" });
+      asked = [];
+      say = () =>
+        asked.length === 1
+          ? sent
+          : { body: { Status: "Success", ResponseCode: 0, StandardOutputContent: "x".repeat(24_000) } };
+      assert.match((await ssm.run("i-1", "true")).why ?? "", /more than the 24000 characters/);
+    });
+  });
+});

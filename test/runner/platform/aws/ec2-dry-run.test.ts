@@ -1,0 +1,210 @@
+import assert from "node:assert/strict";
+import * as sdk from "@aws-sdk/client-ec2";
+import { dryRunCalls, type Ec2DryRun } from "../../../../runner/platform/aws/ec2-dry-run.ts";
+import { loadKinds } from "../../../../runner/kinds/kinds.ts";
+import { eventually, imageId, startAws, zones, type AwsUnderTest } from "../../../lab/aws/aws-under-test.ts";
+
+const lacksTheRole = { lacks: "iam:PassRole on arn:aws:iam::123456789012:role/machine" };
+
+describe("a dry run of EC2", () => {
+  let aws: AwsUnderTest;
+  let ec2: Ec2DryRun;
+  beforeEach(async () => {
+    aws = await startAws();
+    ec2 = dryRunCalls({ sdk, client: aws.ec2, call: (_action, _signal, work) => work({}) });
+  });
+  afterEach(() => aws.close());
+
+  /** All that a fault, broken and put back, may need of EC2. */
+  async function needed(): Promise<string[]> {
+    const { faults } = await loadKinds();
+    const iam = Object.values(faults).flatMap(({ permissions }) => permissions.iam);
+    return [...new Set(iam)].filter((action) => action.startsWith("ec2:")).map((action) => action.slice("ec2:".length));
+  }
+
+  it("can be asked about each call that a fault makes, and touches nothing", async () => {
+    const VolumeId = await aws.aws.createVolume({ name: "data", zone: zones[0] });
+    await aws.ec2.send(
+      new sdk.CreateLaunchTemplateCommand({
+        LaunchTemplateName: "one",
+        LaunchTemplateData: { ImageId: imageId, InstanceType: "t3.micro" },
+      }),
+    );
+    const { Instances } = await aws.ec2.send(
+      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }),
+    );
+    const InstanceId = Instances![0]!.InstanceId!;
+    await eventually("the machine to run", () => aws.hypervisor.running.has(InstanceId));
+    await aws.ec2.send(new sdk.AttachVolumeCommand({ VolumeId, InstanceId, Device: "/dev/xvdf" }));
+    await eventually(
+      "the volume to be attached",
+      async () =>
+        (await aws.ec2.send(new sdk.DescribeVolumesCommand({}))).Volumes![0]!.Attachments?.[0]?.State === "attached",
+    );
+    const before = await state();
+
+    const actions = await needed();
+    assert.ok(actions.length > 15, actions.join(", "));
+    const examples = await ec2.examples(actions, []);
+    for (const action of actions) assert.equal(await ec2.mayWe(action, examples), "allowed", action);
+    assert.deepEqual(await state(), before);
+  });
+
+  it("asks about attaching each data volume where it is", async () => {
+    const asked: unknown[] = [];
+    const client = {
+      async send({ input }: { input: object }) {
+        asked.push(input);
+        throw Object.assign(new Error("would have succeeded"), { name: "DryRunOperation" });
+      },
+    };
+    const BlockDeviceMappings = ["xvda", "xvdf", "xvdg"].map((name, EbsCardIndex) => ({
+      DeviceName: `/dev/${name}`,
+      Ebs: { VolumeId: `vol-${name}`, EbsCardIndex },
+    }));
+    await dryRunCalls({ sdk, client: client as never, call: (_action, _signal, work) => work({}) }).mayWe(
+      "AttachVolume",
+      { instances: [{ InstanceId: "i-1", RootDeviceName: "/dev/xvda", BlockDeviceMappings }] },
+    );
+    assert.deepEqual(
+      asked,
+      ["xvdf", "xvdg"].map((name, index) => ({
+        DryRun: true,
+        InstanceId: "i-1",
+        VolumeId: `vol-${name}`,
+        Device: `/dev/${name}`,
+        EbsCardIndex: index + 1,
+      })),
+    );
+  });
+
+  it("tells whether a group could be given its own template back, where that has an instance profile", async () => {
+    aws.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
+    await eventually("an instance in service", () => aws.aws.status().groups[0]!.inService === 1);
+    const examples = await ec2.examples(["PassRole"], []);
+    assert.equal(await ec2.mayWe("PassRole", examples), "allowed");
+    aws.denied.add("iam:PassRole");
+    assert.deepEqual(await ec2.mayWe("PassRole", examples), lacksTheRole);
+  });
+
+  it("tells the same of a group that has no machine, by what it launches and not by the machines of others", async () => {
+    const { Instances } = await aws.ec2.send(
+      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }),
+    );
+    await eventually("the machine to run", () => aws.hypervisor.running.has(Instances![0]!.InstanceId!));
+    const template = async (LaunchTemplateName: string, more: object) => {
+      const { LaunchTemplate } = await aws.ec2.send(
+        new sdk.CreateLaunchTemplateCommand({
+          LaunchTemplateName,
+          LaunchTemplateData: { ImageId: imageId, InstanceType: "t3.micro", ...more },
+        }),
+      );
+      return {
+        template: { id: LaunchTemplate!.LaunchTemplateId!, version: "$Default" },
+        subnet: Instances![0]!.SubnetId,
+      };
+    };
+    const [plain, withProfile] = [
+      await template("plain", {}),
+      await template("with-profile", { IamInstanceProfile: { Name: "machine" } }),
+    ];
+    const mayPass = async (launch: typeof plain) => ec2.mayWe("PassRole", await ec2.examples(["PassRole"], [launch]));
+    aws.denied.add("iam:PassRole");
+    assert.deepEqual([await mayPass(plain), await mayPass(withProfile)], ["allowed", lacksTheRole]);
+    aws.denied.clear();
+    assert.equal(await mayPass(withProfile), "allowed");
+  });
+
+  it("says when a look was carried out, and of any other call that was takes back what it did", async () => {
+    const { Instances } = await aws.ec2.send(
+      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }),
+    );
+    await eventually("the machine to run", () => aws.hypervisor.running.has(Instances![0]!.InstanceId!));
+    const examples = await ec2.examples(["CreateNetworkAcl", "CreateSecurityGroup"], []);
+    const said: Record<string, string> = {
+      CreateNetworkAcl: "the change was reverted",
+      CreateNetworkAclEntry: "the change was reverted",
+      CreateSecurityGroup: "the change was reverted",
+      CreateLaunchTemplate: "the change was reverted",
+      CreateTags: "the change was reverted",
+      DeleteTags: "it changed nothing",
+      ModifyNetworkInterfaceAttribute: "it changed nothing",
+    };
+    const before = await state();
+    aws.sabotage.add("dry-run-ignored");
+    assert.equal(await ec2.mayWe("DescribeInstances", examples), "ignored");
+    assert.equal(
+      await ec2.mayWe("RevokeSecurityGroupEgress", examples),
+      "unknown",
+      "it is about a rule that nobody has",
+    );
+    for (const [action, what] of Object.entries(said)) {
+      const message = `AWS carried out ${action}, although it was only a dry run (DryRun): ${what}; no more requests are sent to this endpoint`;
+      await assert.rejects(ec2.mayWe(action, examples), { name: "DryRunIgnored", exitCode: 3, message }, action);
+    }
+    assert.deepEqual(await state(), before);
+    await assert.rejects(
+      ec2.mayWe("StopInstances", examples),
+      /: that can't be reverted; look at \{"InstanceIds":\["i-[0-9a-f]+"\]\}; no more requests/,
+    );
+  });
+
+  it("is about more targets than EC2 takes in one question", async () => {
+    const { Instances = [] } = await aws.ec2.send(
+      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 2, MaxCount: 2 }),
+    );
+    const [first = "", last = ""] = Instances.map(({ InstanceId }) => InstanceId!);
+    const gone = Array.from({ length: 400 }, (_, index) => `i-${String(index).padStart(17, "0")}`);
+    const { instances } = await ec2.examples(["TerminateInstances"], [first, ...gone, last]);
+    assert.deepEqual(
+      instances.map(({ InstanceId }) => InstanceId),
+      [first, last],
+    );
+  });
+
+  it("tells nothing about what there is none of to ask about", async () => {
+    const examples = await ec2.examples(["AttachVolume", "StopInstances"], []);
+    assert.equal(await ec2.mayWe("StopInstances", examples), "unknown");
+    assert.equal(await ec2.mayWe("AttachVolume", examples), "unknown");
+    assert.equal(await ec2.mayWe("DescribeInstances", examples), "allowed");
+  });
+
+  it("is about the targets, since what is allowed may depend on their tags", async () => {
+    const { Instances = [] } = await aws.ec2.send(
+      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 3, MaxCount: 3 }),
+    );
+    const [protectedOne = "", ...targets] = Instances.map(({ InstanceId }) => InstanceId!);
+    await eventually("the machines to run", () =>
+      Instances.every(({ InstanceId }) => aws.hypervisor.running.has(InstanceId!)),
+    );
+    const asked: string[][] = [];
+    const denying = {
+      async send(command: { input: { DryRun?: boolean; InstanceIds?: string[]; Resources?: string[] } }) {
+        const ids = command.input.InstanceIds ?? command.input.Resources;
+        if (command.input.DryRun && ids) asked.push(ids.toSorted());
+        if (command.input.DryRun && ids?.includes(protectedOne))
+          throw Object.assign(new Error("You are not authorized"), { name: "UnauthorizedOperation" });
+        return aws.ec2.send(command as never);
+      },
+    };
+    const choosy = dryRunCalls({ sdk, client: denying as never, call: (_action, _signal, work) => work({}) });
+    const actions = ["TerminateInstances", "CreateTags"];
+    const about = await choosy.examples(actions, [...targets, "i-00000000000000000"]);
+    for (const action of actions) assert.equal(await choosy.mayWe(action, about), "allowed", action);
+    assert.deepEqual(asked, [targets.toSorted(), targets.toSorted()]);
+    const all = await choosy.examples(actions, [protectedOne, ...targets]);
+    for (const action of actions) assert.equal(await choosy.mayWe(action, all), "denied", action);
+  });
+
+  async function state(): Promise<unknown> {
+    const all = await Promise.all([
+      aws.ec2.send(new sdk.DescribeInstancesCommand({})),
+      aws.ec2.send(new sdk.DescribeVolumesCommand({})),
+      aws.ec2.send(new sdk.DescribeNetworkAclsCommand({})),
+      aws.ec2.send(new sdk.DescribeSecurityGroupsCommand({})),
+      aws.ec2.send(new sdk.DescribeLaunchTemplatesCommand({})),
+      aws.ec2.send(new sdk.DescribeTagsCommand({})),
+    ]);
+    return all.map(({ $metadata: _of, ...answer }) => answer);
+  }
+});

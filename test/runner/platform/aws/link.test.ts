@@ -1,0 +1,362 @@
+import assert from "node:assert/strict";
+import { createHash, generateKeyPairSync } from "node:crypto";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer as createProxy, type Server } from "node:http";
+import { createServer } from "node:https";
+import { connect as connectTcp, type AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect } from "../../../../runner/platform/clients.ts";
+import { goesDirectly, httpsProxy } from "../../../../runner/platform/proxy.ts";
+import { realClock } from "../../../../runner/core/clock.ts";
+import { endOfSession } from "../../../../runner/planning/credentials-expiry.ts";
+import { environmentSchema } from "../../../../runner/environment/environment.ts";
+import { createMask } from "../../../../runner/core/mask.ts";
+import { writeCertificates } from "../../../e2e/certificates.ts";
+
+const account = "123456789012";
+
+describe("the way to AWS", () => {
+  let folder: string;
+  let aws: Server;
+  let proxy: Server;
+  /** Whom the proxy was asked for. */
+  const asked: string[] = [];
+  let letsThrough = true;
+  const port = (server: Server): number => (server.address() as AddressInfo).port;
+
+  before(async () => {
+    folder = mkdtempSync(join(tmpdir(), "firedrill-aws-"));
+    await writeCertificates(folder, ["localhost"]);
+    const answer = `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>${account}</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`;
+    aws = createServer(
+      { cert: readFileSync(join(folder, "cert.pem")), key: readFileSync(join(folder, "key.pem")) },
+      (_request, response) => void response.writeHead(200, { "content-type": "text/xml" }).end(answer),
+    );
+    proxy = createProxy().on("connect", (request, socket) => {
+      asked.push(request.url!);
+      if (!letsThrough) return socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
+      const there = connectTcp(port(aws), "127.0.0.1", () => {
+        socket.write("HTTP/1.1 200 Connection established\r\n\r\n");
+        there.pipe(socket).pipe(there);
+      });
+      for (const end of [there, socket]) end.on("error", () => [there, socket].forEach((one) => one.destroy()));
+      return undefined;
+    });
+    for (const server of [aws, proxy]) {
+      server.listen(0, "127.0.0.1");
+      await once(server, "listening");
+    }
+  });
+  beforeEach(() => {
+    asked.length = 0;
+    letsThrough = true;
+  });
+  after(async () => {
+    for (const server of [aws, proxy]) {
+      server.closeAllConnections();
+      await once(server.close(), "close");
+    }
+    rmSync(folder, { recursive: true });
+  });
+
+  const ask = async (variables: Record<string, string>): Promise<string> => {
+    const settings = {
+      region: "eu-west-1",
+      accountId: account,
+      endpoint: `https://localhost:${port(aws)}`,
+      credentials: { accessKeyId: "id", secretAccessKey: "secret" },
+    };
+    const world = connect(environmentSchema.parse({ name: "x", aws: settings }), {
+      version: "0",
+      clock: realClock,
+      mask: createMask(),
+      variables,
+    });
+    try {
+      return await (await world.sts()).accountId();
+    } finally {
+      await world.close();
+    }
+  };
+  const bundle = (): string => join(folder, "ca.pem");
+
+  it("leads through the proxy of HTTPS_PROXY, and trusts the authorities of AWS_CA_BUNDLE", async () => {
+    assert.equal(await ask({ HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}`, AWS_CA_BUNDLE: bundle() }), account);
+    assert.deepEqual(asked, [`localhost:${port(aws)}`]);
+  });
+
+  describe("for credentials, in the region that the environment names", () => {
+    const session = `arn:aws:iam::${account}:user/drills`;
+    const before = { ...process.env };
+    beforeEach(() => {
+      const files = {
+        AWS_CONFIG_FILE: join(folder, "config"),
+        AWS_SHARED_CREDENTIALS_FILE: join(folder, "credentials"),
+        AWS_LOGIN_CACHE_DIRECTORY: folder,
+      };
+      writeFileSync(
+        files.AWS_CONFIG_FILE,
+        `[profile role]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\n[profile login]\nlogin_session = ${session}\n`,
+      );
+      writeFileSync(
+        files.AWS_SHARED_CREDENTIALS_FILE,
+        "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n",
+      );
+      const dpopKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({
+        type: "sec1",
+        format: "pem",
+      });
+      const accessToken = {
+        accessKeyId: "id",
+        secretAccessKey: "secret",
+        sessionToken: "token",
+        accountId: account,
+        expiresAt: "2020-01-01T00:00:00Z",
+      };
+      writeFileSync(
+        join(folder, `${createHash("sha256").update(session).digest("hex")}.json`),
+        JSON.stringify({ accessToken, clientId: "c", refreshToken: "r", dpopKey }),
+      );
+      Object.assign(process.env, files);
+      delete process.env["AWS_REGION"];
+      letsThrough = false;
+    });
+    afterEach(() => {
+      process.env = { ...before };
+    });
+    for (const [profile, what, host] of [
+      ["role", "to STS for a role whose profile names none", "sts.eu-south-2.amazonaws.com"],
+      ["login", "to where a login by the console is renewed", "eu-south-2.signin.aws.amazon.com"],
+    ] as const) {
+      it(`leads ${what}`, async () => {
+        const world = connect(
+          environmentSchema.parse({ name: "x", aws: { region: "eu-south-2", accountId: account, profile } }),
+          {
+            version: "0",
+            clock: realClock,
+            mask: createMask(),
+            variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` },
+          },
+        );
+        try {
+          await assert.rejects(endOfSession(world, { wallMs: Date.now(), takesMs: 60_000 }));
+          assert.deepEqual([...new Set(asked)], [`${host}:443`]);
+        } finally {
+          await world.close();
+        }
+      });
+    }
+  });
+
+  it("leads to where a service is in each partition of AWS", async () => {
+    letsThrough = false;
+    const hosts: string[] = [];
+    for (const region of ["eu-west-1", "cn-northwest-1", "us-gov-east-1", "us-isob-east-1", "eusc-de-east-1"]) {
+      asked.length = 0;
+      const settings = { region, accountId: account, credentials: { accessKeyId: "id", secretAccessKey: "secret" } };
+      const world = connect(environmentSchema.parse({ name: "x", aws: settings }), {
+        version: "0",
+        clock: realClock,
+        mask: createMask(),
+        variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` },
+      });
+      try {
+        await assert.rejects((await world.iam()).roleArn("drills"), /^ExpectedError: AWS GetRole: the proxy /);
+        await assert.rejects((await world.waf()).acls(), /the proxy /);
+        hosts.push([...new Set(asked)].join(" "));
+      } finally {
+        await world.close();
+      }
+    }
+    assert.deepEqual(hosts, [
+      "iam.amazonaws.com:443 wafv2.eu-west-1.amazonaws.com:443",
+      "iam.cn-north-1.amazonaws.com.cn:443 wafv2.cn-northwest-1.amazonaws.com.cn:443",
+      "iam.us-gov.amazonaws.com:443 wafv2.us-gov-east-1.amazonaws.com:443",
+      "iam.us-isob-east-1.sc2s.sgov.gov:443 wafv2.us-isob-east-1.sc2s.sgov.gov:443",
+      "iam.eusc-de-east-1.amazonaws.eu:443 wafv2.eusc-de-east-1.amazonaws.eu:443",
+    ]);
+  }).timeout(60_000);
+
+  it("is the direct one where there is no proxy, and for what NO_PROXY names", async () => {
+    assert.equal(await ask({ AWS_CA_BUNDLE: bundle() }), account);
+    assert.equal(
+      await ask({
+        https_proxy: `127.0.0.1:${port(proxy)}`,
+        NO_PROXY: "example.com, localhost",
+        AWS_CA_BUNDLE: bundle(),
+      }),
+      account,
+    );
+    assert.deepEqual(asked, []);
+  });
+
+  it("says who does not let it through", async () => {
+    letsThrough = false;
+    const variables = { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}`, AWS_CA_BUNDLE: bundle() };
+    await assert.rejects(ask(variables), {
+      message: `AWS GetCallerIdentity: the proxy 127.0.0.1:${port(proxy)} does not let us through to localhost (HTTP 403); check HTTPS_PROXY and NO_PROXY`,
+    });
+  });
+
+  it("is refused by name where a variable cannot be used", async () => {
+    await assert.rejects(ask({ HTTPS_PROXY: "socks5://root:canary@127.0.0.1:1" }), {
+      message:
+        "the variable HTTPS_PROXY is not a usable proxy; give an HTTP proxy, such as http://proxy.example.com:3128",
+    });
+    await assert.rejects(
+      ask({ AWS_CA_BUNDLE: join(folder, "nothing") }),
+      /^ExpectedError: the variable AWS_CA_BUNDLE is .*nothing, which can't be read: .*; give a PEM file with certificates/,
+    );
+  });
+
+  it("leaves out what NO_PROXY means: names, their domains, one port of them, everything", () => {
+    const cases: [noProxy: string, host: string, isDirect: boolean][] = [
+      ["amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
+      [".amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
+      ["*.amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
+      ["aws.com", "ec2.eu-west-1.amazonaws.com", false],
+      ["EC2.eu-west-1.amazonaws.com:443", "ec2.eu-west-1.amazonaws.com", true],
+      ["ec2.eu-west-1.amazonaws.com:444", "ec2.eu-west-1.amazonaws.com", false],
+      ["a,*", "b", true],
+      ["", "b", false],
+    ];
+    for (const [noProxy, host, isDirect] of cases)
+      assert.equal(goesDirectly(host, 443, { no_proxy: noProxy }), isDirect, `${noProxy} ${host}`);
+    assert.equal(httpsProxy({ HTTPS_PROXY: "", http_proxy: "http://a:1" }), undefined);
+    assert.equal(httpsProxy({ HTTPS_PROXY: "http://a:1", https_proxy: "b:2" })?.host, "b:2");
+  });
+});
+
+describe("the credentials of a profile", () => {
+  let folder: string;
+  const names = [
+    "AWS_CONFIG_FILE",
+    "AWS_SHARED_CREDENTIALS_FILE",
+    "HOME",
+    "AWS_ACCESS_KEY_ID",
+    "AWS_SECRET_ACCESS_KEY",
+    "AWS_SESSION_TOKEN",
+    "AWS_CREDENTIAL_EXPIRATION",
+  ];
+  const before = Object.fromEntries(names.map((name) => [name, process.env[name]]));
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "firedrill-profiles-"));
+    for (const name of names) delete process.env[name];
+    Object.assign(process.env, {
+      HOME: folder,
+      AWS_CONFIG_FILE: join(folder, "config"),
+      AWS_SHARED_CREDENTIALS_FILE: join(folder, "credentials"),
+    });
+  });
+  afterEach(() => {
+    for (const [name, value] of Object.entries(before)) {
+      if (value === undefined) delete process.env[name];
+      else process.env[name] = value;
+    }
+    rmSync(folder, { recursive: true });
+  });
+
+  const hourMs = 3_600_000;
+  /** What is said of a drill of an hour. */
+  const said = async (profile: string | undefined, variables: Record<string, string> = {}): Promise<string[]> =>
+    (await end({ profile }, variables)).shortcomings;
+  const end = async (own: object, variables: Record<string, string> = {}) => {
+    const aws = { region: "eu-west-1", accountId: account, endpoint: "http://127.0.0.1:1", ...own };
+    const world = connect(environmentSchema.parse({ name: "x", aws }), {
+      version: "0",
+      clock: realClock,
+      mask: createMask(),
+      variables,
+    });
+    try {
+      return await endOfSession(world, { wallMs: Date.now(), takesMs: hourMs });
+    } finally {
+      await world.close();
+    }
+  };
+  const inMs = (ms: number): string => new Date(Date.now() + ms).toISOString();
+
+  it("that were copied into variables and end before the drill could are refused", async () => {
+    Object.assign(process.env, {
+      AWS_ACCESS_KEY_ID: "id",
+      AWS_SECRET_ACCESS_KEY: "secret",
+      AWS_SESSION_TOKEN: "token",
+      AWS_CREDENTIAL_EXPIRATION: inMs(hourMs / 2),
+    });
+    assert.match(
+      (await said(undefined)).join(),
+      /^the AWS credentials expire at [-\d]+ [\d:]+ UTC, and this may take until .* UTC: log in again, or shorten recovery\.timeout$/,
+    );
+    process.env["AWS_CREDENTIAL_EXPIRATION"] = inMs(2 * hourMs);
+    assert.deepEqual(await said(undefined), []);
+  });
+
+  it("that are a session of which nobody says when it ends are warned of", async () => {
+    const warning = (whose = "") =>
+      new RegExp(
+        `^the AWS credentials${whose} are a session with no known expiry, and this may take until [-\\d]+ [\\d:]+ UTC: if it expires earlier, what is broken stays broken`,
+      );
+    const warned = async (own: object): Promise<string> => {
+      const { shortcomings, warnings } = await end(own);
+      assert.deepEqual(shortcomings, []);
+      return warnings.join();
+    };
+    const keys = { accessKeyId: "id", secretAccessKey: "a-secret" };
+    assert.match(await warned({ credentials: { ...keys, sessionToken: "a-token" } }), warning());
+    assert.equal(await warned({ credentials: keys }), "");
+    writeFileSync(
+      join(folder, "credentials"),
+      "[copied]\naws_access_key_id = id\naws_secret_access_key = secret\naws_session_token = token\n",
+    );
+    assert.match(await warned({ profile: "copied" }), warning(" of profile copied"));
+    Object.assign(process.env, { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" });
+    assert.equal(await warned({}), "");
+    process.env["AWS_SESSION_TOKEN"] = "token";
+    assert.match(await warned({}), warning());
+    process.env["AWS_CREDENTIAL_EXPIRATION"] = "soon";
+    assert.match(await warned({}), warning());
+    process.env["AWS_CREDENTIAL_EXPIRATION"] = inMs(2 * hourMs);
+    assert.equal(await warned({}), "");
+  });
+
+  it("that a program gives are renewed by it, and those that never end are fine", async () => {
+    const credentials = {
+      Version: 1,
+      AccessKeyId: "id",
+      SecretAccessKey: "secret",
+      SessionToken: "token",
+      Expiration: inMs(hourMs / 2),
+    };
+    writeFileSync(join(folder, "given.json"), JSON.stringify(credentials));
+    writeFileSync(
+      join(folder, "config"),
+      `[profile program]\ncredential_process = cat ${join(folder, "given.json")}\n[profile broken]\ncredential_process = false\n`,
+    );
+    writeFileSync(join(folder, "credentials"), "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
+    assert.deepEqual(await said("program"), []);
+    assert.deepEqual(await said("own"), []);
+    await assert.rejects(said("broken"), /AWS credentials: none found in profile broken; .*Command failed/);
+  });
+
+  it("that need a login, a code or a profile that is not there say what to do", async () => {
+    writeFileSync(
+      join(folder, "config"),
+      `[profile sso]\nsso_start_url = https://sso.test/start\nsso_region = eu-west-1\nsso_account_id = ${account}\nsso_role_name = drills\n[profile code]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\nmfa_serial = arn:aws:iam::${account}:mfa/me\n`,
+    );
+    writeFileSync(join(folder, "credentials"), "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
+    await assert.rejects(said("sso"), {
+      message: "AWS credentials: the SSO login has expired; log in again: aws sso login --profile sso",
+    });
+    await assert.rejects(
+      said("code"),
+      /^ExpectedError: AWS credentials: the profile needs an MFA code \(mfa_serial\).*aws configure export-credentials --profile code/,
+    );
+    await assert.rejects(
+      said("nosuch"),
+      /^ExpectedError: AWS credentials: AWS's configuration files have no profile nosuch; check aws\.profile/,
+    );
+    await assert.rejects(said(undefined, { AWS_PROFILE: "nosuch" }), /have no profile nosuch/);
+  });
+});

@@ -1,0 +1,118 @@
+import assert from "node:assert/strict";
+import { realClock } from "../../../../runner/core/clock.ts";
+import { createMask } from "../../../../runner/core/mask.ts";
+import { environmentSchema } from "../../../../runner/environment/environment.ts";
+import { connect } from "../../../../runner/platform/clients.ts";
+import type { World } from "../../../../runner/platform/world.ts";
+import { startAws } from "../../../lab/aws/aws-under-test.ts";
+import { startQueryServer, type QueryServer, type Said } from "../monitoring/query-server.ts";
+
+const arn = (rest: string): string => `arn:aws:elasticloadbalancing:eu-west-1:123456789012:${rest}`;
+const group = arn("targetgroup/web/1");
+const balancer = arn("loadbalancer/net/front/1");
+const httpsCheck =
+  "<HealthCheckProtocol>HTTPS</HealthCheckProtocol><HealthCheckPath>/up</HealthCheckPath><HealthCheckIntervalSeconds>10</HealthCheckIntervalSeconds>" +
+  "<HealthCheckTimeoutSeconds>6</HealthCheckTimeoutSeconds><UnhealthyThresholdCount>3</UnhealthyThresholdCount><Matcher><HttpCode>200,204</HttpCode></Matcher>";
+
+function worldAt(endpoint: string): World {
+  const aws = {
+    region: "eu-west-1",
+    accountId: "123456789012",
+    endpoint,
+    credentials: { accessKeyId: "key", secretAccessKey: "a secret that is long" },
+  };
+  return connect(environmentSchema.parse({ name: "test", aws }), {
+    version: "0",
+    clock: realClock,
+    mask: createMask(),
+  });
+}
+
+describe("the client for load balancers", () => {
+  let server: QueryServer;
+  let world: World;
+  let say: (request: Record<string, string>) => Said;
+  before(async () => void (server = await startQueryServer((request) => say(request))));
+  beforeEach(() => void (world = worldAt(server.endpoint)));
+  afterEach(() => world.close());
+  after(() => server.close());
+
+  it("reads target groups page by page, their targets, and what is set", async () => {
+    const member = (text: string): string => `<member>${text}</member>`;
+    say = ({ Action, Marker }) => {
+      switch (Action) {
+        case "DescribeTargetGroups": {
+          const name = Marker === undefined ? "web" : "api";
+          return {
+            xml: `<TargetGroups>${member(`<TargetGroupArn>${arn(`targetgroup/${name}/1`)}</TargetGroupArn><TargetGroupName>${name}</TargetGroupName><TargetType>ip</TargetType>${name === "web" ? httpsCheck : "<HealthCheckProtocol>TCP</HealthCheckProtocol>"}<LoadBalancerArns>${member(balancer)}</LoadBalancerArns>`)}</TargetGroups>${Marker === undefined ? "<NextMarker>more</NextMarker>" : ""}`,
+          };
+        }
+        case "DescribeLoadBalancers":
+          return {
+            xml: `<LoadBalancers>${member(`<LoadBalancerArn>${balancer}</LoadBalancerArn><LoadBalancerName>front</LoadBalancerName><Type>network</Type><AvailabilityZones>${member("<ZoneName>eu-west-1a</ZoneName>")}</AvailabilityZones>`)}</LoadBalancers>`,
+          };
+        case "DescribeTargetHealth":
+          return {
+            xml: `<TargetHealthDescriptions>${member("<Target><Id>10.0.0.7</Id><Port>80</Port><AvailabilityZone>eu-west-1a</AvailabilityZone></Target><TargetHealth><State>healthy</State></TargetHealth><HealthCheckPort>8080</HealthCheckPort>")}</TargetHealthDescriptions>`,
+          };
+        default:
+          return {
+            xml: `<Attributes>${member(`<Key>load_balancing.cross_zone.enabled</Key><Value>${Action === "DescribeTargetGroupAttributes" ? "use_load_balancer_configuration" : "false"}</Value>`)}</Attributes>`,
+          };
+      }
+    };
+    const client = await world.loadBalancing();
+    assert.deepEqual(
+      (await client.targetGroups()).map(({ name, targetType, balancers }) => [name, targetType, balancers]),
+      [
+        ["web", "ip", [balancer]],
+        ["api", "ip", [balancer]],
+      ],
+    );
+    const checks = (await client.targetGroups()).map(({ check, noticedMs }) => [check, noticedMs]);
+    assert.deepEqual(checks, [
+      [{ timeoutMs: 6_000, http: { isTls: true, path: "/up", codes: "200,204" } }, 36_000],
+      [{ timeoutMs: 5_000 }, undefined],
+    ]);
+    assert.deepEqual(await client.balancers(), [
+      { arn: balancer, name: "front", type: "network", zones: ["eu-west-1a"] },
+    ]);
+    assert.deepEqual(await client.targets(group), [
+      { id: "10.0.0.7", state: "healthy", port: 80, checkPort: 8080, zone: "eu-west-1a" },
+    ]);
+    assert.deepEqual(
+      [[...(await client.attributes(group)).values()], [...(await client.attributes(balancer)).values()]],
+      [["use_load_balancer_configuration"], ["false"]],
+    );
+  });
+
+  it("takes a group that was deleted meanwhile for one without targets, and names a right that is missing", async () => {
+    say = () => ({ error: "TargetGroupNotFound", status: 400 });
+    assert.deepEqual(await (await world.loadBalancing()).targets(group), []);
+    say = () => ({ error: "AccessDenied", status: 403 });
+    await assert.rejects(
+      (await world.loadBalancing()).targetGroups(),
+      /AWS DescribeTargetGroups is not allowed for these credentials \(AccessDenied\)/,
+    );
+  });
+
+  it("says in the words of the endpoint that it has no such service", async () => {
+    say = () => ({ error: "InvalidAction", status: 400, message: "there are no load balancers here" });
+    await assert.rejects((await world.loadBalancing()).targetGroups(), {
+      name: "ExpectedError",
+      message: /there are no load balancers here \(InvalidAction\)/,
+    });
+  });
+
+  it("finds none in the lab", async () => {
+    const lab = await startAws();
+    const inLab = worldAt(lab.endpoint);
+    try {
+      const client = await inLab.loadBalancing();
+      assert.deepEqual([await client.targetGroups(), await client.balancers()], [[], []]);
+    } finally {
+      await inLab.close();
+      await lab.close();
+    }
+  });
+});

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer as createHttpsServer } from "node:https";
+import type { AddressInfo, Server } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createServer as createTlsServer } from "node:tls";
+import { createClusterCertificates } from "../../../lab/kubernetes/certificates.ts";
+import { realClock } from "../../../runner/core/clock.ts";
+import { createMask } from "../../../runner/core/mask.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { connectDns } from "../../../runner/platform/dns.ts";
+import { etcdCertificates } from "../../../runner/platform/etcd/certificates.ts";
+import { openKubernetes } from "../../../runner/platform/kubernetes/connection.ts";
+import { writeCertificates } from "../../e2e/certificates.ts";
+
+const dayMs = 86_400_000;
+const daysLeft = (until: string): number => Math.round((Date.parse(until) - Date.now()) / dayMs);
+
+describe("the certificates that connections show", () => {
+  let folder: string;
+  const servers: Server[] = [];
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), "firedrill-seen-"));
+    // Good for a day.
+    await writeCertificates(folder, ["127.0.0.1"]);
+  });
+  after(async () => {
+    await Promise.all(servers.map((server) => once(server.close(), "close")));
+    await rm(folder, { recursive: true });
+  });
+
+  async function listening(server: Server): Promise<number> {
+    servers.push(server);
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return (server.address() as AddressInfo).port;
+  }
+
+  it("are those of the API server and of the kubeconfig, also of one that has expired, and no token is sent for them", async () => {
+    const asked: (string | undefined)[] = [];
+    const { ca, cert, key } = await createClusterCertificates(["127.0.0.1"], Date.now() - 3_652 * dayMs);
+    const port = await listening(
+      createHttpsServer({ cert, key, requestCert: true, rejectUnauthorized: false }, ({ headers }, response) => {
+        asked.push(headers.authorization);
+        response.end("{}");
+      }),
+    );
+    const kubeconfig = join(folder, "config");
+    const seenBy = async (user: object) => {
+      const cluster = {
+        server: `https://127.0.0.1:${port}`,
+        "certificate-authority-data": Buffer.from(ca).toString("base64"),
+      };
+      await writeFile(
+        kubeconfig,
+        JSON.stringify({
+          clusters: [{ name: "c", cluster }],
+          users: [{ name: "u", user }],
+          contexts: [{ name: "c", context: { cluster: "c", user: "u" } }],
+        }),
+      );
+      const connection = await openKubernetes(
+        { kubeconfig, context: "c" },
+        { userAgent: "firedrill/test", clock: realClock, mask: createMask(), changed: () => {} },
+      );
+      try {
+        return (await connection.certificates()).map(({ of, at, until }) => [of, at, daysLeft(until)]);
+      } finally {
+        await connection.close();
+      }
+    };
+    const server = ["api-server", `127.0.0.1:${port}`, -2];
+    assert.deepEqual(
+      await seenBy({ "client-certificate": join(folder, "cert.pem"), "client-key": join(folder, "key.pem") }),
+      [server, ["kubeconfig", `127.0.0.1:${port}`, 1]],
+    );
+    assert.deepEqual(await seenBy({ token: "a token that nobody must see" }), [server]);
+    assert.deepEqual(
+      asked.filter((one) => one !== undefined),
+      [],
+    );
+  });
+
+  it("are those of the members of etcd that answer, and the one that they are shown", async () => {
+    const [cert, key] = await Promise.all(["cert.pem", "key.pem"].map((name) => readFile(join(folder, name))));
+    const ports = await Promise.all(
+      [1, 2].map(() =>
+        listening(
+          createTlsServer(
+            { cert, key, requestCert: true, rejectUnauthorized: false, ALPNProtocols: ["h2"] },
+            (socket) => void socket.on("error", () => socket.destroy()),
+          ),
+        ),
+      ),
+    );
+    const etcdAt = (...all: readonly number[]) =>
+      environmentSchema.parse({
+        name: "e",
+        etcd: {
+          endpoints: all.map((port) => `https://127.0.0.1:${port}`),
+          clusterId: "cafe",
+          tls: { ca: join(folder, "ca.pem"), cert: join(folder, "cert.pem"), key: join(folder, "key.pem") },
+        },
+      }).etcd!;
+    const dns = connectDns(undefined);
+    const seen = await etcdCertificates(etcdAt(...ports, 1), { dns, clock: realClock });
+    assert.deepEqual(
+      seen.map(({ of, at, until }) => [of, at, daysLeft(until)]),
+      [...ports.map((port) => ["etcd", `127.0.0.1:${port}`, 1]), ["etcd-client", `127.0.0.1:${ports[0]}`, 1]],
+    );
+    await assert.rejects(etcdCertificates(etcdAt(1), { dns, clock: realClock }), {
+      name: "ExpectedError",
+      message: /no etcd member presented a certificate: .*ECONNREFUSED/,
+    });
+  });
+});

@@ -1,0 +1,141 @@
+import assert from "node:assert/strict";
+import type { JetStreamManager } from "@nats-io/jetstream";
+import type { Admin } from "@platformatic/kafka";
+import { keptTopics } from "../../../../runner/platform/events/kafka-topics.ts";
+import { keptStreams } from "../../../../runner/platform/events/nats-streams.ts";
+
+describe("who keeps the topics of an event log", () => {
+  const peer = (name: string, change: object = {}): object => ({ name, current: true, offline: false, ...change });
+  const streams: Readonly<Record<string, object>> = {
+    payments: {
+      config: { subjects: ["payments.>"], num_replicas: 3 },
+      cluster: { leader: "n1", replicas: [peer("n0"), peer("n2", { offline: true })] },
+    },
+    orders: { config: { subjects: ["orders.placed"], num_replicas: 1 }, cluster: { leader: "n2" } },
+    alone: { config: { subjects: ["alone.*"], num_replicas: 1 } },
+  };
+  const manager = {
+    streams: {
+      async *names() {
+        yield* [...Object.keys(streams), "silent", "gone"];
+      },
+      async info(name: string) {
+        if (name === "gone") throw new Error("stream not found");
+        return streams[name] ?? Promise.reject(new Error("timeout"));
+      },
+    },
+  } as unknown as JetStreamManager;
+  const keptBy = (patterns?: readonly string[]) =>
+    keptStreams({ manager, addresses: ["n1.events.svc:4222", "other:4222"], connectedTo: "n9", patterns });
+
+  it("is told by each stream of NATS: its leader, and those that are there and follow it", async () => {
+    const { topics, brokers } = await keptBy();
+    assert.deepEqual(
+      topics.map(({ name, copies, needs, inSync, subject, silence }) => [
+        name,
+        copies,
+        needs,
+        inSync,
+        subject ?? silence,
+      ]),
+      [
+        ["alone", 1, 1, [["n9"]], undefined],
+        ["orders", 1, 1, [["n2"]], "orders.placed"],
+        ["payments", 3, 2, [["n0", "n1"]], undefined],
+        ["silent", 0, 0, [], "timeout"],
+      ],
+    );
+    assert.deepEqual(brokers.find(({ name }) => name === "n1")!.hosts, ["n1.events.svc", "n1"]);
+  });
+
+  it("is told of those streams that keep what drills may use", async () => {
+    const named = async (...patterns: string[]) =>
+      (await keptBy(patterns)).topics
+        .filter(({ silence }) => silence === undefined)
+        .map(({ name, subject }) => [name, subject]);
+    assert.deepEqual(await named("payments.made"), [["payments", "payments.made"]]);
+    assert.deepEqual(await named("orders.*", "pay*"), [
+      ["orders", "orders.placed"],
+      ["payments", undefined],
+    ]);
+    assert.deepEqual(await named("elsewhere"), []);
+  });
+
+  const partition = (replicas: number[], isr: number[]) => ({
+    leader: isr[0] ?? -1,
+    leaderEpoch: 0,
+    replicas,
+    isr,
+    offlineReplicas: [],
+  });
+  const admin = (settings: readonly object[]) =>
+    ({
+      listTopics: async () => ["orders", "other"],
+      metadata: async ({ topics }: { topics: string[] }) => ({
+        topics: new Map(
+          topics.map((name) => [
+            name,
+            {
+              partitions: [partition([1, 2, 3], [1, 2, 3]), partition([3, 2, 1], [3, 1, 2]), partition([2, 3, 1], [2])],
+            },
+          ]),
+        ),
+        brokers: new Map([
+          [1, { host: "b-1.example.com", port: 9092, rack: "eu-west-1a" }],
+          [2, { host: "b-2.example.com", port: 9092, rack: null }],
+        ]),
+      }),
+      describeConfigs: async () => [{ resourceName: "orders", configs: settings }],
+    }) as unknown as Admin;
+
+  it("is told by the partitions of Kafka, alike ones once, and by min.insync.replicas", async () => {
+    const { topics, brokers } = await keptTopics(admin([{ name: "min.insync.replicas", value: "1" }]), ["ord*"]);
+    assert.deepEqual(topics, [
+      {
+        kind: "topic",
+        name: "orders",
+        copies: 3,
+        needs: 1,
+        inSync: [["broker 1", "broker 2", "broker 3"], ["broker 2"]],
+        subject: "orders",
+      },
+    ]);
+    assert.deepEqual(brokers, [
+      { name: "broker 1", hosts: ["b-1.example.com"], rack: "eu-west-1a" },
+      { name: "broker 2", hosts: ["b-2.example.com"] },
+    ]);
+    assert.equal(
+      (await keptTopics(admin([]), ["orders"])).topics[0]!.needs,
+      2,
+      "a majority, where there is no such setting",
+    );
+  });
+
+  it("is left open where nobody may see how many copies a topic needs", async () => {
+    const closed = {
+      ...admin([]),
+      describeConfigs: async () => Promise.reject(new Error("not authorized")),
+    } as unknown as Admin;
+    assert.deepEqual((await keptTopics(closed, ["orders"])).topics, [
+      {
+        kind: "topic",
+        name: "orders",
+        copies: 3,
+        needs: 0,
+        inSync: [],
+        silence: "min.insync.replicas: not authorized",
+      },
+    ]);
+  });
+
+  it("is an expected error where the brokers do not tell", async () => {
+    const refusing = {
+      ...admin([]),
+      listTopics: async () => Promise.reject(new Error("not authorized")),
+    } as unknown as Admin;
+    await assert.rejects(keptTopics(refusing, undefined), {
+      name: "ExpectedError",
+      message: /Kafka did not report the replicas of its topics: not authorized/,
+    });
+  });
+});

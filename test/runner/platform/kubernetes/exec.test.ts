@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { WebSocketServer } from "ws";
+import { isPassing, KubernetesFailure } from "../../../../runner/platform/kubernetes/failure.ts";
+import { clientOn, type KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
+import { connects } from "../../../../runner/faults/shared/connection-check.ts";
+import { lookInto } from "../../../../runner/faults/shared/container-processes.ts";
+import { connectTo, kubeconfigFor } from "./server.ts";
+
+/** The channel on which the server says how a command ended. */
+const errorChannel = 3;
+const outputChannel = 1;
+const container = { namespace: "shop", pod: "web-1", container: "app" };
+
+describe("a command in a container", () => {
+  let server: WebSocketServer;
+  let client: KubernetesClient;
+  let folder: string;
+  let status: object;
+  let protocol: string;
+  beforeEach(() => {
+    protocol = "v5.channel.k8s.io";
+  });
+
+  before(async function () {
+    // The library takes a while to load on a busy machine.
+    this.timeout(30_000);
+    server = new WebSocketServer({ host: "127.0.0.1", port: 0, handleProtocols: () => protocol });
+    server.on("connection", (socket, { url }) => {
+      const end = (): void => {
+        socket.send(Buffer.concat([Buffer.of(errorChannel), Buffer.from(JSON.stringify(status))]));
+        socket.close(1000);
+      };
+      if (!url!.includes("stdin=true")) return end();
+      // Like a command that takes a while: it echoes its input once everything else that the client has sent is here.
+      socket.once("message", (data: Buffer) => {
+        socket.ping();
+        socket.once("pong", () => {
+          socket.send(Buffer.concat([Buffer.of(outputChannel), data.subarray(1)]));
+          end();
+        });
+      });
+    });
+    await once(server, "listening");
+    folder = await mkdtemp(join(tmpdir(), "firedrill-exec-"));
+    const kubeconfig = join(folder, "config");
+    await writeFile(kubeconfig, kubeconfigFor(`http://127.0.0.1:${(server.address() as AddressInfo).port}`));
+    client = clientOn(await connectTo(kubeconfig));
+  });
+  after(async () => {
+    await client.close();
+    server.close();
+    await rm(folder, { recursive: true });
+  });
+
+  const failed = (message: string): object => ({
+    metadata: {},
+    status: "Failure",
+    message,
+    reason: "InternalError",
+    details: { causes: [{ message }] },
+    code: 500,
+  });
+
+  for (const message of [
+    "error dialing backend: dial tcp 10.0.1.5:10250: connect: connection refused",
+    'unable to upgrade connection: container not found ("app")',
+  ]) {
+    it(`that could not be started fails in the API's own words, and may be tried again: ${message}`, async () => {
+      status = failed(message);
+      const told = `Kubernetes: create pods/exec web-1 in namespace shop: ${message} (500)`;
+      await assert.rejects(
+        client.exec({ ...container, command: ["/bin/sh"] }),
+        (error) => error instanceof KubernetesFailure && isPassing(error) && error.message === told,
+      );
+      assert.deepEqual(await lookInto(client, container), { refused: told });
+      assert.equal(await connects(client, container), told);
+    });
+  }
+
+  it("blames the image when the runtime misses the program", async () => {
+    status = failed(
+      'Internal error occurred: error executing command in container: failed to exec in container: failed to start exec "dedf5d38": ' +
+        'OCI runtime exec failed: exec failed: unable to start container process: exec: "/bin/sh": stat /bin/sh: no such file or directory',
+    );
+    const look = await lookInto(client, container);
+    assert.match("refused" in look ? look.refused : "", /^the image has no \/bin\/sh to send a signal with /);
+    assert.equal(await connects(client, container), "web-1 has no shell with nc, bash or curl");
+  });
+
+  for (const version of ["v4", "v5"]) {
+    it(`gets its input and gives its output over protocol ${version}`, async () => {
+      protocol = `${version}.channel.k8s.io`;
+      status = { metadata: {}, status: "Success" };
+      assert.deepEqual(await client.exec({ ...container, command: ["head", "-c", "5"], input: "hello" }), {
+        exitCode: 0,
+        output: "hello",
+      });
+    });
+  }
+
+  it("has its exit code where it was started", async () => {
+    status = {
+      metadata: {},
+      status: "Failure",
+      message: "command terminated with non-zero exit code: command terminated with exit code 7",
+      reason: "NonZeroExitCode",
+      details: { causes: [{ reason: "ExitCode", message: "7" }] },
+    };
+    assert.equal((await client.exec({ ...container, command: ["/bin/sh"] })).exitCode, 7);
+  });
+});

@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { DeadlineExceeded, realClock } from "../../../../runner/core/clock.ts";
+import { refusal, silence } from "../../../../runner/platform/kubernetes/failure.ts";
+import { questionOf } from "../../../../runner/platform/kubernetes/question.ts";
+import { connectPods } from "../../../../runner/platform/kubernetes/pod-probing.ts";
+
+const call = { verb: "get", resource: "pods/proxy" };
+const unavailable = (why: string) =>
+  refusal(
+    503,
+    JSON.stringify({
+      kind: "Status",
+      status: "Failure",
+      message: `error trying to reach service: ${why}`,
+      reason: "ServiceUnavailable",
+      code: 503,
+    }),
+    call,
+    "c",
+  );
+
+/** A client whose API server answers so. */
+function behind(answer: () => Promise<AsyncIterable<Uint8Array>>) {
+  return connectPods({
+    clock: realClock,
+    userAgent: "firedrill/0",
+    kubernetes: async () => ({
+      connection: { stream: answer, request: () => Promise.reject(new Error("nothing is asked")) },
+    }),
+  });
+}
+
+const pod = { namespace: "shop", name: "web-1", address: "127.0.0.1", question: { port: 1, timeoutMs: 300 } };
+
+describe("a pod that is asked", () => {
+  it("itself answers with what its kubelet takes for well, and is silent when it refuses, fails or hangs", async () => {
+    const server = createServer((request, response) => {
+      if (request.url !== "/hangs") response.writeHead(Number(request.url!.slice(1))).end(request.headers.host);
+    });
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    const { port } = server.address() as AddressInfo;
+    const client = behind(() => Promise.reject(new Error("nothing is asked")));
+    const ask = (path?: string) =>
+      client.ask(
+        {
+          ...pod,
+          question: {
+            port,
+            timeoutMs: 300,
+            ...(path !== undefined && { http: { isTls: false, path, host: "web.shop" } }),
+          },
+        },
+        "direct",
+      );
+    assert.deepEqual(await Promise.all([ask(), ask("/200"), ask("/302"), ask("/503"), ask("/hangs")]), [
+      "answers",
+      "answers",
+      "answers",
+      "silent",
+      "silent",
+    ]);
+    server.closeAllConnections();
+    await new Promise((resolve) => server.close(resolve));
+    assert.equal(await ask(), "silent");
+  });
+
+  for (const [what, error, ofHttp, ofOther] of [
+    ["refuses", unavailable("dial tcp 10.77.0.61:8081: connect: connection refused"), "silent", "silent"],
+    [
+      "speaks something else",
+      unavailable('net/http: HTTP/1.x transport connection broken: malformed HTTP response "SSH-2.0-x"'),
+      "silent",
+      "answers",
+    ],
+    ["says itself that it is not well", refusal(503, "warming up", call, "c"), "silent", "answers"],
+    ["says nothing in time", silence(new DeadlineExceeded("Kubernetes", 300), call, "https://api"), "silent", "silent"],
+    [
+      "can't be reached, as the API server has failed",
+      refusal(
+        504,
+        JSON.stringify({ kind: "Status", reason: "Timeout", message: "etcdserver: request timed out" }),
+        call,
+        "c",
+      ),
+      "unsure",
+      "unsure",
+    ],
+    [
+      "can't be asked for, as the API server is gone",
+      silence(Object.assign(new Error("x"), { code: "ECONNREFUSED" }), call, "https://api"),
+      "unsure",
+      "unsure",
+    ],
+  ] as const) {
+    it(`through the API server ${what}`, async () => {
+      const client = behind(() => Promise.reject(error));
+      assert.equal(
+        await client.ask({ ...pod, question: { ...pod.question, http: { isTls: false, path: "/" } } }, "proxy"),
+        ofHttp,
+      );
+      assert.equal(await client.ask(pod, "proxy"), ofOther);
+    });
+  }
+});
+
+describe("how a pod is asked", () => {
+  const ports = [
+    { containerPort: 53, protocol: "UDP" },
+    { containerPort: 8080, name: "http" },
+  ];
+  const ofContainer = (readinessProbe?: object) =>
+    questionOf({ containers: [{ name: "app", ports, ...(readinessProbe && { readinessProbe }) }] });
+  for (const [check, question] of [
+    [
+      {
+        httpGet: {
+          port: "http",
+          scheme: "HTTPS",
+          httpHeaders: [
+            { name: "Host", value: "a.example" },
+            { name: "Authorization", value: "secret" },
+          ],
+        },
+        timeoutSeconds: 3,
+      },
+      { port: 8080, http: { isTls: true, path: "/", host: "a.example" }, timeoutMs: 3_000 },
+    ],
+    [{ tcpSocket: { port: 9000 } }, { port: 9000, timeoutMs: 1_000 }],
+    [{ grpc: { port: 9001 } }, { port: 9001, timeoutMs: 1_000 }],
+    [{ exec: { command: ["true"] } }, { port: 8080, timeoutMs: 1_000 }],
+    [undefined, { port: 8080, timeoutMs: 1_000 }],
+  ] as const) {
+    it(`follows ${check ? Object.keys(check)[0] : "its first TCP port"}`, () => {
+      assert.deepEqual(ofContainer(check), question);
+      assert.equal(ofContainer(check), ofContainer(check), "equal ones are one");
+    });
+  }
+
+  it("is not known where it declares no port", () =>
+    assert.equal(questionOf({ containers: [{ name: "app" }] }), undefined));
+});

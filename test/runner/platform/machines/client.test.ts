@@ -1,0 +1,24 @@
+import assert from "node:assert/strict";
+import { clientOf } from "../../../../runner/platform/machines/client.ts";
+
+describe("what a machine says of a change", () => {
+  const saying = (output: string) =>
+    clientOf({ run: async () => ({ exitCode: 0, output }) }).see(
+      { id: "i-1", name: "web-a" },
+      { key: "k", seen: "true" },
+    );
+
+  it("is what the look at it prints", async () => {
+    assert.deepEqual(await saying("took it is slow"), { took: true, inForce: true, says: "it is slow" });
+  });
+
+  it("is unknown where nothing comes back, or something else", async () => {
+    await assert.rejects(
+      saying(""),
+      new Error(
+        "cannot tell whether it took effect on web-a: the check printed nothing; make sure that the output of commands there gets back to firedrill",
+      ),
+    );
+    await assert.rejects(saying("Welcome!"), /printed “Welcome!”$/);
+  });
+});

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { mkdtemp, readFile, realpath, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { realClock } from "../../../../runner/core/clock.ts";
+import { connectCommands } from "../../../../runner/platform/machines/commands.ts";
+
+describe("a command of this machine", () => {
+  let folder: string;
+  before(async () => (folder = await realpath(await mkdtemp(join(tmpdir(), "firedrill-commands-")))));
+  after(() => rm(folder, { recursive: true }));
+  const client = () =>
+    connectCommands({
+      clock: realClock,
+      variables: { PATH: process.env["PATH"], FIREDRILL_RUNTIME_DIR: join(folder, "runtime") },
+    });
+  const sh = (script: string, ...args: string[]) => ({
+    words: ["sh", "-c", script, "sh", ...args],
+    folder,
+    timeoutMs: 20_000,
+  });
+  const until = async (isSo: () => boolean): Promise<void> => {
+    while (!isSo()) await realClock.sleep(20);
+  };
+
+  it("gets its arguments as they are, and tells its lines and its exit code", async () => {
+    const lines: string[] = [];
+    const { exitCode, said } = await client().run(
+      sh('pwd; echo "$1"; echo "\\033[31mred\\033[0m" >&2; exit 3', "a 'b' $(id)"),
+      { heard: (line) => lines.push(line) },
+    );
+    assert.equal(exitCode, 3);
+    assert.deepEqual(lines.sort(), [folder, "a 'b' $(id)", "red"].sort());
+    assert.match(said, /a 'b' \$\(id\)/);
+  });
+
+  it("does not keep anybody waiting for what it leaves running", async () => {
+    const { said } = await client().run(sh("sleep 30 & echo $!"));
+    process.kill(Number(said));
+  });
+
+  it("that is stopped is ended with all that it has started, also what does not listen", async () => {
+    const stop = new AbortController();
+    const file = join(folder, "alive");
+    const running = client().run(sh(`(trap '' TERM; while :; do echo >> ${file}; sleep 0.05; done) & wait`), {
+      signal: stop.signal,
+      mark: { key: "k", tags: { a: "b" } },
+    });
+    await until(() => existsSync(file));
+    assert.deepEqual(
+      (await client().marks()).map(({ key, tags }) => ({ key, tags })),
+      [{ key: "k", tags: { a: "b" } }],
+    );
+    stop.abort(new Error("enough"));
+    await assert.rejects(running, /enough/);
+    await client().ended("k", AbortSignal.timeout(10_000));
+    const size = (await readFile(file)).length;
+    await realClock.sleep(200);
+    assert.equal((await readFile(file)).length, size, "nothing writes any more");
+    await client().unmark("k");
+    assert.deepEqual(await client().marks(), []);
+  });
+
+  it("that takes too long is ended, and one that cannot be started says why", async () => {
+    await assert.rejects(
+      client().run({ ...sh("echo so far; sleep 30"), timeoutMs: 2_000 }),
+      /sleep 30' sh did not finish within 2 s, and was stopped; it said: so far/,
+    );
+    await assert.rejects(
+      client().run({ ...sh("true"), folder: join(folder, "nowhere") }),
+      /can't be started in .*nowhere/,
+    );
+    assert.equal(await client().missing({ words: ["sh"], folder }), undefined);
+    assert.equal(
+      await client().missing({ words: ["no-such-program"], folder }),
+      "there is no program no-such-program in PATH",
+    );
+    assert.match(
+      (await client().missing({ words: [join(folder, "x.sh")], folder }))!,
+      /^there is no program .*x\.sh that is executable$/,
+    );
+  });
+});

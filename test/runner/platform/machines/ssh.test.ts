@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { realClock } from "../../../../runner/core/clock.ts";
+import { reachBySsh } from "../../../../runner/platform/machines/ssh.ts";
+import type { MachineWay } from "../../../../runner/platform/machines/way.ts";
+
+const machine = { id: "i-1", name: "peer-1", address: "192.0.2.1" };
+
+describe("machines by ssh that do not let us work", () => {
+  let folder: string;
+  beforeEach(() => (folder = mkdtempSync(join(tmpdir(), "firedrill-ssh-"))));
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  /** With a script in the place of `ssh`. */
+  const wayBy = (does: string, patienceMs?: number): MachineWay => {
+    writeFileSync(join(folder, "ssh"), `#!/bin/sh\n${does}\n`, { mode: 0o755 });
+    return reachBySsh(
+      { by: "address", user: "admin" },
+      {
+        variables: { PATH: `${folder}:${process.env.PATH}`, FIREDRILL_RUNTIME_DIR: folder },
+        clock: realClock,
+        ...(patienceMs === undefined ? {} : { patienceMs }),
+      },
+    );
+  };
+
+  /** What it makes of a command. */
+  const whenSsh = async (does: string, patienceMs?: number): Promise<unknown> => {
+    const way = wayBy(does, patienceMs);
+    try {
+      return await way.run(machine, "true");
+    } finally {
+      await way.close!();
+    }
+  };
+
+  it("tells of a login shell that starts no command", async () => {
+    await assert.rejects(
+      whenSsh('echo "loading your tools" >&2; exec sleep 60', 300),
+      /192\.0\.2\.1 did not start a command over ssh within 300 ms, and said: loading your tools; this command must finish by itself: ssh -l admin 192\.0\.2\.1 true$/,
+    );
+  });
+
+  it("tells what to do about an unknown host key", async () => {
+    await assert.rejects(
+      whenSsh('echo "Host key verification failed." >&2; exit 255'),
+      /can't be reached by ssh: Host key verification failed; connect once by hand, and compare the host key: ssh -l admin 192\.0\.2\.1$/,
+    );
+  });
+
+  it("tells what has to work when nobody lets us in", async () => {
+    await assert.rejects(
+      whenSsh('echo "admin@192.0.2.1: Permission denied (publickey)." >&2; exit 255'),
+      /this must work without a prompt: ssh -l admin 192\.0\.2\.1$/,
+    );
+  });
+
+  it("keeps the connection that took the place of one which was given up, also when that ends late", async () => {
+    const [connections, begun, ends] = ["connections", "begun", "ends"].map((name) => join(folder, name)) as [
+      string,
+      string,
+      string,
+    ];
+    const way = wayBy(`echo one >> ${connections}; exec /bin/sh`);
+    try {
+      const stopping = new AbortController();
+      const givenUp = way.run(
+        machine,
+        `exec sh -c 'echo $$ > ${begun}; until [ -e ${ends} ]; do sleep 0.01; done'`,
+        stopping.signal,
+      );
+      // By a session of its own, as the shell of the connection is busy.
+      await way.run(machine, `until [ -s ${begun} ]; do sleep 0.01; done`);
+      stopping.abort(new Error("enough"));
+      await assert.rejects(givenUp, /enough/);
+      const before = readFileSync(connections, "utf8").length;
+      await way.run(machine, `touch ${ends}; while kill -0 $(cat ${begun}) 2> /dev/null; do sleep 0.01; done`);
+      for (let more = 0; more < 3; more += 1) await way.run(machine, "true");
+      assert.equal(
+        readFileSync(connections, "utf8").length,
+        before + "one\n".length,
+        "one connection for all that came after",
+      );
+    } finally {
+      await way.close!();
+    }
+  });
+});
