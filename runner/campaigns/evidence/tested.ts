@@ -1,9 +1,9 @@
 import { asTracked } from "../../../scenarios/schema.ts";
-import { hashOf } from "../../core/index.ts";
 import { platformKey, type Environment } from "../../environment/index.ts";
 import type { Approval, DrillOrigin, RunBy, VerifiedRun } from "../../journal/index.ts";
 import type { JudgedRun, VerdictValue } from "../../judging/index.ts";
 import { environmentNameOf } from "../gate/baseline.ts";
+import { fingerprintOf } from "../gate/measure.ts";
 
 /** One run, summarised for an auditor. Plain data. */
 export interface TestedRun {
@@ -77,7 +77,7 @@ export function testedRun(judged: JudgedRun, record: VerifiedRun): TestedRun {
       why: cause ?? reason,
     })),
     leftBroken: faults.flatMap(({ open, says }) => (open ? [says] : [])),
-    asked: hashOf([scenario.faults, scenario.probes, scenario.load, scenario.slos.map(asTracked)], 12),
+    asked: fingerprintOf([scenario.faults, scenario.probes, scenario.load, scenario.slos.map(asTracked)]),
     record,
   };
 }

@@ -24,5 +24,13 @@ export function measureOf({ probes, load, baseline, faults, respond = [], slos, 
     slos: what,
     stableFor: recovery.stableFor,
   };
-  return hashOf(measured, 12);
+  return fingerprintOf(measured);
+}
+
+/** Stored baselines and runs have `connection: keep-alive` where today's default is `mixed`; both count as the same. */
+export function fingerprintOf(parts: object): string {
+  const text = JSON.stringify(parts, (key, value) =>
+    key === "connection" && value === "mixed" ? "keep-alive" : value,
+  );
+  return hashOf(JSON.parse(text), 12);
 }

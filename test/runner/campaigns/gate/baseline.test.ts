@@ -123,6 +123,9 @@ describe("a baseline", () => {
       }),
       measureOf(scenario),
     );
+    const over = (connection: string): string => changed({ probes: { api: { kind: "http", connection } } });
+    assert.equal(over("mixed"), over("keep-alive"));
+    assert.notEqual(over("mixed"), over("close"));
     assert.notEqual(changed({ recovery: { ...scenario.recovery, stableFor: 1 } }), measureOf(scenario));
     assert.notEqual(changed({ faults: scenario.faults.slice(0, 1) }), measureOf(scenario));
   });
