@@ -3,8 +3,8 @@ import { dirname, resolve } from "node:path";
 import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
 import type { Environment } from "../runner/environment/index.ts";
 import { FileRefused, readText } from "../scenarios/read-file.ts";
-import { findProgram } from "./find-program.ts";
-import { userMarker, userName } from "./who-runs.ts";
+import { findProgram } from "./processes/find-program.ts";
+import { userMarker, userName } from "./run/who-runs.ts";
 
 /**
  * Passes the environment file to the process that has already entered the platform: process ids mean nothing inside.

@@ -39,10 +39,10 @@ async function atOnce() {
  * @returns the exit code; undefined where the whole program is needed
  */
 async function answer(command, words) {
-  const judged = command === "check" ? await (await import("./check-at-once.ts")).checkAtOnce(words) : undefined;
+  const judged = command === "check" ? await (await import("./check/check-at-once.ts")).checkAtOnce(words) : undefined;
   if (judged !== undefined) return judged;
   if (!import.meta.filename.endsWith("/dist/cli/main.js")) (await import("./checkout.js")).loadLess();
-  return command === "validate" ? (await import("./validate-at-once.ts")).validateAtOnce(words) : undefined;
+  return command === "validate" ? (await import("./drills/validate-at-once.ts")).validateAtOnce(words) : undefined;
 }
 
 /**

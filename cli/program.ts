@@ -1,18 +1,18 @@
 import { Argument, Command, CommanderError, Option } from "commander";
 import { exitCodes } from "../runner/core/index.ts";
-import { baselineCommand } from "./baseline-command.ts";
-import { checkOptions } from "./check-options.ts";
-import { listable, schemaKinds, type Listable, type SchemaKind } from "./choices.ts";
+import { baselineCommand } from "./gate/baseline-command.ts";
+import { checkOptions } from "./check/check-options.ts";
+import { listable, schemaKinds, type Listable, type SchemaKind } from "./reference/choices.ts";
 import { evidenceCommand, verifyCommand } from "./evidence/commands.ts";
 import { forecastCommand } from "./forecast/command.ts";
 import { gamedayCommand } from "./gameday/command.ts";
-import { runGuarded } from "./guarded.ts";
-import { labCommand } from "./lab.ts";
-import { compareCommand, historyCommand, trendCommand } from "./past/commands.ts";
-import { settlePlatform } from "./settle-platform.ts";
-import { usualEnvironmentFile } from "./usual-environment.ts";
+import { runGuarded } from "./terminal/guarded.ts";
+import { labCommand } from "./lab/lab.ts";
+import { compareCommand, historyCommand, trendCommand } from "./history/commands.ts";
+import { settlePlatform } from "./platform/settle-platform.ts";
+import { usualEnvironmentFile } from "./platform/usual-environment.ts";
 import { version } from "./version.js";
-import { wholeNumber } from "./whole-number.ts";
+import { wholeNumber } from "./terminal/whole-number.ts";
 
 /**
  * The command line. Commands load what they need when they run, so that the quick ones stay quick.
@@ -83,7 +83,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     )
     .option("--no-watchdog", "start no watchdog: if the run dies, its faults stay until you run firedrill recover")
     .action(async (drill: string, options) => {
-      const { runCommand } = await import("./run.ts");
+      const { runCommand } = await import("./run/run.ts");
       ends(await runCommand(drill, options));
     });
 
@@ -162,7 +162,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--json", "print the plan as JSON")
     .option("--allow-protected <name>", "the name of the environment, to plan for one that is protected")
     .action(async (drill: string, options) => {
-      const { planCommand } = await import("./plan.ts");
+      const { planCommand } = await import("./plan/plan.ts");
       ends(await planCommand(drill, options));
     });
 
@@ -226,7 +226,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--allow-protected <name>", "the name of the environment, to break one that is protected")
     .option("--yes", "do not ask before breaking something")
     .action(async (what: string[], options) => {
-      const { gateCommand } = await import("./gate.ts");
+      const { gateCommand } = await import("./gate/gate.ts");
       ends(await gateCommand(what, options));
     });
 
@@ -272,7 +272,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--lab <name>", "a running lab")
     .option("--json", "print it as JSON")
     .action(async (options) => {
-      const { healthCommand } = await import("./health.ts");
+      const { healthCommand } = await import("./status/health.ts");
       ends(await healthCommand(options));
     });
 
@@ -282,7 +282,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     )
     .option("--set <name=value>", "set a parameter of the drills (may be repeated)", collect, [])
     .action(async (drills: string[], options) => {
-      const { validateCommand } = await import("./validate.ts");
+      const { validateCommand } = await import("./drills/validate.ts");
       ends(await validateCommand(drills, options));
     });
 
@@ -304,7 +304,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     )
     .option("--out <path>", "where to write: a folder, the run's own by default; with --format a file")
     .action(async (folder: string, options) => {
-      const { reportCommand } = await import("./report.ts");
+      const { reportCommand } = await import("./report/report.ts");
       ends(await reportCommand(folder, options));
     });
 
@@ -319,7 +319,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
       "check whether a recorded history of operations is linearizable; an etcd history is also checked for watches, durability, stale reads, members and leases",
     )
     .action(async (history: string, options) => {
-      const { checkCommand } = await import("./check.ts");
+      const { checkCommand } = await import("./check/check.ts");
       ends(await checkCommand(history, options));
     });
   for (const { flags, says, choices, usual } of checkOptions) {
@@ -340,7 +340,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--out <folder>", "where runs are kept", "runs")
     .option("--json", "print one JSON object per line instead of text")
     .action(async (run: string | undefined, options) => {
-      const { recoverCommand } = await import("./recover.ts");
+      const { recoverCommand } = await import("./recover/recover.ts");
       ends(await recoverCommand(run, options));
     });
 
@@ -352,7 +352,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--lab <name>", "a running lab")
     .option("--secret <namespace/name>", "in a pod: the Secret with which the run shares its undo records")
     .action(async (folder: string | undefined, options) => {
-      const { watchdogCommand } = await import("./watchdog.ts");
+      const { watchdogCommand } = await import("./recover/watchdog.ts");
       ends(await watchdogCommand(folder, options));
     });
 
@@ -369,9 +369,10 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     )
     .addOption(new Option("--release", "lift a hold, without stopping anything").conflicts("run"))
     .action(async (options) => {
-      if (options.hold !== undefined) return ends(await (await import("./hold.ts")).holdCommand(options.hold, options));
-      if (options.release) return ends(await (await import("./hold.ts")).releaseCommand(options));
-      const { stopCommand } = await import("./stop.ts");
+      if (options.hold !== undefined)
+        return ends(await (await import("./stop/hold.ts")).holdCommand(options.hold, options));
+      if (options.release) return ends(await (await import("./stop/hold.ts")).releaseCommand(options));
+      const { stopCommand } = await import("./stop/stop.ts");
       ends(await stopCommand(options));
     });
 
@@ -403,7 +404,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--break <run>", "take the lock away from this run, whose process is gone")
     .option("--json", "print them as JSON")
     .action(async (options) => {
-      const { locksCommand } = await import("./locks.ts");
+      const { locksCommand } = await import("./status/locks.ts");
       ends(await locksCommand(options));
     });
 
@@ -429,7 +430,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
       ]),
     )
     .action(async (drills: string[], options) => {
-      const { permissionsCommand } = await import("./permissions.ts");
+      const { permissionsCommand } = await import("./permissions/permissions.ts");
       ends(await permissionsCommand(drills, options));
     });
 
@@ -441,7 +442,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--lab <name>", "a running lab")
     .option("--set <name=value>", "set a parameter of the drills (may be repeated)", collect, [])
     .action(async (drills: string[], options) => {
-      const { doctorCommand } = await import("./doctor.ts");
+      const { doctorCommand } = await import("./permissions/doctor.ts");
       ends(await doctorCommand(drills, options));
     });
 
@@ -471,7 +472,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .description("print the JSON Schema that editors use to check and complete drills, environment files and others")
     .addArgument(new Argument("[kind]", "the kind of file").choices(schemaKinds).default("drill"))
     .action(async (kind: SchemaKind) => {
-      const { schemaCommand } = await import("./schema.ts");
+      const { schemaCommand } = await import("./reference/schema.ts");
       ends(await schemaCommand(kind));
     });
 
@@ -481,7 +482,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     )
     .addArgument(new Argument("[shell]", "which one").choices(["bash", "zsh"]).default("bash"))
     .action(async (shell: "bash" | "zsh") => {
-      const { completionCommand } = await import("./completion.ts");
+      const { completionCommand } = await import("./reference/completion.ts");
       ends(await completionCommand(program, shell));
     });
 

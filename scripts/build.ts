@@ -36,7 +36,7 @@ const byPath = [
 /** The report page embeds their functions as Node has them in memory. */
 const forPages = ["reports/page/browser/*.ts", "reports/words/lengths.ts", "runner/core/durations.ts"];
 /** Commands that take less time than loading the whole program: each is one file with just what it needs. */
-const quick = ["check-at-once", "validate-at-once"];
+const quick = ["check/check-at-once", "drills/validate-at-once"];
 const apart: Plugin = {
   name: "apart",
   setup({ onResolve }) {

@@ -2,7 +2,7 @@
 // after changing reports/words.
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { reportOf } from "../cli/judged-run.ts";
+import { reportOf } from "../cli/report/judged-run.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
 import { loadKinds } from "../runner/kinds/index.ts";
 import { someTargets } from "../test/contracts/some-targets.ts";

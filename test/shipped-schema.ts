@@ -1,5 +1,5 @@
-import type { SchemaKind } from "../cli/choices.ts";
-import { schemaText } from "../cli/schema.ts";
+import type { SchemaKind } from "../cli/reference/choices.ts";
+import { schemaText } from "../cli/reference/schema.ts";
 import type { JsonSchema } from "../scenarios/json-schema.ts";
 
 /** A JSON Schema as `firedrill schema` prints it and the package contains it. */

@@ -16,15 +16,15 @@ import { approvalRule, type Environment } from "../../runner/environment/index.t
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { drillFingerprint, seedOf } from "../../runner/planning/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
-import { askForName } from "../confirm.ts";
-import { chooseDrill } from "../drill.ts";
-import { platformWords } from "../drill-words.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { lookOnly, planText, powersFor } from "../plan.ts";
-import { shellWords } from "../shell-words.ts";
-import { terminalColumns } from "../terminal-columns.ts";
-import { visibleLines } from "../visible-lines.ts";
-import { userAtHost } from "../who-runs.ts";
+import { askForName } from "../terminal/confirm.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { platformWords } from "../processes/drill-words.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { lookOnly, planText, powersFor } from "../plan/plan.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
+import { userAtHost } from "../run/who-runs.ts";
 import { approvalPath, approvalText, readApprovals } from "./approval-file.ts";
 import { approvalNamespace, signerOf } from "./ssh-signature.ts";
 

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import type { Mask } from "../../runner/core/index.ts";
-import { shellWords } from "../shell-words.ts";
+import { shellWords } from "../terminal/shell-words.ts";
 
 /**
  * All that is recorded of a command: its program and its subcommand, such as `helm upgrade …`. Any other word may be a

@@ -5,10 +5,10 @@ import { stripVTControlCharacters } from "node:util";
 import { z } from "zod";
 import { ExpectedError, maskForProgram, messageOf, time } from "../../runner/core/index.ts";
 import { defineFault, type Fault } from "../../runner/kinds/index.ts";
-import { exitNumber } from "../child.ts";
-import { findProgram } from "../find-program.ts";
-import { mask } from "../secrets.ts";
-import { shellWords } from "../shell-words.ts";
+import { exitNumber } from "../processes/child.ts";
+import { findProgram } from "../processes/find-program.ts";
+import { mask } from "../terminal/secrets.ts";
+import { shellWords } from "../terminal/shell-words.ts";
 import { commandVariables } from "./lab-variables.ts";
 
 /** Lines of the command's output that the journal keeps. */

@@ -1,12 +1,12 @@
 import { ExpectedError } from "../../runner/core/index.ts";
 import { runDrill } from "../../runner/execution/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { givenDuration } from "../given-duration.ts";
-import { interruptSignal } from "../interrupt.ts";
+import { givenDuration } from "../terminal/given-duration.ts";
+import { interruptSignal } from "../run/interrupt.ts";
 import { liveOutput, type LiveOutput } from "../live/output.ts";
-import { comeFirst } from "../priority.ts";
-import { shellWords } from "../shell-words.ts";
-import { tellRun } from "../tell-run.ts";
+import { comeFirst } from "../run/priority.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { tellRun } from "../run/tell-run.ts";
 import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from "./watched-drill.ts";
 
 /**

@@ -7,14 +7,14 @@ import type { Kinds } from "../../runner/kinds/index.ts";
 import { patiently } from "../../runner/planning/index.ts";
 import { connect, withRoles } from "../../runner/platform/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { chooseDrill } from "../drill.ts";
-import { drillOrigin } from "../drill-origin.ts";
-import { platformWords } from "../drill-words.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { thisHost } from "../host.ts";
-import { mask } from "../secrets.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { drillOrigin } from "../run/drill-origin.ts";
+import { platformWords } from "../processes/drill-words.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { thisHost } from "../run/host.ts";
+import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
-import { whoRuns } from "../who-runs.ts";
+import { whoRuns } from "../run/who-runs.ts";
 import { inPlaceOfFaults, scenarioFor, type Work } from "./scenario.ts";
 
 /** What `firedrill during` and `firedrill observe` have in common. */

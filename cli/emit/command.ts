@@ -7,7 +7,7 @@ import { namedIn, readGameday, type GamedaySlot } from "../../scenarios/gameday.
 import { readText } from "../../scenarios/read-file.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
-import { chooseEnvironment } from "../environment-file.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
 import { candidates, scenarioOf } from "../gameday/drills.ts";
 import { platformOptions } from "../gameday/platform.ts";
 import { recurringOf, scheduleOf } from "../schedule/command.ts";

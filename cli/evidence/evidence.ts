@@ -17,12 +17,12 @@ import {
 import { count, exitCodes, ExpectedError, messageOf, realClock, type ExitCode } from "../../runner/core/index.ts";
 import { platformKey } from "../../runner/environment/index.ts";
 import { journalFileName, verifyRun, type Receipt, type VerifiedRun } from "../../runner/journal/index.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { reportOf } from "../judged-run.ts";
-import { mayPass, momentOf } from "../past/period.ts";
-import { readEach } from "../past/read-runs.ts";
-import { runningNow } from "../running.ts";
-import { visibleLines } from "../visible-lines.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { reportOf } from "../report/judged-run.ts";
+import { mayPass, momentOf } from "../history/period.ts";
+import { readEach } from "../history/read-runs.ts";
+import { runningNow } from "../status/running.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 import { EvidenceFolder } from "./folder.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
 

@@ -11,7 +11,7 @@ import {
   type VerifiedRun,
 } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { visibleLines } from "../visible-lines.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
 
 export interface VerifyOptions {

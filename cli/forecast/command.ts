@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { usualEnvironmentFile } from "../usual-environment.ts";
+import { usualEnvironmentFile } from "../platform/usual-environment.ts";
 
 /** What `--fail-on` takes; docs/forecast.md explains each. */
 const failOn = ["down", "risk", "worse"] as const;

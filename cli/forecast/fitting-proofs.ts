@@ -3,9 +3,9 @@ import type { Environment } from "../../runner/environment/index.ts";
 import type { Risk } from "../../runner/forecast/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { settingTexts } from "../../scenarios/settings.ts";
-import { chooseDrill } from "../drill.ts";
-import { canRun } from "../drills-for.ts";
-import { fitsHere } from "../fitting-drills.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { canRun } from "../drills/drills-for.ts";
+import { fitsHere } from "../drills/fitting-drills.ts";
 
 /** The risks, without the drills that this platform can't run: suggesting those would only waste time. */
 export async function withFittingProofs(risks: readonly Risk[], environment: Environment): Promise<Risk[]> {

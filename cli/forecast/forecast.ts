@@ -18,9 +18,9 @@ import {
   type Forecast,
   type Snapshot,
 } from "../../runner/forecast/index.ts";
-import { inOwnLab } from "../own-lab.ts";
-import { visibleLines } from "../visible-lines.ts";
-import { styleFor } from "../write-reports.ts";
+import { inOwnLab } from "../platform/own-lab.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
+import { styleFor } from "../report/write-reports.ts";
 import { readAccepted, readSaved } from "./files.ts";
 import { withFittingProofs } from "./fitting-proofs.ts";
 import { lookAtPlatform, namedPlatform, type NamedPlatform, type PlatformOptions } from "./platform.ts";

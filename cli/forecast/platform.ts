@@ -3,9 +3,9 @@ import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
 import { readPlatform, type Snapshot } from "../../runner/forecast/index.ts";
 import { connect, readKubeconfig } from "../../runner/platform/index.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { ownPlace } from "../own-place.ts";
-import { mask } from "../secrets.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { ownPlace } from "../platform/own-place.ts";
+import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
 
 export interface PlatformOptions {

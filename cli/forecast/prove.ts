@@ -14,12 +14,12 @@ import { mostImportant, type Claim, type Forecast, type ProvingRun } from "../..
 import { readOnce, runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { settingTexts } from "../../scenarios/settings.ts";
-import { chooseDrill } from "../drill.ts";
-import { gateCommand } from "../gate.ts";
-import { reportOf } from "../judged-run.ts";
-import { readEach } from "../past/read-runs.ts";
-import { lookOnly } from "../plan.ts";
-import { visibleLines } from "../visible-lines.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { gateCommand } from "../gate/gate.ts";
+import { reportOf } from "../report/judged-run.ts";
+import { readEach } from "../history/read-runs.ts";
+import { lookOnly } from "../plan/plan.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 
 export interface ProveOptions {
   readonly env?: string;

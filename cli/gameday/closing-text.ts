@@ -1,8 +1,8 @@
 import { dayEnd, dayExit, dayHeadline, drillSays, drillState, leftBroken } from "../../reports/words/day.ts";
 import { signs } from "../../reports/words/verdicts.ts";
 import type { JudgedDay } from "../../runner/campaigns/index.ts";
-import { shellWords } from "../shell-words.ts";
-import { visibleLines } from "../visible-lines.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 import { quoted } from "../../scenarios/shell.ts";
 
 /**

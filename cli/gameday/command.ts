@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { addScheduleCommand } from "../schedule/command-line.ts";
-import { wholeNumber } from "../whole-number.ts";
+import { wholeNumber } from "../terminal/whole-number.ts";
 
 /**
  * `firedrill gameday …`. Loads what a command needs when it runs.

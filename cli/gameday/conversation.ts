@@ -2,7 +2,7 @@ import { clearScreenDown, createInterface, cursorTo, moveCursor } from "node:rea
 import { visible } from "../../reports/words/untrusted.ts";
 import type { Clock } from "../../runner/core/index.ts";
 import { cut } from "../live/board.ts";
-import { visibleLines } from "../visible-lines.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 
 /** The participants, as the program sees them: they read, answer, and type notes. */
 export interface Conversation {

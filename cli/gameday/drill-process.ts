@@ -7,12 +7,12 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import { longestDrillMs } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
-import { drillWords, platformWords } from "../drill-words.ts";
-import { judgedJustNow, judgedRun } from "../judged-run.ts";
-import { planText } from "../plan.ts";
-import { readPrintedPlan } from "../printed-plan.ts";
-import { followProgram } from "../followed-program.ts";
-import { terminalColumns } from "../terminal-columns.ts";
+import { drillWords, platformWords } from "../processes/drill-words.ts";
+import { judgedJustNow, judgedRun } from "../report/judged-run.ts";
+import { planText } from "../plan/plan.ts";
+import { readPrintedPlan } from "../plan/printed-plan.ts";
+import { followProgram } from "../processes/followed-program.ts";
+import { terminalColumns } from "../terminal/terminal-columns.ts";
 import type { DrillRunner } from "./drill-runner.ts";
 
 export interface DrillProcessOptions {

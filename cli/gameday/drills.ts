@@ -5,8 +5,8 @@ import { catalogue } from "../../scenarios/find.ts";
 import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/settings.ts";
-import { chooseDrill } from "../drill.ts";
-import { canRun } from "../drills-for.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { canRun } from "../drills/drills-for.ts";
 
 /**
  * Loads every drill that a game day names, and those that it may draw by their tag: of the catalogue, what this

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
-import { chooseEnvironment, type ChosenEnvironment } from "../environment-file.ts";
-import { shellWords } from "../shell-words.ts";
+import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
+import { shellWords } from "../terminal/shell-words.ts";
 import { requireMayRun, type Unnamed } from "../trust/may-run.ts";
 
 /**

@@ -6,7 +6,7 @@ import { dayMarkdown } from "../../reports/gameday/markdown.ts";
 import { keptFrom } from "../../reports/words/day.ts";
 import type { JudgedDay } from "../../runner/campaigns/index.ts";
 import { messageOf, replaceFile } from "../../runner/core/index.ts";
-import type { WrittenReports } from "../write-reports.ts";
+import type { WrittenReports } from "../report/write-reports.ts";
 
 /**
  * Writes `report.html` and `report.md` of a day. What people have filled in at the end of a `report.md` that is there

@@ -1,6 +1,6 @@
 import { ExpectedError } from "../../runner/core/index.ts";
-import type { NamedPlatform } from "../drill-words.ts";
-import { ownLab } from "../own-lab.ts";
+import type { NamedPlatform } from "../processes/drill-words.ts";
+import { ownLab } from "../platform/own-lab.ts";
 
 /**
  * `--env` and `--lab` as a gate takes them: once for the drills that name no environment, and once for each name of the

@@ -7,8 +7,8 @@ import { whyOf } from "../../reports/gate/words.ts";
 import { stopInWords, unhealthyInWords } from "../../reports/words/gate.ts";
 import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
 import { ExpectedError, messageOf, privateFolder, writeNamedFile } from "../../runner/core/index.ts";
-import { tellCi } from "../ci-log.ts";
-import { styleFor } from "../write-reports.ts";
+import { tellCi } from "../terminal/ci-log.ts";
+import { styleFor } from "../report/write-reports.ts";
 
 /** Shows a gate as it goes. */
 export interface GateOutput {

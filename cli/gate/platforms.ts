@@ -3,9 +3,9 @@ import type { GateDrill } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import type { Suite, SuitePlatform } from "../../scenarios/suite.ts";
-import { platformWords, type NamedPlatform } from "../drill-words.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { shellWords } from "../shell-words.ts";
+import { platformWords, type NamedPlatform } from "../processes/drill-words.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { shellWords } from "../terminal/shell-words.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 import type { NamedPlatforms } from "./named-platforms.ts";
 

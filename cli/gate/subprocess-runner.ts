@@ -5,9 +5,9 @@ import type { EndedRun, GateRunner, Lack, PlannedRun } from "../../runner/campai
 import { exitCodes, ExpectedError, privateFile, realClock, seeded, type Rng } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { howToRecover, leftRuns } from "../../runner/recovery/index.ts";
-import { childEnd, exitNumber, thisProgram } from "../child.ts";
-import { drillWords } from "../drill-words.ts";
-import { judgedJustNow } from "../judged-run.ts";
+import { childEnd, exitNumber, thisProgram } from "../processes/child.ts";
+import { drillWords } from "../processes/drill-words.ts";
+import { judgedJustNow } from "../report/judged-run.ts";
 import type { Platforms } from "./platforms.ts";
 import type { LoadedDrill } from "./suite.ts";
 

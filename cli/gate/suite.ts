@@ -11,7 +11,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/settings.ts";
 import type { Suite, SuiteDrill } from "../../scenarios/suite.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
-import { chooseDrill } from "../drill.ts";
+import { chooseDrill } from "../drills/drill.ts";
 import { repositoryTop } from "./git.ts";
 
 /** What the user has asked a gate to run. */

@@ -6,7 +6,7 @@ import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts"
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
-import { visibleLines } from "../visible-lines.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 import { convert } from "./convert.ts";
 import { drillText } from "./drill-text.ts";
 import type { Experiment } from "./experiment.ts";

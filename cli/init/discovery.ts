@@ -1,8 +1,8 @@
 import { BadSetting, exitCodes, ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/index.ts";
 import { connect, deniedBy, type World } from "../../runner/platform/index.ts";
-import { howToGrant } from "../granting.ts";
-import { mask } from "../secrets.ts";
+import { howToGrant } from "../permissions/granting.ts";
+import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
 import type { Part } from "./part.ts";
 

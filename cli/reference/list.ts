@@ -4,13 +4,13 @@ import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { isMapping } from "../../scenarios/parameters.ts";
 import { readYaml } from "../../scenarios/yaml-tree.ts";
-import type { Listable } from "../choices.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { fittingDrills, type FittingDrill } from "../fitting-drills.ts";
-import { orSayHowToGrant } from "../granting.ts";
-import { shellWords } from "../shell-words.ts";
-import { terminalColumns } from "../terminal-columns.ts";
-import { visibleLines } from "../visible-lines.ts";
+import type { Listable } from "./choices.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
+import { orSayHowToGrant } from "../permissions/granting.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 
 export interface ListOptions {
   readonly json?: boolean;

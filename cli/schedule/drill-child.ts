@@ -2,9 +2,9 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import type { SlotDrill } from "../../runner/campaigns/index.ts";
 import { appendHere, exitCodes, privateFile, type Plan } from "../../runner/core/index.ts";
-import { childEnd, exitNumber } from "../child.ts";
-import { drillWords, platformWords } from "../drill-words.ts";
-import { readPrintedPlan } from "../printed-plan.ts";
+import { childEnd, exitNumber } from "../processes/child.ts";
+import { drillWords, platformWords } from "../processes/drill-words.ts";
+import { readPrintedPlan } from "../plan/printed-plan.ts";
 
 /** How this program is started for a drill of a slot. */
 export interface ChildOptions {

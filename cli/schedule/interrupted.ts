@@ -4,9 +4,9 @@ import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { connect } from "../../runner/platform/index.ts";
 import { howToRecover, isAlive, lockStore, NotBegun, type LeftRun } from "../../runner/recovery/index.ts";
-import type { ChosenEnvironment } from "../environment-file.ts";
-import { readRun } from "../recover.ts";
-import { mask } from "../secrets.ts";
+import type { ChosenEnvironment } from "../platform/environment-file.ts";
+import { readRun } from "../recover/recover.ts";
+import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
 import { quoted } from "../../scenarios/shell.ts";
 

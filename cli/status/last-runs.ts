@@ -3,8 +3,8 @@ import { lastRun, type LastRun } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import { runNames, type LockRecord } from "../../runner/recovery/index.ts";
-import { judgedOnce, summedRun } from "../past/read-runs.ts";
-import { runningNow } from "../running.ts";
+import { judgedOnce, summedRun } from "../history/read-runs.ts";
+import { runningNow } from "./running.ts";
 
 /**
  * The newest run of each drill that has one, newest first. Only those are read: journals are long.

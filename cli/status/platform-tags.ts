@@ -2,8 +2,8 @@ import type { Broken } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { connect } from "../../runner/platform/index.ts";
 import { checkCluster, findTaggedResources, nameOf, requireAccount } from "../../runner/recovery/index.ts";
-import type { ChosenEnvironment } from "../environment-file.ts";
-import { mask } from "../secrets.ts";
+import type { ChosenEnvironment } from "../platform/environment-file.ts";
+import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
 import { quoted } from "../../scenarios/shell.ts";
 

@@ -1,7 +1,7 @@
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
-import { askForName } from "../confirm.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { visibleLines } from "../visible-lines.ts";
+import { askForName } from "../terminal/confirm.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 import { agree, revoke } from "./agreements.ts";
 import { programsOf } from "./programs.ts";
 import { secretsSentBy, whatIsReached } from "./secrets-sent.ts";

@@ -1,7 +1,7 @@
 import { ExpectedError } from "../../runner/core/index.ts";
-import type { ChosenEnvironment } from "../environment-file.ts";
-import { shellWords } from "../shell-words.ts";
-import { visibleLines } from "../visible-lines.ts";
+import type { ChosenEnvironment } from "../platform/environment-file.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
 import { isAgreed, isOwnRecord } from "./agreements.ts";
 import { programsOf, type Program } from "./programs.ts";
 import { referencesIn, secretsSentBy, whatIsReached } from "./secrets-sent.ts";

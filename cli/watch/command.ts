@@ -7,12 +7,12 @@ import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts"
 import { followJournal, isRunId, journalFileName, type Entry } from "../../runner/journal/index.ts";
 import { recordedHistories } from "../../runner/judging/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { thisProgram } from "../child.ts";
-import { platformWords } from "../drill-words.ts";
-import { chooseEnvironment } from "../environment-file.ts";
-import { reportOf } from "../judged-run.ts";
+import { thisProgram } from "../processes/child.ts";
+import { platformWords } from "../processes/drill-words.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { reportOf } from "../report/judged-run.ts";
 import { liveOutput } from "../live/output.ts";
-import { closingText } from "../write-reports.ts";
+import { closingText } from "../report/write-reports.ts";
 import { campaignNow } from "./campaign.ts";
 import { currentRun } from "./current-run.ts";
 import { serveWall } from "./server.ts";

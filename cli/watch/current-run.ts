@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { isRunId, journalFileName } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { recordsIn, withStores } from "../lock-stores.ts";
+import { recordsIn, withStores } from "../platform/lock-stores.ts";
 
 /**
  * The run to show: the newest in the folder of runs or, for a named environment, the one that holds its lock on this

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { schemaKinds } from "../../cli/choices.ts";
-import { schemaText } from "../../cli/schema.ts";
+import { schemaKinds } from "../../cli/reference/choices.ts";
+import { schemaText } from "../../cli/reference/schema.ts";
 
 /**
  * Writes `schema/`. Users' files point editors at these paths, so the names never change.

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chooseEnvironment, type ChosenEnvironment } from "../../cli/environment-file.ts";
+import { chooseEnvironment, type ChosenEnvironment } from "../../cli/platform/environment-file.ts";
 import { agree, noteOwnRecord } from "../../cli/trust/agreements.ts";
 import { requireMayRun } from "../../cli/trust/may-run.ts";
 import { programsOf } from "../../cli/trust/programs.ts";

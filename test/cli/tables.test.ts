@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { baselineText } from "../../cli/baseline-text.ts";
-import { reportOf } from "../../cli/judged-run.ts";
-import { labStatusText } from "../../cli/lab-status-text.ts";
+import { baselineText } from "../../cli/gate/baseline-text.ts";
+import { reportOf } from "../../cli/report/judged-run.ts";
+import { labStatusText } from "../../cli/lab/lab-status-text.ts";
 import { statusText } from "../../cli/status/text.ts";
-import { planText } from "../../cli/plan.ts";
+import { planText } from "../../cli/plan/plan.ts";
 import { listText } from "../../cli/reference/list.ts";
 import { plainStyle } from "../../reports/format.ts";
 import { forecastText } from "../../reports/forecast/text.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { labFor } from "../../cli/own-lab.ts";
+import { labFor } from "../../cli/platform/own-lab.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";

@@ -6,7 +6,7 @@ import { signWithSsh } from "../../runner/core/ssh-signature.ts";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
 import { accountOf } from "../e2e/account.ts";
-import { userMarker } from "../../cli/who-runs.ts";
+import { userMarker } from "../../cli/run/who-runs.ts";
 import { expectEnded, expectExit, firedrill, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";

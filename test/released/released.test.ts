@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import type { Command, Option } from "commander";
-import { chooseDrill } from "../../cli/drill.ts";
+import { chooseDrill } from "../../cli/drills/drill.ts";
 import { makeProgram } from "../../cli/program.ts";
 import { readEnvironment } from "../../runner/environment/environment-file.ts";
 import { exitCodes } from "../../runner/core/errors.ts";

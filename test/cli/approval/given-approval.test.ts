@@ -6,7 +6,7 @@ import { approvalText } from "../../../cli/approval/approval-file.ts";
 import { ofOtherSigners } from "../../../cli/approval/command.ts";
 import { givenApproval } from "../../../cli/approval/given-approval.ts";
 import { signWithSsh } from "../../../runner/core/ssh-signature.ts";
-import { userAtHost, userMarker, whoRuns } from "../../../cli/who-runs.ts";
+import { userAtHost, userMarker, whoRuns } from "../../../cli/run/who-runs.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
 import { whyNotApproved } from "../../../runner/planning/approval.ts";
 import { drillFingerprint } from "../../../runner/planning/fingerprint.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { reportOf } from "../../../cli/judged-run.ts";
+import { reportOf } from "../../../cli/report/judged-run.ts";
 import { loadFormats } from "../../../reports/format.ts";
 import { journalVersion, type Entry } from "../../../runner/journal/journal.ts";
 import { answers, JournalBuilder } from "../journal-builder.ts";

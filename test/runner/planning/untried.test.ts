@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { planText } from "../../../cli/plan.ts";
+import { planText } from "../../../cli/plan/plan.ts";
 import { prepare } from "../../../runner/planning/prepare.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { Service, serviceKinds } from "../engine.ts";

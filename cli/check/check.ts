@@ -1,0 +1,100 @@
+import { operationLines } from "../../reports/words/consistency.ts";
+import { findingInWords } from "../../reports/words/findings.ts";
+import {
+  budgetOf,
+  checkEtcd,
+  judgePlain,
+  readHistory,
+  type Budget,
+  type Finding,
+  type ReadHistory,
+} from "../../runner/consistency/index.ts";
+import {
+  exitCodes,
+  ExpectedError,
+  messageOf,
+  realClock,
+  writeNamedFile,
+  type ExitCode,
+} from "../../runner/core/index.ts";
+import type { JudgedFinding } from "../../runner/judging/index.ts";
+import { givenDuration } from "../terminal/given-duration.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
+
+export interface CheckOptions {
+  readonly model?: "etcd" | "register" | "cas-register" | "kv";
+  /** The initial value of each register. */
+  readonly initial?: string;
+  readonly format: "auto" | "firedrill" | "jepsen" | "porcupine";
+  readonly within: string;
+  readonly memory: string;
+  readonly svg?: string;
+  readonly json?: boolean;
+}
+
+/**
+ * `firedrill check`: judges a recorded history.
+ *
+ * @returns 0 when it is linearizable and nothing else is wrong, 1 when something is, 4 when it isn't known
+ */
+export async function checkCommand(path: string, options: CheckOptions): Promise<ExitCode> {
+  const budget = budgetOf(realClock, givenDuration("--within", options.within), parseSize(options.memory));
+  const findings = judge(path, await readHistory(path, options.format, budget), options, budget).map(findingInWords);
+  const broken = findings.find(({ counterexample }) => counterexample);
+  if (options.json === true)
+    process.stdout.write(`${JSON.stringify({ history: path, verdict: overall(findings), findings }, null, 2)}\n`);
+  else process.stdout.write(`${visibleLines(textOf(findings))}\n`);
+  if (options.svg !== undefined && broken?.counterexample) {
+    const { counterexamplePicture } = await import("../../reports/page/counterexample.ts");
+    write(options.svg, counterexamplePicture(broken.counterexample));
+    if (options.json !== true) process.stdout.write(`${visibleLines(`diagram written to ${options.svg}`)}\n`);
+  }
+  return { held: exitCodes.held, broken: exitCodes.broken, unknown: exitCodes.inconclusive }[overall(findings)];
+}
+
+function judge(path: string, read: ReadHistory, { model, initial }: CheckOptions, budget: Budget): readonly Finding[] {
+  if (read.kind === "unknown") return [{ check: "linearizability", verdict: "unknown", basis: read.why }];
+  if (read.kind === "etcd") {
+    if (model !== undefined && model !== "etcd")
+      throw new ExpectedError(`${path} is a history of etcd; --model ${model} is for one without revisions`);
+    if (initial !== undefined)
+      throw new ExpectedError(`${path} is a history of etcd, which records its initial state; omit --initial`);
+    return checkEtcd(read.history, budget);
+  }
+  if (model === "etcd") throw new ExpectedError(`${path} has no revisions; give --model register, cas-register or kv`);
+  return [judgePlain(read.operations, model ?? read.usual, budget, initial)];
+}
+
+/** A check with no data (no watches, no leases) doesn't change the verdict of the others. */
+function overall(findings: readonly JudgedFinding[]): Finding["verdict"] {
+  if (findings.some(({ verdict }) => verdict === "broken")) return "broken";
+  return findings[0]!.verdict;
+}
+
+function textOf(findings: readonly JudgedFinding[]): string {
+  const words = { held: "held", broken: "BROKEN", unknown: "unknown" } as const;
+  const lines: string[] = [];
+  for (const { counterexample } of findings) {
+    if (!counterexample) continue;
+    lines.push(counterexample.says, ...operationLines(counterexample).map((line) => `  ${line}`), "");
+  }
+  const answer = { held: "linearizable", broken: "not linearizable", unknown: "unknown" }[findings[0]!.verdict];
+  lines.push(...findings.map(({ check, verdict, says }) => `${words[verdict].padEnd(8)} ${check}: ${says}`), answer);
+  return lines.join("\n");
+}
+
+function write(path: string, text: string): void {
+  try {
+    writeNamedFile(path, text);
+  } catch (error) {
+    throw new ExpectedError(`${path} can't be written: ${messageOf(error)}`);
+  }
+}
+
+const unitBytes = { KB: 1e3, MB: 1e6, GB: 1e9 } as const;
+
+function parseSize(text: string): number {
+  const match = /^(\d{1,9}(?:\.\d{1,3})?)(KB|MB|GB)$/.exec(text);
+  if (!match) throw new ExpectedError(`--memory is "${text}"; give a size such as 512MB or 1GB`);
+  return Number(match[1]) * unitBytes[match[2] as keyof typeof unitBytes];
+}

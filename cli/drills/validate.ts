@@ -1,0 +1,116 @@
+import { statSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { join, relative } from "node:path";
+import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { environmentLimitBytes } from "../../runner/environment/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { catalogue, findDrill } from "../../scenarios/find.ts";
+import { isMapping } from "../../scenarios/parameters.ts";
+import { FileRefused, readText, refuseWayOut } from "../../scenarios/read-file.ts";
+import { readYaml } from "../../scenarios/yaml-tree.ts";
+import { drillIn } from "./drill.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
+
+type Kind = "drill" | "suite" | "game day";
+
+interface Checked {
+  readonly good: Record<Kind, number>;
+  readonly bad: number;
+}
+
+/**
+ * `firedrill validate`: loads drills, suites and game days, and says what is wrong with each.
+ *
+ * @param named drills by name, files, and folders, in which every such file is checked; the whole catalogue when empty
+ * @returns 2 when one has a problem
+ */
+export async function validateCommand(named: readonly string[], options: { set: readonly string[] }): Promise<number> {
+  const kinds = await loadKinds();
+  const chosen = named.length > 0 ? (await Promise.all(named.map(filesOf))).flat() : await catalogue();
+  const checked: { good: Record<Kind, number>; bad: number } = { good: { drill: 0, suite: 0, "game day": 0 }, bad: 0 };
+  for (const one of chosen) {
+    try {
+      const { kind, title } = await check(one, kinds, options);
+      checked.good[kind] += 1;
+      process.stdout.write(`${visibleLines(`${one}: ${title}`)}\n`);
+    } catch (error) {
+      if (!(error instanceof Error && "exitCode" in error)) throw error;
+      process.stderr.write(`${visibleLines(messageOf(error))}\n`);
+      checked.bad += 1;
+    }
+  }
+  process.stdout.write(`${summary(checked, chosen.length)}\n`);
+  return checked.bad === 0 ? exitCodes.held : exitCodes.badInput;
+}
+
+async function check(
+  one: string,
+  kinds: Kinds,
+  options: { set: readonly string[] },
+): Promise<{ kind: Kind; title: string }> {
+  const read = await findDrill(one);
+  const { text, file } = read;
+  const kind = (await kindOf(text)) ?? "drill";
+  if (kind === "suite")
+    return { kind, title: (await import("../../scenarios/load-suite.ts")).loadSuite(text, file).title ?? "a suite" };
+  if (kind === "game day")
+    return { kind, title: (await import("../../scenarios/gameday.ts")).loadGameday(text, file).title };
+  return { kind, title: drillIn(read, one, kinds, options).scenario.title };
+}
+
+/** By the keys that only one kind has; undefined for anything else. */
+async function kindOf(text: string): Promise<Kind | undefined> {
+  // A line that begins like this is a top-level key: no parsing is needed to see that.
+  if (/^(faults|probes|slos):/m.test(text)) return "drill";
+  const { value } = readYaml(text, { quiet: true, limitBytes: environmentLimitBytes });
+  if (!isMapping(value)) return undefined;
+  if (["faults", "probes", "slos"].some((key) => key in value)) return "drill";
+  if (!("drills" in value) && !("schedule" in value)) return undefined;
+  const [{ gamedaySchema }, { suiteSchema }] = await Promise.all([
+    import("../../scenarios/gameday.ts"),
+    import("../../scenarios/suite.ts"),
+  ]);
+  const ofGameday = Object.keys(gamedaySchema.shape).filter((key) => !(key in suiteSchema.shape));
+  return ofGameday.some((key) => key in value) ? "game day" : "suite";
+}
+
+/** All drills, suites and game days in a folder, at any depth; other YAML files are ignored. */
+async function filesOf(named: string): Promise<string[]> {
+  if (!isFolder(named)) return [named];
+  const entries = await readdir(named, { recursive: true, withFileTypes: true });
+  const paths = entries
+    .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
+    .map((entry) => join(entry.parentPath, entry.name))
+    .filter((path) => !/(^|\/)(\.[^/]+|node_modules)\//.test(relative(named, path)))
+    .sort((a, b) => a.localeCompare(b, "en"));
+  const meant = [];
+  for (const path of paths) if (await isMeant(path)) meant.push(path);
+  if (meant.length === 0)
+    throw new ExpectedError(`${named} has no drill, suite or game day; name a folder with such files, ending in .yaml`);
+  return meant;
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    // Missing, a symlink loop, or not permitted: reading it will report which.
+    return false;
+  }
+}
+
+/** An unreadable file is reported when it is checked. */
+async function isMeant(path: string): Promise<boolean> {
+  try {
+    await refuseWayOut(path);
+    return (await kindOf(await readText(path, environmentLimitBytes))) !== undefined;
+  } catch (error) {
+    if (error instanceof FileRefused) return true;
+    throw error;
+  }
+}
+
+function summary({ good, bad }: Checked, all: number): string {
+  const what = good.suite + good["game day"] === 0 ? "drills" : "files";
+  return `${all - bad} of ${all} ${what} are valid`;
+}

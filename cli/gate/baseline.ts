@@ -1,0 +1,123 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { baselineText } from "./baseline-text.ts";
+import { differenceInWords } from "../../reports/words/differences.ts";
+import {
+  drillBaseline,
+  objectionsTo,
+  printBaseline,
+  type Baseline,
+  type Objections,
+} from "../../runner/campaigns/index.ts";
+import { count, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import type { JudgedRun } from "../../runner/judging/index.ts";
+import { readBaseline, readBaselineAt, updateBaseline } from "./baseline-file.ts";
+import { readRecord, type GateRecord } from "./record.ts";
+import { reportOf } from "../report/judged-run.ts";
+import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
+
+const print = (line: string): void => void process.stdout.write(`${visibleLines(line)}\n`);
+
+export interface UpdateOptions {
+  readonly out: string;
+  readonly baseline?: string;
+  /** The reason for accepting runs that would otherwise be rejected. */
+  readonly acceptRegression?: string;
+}
+
+/**
+ * `firedrill baseline update`: saves a gate's measurements as the baseline for later gates. Only good runs are
+ * accepted: they held, were no slower than the previous baseline, and there are enough of them to compare with.
+ *
+ * @param gate its name; the newest by default
+ * @returns 4 when none of its runs held, 3 when a drill was rejected
+ */
+export async function updateCommand(
+  gate: string | undefined,
+  { out, baseline: path, acceptRegression: why }: UpdateOptions,
+): Promise<number> {
+  if (why?.trim() === "")
+    throw new ExpectedError("--accept-regression is empty; give a reason, which is saved in the file");
+  const record = readRecord(out, gate);
+  const target = path ?? record.baselinePath;
+  const before = existsSync(target) ? readBaselineAt(target).drills : {};
+  const drills: Baseline["drills"] = {};
+  const refused: string[] = [];
+  for (const id of new Set(record.runs.map(({ drill }) => drill))) {
+    const runs = record.runs.filter(({ drill }) => drill === id);
+    const held = await heldRuns(runs, out);
+    if (held.length === 0) {
+      print(`${id}: no run held, so there is nothing to save`);
+      continue;
+    }
+    const next = drillBaseline(held, runs[0]!.measure);
+    const reasons = inWords(objectionsTo(next, runs.length, before[id]), next.runs);
+    for (const reason of reasons) print(`${id}: ${reason}`);
+    if (reasons.length > 0 && why === undefined) refused.push(id);
+    else drills[id] = { ...next, ...accepted(before[id], reasons, why) };
+  }
+  const ids = Object.keys(drills);
+  if (ids.length === 0 && refused.length === 0) {
+    process.stderr.write(`no run of gate ${record.gate} held: the baseline is unchanged\n`);
+    return exitCodes.inconclusive;
+  }
+  if (ids.length > 0)
+    for (const file of await updateBaseline(target, drills))
+      print(`${file}: ${ids.join(", ")} as measured by gate ${record.gate}; commit it`);
+  if (refused.length === 0) return exitCodes.held;
+  process.stderr.write(
+    `${visibleLines(`not accepted: ${refused.join(", ")}; ${refused.length === 1 ? "its" : "their"} baseline is unchanged. To accept this as the new normal: firedrill baseline update --accept-regression "<why>"`)}\n`,
+  );
+  return exitCodes.refused;
+}
+
+function inWords({ notHeld, slower, tooFew }: Objections, runs: number): string[] {
+  return [
+    ...(notHeld ? [`${notHeld.count} of ${count(notHeld.of, "run")} did not hold`] : []),
+    ...slower.map((one) => `${one.slo} (${one.of}) is ${differenceInWords(one.difference, one.runs)}`),
+    ...(tooFew
+      ? [
+          `${count(runs, "run")} that held ${runs === 1 ? "is" : "are"} too few: a gate of 10 repeats could not detect a slowdown; run the gate with --repeat 20`,
+        ]
+      : []),
+  ];
+}
+
+/** Reasons stay in the file, earlier ones included, so that readers know what went into the baseline. */
+function accepted(
+  before: Baseline["drills"][string] | undefined,
+  what: readonly string[],
+  why: string | undefined,
+): { accepted?: NonNullable<Baseline["drills"][string]["accepted"]> } {
+  const now =
+    what.length > 0 && why !== undefined
+      ? [{ on: new Date(realClock.wall()).toISOString().slice(0, 10), what: what.join("; "), why }]
+      : [];
+  const all = [...(before?.accepted ?? []), ...now];
+  return all.length === 0 ? {} : { accepted: all };
+}
+
+async function heldRuns(runs: GateRecord["runs"], out: string): Promise<JudgedRun[]> {
+  const held = runs.filter(({ exitCode }) => exitCode === exitCodes.held);
+  const judged = await Promise.all(held.map(async ({ run }) => (await reportOf(join(out, run))).run));
+  return judged.filter(({ verdict }) => verdict.exitCode === exitCodes.held);
+}
+
+/**
+ * `firedrill baseline show`: how long recovery took when the baseline was made.
+ *
+ * @param source a file, a folder of files, or `main` for the file on that branch
+ * @throws ExpectedError when there is none
+ */
+export async function showCommand(source: string, { json = false }: { readonly json?: boolean }): Promise<number> {
+  const { baseline } = await readBaseline(source, "firedrill.baseline.json");
+  if (json) {
+    process.stdout.write(printBaseline(baseline));
+    return exitCodes.held;
+  }
+  const text = baselineText(baseline, terminalColumns(process.stdout));
+  if (text === "") throw new ExpectedError(`${source} has no times in it; make one with: firedrill baseline update`);
+  process.stdout.write(text);
+  return exitCodes.held;
+}

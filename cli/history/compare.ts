@@ -1,0 +1,84 @@
+import { existsSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { comparisonMarkdown, comparisonText } from "../../reports/past/comparison.ts";
+import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
+import { readBaseline } from "../gate/baseline-file.ts";
+import { readRecord } from "../gate/record.ts";
+import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
+import { isFolder, summedRun } from "./read-runs.ts";
+
+export interface CompareOptions {
+  readonly out: string;
+  readonly baseline?: string;
+  readonly format: string;
+}
+
+/**
+ * `firedrill compare`: runs side by side, drill by drill, with what changed and whether that is more than noise.
+ *
+ * @param sides each is a run by its name or folder, several of them joined by commas (repeats), or a gate; the first is
+ *   what the others are compared with, unless there is a baseline
+ * @returns 0: it only reports, and gives no verdict
+ * @throws ExpectedError when a run can't be read, or they have no drill in common
+ */
+export async function compareCommand(
+  sides: readonly string[],
+  { out, baseline: source, format }: CompareOptions,
+): Promise<number> {
+  if (sides.length < 2 && source === undefined)
+    throw new ExpectedError("one run is not enough to compare: name another run, or a baseline with --baseline");
+  const read = await Promise.all(sides.map((side) => sideOf(side, out)));
+  const comparisons = compareRuns(read, source === undefined ? undefined : await baselineOf(source));
+  const drills = new Set(read.flatMap(({ runs }) => runs.map(({ drill }) => drill)));
+  if (comparisons.length === 0)
+    throw new ExpectedError(
+      `these have no drill in common (${[...drills].join(" and ")}): compare runs of the same drill`,
+    );
+  const alone = [...drills].filter((drill) => comparisons.every((one) => one.drill !== drill));
+  if (alone.length > 0)
+    process.stderr.write(`${visibleLines(`only on one side, and not compared: ${alone.join(", ")}`)}\n`);
+  process.stdout.write(printed(comparisons, format));
+  return exitCodes.held;
+}
+
+function printed(comparisons: readonly RunsComparison[], format: string): string {
+  const [first, ...others] = comparisons;
+  if (format === "json")
+    return `${visibleLines(JSON.stringify({ schemaVersion: 1, ...(others.length === 0 ? first : { drills: comparisons }) }, null, 2))}\n`;
+  const columns = terminalColumns(process.stdout);
+  return comparisons
+    .map((one) => (format === "markdown" ? comparisonMarkdown(one) : comparisonText(one, columns)))
+    .join("\n");
+}
+
+async function baselineOf(source: string): Promise<BaselineSide> {
+  const { baseline } = await readBaseline(source, "firedrill.baseline.json");
+  return { name: "baseline", drills: Object.values(baseline.drills) };
+}
+
+async function sideOf(text: string, out: string): Promise<Side> {
+  const names = text.split(",").filter((name) => name !== "");
+  if (names.length === 0)
+    throw new ExpectedError(`${JSON.stringify(text)} names no run; give the name or the folder of one`);
+  const folders = names.flatMap((name) => foldersOf(name, out));
+  const runs = await Promise.all(folders.map(summedRun));
+  for (const { problems } of runs) for (const problem of problems) process.stderr.write(`${visibleLines(problem)}\n`);
+  return {
+    name: basename(names[0]!) + (runs.length > 1 ? ` (${runs.length} runs)` : ""),
+    runs: runs.map(({ summary }) => summary),
+  };
+}
+
+/** A run's folder, or those of all runs of a gate. */
+function foldersOf(name: string, out: string): string[] {
+  const folder = [name, join(out, name)].find(isFolder);
+  if (folder === undefined)
+    throw new ExpectedError(
+      `there is no run ${name}, here or in ${out}; give its name or folder, or specify where runs are kept with --out`,
+    );
+  if (!existsSync(join(folder, "gate.json"))) return [folder];
+  const kept = dirname(folder);
+  return readRecord(kept, basename(folder)).runs.map(({ run }) => join(kept, run));
+}

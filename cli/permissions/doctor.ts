@@ -1,0 +1,113 @@
+import { exitCodes, ExpectedError, messageOf, randomSeed, realClock } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import {
+  discover,
+  examine,
+  lacksAtEtcd,
+  openLimits,
+  requireVerifiedTls,
+  rightsOf,
+} from "../../runner/planning/index.ts";
+import { connect, type World } from "../../runner/platform/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { boundsText, proposedBounds } from "../plan/bounds-text.ts";
+import { platformWords } from "../processes/drill-words.ts";
+import { drillsFor } from "../drills/drills-for.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { fittingDrills } from "../drills/fitting-drills.ts";
+import { mask } from "../terminal/secrets.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { version } from "../version.js";
+import { visibleLines } from "../terminal/visible-lines.ts";
+
+export interface DoctorOptions {
+  readonly env?: string;
+  readonly lab?: string;
+  readonly set: readonly string[];
+}
+
+/**
+ * `firedrill doctor`: whether the platform grants what drills need, and whether its environment file keeps them within
+ * bounds.
+ *
+ * @param drills names or paths; when empty, all catalogue drills that can run on the platform
+ * @returns 0 when nothing is missing, 3 when something is
+ * @throws ExpectedError when no platform is named, or it can't be queried; Refused when it is protected and TLS isn't
+ *   verified
+ */
+export async function doctorCommand(drills: readonly string[], options: DoctorOptions): Promise<number> {
+  const kinds = await loadKinds();
+  const chosen = await chooseEnvironment(options);
+  if (!chosen) throw new ExpectedError("specify the platform to check with --env or --lab");
+  const scenarios = await drillsFor(drills, chosen.environment, kinds, options);
+  const world = connect(chosen.environment, { version: version(), clock: realClock, mask, variables: process.env });
+  try {
+    const unverified = await requireVerifiedTls(world, process.env);
+    const {
+      absent,
+      missing: denied,
+      unknown,
+      checked,
+    } = await examine(rightsOf(scenarios, kinds, { harness: true, environment: chosen.environment }), world, {
+      scenarios,
+      kinds,
+    });
+    const atEtcd = await lacksAtEtcd(scenarios, world);
+    const missing = [...denied, ...atEtcd.shortcomings];
+    for (const line of absent) process.stdout.write(`absent    ${line}\n`);
+    for (const line of missing) process.stdout.write(`${visibleLines(`missing   ${line}`)}\n`);
+    for (const line of atEtcd.warnings) process.stdout.write(`${visibleLines(`warning   ${line}`)}\n`);
+    for (const { says, fix } of unverified)
+      process.stdout.write(`${visibleLines(`warning   TLS is not verified: ${says}; ${fix}`)}\n`);
+    for (const line of unknown) process.stdout.write(`${visibleLines(`unknown   ${line}`)}\n`);
+    if (drills.length === 0)
+      process.stdout.write(
+        visibleLines(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}\n`),
+      );
+    process.stdout.write(
+      `${checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...(options.env === undefined ? [] : ["--env", options.env])].map(quoted).join(" ")}\n`,
+    );
+    // Drills that lose quorum on purpose would widen the limits for all drills, so they only count when named.
+    const usual = drills.length > 0 ? scenarios : scenarios.filter(({ limits }) => limits.quorumLoss !== "expected");
+    process.stdout.write(await boundsOf(usual, { world, kinds, isGranted: missing.length === 0, file: chosen.file }));
+    return absent.length + missing.length === 0 ? exitCodes.held : exitCodes.refused;
+  } finally {
+    await world.close();
+  }
+}
+
+/** One line only: another command lists the drills, and why the others don't fit. */
+async function whatFits(environment: Environment, kinds: Kinds, platform: readonly string[]): Promise<string> {
+  const all = await fittingDrills(environment, kinds).catch((error: unknown) => {
+    if (error instanceof ExpectedError) return messageOf(error);
+    throw error;
+  });
+  if (typeof all === "string") return `can't tell which drills this platform can run: ${all}`;
+  const fitting = all.filter(({ fits }) => fits);
+  const [first] = fitting;
+  return `this platform can run ${fitting.length} of the ${all.length} drills${first ? `, and ${first.name} is the one to begin with` : ""}; to list them: ${shellWords(["firedrill", "list", "drills", "--fits", ...platform])}`;
+}
+
+/** What the environment file should add; empty if nothing. */
+async function boundsOf(
+  scenarios: readonly Scenario[],
+  { world, kinds, isGranted, file }: { world: World; kinds: Kinds; isGranted: boolean; file: string },
+): Promise<string> {
+  const says = openLimits(world.environment);
+  if (says === undefined) return "";
+  const later = (why: string): string =>
+    boundsText({ says, add: `# nothing to propose yet: ${why.replaceAll(/\s+/g, " ")}\n` }, file);
+  if (!isGranted) return later("grant what is missing first");
+  try {
+    const seen = await discover(world, realClock, {
+      kubernetes: world.environment.kubernetes !== undefined,
+      namespaces: "readable",
+    });
+    return boundsText((await proposedBounds({ ...seen, scenarios, world, kinds, seed: randomSeed() }))!, file);
+  } catch (error) {
+    if (error instanceof ExpectedError) return later(messageOf(error));
+    throw error;
+  }
+}

@@ -1,0 +1,130 @@
+import { exitCodes, ExpectedError, messageOf, realClock, type Grantor } from "../../runner/core/index.ts";
+import { inCluster, type Environment } from "../../runner/environment/index.ts";
+import { lookActions, policyFor, type Subject } from "../../runner/planning/index.ts";
+import { nodeInventoryRules } from "../../runner/kinds/index.ts";
+import { askWhoWeAre, connect, deniedBy, type KnownAs } from "../../runner/platform/index.ts";
+import { mask } from "../terminal/secrets.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { version } from "../version.js";
+
+/**
+ * Does something on a platform, and if that is denied, adds the commands that grant the permissions to the error.
+ *
+ * @param drill as `firedrill permissions` takes it, with its environment; omitted when read access is enough
+ */
+export async function orSayHowToGrant<T>(
+  work: () => Promise<T>,
+  environment: Environment,
+  drill?: readonly string[],
+): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    const lines = await howToGrant(deniedBy(error), environment, drill);
+    if (lines.length === 0) throw error;
+    throw new ExpectedError(
+      [messageOf(error), ...lines].join("\n"),
+      error instanceof ExpectedError ? error.exitCode : exitCodes.inconclusive,
+      { cause: error },
+    );
+  }
+}
+
+/**
+ * The commands with which an administrator grants firedrill's identity the rights for a drill, or read access: one per
+ * service that denied them.
+ */
+export async function howToGrant(
+  by: readonly Grantor[] = [],
+  environment: Environment,
+  drill?: readonly string[],
+): Promise<string[]> {
+  if (by.length === 0) return [];
+  const { aws, kubernetes } = await whoWeAre(environment);
+  const what = drill ? "everything it needs" : "read access";
+  return by.map(
+    (one) => `to grant ${what}: ${one === "aws" ? atAws(aws, drill) : atKubernetes(kubernetes, environment, drill)}`,
+  );
+}
+
+export async function whoWeAre(environment: Environment): Promise<KnownAs> {
+  const world = connect(environment, { version: version(), clock: realClock, mask, variables: process.env });
+  try {
+    return await askWhoWeAre(world, environment, realClock);
+  } finally {
+    await world.close();
+  }
+}
+
+/** The subject behind a user name from the API server. */
+export function subjectOf(user: string): Subject {
+  const [, namespace, name] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
+  return namespace === undefined || name === undefined ? { user } : { namespace, name };
+}
+
+function atKubernetes(
+  user: string | undefined,
+  { kubernetes }: Environment,
+  drill: readonly string[] | undefined,
+): string {
+  const subject = subjectOf(user ?? "<user>");
+  if (drill) {
+    // Only in its pod can firedrill find out by itself who it is.
+    const account =
+      kubernetes?.kubeconfig === inCluster && "namespace" in subject
+        ? ["--service-account", `${subject.namespace}/${subject.name}`]
+        : [];
+    // Unlike apply, this keeps what was granted for earlier drills.
+    return `${shellWords(["firedrill", "permissions", ...drill, ...account])} | kubectl auth reconcile -f -`;
+  }
+  const resources = nodeInventoryRules.flatMap(({ apiGroups: [group], resources: some }) =>
+    some.map((one) => (group === "" ? one : `${one}.${group}`)),
+  );
+  const whom = "user" in subject ? `--user=${subject.user}` : `--serviceaccount=${subject.namespace}:${subject.name}`;
+  const role = shellWords([
+    "kubectl",
+    "create",
+    "clusterrole",
+    "firedrill-look",
+    "--verb=get,list",
+    `--resource=${[...new Set(resources)].join()}`,
+  ]);
+  return `${role} && ${shellWords(["kubectl", "create", "clusterrolebinding", "firedrill-look", "--clusterrole=firedrill-look", whom])}`;
+}
+
+function atAws(arn = "", drill: readonly string[] | undefined): string {
+  const printed = drill && shellWords(["firedrill", "permissions", ...drill, "--only", "iam", "--json"]);
+  const look = JSON.stringify(policyFor({ iam: lookActions }));
+  const policy = printed ?? look;
+  // No IAM command takes a name's path, and a role's session doesn't include it.
+  const [, user] = /:user\/(?:.*\/)?([^/]+)$/.exec(arn) ?? [];
+  const [, role] = /:assumed-role\/([^/]+)/.exec(arn) ?? [];
+  if (/:root$/.test(arn))
+    return `nobody in this account can: these are the credentials of its root user, which only policies of the organization can restrict. Use a role, with this policy: ${policy}`;
+  const [, permissionSet] = /^AWSReservedSSO_(.+)_[0-9a-f]+$/.exec(role ?? "") ?? [];
+  if (permissionSet !== undefined)
+    return `in IAM Identity Center, add this policy to the permission set ${permissionSet}: ${policy}`;
+  const name = user ?? role;
+  if (name === undefined) return `give ${arn || "these credentials"} this policy: ${policy}`;
+  const one = user === undefined ? "role" : "user";
+  const words = [
+    "aws",
+    "iam",
+    `put-${one}-policy`,
+    `--${one}-name`,
+    name,
+    "--policy-name",
+    `firedrill-${drill ? nameOf(drill[0]!) : "look"}`,
+    "--policy-document",
+  ];
+  return printed === undefined ? shellWords([...words, look]) : `${shellWords(words)} "$(${printed})"`;
+}
+
+/** From a drill's name or file: IAM allows letters, digits and a few symbols. */
+function nameOf(drill: string): string {
+  return drill
+    .replace(/^.*\//, "")
+    .replace(/\.ya?ml$/, "")
+    .replaceAll(/[^\w+=,.@-]/g, "-")
+    .slice(0, 100);
+}

@@ -1,0 +1,304 @@
+import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
+import { expectationText } from "../../reports/words/slos.ts";
+import {
+  exitCodes,
+  keepHeapSmall,
+  randomSeed,
+  realClock,
+  type BlastRadius,
+  type PlannedFault,
+} from "../../runner/core/index.ts";
+import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import { requireSigning } from "../../runner/journal/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import {
+  askedServices,
+  describeSum,
+  limitsInForce,
+  notGranted,
+  powersOf,
+  prepare,
+  requireVerifiedTls,
+  rightsOf,
+  type InstancesFor,
+  type Prepared,
+} from "../../runner/planning/index.ts";
+import { connect, type World } from "../../runner/platform/index.ts";
+import { howToRecover, leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
+import { formatDuration } from "../../scenarios/duration.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { approvalState } from "../approval/approval-state.ts";
+import { boundsText, proposedBounds } from "./bounds-text.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { platformWords } from "../processes/drill-words.ts";
+import { canRun } from "../drills/drills-for.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { expectationsFor } from "../run/expected.ts";
+import { howToGrant, orSayHowToGrant } from "../permissions/granting.ts";
+import { inOwnLab, labFor } from "../platform/own-lab.ts";
+import { ownPlace } from "../platform/own-place.ts";
+import { mask } from "../terminal/secrets.ts";
+import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { version } from "../version.js";
+import { visibleLines } from "../terminal/visible-lines.ts";
+import { orSayWhatFits, whatFitsInstead } from "../run/what-fits-instead.ts";
+
+export interface PlanOptions {
+  readonly env?: string;
+  readonly lab?: string;
+  readonly seed?: number;
+  readonly set: readonly string[];
+  readonly withoutResponses?: boolean;
+  readonly out: string;
+  readonly json?: boolean;
+  readonly allowProtected?: string;
+}
+
+/**
+ * `firedrill plan`: what a drill would hit on the platform as it is now, and why that is safe.
+ *
+ * @returns 3 when the guard would refuse it
+ */
+export async function planCommand(name: string, options: PlanOptions): Promise<number> {
+  keepHeapSmall();
+  const kinds = await loadKinds();
+  const { scenario } = await chooseDrill(name, kinds, options);
+  const chosen = await chooseEnvironment(options);
+  if (!chosen) return inOwnLab({ quiet: options.json === true, ...labFor(scenario, kinds) });
+  const { environment, file } = chosen;
+
+  const seed = options.seed ?? randomSeed();
+  const { allowProtected, set } = options;
+  const expects = expectationsFor({ scenario, environment, kinds, out: options.out });
+  const here = { scenario, environment, kinds, platform: platformWords(options) };
+  const rights = [name, ...set.flatMap((one) => ["--set", one]), "--env", file];
+  const { prepared, bounds, lock } = await orSayHowToGrant(
+    () =>
+      orSayWhatFits(
+        () =>
+          lookOnly({ scenario, kinds, environment, seed, allowProtected }, async (seen, world) => ({
+            prepared: { ...seen, expects: await expects(seen) },
+            bounds: await proposedBounds({ ...seen, scenarios: [scenario], world, kinds, seed }),
+            // The refusal may be about a permission that reading the lock needs.
+            lock:
+              seen.refusals.length === 0
+                ? await lockStanding(lockStore(environment, world, realClock), realClock)
+                : { left: [] },
+          })),
+        here,
+      ),
+    environment,
+    rights,
+  );
+  const { plan, planHash: hash } = prepared;
+  const leftHere = (await leftRuns(options.out, environment)).map(howToRecover);
+  const refusals = [
+    ...(lock.onHold === undefined ? [] : [lock.onHold]),
+    ...(leftHere.length > 0 ? leftHere : lock.left),
+    ...prepared.refusals,
+  ];
+  const warnings = [
+    ...(prepared.warnings ?? []),
+    ...(lock.busy === undefined ? [] : [`it can't be run right now: ${lock.busy}`]),
+  ];
+  const approval = await approvalState({
+    scenario,
+    environment,
+    planHash: hash,
+    drill: { drill: name, set },
+    platform: platformWords(options),
+    allowProtected,
+    out: options.out,
+  });
+  const powers = powersFor(scenario, kinds, environment);
+  const needed = approvalRule(environment)?.needsTwo
+    ? `${approval.lacks.join("; ")}. You may be one of the two; each types`
+    : "a second person has to approve it";
+  const approvalLine = approval.by === undefined ? `${needed}: ${approval.command}` : `approved by ${approval.by}`;
+  const next = `plan           ${hash}: to run this and nothing else, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
+  process.stdout.write(
+    options.json
+      ? `${JSON.stringify({ drill: scenario.name, environment: environment.name, seed, hash, plan, expects: prepared.expects, untried: prepared.untried, refusals, warnings: warningsOf({ ...prepared, warnings }), powers, ...(bounds && { bounds }) }, null, 2)}\n`
+      : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}${bounds ? boundsText(bounds, file) : ""}`,
+  );
+  for (const reason of refusals) process.stderr.write(`refused: ${visibleLines(reason)}\n`);
+  for (const line of await howToGrant(prepared.deniedBy, environment, rights))
+    process.stderr.write(`${visibleLines(line)}\n`);
+  const instead = canRun(scenario, environment, kinds)
+    ? undefined
+    : await whatFitsInstead(scenario, environment, kinds, here.platform);
+  if (instead !== undefined) process.stderr.write(`${visibleLines(instead)}\n`);
+  return refusals.length === 0 ? exitCodes.held : exitCodes.refused;
+}
+
+/** What else the rights that a drill needs would allow. */
+export function powersFor(scenario: Scenario, kinds: Kinds, environment: Environment): string[] {
+  return powersOf(rightsOf([scenario], kinds, { environment, start: true }), environment);
+}
+
+interface LookInput {
+  readonly scenario: Scenario;
+  readonly kinds: Kinds;
+  readonly environment: Environment;
+  readonly seed: number;
+  readonly allowProtected: string | undefined;
+}
+
+/**
+ * What a drill would hit on the platform as it is now, and why it might be refused, for somebody who only wants to see
+ * it.
+ *
+ * @param then what to do with it while the platform is still connected
+ */
+export async function lookOnly<T>(
+  { scenario, kinds, environment, seed, allowProtected }: LookInput,
+  then: (prepared: Prepared, world: World) => Promise<T>,
+): Promise<T> {
+  const world = connect(environment, {
+    version: version(),
+    clock: realClock,
+    mask,
+    variables: process.env,
+    ownPlace: ownPlace(process.env),
+  });
+  try {
+    const unverified = await requireVerifiedTls(world, process.env);
+    await requireSigning(environment);
+    const lacking = (instancesFor: InstancesFor) =>
+      notGranted({ scenario, kinds, hasWatchdog: true }, world, instancesFor);
+    const prepared = await prepare({
+      scenario,
+      world,
+      kinds,
+      seed,
+      clock: realClock,
+      shortcomings: lacking,
+      allowProtected,
+      unverified,
+      approval: "later",
+    });
+    return await then(prepared, world);
+  } finally {
+    await world.close();
+  }
+}
+
+/** Limits that say nothing about a platform without etcd. */
+const ofEtcd = new Set(["etcdMembersDown", "quorumLoss"]);
+
+/**
+ * The plan for people. Ends in a newline.
+ *
+ * @param columns the terminal's width; undefined without a terminal
+ */
+export function planText(
+  scenario: Scenario,
+  environment: Environment,
+  {
+    plan,
+    refusals,
+    expects = [],
+    untried = [],
+    asks,
+    powers = [],
+    ...worth
+  }: Pick<Prepared, "plan" | "refusals" | "expects" | "untried" | "warnings" | "unverified"> & {
+    readonly asks?: string | undefined;
+    readonly powers?: readonly string[];
+  },
+  { seed, columns }: { readonly seed?: number | undefined; readonly columns: number | undefined },
+): string {
+  const { blastRadius: radius, quorum } = plan;
+  const lost = radius.zonesLost.length > 0 ? ` · whole zones lost: ${radius.zonesLost.join(", ")}` : "";
+  const lines = [
+    ...sentenceLines(
+      `${scenario.title} (${scenario.name}) in ${environment.name}${seed === undefined ? "" : `, seed ${seed}`}`,
+      columns,
+    ),
+    "",
+    ...(scenario.observe === undefined
+      ? plan.faults.flatMap((fault) => faultLines(fault, columns))
+      : [`nothing is broken: it measures what others do for ${formatDuration(scenario.observe)}`]),
+    ...(plan.responses
+      ? ["", "what is done about it:", ...plan.responses.flatMap((response) => faultLines(response, columns))]
+      : []),
+    "",
+    ...[
+      [
+        "blast radius",
+        `${reachOf(radius)}${lost}${environment.etcd ? ` · etcd members down: ${radius.etcdMembersDown}` : ""}`,
+      ],
+      ...(quorum ? [["quorum", `${describeSum(quorum)}: ${quorum.holds ? "kept" : "LOST"}`]] : []),
+      ...expects.map((one, index) => [index === 0 ? "expected" : "", `${one.slo}: ${expectationText(one)}`]),
+      ...(asks === undefined ? [] : [["asks", asks]]),
+      [
+        "limits",
+        Object.entries(limitsInForce(scenario, environment))
+          .filter(([key]) => environment.etcd !== undefined || !ofEtcd.has(key))
+          .map(([key, limit]) => `${key}: ${String(limit)}`)
+          .join(" · "),
+      ],
+      ...untried.map((what, index) => [index === 0 ? "not tried" : "", what]),
+      ...powers.map((power) => ["rights", power]),
+      ...warningsOf(worth).map((warning) => ["warning", warning]),
+      ...(refusals.length === 0 ? [["guard", "allows it; it checks again before each injection"]] : []),
+    ].flatMap(([what, says]) => factLines(what!, says!, columns)),
+  ];
+  return `${visibleLines(lines.join("\n"))}\n`;
+}
+
+/** A label and its value, side by side. */
+function factLines(what: string, says: string, columns: number | undefined): string[] {
+  return tableLines({ rows: [[what.padEnd(13), says]] }, columns).flat();
+}
+
+function warningsOf({ warnings = [], unverified = [] }: Pick<Prepared, "warnings" | "unverified">): string[] {
+  return [...warnings, ...unverified.map(({ says, fix }) => `TLS is not verified: ${says}; ${fix}`)];
+}
+
+function reachOf({ instances, pods, nodes }: BlastRadius): string {
+  const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? "" : "s"}`;
+  return [
+    count(instances, "instance"),
+    ...(nodes === undefined ? [] : [count(nodes, "node")]),
+    ...(pods === undefined ? [] : [count(pods, "pod")]),
+  ].join(", ");
+}
+
+function faultLines(
+  { id, kind, when, says, targets, unobservable }: PlannedFault,
+  columns: number | undefined,
+): string[] {
+  const rows = targets.map(({ kind, name, id, zone, namespace, workload, node, etcdMember }) => {
+    const what =
+      kind === "instance" || kind === "process" ? id : [namespace, workload].filter(Boolean).join(" ") || kind;
+    return [
+      name,
+      what,
+      [zone, node].filter(Boolean).join(", "),
+      etcdMember === undefined ? "" : `etcd member ${etcdMember}`,
+    ];
+  });
+  const below = [
+    ...(unobservable === undefined
+      ? []
+      : sentenceLines(
+          `whether it takes effect can't be seen from outside, so a probed service has to notice it: ${unobservable}`,
+          columns && columns - 4,
+        )),
+    ...tableLines(
+      {
+        rows,
+        spare: [
+          [3, ""],
+          [2, "in"],
+        ],
+      },
+      columns && columns - 4,
+    ).flat(),
+  ];
+  return [
+    ...tableLines({ rows: [[when, `${id} (${kind}): ${says}`]] }, columns).flat(),
+    ...below.map((line) => `    ${line}`),
+  ];
+}

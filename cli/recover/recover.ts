@@ -1,0 +1,212 @@
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { visible } from "../../reports/words/untrusted.ts";
+import { exitCodes, ExpectedError, notOurs, realClock } from "../../runner/core/index.ts";
+import { differenceOf } from "../../runner/environment/index.ts";
+import { journalFileName } from "../../runner/journal/index.ts";
+import {
+  freeDeadLock,
+  howToRecover,
+  isAlive,
+  isOver,
+  leftBy,
+  leftRuns,
+  NotBegun,
+  readLeftRun,
+  runNames,
+  type LeftRun,
+  type LockRecord,
+  type LockStore,
+} from "../../runner/recovery/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { freeLockOf } from "./free-lock.ts";
+import { recordsIn, withStores } from "../platform/lock-stores.ts";
+import { ownRuns } from "../status/own-runs.ts";
+import { stepInside, steppedInto } from "../inside.ts";
+import { optionIn, shellWords } from "../terminal/shell-words.ts";
+import { isOwnRecord } from "../trust/agreements.ts";
+import { requireMayRun } from "../trust/may-run.ts";
+import { programsOf } from "../trust/programs.ts";
+import { undoRun } from "./undo-run.ts";
+import { sweepCommand } from "./sweep.ts";
+import { undoneText } from "./undone-text.ts";
+
+export interface RecoverOptions {
+  readonly env?: string;
+  readonly lab?: string;
+  readonly out: string;
+  /** By ownership tags, without a journal. */
+  readonly sweep?: boolean;
+  readonly json?: boolean;
+}
+
+/**
+ * `firedrill recover`: undoes what a dead run has left, from its journal; with `--sweep`, what all dead runs have left,
+ * from the ownership tags on the platform.
+ *
+ * @param name a run's name below `--out`, or its folder; the newest run that has left something when not given
+ * @returns the exit code: 0 when nothing is left, 6 when a human is needed
+ * @throws ExpectedError when there is no such run or platform
+ */
+export async function recoverCommand(name: string | undefined, options: RecoverOptions): Promise<number> {
+  if (options.sweep) {
+    if (name !== undefined)
+      throw new ExpectedError(`--sweep undoes what all runs have left: omit either ${name} or --sweep`);
+    return sweepCommand(options);
+  }
+  const unseen = name === undefined ? await deadElsewhere(options) : [];
+  if (unseen.length > 0) {
+    process.stderr.write(
+      `no run in ${options.out} has left a fault to undo, but:\n${unseen.map((one) => `${one}\n`).join("")}`,
+    );
+    return exitCodes.notUndone;
+  }
+  const run = await findRun(name, options.out);
+  if (run instanceof NotBegun) return withStores(options, (stores) => tellNotBegun(run, stores, options.json));
+  const code = await recoverRun(run, options);
+  const others = (await leftRuns(options.out)).filter(({ folder }) => folder !== run.folder);
+  for (const other of others) process.stderr.write(`${howToRecover(other)}\n`);
+  return code;
+}
+
+/**
+ * What the locks reveal about dead runs whose journals aren't in `--out`, each with what to do; empty while a run in
+ * `--out` needs undoing.
+ */
+async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
+  if ((await leftRuns(options.out)).length > 0) return [];
+  const isOwn = options.env === undefined && options.lab === undefined ? await ownRuns(options.out) : () => true;
+  try {
+    return await withStores(options, async (stores) => {
+      const dead = (await recordsIn(stores)).filter((held) => isOwn(held) && hasDied(held.record));
+      return (await Promise.all(dead.map(({ record, store }) => leftBy(record, store)))).flat();
+    });
+  } catch (error) {
+    if (!(error instanceof ExpectedError)) throw error;
+    process.stderr.write(`can't tell whether a run died holding the lock: ${error.message}\n`);
+    return [];
+  }
+}
+
+/** A run on another machine is only known by its renewals. */
+function hasDied(record: LockRecord): boolean {
+  return !record.undoing && !isAlive(record, realClock) && (record.host === hostname() || isOver(record, realClock));
+}
+
+/**
+ * Undoes what this run has left.
+ *
+ * @param options the run's own platform when they name none
+ * @returns the exit code: 0 when nothing is left, 6 when a human is needed
+ */
+export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "out">): Promise<number> {
+  const { started, open, leftovers } = run;
+  const strange = journalNotOurs(run.folder);
+  const isNamed = options.env !== undefined || options.lab !== undefined;
+  if (strange !== undefined && !isNamed) throw new ExpectedError(strange);
+  if (open.length + leftovers.length === 0) {
+    // The journal says how to reach the lock, and the journal may have come with a checkout.
+    const mayReach =
+      strange === undefined &&
+      (!started.environment.lock?.lease ||
+        isOwnRecord(run.folder) ||
+        (await programsOf(started.environment)).length === 0);
+    if (mayReach) await freeLockOf(run, (text) => void process.stderr.write(`${text}\n`));
+    process.stdout.write(options.json ? "" : `run ${started.run} has left nothing to undo\n`);
+    if (run.missing.length > 0)
+      process.stderr.write(`when it ended, not everything it hit had recovered: ${visible(run.missing.join("; "))}\n`);
+    return exitCodes.held;
+  }
+  const chosen = await chooseEnvironment(isNamed ? options : platformOf(run));
+  if (!chosen) {
+    throw new ExpectedError(
+      `run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`,
+    );
+  }
+  const difference = differenceOf(chosen.environment, started.environment);
+  if (difference !== undefined) {
+    throw new ExpectedError(
+      `${chosen.file} is not the platform of run ${started.run} (environment ${started.environment.name}): its ${difference}; nothing was touched`,
+    );
+  }
+  if (!isNamed && steppedInto() === undefined)
+    await requireMayRun({
+      ...chosen,
+      record: run.folder,
+      words: shellWords(["firedrill", "recover", run.folder, "--env", chosen.file]),
+    });
+  stepInside(chosen.environment, chosen.file);
+
+  const left = await undoRun({
+    ...chosen,
+    run,
+    by: "firedrill recover",
+    note: (text) => void process.stderr.write(`${text}\n`),
+    onUndone({ of, id, kind }, { verified, said }) {
+      const line = { type: "undone", run: started.run, [of === "probe" ? "probe" : "fault"]: id, kind, verified, said };
+      process.stdout.write(`${options.json ? JSON.stringify(line) : undoneText(`${of} ${id}`, line)}\n`);
+    },
+  });
+  if (left.length === 0) return exitCodes.held;
+  process.stderr.write(`run ${started.run}: a human is needed, then run firedrill recover again\n`);
+  return exitCodes.notUndone;
+}
+
+/** Why a run's journal must not be followed without the user's consent; undefined when it is this user's own. */
+export function journalNotOurs(folder: string): string | undefined {
+  const path = join(folder, journalFileName);
+  const found = notOurs(path);
+  return (
+    found &&
+    `${path} ${found.why}, and could point anywhere; if you trust it, name it and its platform: firedrill recover ${quoted(folder)} --env <file>`
+  );
+}
+
+/** Frees the lock that such a run may hold, among these. */
+export async function tellNotBegun(
+  { run, message }: NotBegun,
+  stores: readonly LockStore[],
+  json = false,
+): Promise<number> {
+  for (const store of stores) await freeDeadLock(store, run, realClock);
+  process.stdout.write(json ? "" : `${message}\n`);
+  return exitCodes.held;
+}
+
+async function findRun(name: string | undefined, out: string): Promise<LeftRun | NotBegun> {
+  if (name !== undefined) {
+    const folder = [join(out, name), name].find((one) => existsSync(join(one, journalFileName)));
+    if (folder !== undefined) return readRun(folder);
+    throw new ExpectedError(
+      `there is no run ${name} in ${out}, and ${name} is not the folder of a run; specify where runs are kept with --out`,
+    );
+  }
+  const left = await leftRuns(out);
+  const own = left.find(({ folder }) => journalNotOurs(folder) === undefined);
+  if (own) return own;
+  if (left[0]) throw new ExpectedError(journalNotOurs(left[0].folder)!);
+  const newest = (await runNames(out)).find((run) => existsSync(join(out, run, journalFileName)));
+  if (newest === undefined)
+    throw new ExpectedError(
+      `there is no run in ${out}; specify where runs are kept with --out, or undo by the ownership tags on the platform with --sweep`,
+    );
+  return readRun(join(out, newest));
+}
+
+/** @throws ExpectedError when it is not the folder of a run */
+export async function readRun(folder: string): Promise<LeftRun | NotBegun> {
+  try {
+    return await readLeftRun(folder);
+  } catch (error) {
+    if (error instanceof NotBegun) return error;
+    throw error;
+  }
+}
+
+/** The platform that the run's own command named. */
+function platformOf({ started }: LeftRun): { env?: string; lab?: string } {
+  const [env, lab] = [optionIn(started.command, "--env"), optionIn(started.command, "--lab")];
+  return { ...(env === undefined ? {} : { env }), ...(lab === undefined ? {} : { lab }) };
+}

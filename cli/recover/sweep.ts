@@ -1,0 +1,210 @@
+import { resolve } from "node:path";
+import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { connect, type World } from "../../runner/platform/index.ts";
+import {
+  brokenBy,
+  deleteLeftLeases,
+  howToRecover,
+  kubectl,
+  lateMs,
+  leftRuns,
+  lockStore,
+  sweep,
+  takeLock,
+  titleOf,
+  untaggedBy,
+  type LeftLeases,
+  type Lock,
+  type Swept,
+} from "../../runner/recovery/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { stepInside } from "../inside.ts";
+import { clearRemains } from "./remains.ts";
+import { mask } from "../terminal/secrets.ts";
+import { undoneText } from "./undone-text.ts";
+import { version } from "../version.js";
+
+type Untagged = ReturnType<typeof untaggedBy>[number];
+
+/** A sweep is not a run, but holds the lock like one. */
+const sweepId = "sweep-";
+
+export interface SweepOptions {
+  readonly env?: string;
+  readonly lab?: string;
+  readonly out: string;
+  readonly json?: boolean;
+}
+
+/**
+ * `firedrill recover --sweep`: puts back everything on a platform that carries firedrill's ownership tags.
+ *
+ * @returns the exit code: 0 when nothing is left, 6 when a human is needed
+ * @throws ExpectedError when no platform was named, or a run is alive on it: nothing was touched
+ */
+export async function sweepCommand({ json = false, ...options }: SweepOptions): Promise<number> {
+  const chosen = await chooseEnvironment(options);
+  if (!chosen) throw new ExpectedError("specify the platform to sweep with --env or --lab");
+  const { environment, file } = chosen;
+  stepInside(environment, file);
+
+  const kinds = await loadKinds();
+  const id = `${sweepId}${new Date(realClock.wall()).toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
+  const say = (text: string, line: object): void =>
+    void process.stdout.write(`${json ? JSON.stringify(line) : text}\n`);
+  const world = connect(environment, { run: id, version: version(), clock: realClock, mask, variables: process.env });
+  try {
+    const { lock, untagged, died } = await lockOf(environment, world, id, resolve(options.out));
+    let isAllUndone = false;
+    try {
+      const swept = await sweep({
+        world,
+        kinds,
+        clock: realClock,
+        died,
+        onUndone: (found, undone) =>
+          say(undoneText(titleOf(found), undone), { type: "undone", ...named(found), ...undone }),
+        note: (text) => void process.stderr.write(`${text}\n`),
+      });
+      const leases = tellOfLeases(await deleteLeftLeases(world, realClock.wall()), environment, say);
+      const unseen = untagged.filter(
+        ({ run, fault }) => !swept.undone.some((one) => one.run === run && one.fault === fault),
+      );
+      const stuck = [
+        ...leases,
+        ...unseen.map(forWhoKnows),
+        ...(await clearRemains(world, swept.forHuman.length + unseen.length === 0, say)),
+      ];
+      conclude({ ...swept, forHuman: [...swept.forHuman, ...stuck] }, environment, say);
+      if (environment.aws) process.stderr.write(`${whatMayShowLater(realClock.wall())}\n`);
+      for (const run of await leftRuns(options.out, environment))
+        process.stderr.write(`its journal does not record this yet: ${howToRecover(run)}\n`);
+      isAllUndone = swept.forHuman.length + stuck.length === 0;
+      return isAllUndone ? exitCodes.held : exitCodes.notUndone;
+    } finally {
+      await lock.release(isAllUndone);
+    }
+  } finally {
+    await world.close();
+  }
+}
+
+/** No tag on the platform tells whether such a fault is undone. */
+function forWhoKnows({ run, fault, host, folder, byHand }: Untagged): Swept["forHuman"][number] {
+  const itself = byHand === "" ? "" : `, or by hand: ${byHand}`;
+  return {
+    what: `fault ${fault} of run ${run}`,
+    why: `what it changed carries no tags, so whether it is undone can't be seen here`,
+    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${itself}; once it is undone: firedrill locks --env <file> --break ${quoted(run)}`,
+  };
+}
+
+/** The holder of the lock is alive, and must restore what it broke itself. */
+async function lockOf(
+  environment: Environment,
+  world: World,
+  run: string,
+  folder: string,
+): Promise<{
+  readonly lock: Lock;
+  readonly untagged: readonly Untagged[];
+  readonly died: ReturnType<typeof brokenBy>;
+}> {
+  const store = lockStore(environment, world, realClock);
+  const others = store.others?.();
+  try {
+    if (others?.isAtWork) throw new Refused([others.says]);
+    const held = await store.read();
+    const lock = await takeLock({ environment, store, run, folder, clock: realClock, restoring: true });
+    return {
+      lock,
+      untagged: held ? untaggedBy(held) : [],
+      died: held ? brokenBy(held).filter(({ run: dead }) => !dead.startsWith(sweepId)) : [],
+    };
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error;
+    const how =
+      "what a live run has broken is not swept; stop it first, and it will undo everything itself: firedrill stop";
+    throw new Refused([...error.reasons, how]);
+  }
+}
+
+/** Reports the Leases that probes created. @returns what a human has to delete */
+function tellOfLeases(
+  left: LeftLeases | string,
+  environment: Environment,
+  say: (text: string, line: object) => void,
+): Swept["forHuman"] {
+  if (typeof left === "string") {
+    process.stderr.write(`could not search for Leases that probes may have left: ${left}\n`);
+    return [];
+  }
+  const { leases, only } = left;
+  if (only) process.stderr.write(`${whereLeasesWereLookedFor(only)}\n`);
+  for (const { name, namespace, run } of leases.filter(({ failure }) => failure === undefined)) {
+    say(`deleted the Lease ${name} in namespace ${namespace}, left by a probe of run ${run}`, {
+      type: "lease",
+      name,
+      namespace,
+      run,
+    });
+  }
+  return leases.flatMap(({ name, namespace, failure }) =>
+    failure === undefined
+      ? []
+      : [
+          {
+            what: `Lease ${namespace}/${name}`,
+            why: `a probe left it, and it could not be deleted: ${failure}`,
+            todo: kubectl(environment, "-n", namespace, "delete", "lease", name),
+          },
+        ],
+  );
+}
+
+/** A probe with other credentials may have had its Lease elsewhere. */
+function whereLeasesWereLookedFor(namespaces: readonly string[]): string {
+  return (
+    `searched only ${namespaces.join(", ")} for Leases that probes may have left, as these credentials may not list them everywhere; ` +
+    "where a drill names another namespace for kube-api, look for firedrill-<run>-<probe> with: kubectl -n <namespace> get leases"
+  );
+}
+
+/** Finding no tags proves nothing for a run that died just now. */
+function whatMayShowLater(nowMs: number): string {
+  const time = (ms: number): string => new Date(ms).toISOString().slice(11, 19);
+  return `AWS may report tags up to ${lateMs / 60_000} minutes late: if a run died after ${time(nowMs - lateMs)} UTC, sweep again after ${time(nowMs + lateMs)} UTC`;
+}
+
+function named({ things, ...found }: Swept["undone"][number]): object {
+  return { ...found, things: things.map(({ type, id, namespace, name }) => ({ type, id, namespace, name })) };
+}
+
+function conclude(
+  { undone, forHuman, elsewhere }: Swept,
+  environment: Environment,
+  say: (text: string, line: object) => void,
+): void {
+  for (const { environment: other, run, things } of elsewhere) {
+    say(`left alone: ${things.join(", ")}: run ${run} of environment ${other}; sweep it with that environment's file`, {
+      type: "elsewhere",
+      environment: other,
+      run,
+      things,
+    });
+  }
+  for (const one of forHuman) say(`A HUMAN IS NEEDED: ${one.what}: ${one.why}; ${one.todo}`, { type: "human", ...one });
+  const runs = new Set(undone.map(({ run }) => run)).size;
+  const done = `undid ${undone.length} fault${undone.length === 1 ? "" : "s"} of ${runs} run${runs === 1 ? "" : "s"}`;
+  const nothing = `nothing${elsewhere.length > 0 ? " else" : ""} in environment ${environment.name} carries firedrill's ownership tags`;
+  const text =
+    forHuman.length > 0
+      ? `${undone.length > 0 ? `${done}; ` : ""}a human is needed, then sweep again`
+      : undone.length > 0
+        ? `${done}; ${nothing} any more`
+        : nothing;
+  say(text, { type: "swept", undone: undone.length, human: forHuman.length, elsewhere: elsewhere.length });
+}

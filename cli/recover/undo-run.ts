@@ -1,0 +1,95 @@
+import { noticeWords } from "../../reports/words/notices.ts";
+import { messageOf, realClock } from "../../runner/core/index.ts";
+import { keepReceipt, signEnd } from "../../runner/journal/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { tellWhatIsLeft } from "../../runner/notifying/index.ts";
+import { connect } from "../../runner/platform/index.ts";
+import {
+  deleteLeftovers,
+  lockStore,
+  probesAreSilent,
+  readLeftRun,
+  recover,
+  takeLock,
+  type LeftRun,
+  type Lock,
+  type RecoverInput,
+} from "../../runner/recovery/index.ts";
+import type { ChosenEnvironment } from "../platform/environment-file.ts";
+import { mask } from "../terminal/secrets.ts";
+import { version } from "../version.js";
+
+export interface UndoInput extends ChosenEnvironment {
+  readonly run: LeftRun;
+  /** Who does it, for the journal: `firedrill recover`. */
+  readonly by: string;
+  readonly onUndone: RecoverInput["onUndone"];
+  /** A line for people. */
+  note(text: string): void;
+}
+
+/**
+ * Undoes what a dead run has left, under the lock of its environment, and notifies the environment's receivers of the
+ * result.
+ *
+ * @returns what could not be undone, with what a human must do
+ * @throws Refused when another holds the lock; ExpectedError when this is another account or cluster
+ */
+export async function undoRun({ run, environment, by, onUndone, note }: UndoInput): Promise<readonly string[]> {
+  const kinds = await loadKinds();
+  const { started, folder } = run;
+  const world = connect(environment, {
+    run: started.run,
+    version: version(),
+    clock: realClock,
+    mask,
+    variables: process.env,
+  });
+  try {
+    const store = lockStore(environment, world, realClock);
+    const lock = await takeLock({
+      environment,
+      store,
+      run: started.run,
+      folder,
+      clock: realClock,
+      restoring: true,
+      undoing: true,
+      note,
+    });
+    const input = { run, world, kinds, clock: realClock, by, onUndone, note };
+    const left: string[] = [];
+    try {
+      left.push(...(await recover(input)));
+    } finally {
+      await letGo(lock, folder, environment, note);
+    }
+    await probesAreSilent(run, realClock);
+    // Somebody else may have deleted it meanwhile.
+    left.push(...(await deleteLeftovers({ ...input, run: await readLeftRun(folder) })));
+    // Undoing is retried: only the last attempt ends the journal.
+    if (left.length === 0)
+      await Promise.all([signEnd(folder, environment, note), keepReceipt(folder, process.env, note)]);
+    return left;
+  } finally {
+    await world.close();
+  }
+}
+
+/** While something is still broken the lock keeps other runs out. Never throws. */
+async function letGo(
+  lock: Lock,
+  folder: string,
+  environment: UndoInput["environment"],
+  note: (text: string) => void,
+): Promise<void> {
+  let isBroken = true;
+  try {
+    const now = await readLeftRun(folder);
+    isBroken = now.open.length > 0;
+    await tellWhatIsLeft(now, environment, { mask, version: version(), noticeWords });
+  } catch (error) {
+    note(`the notifications could not be sent: ${messageOf(error)}`);
+  }
+  await (isBroken ? lock.leave() : lock.release());
+}

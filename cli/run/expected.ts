@@ -1,0 +1,99 @@
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expectationInWords } from "../../reports/words/slos.ts";
+import { counterpartsOf, expectedOf, summaryOf, type RunSummary } from "../../runner/campaigns/index.ts";
+import type { Counterpart, Expectation } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import type { Kinds } from "../../runner/kinds/index.ts";
+import { foresee, type Prepared } from "../../runner/planning/index.ts";
+import { platformIds } from "../../runner/platform/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { isNoReport, parseReport } from "../report/judged-run.ts";
+
+/** If a drill has run more often, the oldest runs are not read. */
+const mostRuns = 20;
+
+interface Drill {
+  readonly scenario: Scenario;
+  readonly environment: Environment;
+  readonly kinds: Kinds;
+  /** The folder of runs. */
+  readonly out: string;
+}
+
+type EarlierRuns = () => Promise<readonly RunSummary[]>;
+
+/** The earlier runs of a drill, read when somebody first asks for them. */
+export function earlierRunsOf({ scenario, out }: Pick<Drill, "scenario" | "out">): EarlierRuns {
+  let runs: Promise<readonly RunSummary[]> | undefined;
+  return () => (runs ??= earlierRuns(out, scenario.name));
+}
+
+/**
+ * The expected results of a drill's SLOs: from its earlier runs on this platform, or from the plan if there are none.
+ */
+export function expectationsFor(
+  { scenario, environment, kinds, out }: Drill,
+  earlier = earlierRunsOf({ scenario, out }),
+): (prepared: Prepared) => Promise<readonly Expectation[]> {
+  return async (prepared) =>
+    expectedOf(
+      {
+        scenario,
+        environment,
+        ...platformOf(environment, prepared),
+        plan: prepared.plan,
+        fromPlan: foresee(scenario, kinds, prepared),
+      },
+      await earlier(),
+    ).map(expectationInWords);
+}
+
+/** Earlier runs that show what its responses are worth. Nothing is read for a drill without responses. */
+export function counterpartsFor(
+  { scenario, environment }: Pick<Drill, "scenario" | "environment">,
+  earlier: EarlierRuns,
+): (prepared: Prepared) => Promise<readonly Counterpart[]> {
+  return async (prepared) =>
+    scenario.respond === undefined
+      ? []
+      : counterpartsOf({ scenario, environment, ...platformOf(environment, prepared) }, await earlier());
+}
+
+/** Identifies the cluster that answers now: the file may have been copied, or its cluster recreated. */
+function platformOf({ enter }: Environment, { identity }: Prepared): { platform?: Readonly<Record<string, string>> } {
+  return enter ? {} : { platform: platformIds(identity) };
+}
+
+/** From their reports: judging them again would take longer than the plan itself. */
+async function earlierRuns(out: string, drill: string): Promise<RunSummary[]> {
+  const folders = await readdir(out).catch(whereMissing([]));
+  const own = folders
+    .filter((folder) => folder.includes(`-${drill}-`))
+    .sort()
+    .slice(-mostRuns);
+  const runs: RunSummary[] = [];
+  // One at a time: a long run's report has megabytes, of which little is kept.
+  for (const folder of own)
+    runs.push(...summaryIn(await readFile(join(out, folder, "report.json"), "utf8").catch(whereMissing(""))));
+  return runs;
+}
+
+/** A run with a missing or partial report is ignored. */
+function whereMissing<T>(instead: T): (error: NodeJS.ErrnoException) => T {
+  return (error) => {
+    if (error.code === "ENOENT" || error.code === "ENOTDIR") return instead;
+    throw error;
+  };
+}
+
+function summaryIn(text: string): RunSummary[] {
+  try {
+    const report = parseReport(text);
+    // The first versions had no score.
+    return "score" in report ? [summaryOf(report)] : [];
+  } catch (error) {
+    if (isNoReport(error)) return [];
+    throw error;
+  }
+}

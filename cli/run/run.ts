@@ -1,0 +1,157 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { ExpectedError, randomSeed, realClock } from "../../runner/core/index.ts";
+import { runDrill } from "../../runner/execution/index.ts";
+import { isRunId, runId } from "../../runner/journal/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { changesByProbes, onlyLooks, seedOf, type Prepared } from "../../runner/planning/index.ts";
+import { givenApproval } from "../approval/given-approval.ts";
+import { thisProgram } from "../processes/child.ts";
+import { confirmBreaking } from "../terminal/confirm.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { drillOrigin } from "./drill-origin.ts";
+import { counterpartsFor, earlierRunsOf, expectationsFor } from "./expected.ts";
+import { platformWords } from "../processes/drill-words.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { thisHost } from "./host.ts";
+import { orSayHowToGrant } from "../permissions/granting.ts";
+import { interruptSignal } from "./interrupt.ts";
+import { journalLines, liveOutput, type LiveOutput } from "../live/output.ts";
+import { inOwnLab, labFor, ownLab } from "../platform/own-lab.ts";
+import { planText } from "../plan/plan.ts";
+import { comeFirst } from "./priority.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { tellRun } from "./tell-run.ts";
+import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { noteOwnRecord } from "../trust/agreements.ts";
+import { orSayWhatFits } from "./what-fits-instead.ts";
+import { whoRuns } from "./who-runs.ts";
+
+export interface RunOptions {
+  readonly env?: string;
+  readonly lab?: string;
+  readonly seed?: number;
+  readonly set: readonly string[];
+  readonly recoveryTimeout?: string;
+  readonly undoTimeout?: string;
+  /** Skips the drill's responses to its faults. */
+  readonly withoutResponses?: boolean;
+  readonly out: string;
+  readonly json?: boolean;
+  readonly yes?: boolean;
+  /** The hash of an approved plan, as `firedrill plan` prints it. */
+  readonly plan?: string;
+  /** The file of a second person's approval of that plan, or of the drill. */
+  readonly approval?: string;
+  /** False: a run that dies is left to `firedrill recover`. */
+  readonly watchdog?: boolean;
+  readonly allowProtected?: string;
+  /** The run's name; derived from the time and the drill when omitted. */
+  readonly id?: string;
+}
+
+/**
+ * `firedrill run`: a whole drill, shown as it happens, with its reports.
+ *
+ * @returns the exit code
+ * @throws ExpectedError for bad input and refusals: nothing was touched then
+ */
+export async function runCommand(name: string, options: RunOptions): Promise<number> {
+  const kinds = await loadKinds();
+  const drill = await chooseDrill(name, kinds, options);
+  const chosen = await chooseEnvironment(options);
+  if (!chosen) return inOwnLab({ quiet: options.json === true, ...labFor(drill.scenario, kinds) });
+  const { environment, file } = chosen;
+  comeFirst();
+  const seed = seedFor(options);
+  const approval = await givenApproval(options, environment, drill.scenario);
+  const id = idFor(drill.scenario.name, options);
+  noteOwnRecord(join(options.out, id), environment);
+  let live: LiveOutput | undefined;
+  const earlier = earlierRunsOf({ scenario: drill.scenario, out: options.out });
+  const drillFile = await drillOrigin(drill.read);
+  const judged = await orSayHowToGrant(
+    () =>
+      orSayWhatFits(
+        () =>
+          runDrill({
+            ...drill,
+            kinds,
+            environment,
+            seed,
+            id,
+            out: options.out,
+            command: commandAgain(name, options, seed),
+            approved: options.plan,
+            approval,
+            by: whoRuns(environment, process.env),
+            drillFile,
+            allowProtected: options.allowProtected,
+            // A temporary lab ends with the run.
+            watchdog:
+              options.watchdog === false || ownLab()
+                ? undefined
+                : [...thisProgram(), "watchdog", ...platformWords(options)],
+            interrupt: interruptSignal("still undoing; firedrill will then exit"),
+            compareWith: counterpartsFor({ scenario: drill.scenario, environment }, earlier),
+            expect: expectationsFor({ scenario: drill.scenario, environment, kinds, out: options.out }, earlier),
+            async confirm(prepared: Prepared, stop: AbortSignal) {
+              if (!onlyLooks(drill.scenario, changesByProbes(drill.scenario, kinds)))
+                await confirmBreaking(
+                  environment,
+                  options,
+                  planText(drill.scenario, environment, prepared, { columns: terminalColumns(process.stdout) }),
+                  stop,
+                );
+              live = options.json ? journalLines(process.stdout) : await liveOutput(process.stdout, false);
+            },
+            onEntry(entry) {
+              live?.onEntry(entry);
+              if (entry.type === "run.ended") live?.end();
+            },
+            say: (line) => void process.stderr.write(`${line}\n`),
+            host: thisHost(),
+          }),
+        { scenario: drill.scenario, environment, kinds, platform: platformWords(options) },
+      ),
+    environment,
+    [name, ...options.set.flatMap((set) => ["--set", set]), "--env", file],
+  );
+  // With --json, standard output belongs to the journal.
+  await tellRun(judged, environment, options.out, options.json ? process.stderr : process.stdout);
+  return judged.verdict.exitCode;
+}
+
+/** An approved plan brings its seed along: the same targets are drawn again. */
+function seedFor({ seed, plan }: RunOptions): number {
+  if (plan === undefined) return seed ?? randomSeed();
+  const own = seedOf(plan);
+  if (own === undefined)
+    throw new ExpectedError(
+      `--plan is "${plan}"; give the hash that firedrill plan prints, such as 1712101709-5f0c2a9be1d43a77`,
+    );
+  if (seed !== undefined && seed !== own)
+    throw new ExpectedError(`--seed ${seed} is not the plan's seed, ${own}; leave it out`);
+  return own;
+}
+
+/** A gate names its runs itself, to find them later. */
+function idFor(drill: string, { id, out }: RunOptions): string {
+  if (id === undefined) return runId(drill, realClock.wall());
+  if (!isRunId(id)) throw new ExpectedError(`--id is "${id}"; give a name such as ${runId(drill, realClock.wall())}`);
+  if (existsSync(join(out, id)))
+    throw new ExpectedError(`--id is ${id}, but a run of this name already exists in ${out}; give another`);
+  return id;
+}
+
+/** Without --yes and --allow-protected: whoever runs it has to give those each time. */
+function commandAgain(name: string, options: RunOptions, seed: number): string {
+  const words = ["firedrill", "run", name, "--seed", String(seed)];
+  for (const set of options.set) words.push("--set", set);
+  if (options.recoveryTimeout !== undefined) words.push("--recovery-timeout", options.recoveryTimeout);
+  if (options.undoTimeout !== undefined) words.push("--undo-timeout", options.undoTimeout);
+  if (options.withoutResponses) words.push("--without-responses");
+  if (options.env !== undefined && !ownLab()) words.push("--env", options.env);
+  if (options.lab !== undefined) words.push("--lab", options.lab);
+  return shellWords(words);
+}

@@ -1,0 +1,74 @@
+import { hostname } from "node:os";
+import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { breakLock, endsAt, isAlive, isOver, type LockRecord } from "../../runner/recovery/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { heldLocks, withStores, type LockOptions } from "../platform/lock-stores.ts";
+
+export interface LocksOptions extends LockOptions {
+  /** The run whose lock is to be removed. */
+  readonly break?: string;
+  readonly json?: boolean;
+}
+
+/**
+ * `firedrill locks`: shows who holds the lock of an environment, and breaks one.
+ *
+ * @returns the exit code
+ * @throws ExpectedError when the run whose lock is to be broken holds none; Refused when it is alive
+ */
+export async function locksCommand(options: LocksOptions): Promise<number> {
+  return withStores(options, async (stores) => {
+    const held = await heldLocks(stores);
+    const { break: run } = options;
+    if (run !== undefined) {
+      const one = held.find(({ record }) => record.run === run);
+      if (!one) throw new ExpectedError(`run ${run} holds no lock here; firedrill locks lists the current locks`);
+      const { where } = one.store;
+      await breakLock(one.store, run, realClock);
+      process.stdout.write(
+        `broken: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(one.record.folder)}\n`,
+      );
+      return exitCodes.held;
+    }
+    if (options.json)
+      process.stdout.write(
+        `${JSON.stringify(
+          held.map(({ store, record }) => ({ ...record, where: store.where, state: stateOf(record) })),
+          null,
+          2,
+        )}\n`,
+      );
+    else if (held.length === 0) process.stdout.write("no environment is locked\n");
+    else for (const { store, record } of held) process.stdout.write(`${textOf(record, store.where)}\n`);
+    return exitCodes.held;
+  });
+}
+
+function textOf(record: LockRecord, where: string): string {
+  const how =
+    record.undoing && stateOf(record) === "under way"
+      ? "over; what it has left is being undone"
+      : wordsFor[stateOf(record)](record);
+  return [
+    `${record.environment}: run ${record.run}, ${how}`,
+    `  process ${record.pid} on ${record.host}, since ${record.since}; ${where}`,
+    `  journal in ${record.folder}`,
+    ...(record.stop ? [`  ${record.stop.by} asked it to stop at ${record.stop.at}`] : []),
+  ].join("\n");
+}
+
+type State = "under way" | "died" | "over";
+
+function stateOf(record: LockRecord): State {
+  if (isAlive(record, realClock)) return "under way";
+  // A run on another machine is only known by its renewals.
+  if (isOver(record, realClock)) return "over";
+  return record.host === hostname() ? "died" : "under way";
+}
+
+const wordsFor: Readonly<Record<State, (record: LockRecord) => string>> = {
+  "under way": () => "under way",
+  died: (record) => `died; the lock expires at ${new Date(endsAt(record)).toISOString()}`,
+  over: (record) =>
+    `died; the lock expired at ${new Date(endsAt(record)).toISOString()} and can be taken once nothing is left to undo`,
+};

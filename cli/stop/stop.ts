@@ -1,0 +1,126 @@
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { ActNames } from "../../reports/words/act-names.ts";
+import { exitCodes, ExpectedError, realClock, type ExitCode } from "../../runner/core/index.ts";
+import { journalFileName, readJournal } from "../../runner/journal/index.ts";
+import {
+  askToStop,
+  endsAt,
+  isAlive,
+  NotBegun,
+  whyNot,
+  type LockRecord,
+  type LockStore,
+} from "../../runner/recovery/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { heldLocks, withStores, type LockOptions } from "../platform/lock-stores.ts";
+import { ownRuns } from "../status/own-runs.ts";
+import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
+import { undoneText } from "../recover/undone-text.ts";
+import { userAtHost } from "../run/who-runs.ts";
+
+/** How often to check whether the run has ended. */
+const lookEveryMs = 200;
+
+export interface StopOptions extends LockOptions {
+  /** This run and no other. */
+  readonly run?: string;
+}
+
+/**
+ * `firedrill stop`: the emergency stop. Ends the run that is under way and waits until everything is undone; undoes
+ * what a run that died has left.
+ *
+ * @returns the exit code: 0 when nothing is broken any more, 6 when a human is needed
+ * @throws ExpectedError when nothing is running, or it is unclear which run is meant
+ */
+export async function stopCommand(options: StopOptions): Promise<number> {
+  return withStores(options, async (stores) => {
+    const all = await heldLocks(stores);
+    const held = options.run === undefined ? all : all.filter(({ record }) => record.run === options.run);
+    if (held.length === 0 && options.run !== undefined)
+      throw new ExpectedError(`run ${options.run} is not under way here; firedrill locks shows those that are`);
+    if (held.length === 0) {
+      process.stdout.write(
+        `nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover\n`,
+      );
+      return exitCodes.held;
+    }
+    return stop(theOneMeant(held, await ownRuns()));
+  });
+}
+
+/**
+ * The run that is meant when none is named: the only one, or the only one that belongs to this folder.
+ *
+ * @param isOwn from {@link ownRuns}
+ * @throws ExpectedError when that is ambiguous
+ */
+export function theOneMeant<T extends { readonly record: Pick<LockRecord, "run" | "environment" | "folder" | "host"> }>(
+  held: readonly T[],
+  isOwn: (one: T) => boolean,
+): T {
+  const own = held.filter(isOwn);
+  const meant = own.length > 0 ? own : held;
+  if (meant.length === 1) return meant[0]!;
+  const which = meant
+    .map(({ record }) => `\n  ${record.run} in ${record.environment}, kept in ${record.folder}`)
+    .join("");
+  const whose = own.length > 0 ? "" : ", and none belongs to this folder or its environment";
+  throw new ExpectedError(
+    `several runs are under way${whose}; choose one with --run, or its environment with --env or --lab:${which}`,
+  );
+}
+
+/** Ends the run that holds a lock, and waits for it. @returns the exit code */
+export async function stop({ store, record }: { store: LockStore; record: LockRecord }): Promise<number> {
+  // No signal: the run polls for this request, and the process id in a lock may belong to another process by now.
+  await askToStop(store, userAtHost(), realClock);
+  const here = record.host === hostname();
+  process.stdout.write(
+    `asked run ${record.run} (process ${record.pid} on ${record.host}) to stop and undo its faults\n`,
+  );
+  for (;;) {
+    const now = await store.read();
+    if (now?.run !== record.run || now.pid !== record.pid) return outcome(record, here);
+    const dead = here ? !isAlive(now, realClock) : realClock.wall() > endsAt(now);
+    if (dead && here) {
+      process.stdout.write(`run ${record.run} had died\n`);
+      if (!existsSync(record.folder)) throw new ExpectedError(whyNot(now, store, realClock), exitCodes.notUndone);
+      const left = await readRun(record.folder);
+      return left instanceof NotBegun ? tellNotBegun(left, [store]) : recoverRun(left, {});
+    }
+    if (dead) {
+      throw new ExpectedError(
+        `run ${record.run} on ${record.host} is not responding; on that machine, undo what it left: firedrill recover ${quoted(record.folder)}`,
+        exitCodes.notUndone,
+      );
+    }
+    await realClock.sleep(lookEveryMs);
+  }
+}
+
+/** How the run ended according to its journal, if that can be read from here. */
+async function outcome({ run, folder, host }: LockRecord, here: boolean): Promise<ExitCode> {
+  if (!here || !existsSync(join(folder, journalFileName)) || journalNotOurs(folder) !== undefined) {
+    process.stdout.write(`run ${run} has ended${here ? "" : `; its report is on ${host} in ${folder}`}\n`);
+    return exitCodes.held;
+  }
+  const entries = [...readJournal(folder).entries];
+  // What counts is how the last attempt went.
+  const undone = [
+    ...new Map(
+      entries.flatMap((entry) => (entry.type === "fault.undone" ? [[entry.fault, entry] as const] : [])),
+    ).values(),
+  ];
+  const names = new ActNames();
+  for (const entry of entries) names.hear(entry);
+  for (const { fault, verified, said } of undone)
+    process.stdout.write(`${undoneText(names.called(fault), { verified, said })}\n`);
+  const end = entries.findLast((entry) => entry.type === "run.ended");
+  process.stdout.write(
+    `run ${run} has ended${end ? ` (${end.outcome}: ${end.reason})` : ""}; its report is in ${folder}\n`,
+  );
+  return undone.every(({ verified }) => verified) ? exitCodes.held : exitCodes.notUndone;
+}

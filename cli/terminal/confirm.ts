@@ -1,0 +1,68 @@
+import { createInterface } from "node:readline";
+import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+
+/**
+ * A lab needs no confirmation; any other platform is only broken once a human, or --yes, confirms.
+ *
+ * @param what what would be broken, for the human; ends in a newline
+ * @param stop ends the question, as Ctrl-C does
+ * @throws ExpectedError when nobody confirms
+ */
+export async function confirmBreaking(
+  environment: Environment,
+  { yes = false }: { readonly yes?: boolean },
+  what: string,
+  stop?: AbortSignal,
+): Promise<void> {
+  if (yes || environment.enter) return;
+  await askForName(environment, "go on", `breaking environment ${environment.name}`, what, stop);
+}
+
+/**
+ * Asks a human to type the environment's name.
+ *
+ * @param to what typing it does: `go on`
+ * @param doing the same for the error when there is no terminal: `breaking environment staging`
+ * @param what shown before; ends in a newline
+ * @param stop ends the question, as Ctrl-C does
+ * @throws ExpectedError when there is nobody to ask, they type something else, or press Ctrl-C or Ctrl-D
+ */
+export async function askForName(
+  environment: Environment,
+  to: string,
+  doing: string,
+  what = "",
+  stop?: AbortSignal,
+): Promise<void> {
+  if (!process.stdin.isTTY || !process.stdout.isTTY)
+    throw new ExpectedError(
+      `${doing} needs a confirmation, and there is no terminal to ask on; nothing was done. Add --yes`,
+    );
+  process.stdout.write(what);
+  const answer = await answerTo(`Type the environment's name (${environment.name}) to ${to}: `, stop);
+  if (answer === null) {
+    process.stdout.write("\n");
+    throw new ExpectedError("interrupted: nothing was touched", exitCodes.interrupted);
+  }
+  if (answer.trim() !== environment.name)
+    throw new ExpectedError("not confirmed: nothing was touched", exitCodes.badInput);
+}
+
+/** @returns null when the terminal was left without an answer */
+async function answerTo(question: string, stop?: AbortSignal): Promise<string | null> {
+  const prompt = createInterface({ input: process.stdin, output: process.stdout });
+  const { promise, resolve } = Promise.withResolvers<string | null>();
+  const leave = (): void => resolve(null);
+  stop?.addEventListener("abort", leave, { once: true });
+  // Ctrl-C and Ctrl-D close it.
+  prompt.on("close", leave);
+  prompt.question(question, resolve);
+  if (stop?.aborted) leave();
+  try {
+    return await promise;
+  } finally {
+    stop?.removeEventListener("abort", leave);
+    prompt.close();
+  }
+}

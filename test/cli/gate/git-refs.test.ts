@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { changedPaths, commitOfBranch, fileOn } from "../../../cli/gate/git.ts";
+
+describe("a tag with the name of the protected branch", () => {
+  const before = process.cwd();
+  let folder: string;
+  let reviewed: string;
+  const git = (...args: string[]): string =>
+    execFileSync("git", ["-c", "user.name=t", "-c", "user.email=t@example.com", ...args], {
+      cwd: folder,
+      encoding: "utf8",
+    }).trim();
+  const commit = (text: string): string => {
+    writeFileSync(join(folder, "baseline.json"), text);
+    git("add", "--all");
+    git("commit", "--quiet", "--message", text);
+    return git("rev-parse", "HEAD");
+  };
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "firedrill-refs-"));
+    git("init", "--quiet", "--initial-branch", "main");
+    git("remote", "add", "origin", join(folder, "nowhere"));
+    reviewed = commit("reviewed");
+    git("update-ref", "refs/remotes/origin/main", reviewed);
+    commit("local");
+    git("checkout", "--quiet", "--detach");
+    commit("weakened");
+    for (const name of ["main", "origin/main", "refs/remotes/origin/main"]) git("tag", name);
+    process.chdir(folder);
+  });
+  afterEach(() => {
+    process.chdir(before);
+    rmSync(folder, { recursive: true });
+  });
+
+  it("supplies neither the baseline nor the environment", async () => {
+    assert.deepEqual([await fileOn("main", "baseline.json"), await commitOfBranch("main")], ["reviewed", reviewed]);
+    git("update-ref", "-d", "refs/remotes/origin/main");
+    assert.equal(await fileOn("main", "baseline.json"), "local");
+    await assert.rejects(commitOfBranch("main"), /has no refs\/remotes\/origin\/main/);
+  });
+
+  it("doesn't hide what has changed", async () => {
+    await assert.rejects(changedPaths("origin/main...HEAD"), /origin\/main is both a branch and a tag/);
+    assert.deepEqual(await changedPaths("refs/remotes/origin/main...HEAD"), ["baseline.json"]);
+  });
+});

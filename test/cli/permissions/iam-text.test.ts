@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { parse } from "yaml";
+import { asCloudFormation, asTerraform } from "../../../cli/permissions/iam-text.ts";
+import { inPolicies, type Policy, type Statement } from "../../../runner/planning/iam/policy.ts";
+
+const statement = (Sid: string): Statement => ({
+  Sid,
+  Effect: "Allow",
+  Action: ["ec2:StopInstances", "ec2:StartInstances"],
+  Resource: "arn:aws:ec2:eu-west-1:123456789012:instance/*",
+  Condition: { StringLike: { "aws:ResourceTag/price": "${$}5 %{x}" }, Null: { "aws:TagKeys": "false" } },
+});
+const policy: Policy = { Version: "2012-10-17", Statement: [statement("One")] };
+
+describe("an IAM policy as it is applied", () => {
+  it("is laid out as terraform fmt does, and nothing in its texts is filled in by Terraform", () => {
+    assert.equal(
+      asTerraform([policy], "my staging"),
+      `resource "aws_iam_policy" "firedrill" {
+  name        = "firedrill-my-staging"
+  description = "What firedrill needs to break things and to undo it"
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [{
+      Sid    = "One"
+      Effect = "Allow"
+      Action = [
+        "ec2:StopInstances",
+        "ec2:StartInstances",
+      ]
+      Resource = "arn:aws:ec2:eu-west-1:123456789012:instance/*"
+      Condition = {
+        StringLike = {
+          "aws:ResourceTag/price" = "$\${$}5 %%{x}"
+        }
+        Null = {
+          "aws:TagKeys" = "false"
+        }
+      }
+    }]
+  })
+}
+`,
+    );
+  });
+
+  it("is a template of CloudFormation that tells the ARN of each policy", () => {
+    const { Resources, Outputs } = parse(asCloudFormation([policy, policy])) as {
+      Resources: Record<string, { Properties: object }>;
+      Outputs: object;
+    };
+    assert.deepEqual(
+      Object.values(Resources).map(({ Properties }) => Properties),
+      [{ PolicyDocument: policy }, { PolicyDocument: policy }],
+    );
+    assert.deepEqual(Outputs, {
+      FiredrillPolicy1Arn: { Value: { Ref: "FiredrillPolicy1" } },
+      FiredrillPolicy2Arn: { Value: { Ref: "FiredrillPolicy2" } },
+    });
+  });
+
+  it("is split where it would be longer than AWS allows, and loses nothing", () => {
+    const many = Array.from({ length: 60 }, (_, index) => statement(`S${index}`));
+    const policies = inPolicies(many);
+    assert.ok(policies.length > 1);
+    for (const one of policies) assert.ok(JSON.stringify(one).replaceAll(/\s/g, "").length <= 6_144);
+    assert.deepEqual(
+      policies.flatMap(({ Statement }) => Statement),
+      many,
+    );
+  });
+});

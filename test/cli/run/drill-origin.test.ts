@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { appendFileSync, chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { drillOrigin } from "../../../cli/run/drill-origin.ts";
+import { version } from "../../../cli/version.js";
+import { findDrill } from "../../../scenarios/find.ts";
+
+describe("where a drill is from", () => {
+  let folder: string;
+  let drill: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "firedrill-origin-"));
+    drill = join(folder, "drills/mine.yaml");
+    mkdirSync(join(folder, "drills"));
+    writeFileSync(drill, "name: mine\n");
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  const git = (...args: string[]): string =>
+    execFileSync("git", ["-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.com", ...args], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "pipe"],
+    }).trim();
+  const commit = (): string => {
+    git("init", "-q");
+    git("add", ".");
+    git("commit", "-qm", "a drill");
+    return git("rev-parse", "HEAD");
+  };
+  const origin = async (path = drill) => drillOrigin(await findDrill(path));
+  const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
+
+  it("is its commit, and whether the file was changed since", async () => {
+    const head = commit();
+    assert.deepEqual(await origin(), {
+      path: "drills/mine.yaml",
+      sha256: sha256("name: mine\n"),
+      commit: head,
+      changed: false,
+    });
+    writeFileSync(drill, "name: mine\r\n");
+    assert.equal((await origin()).changed, false, "other line ends are no change");
+  });
+
+  it("is told of a file that the commit has otherwise, or not at all", async () => {
+    const head = commit();
+    writeFileSync(drill, "name: other\n");
+    assert.deepEqual(await origin(), {
+      path: "drills/mine.yaml",
+      sha256: sha256("name: other\n"),
+      commit: head,
+      changed: true,
+    });
+    const added = join(folder, "new.yaml");
+    writeFileSync(added, "name: mine\n");
+    assert.deepEqual([(await origin(added)).commit, (await origin(added)).changed], [head, true]);
+  });
+
+  it("is no commit outside of a repository, or before its first commit", async () => {
+    assert.deepEqual(await origin(), { path: drill, sha256: sha256("name: mine\n") });
+    git("init", "-q");
+    assert.deepEqual(await origin(), { path: drill, sha256: sha256("name: mine\n") });
+  });
+
+  it("is the version of firedrill for a drill that ships", async () => {
+    const { path, commit: from, changed } = await origin("etcd-member-loss");
+    assert.deepEqual([path, from, changed], ["etcd-member-loss", `firedrill ${version()}`, undefined]);
+  });
+
+  it("is told without running what the settings of the repository name", async () => {
+    commit();
+    const ran = join(folder, "ran");
+    const program = join(folder, "program");
+    writeFileSync(program, `#!/bin/sh\necho "$0" >> ${ran}\ncat\n`);
+    chmodSync(program, 0o755);
+    writeFileSync(join(folder, ".gitattributes"), "*.yaml filter=own diff=own\n");
+    const settings = {
+      core: ["fsmonitor", "pager", "sshCommand"],
+      diff: ["external"],
+      'diff "own"': ["textconv"],
+      'filter "own"': ["clean", "smudge"],
+    };
+    const lines = Object.entries(settings).flatMap(([part, keys]) => [
+      `[${part}]`,
+      ...keys.map((key) => `${key} = ${program}`),
+    ]);
+    appendFileSync(join(folder, ".git/config"), `${lines.join("\n")}\n`);
+    for (const hook of ["post-index-change", "reference-transaction", "post-checkout"])
+      writeFileSync(join(folder, ".git/hooks", hook), `#!/bin/sh\necho ${hook} >> ${ran}\n`, { mode: 0o755 });
+    writeFileSync(drill, "name: other\n");
+    assert.equal((await origin()).changed, true);
+    assert.ok(!existsSync(ran), "a program of the repository was run");
+    execFileSync("git", ["-C", folder, "status"], { stdio: "ignore" });
+    assert.ok(existsSync(ran), "those programs are run by git status: the test would see them");
+  });
+});

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expectationsFor } from "../../../cli/run/expected.ts";
+import json from "../../../reports/json.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import type { Prepared } from "../../../runner/planning/prepare.ts";
+import { heldRun } from "../../reports/sample-runs.ts";
+import { samplePlatform } from "../../runner/sample-platform.ts";
+
+describe("what a drill should come to, by the folder of runs", () => {
+  const { scenario, environment, plan } = heldRun;
+  let out: string;
+  beforeEach(() => (out = mkdtempSync(join(tmpdir(), "expected-"))));
+  afterEach(() => rmSync(out, { recursive: true }));
+
+  const keep = (index: number, text: string): void => {
+    const folder = join(out, `2026112${index}T102130Z-${scenario.name}-000${index}`);
+    mkdirSync(folder);
+    writeFileSync(join(folder, "report.json"), text);
+  };
+  const says = async (folder = out): Promise<string[]> => {
+    const prepared = { plan: plan!, inventory: samplePlatform() } as Prepared;
+    const expected = await expectationsFor({ scenario, environment, kinds: await loadKinds(), out: folder })(prepared);
+    return expected.map((one) => one.says);
+  };
+
+  it("reads the reports of its earlier runs, and passes over what is none", async () => {
+    for (const index of [1, 2, 3]) keep(index, json.render(heldRun));
+    keep(4, json.render(heldRun).slice(0, 5_000));
+    keep(5, "[]");
+    mkdirSync(join(out, `20261126T102130Z-${scenario.name}-0006`));
+    writeFileSync(join(out, `notes-${scenario.name}-x`), "no folder");
+    assert.deepEqual(
+      await says(),
+      scenario.slos.map(() => "held in all 3 runs here"),
+    );
+  });
+
+  it("goes by the plan where no run is kept", async () => {
+    assert.match((await says(join(out, "none"))).join("; "), /\d of 9 voters are left, and 5 are needed/);
+  });
+});
