@@ -11,12 +11,14 @@ import { createMask } from "../../runner/core/mask.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
 import { webhookMessage } from "../../runner/notifying/webhook.ts";
 import { mostSevere } from "../../runner/core/exit-code-severity.ts";
+import { forecastRights } from "../../runner/forecast/index.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { catalogue, findDrill } from "../../scenarios/find.ts";
+import { findDrill } from "../../scenarios/find.ts";
 import { gamedaySchema, loadGameday } from "../../scenarios/gameday.ts";
 import { loadSuite } from "../../scenarios/load-suite.ts";
 import { loadScenario } from "../../scenarios/load.ts";
-import { sloForms } from "../../scenarios/schema.ts";
+import { faultBase, limitsSchema, probeBase, responseBase, sloForms } from "../../scenarios/schema.ts";
+import { selectSchema } from "../../scenarios/select.ts";
 import { suiteDrillSchema, suiteSchema } from "../../scenarios/suite.ts";
 import { mutants } from "../simulation/mutants.ts";
 
@@ -187,13 +189,22 @@ describe("the documents", () => {
     for (const [index, code] of listed.entries()) assert.equal(mostSevere(listed.slice(index)), code);
   });
 
-  it("the changelog names every fault, every probe and every drill of the catalogue", async () => {
+  it("the manual names every fault, every probe, their common keys, and the rights of a forecast", async () => {
     const { faults, probes } = await loadKinds();
-    const names = [...Object.keys(faults), ...Object.keys(probes), ...(await catalogue())];
-    assert.deepEqual(
-      names.filter((name) => !read("CHANGELOG.md").includes(`\`${name}\``)),
-      [],
-    );
+    const keysOf = (...schemas: { shape: object }[]): string[] =>
+      schemas.flatMap(({ shape }) => Object.keys(shape)).filter((key) => !["kind", "select"].includes(key));
+    const pages = {
+      "docs/faults.md": [...Object.keys(faults), ...keysOf(faultBase)],
+      "docs/probes.md": [...Object.keys(probes), ...keysOf(probeBase)],
+      "docs/drills.md": keysOf(selectSchema, limitsSchema, responseBase),
+      "docs/forecast.md": forecastRights.iam,
+    };
+    for (const [page, names] of Object.entries(pages))
+      assert.deepEqual(
+        names.filter((name) => !read(page).includes(`\`${name}`)),
+        [],
+        page,
+      );
   });
 
   it("docs/drills.md tells of every form of an SLO", () => {
