@@ -76,7 +76,9 @@ export function readRecord(out: string, gate?: string): GateRecord {
   try {
     return recordSchema.parse(JSON.parse(readFileSync(path, "utf8")));
   } catch (error) {
-    throw new ExpectedError(`${path} is not a gate's record: ${messageOf(error)}; give the name of a gate in ${out}`);
+    const [issue] = error instanceof z.ZodError ? error.issues : [];
+    const why = issue ? [...issue.path, issue.message].join(": ") : messageOf(error);
+    throw new ExpectedError(`${path} is not a gate's record: ${why}; give the name of a gate in ${out}`);
   }
 }
 

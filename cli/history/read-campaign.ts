@@ -27,7 +27,7 @@ function saysGate(out: string, gate: string): string {
     const { headline, exitCode } = readRecord(out, gate);
     return exitCode === undefined ? headline : `${headline} (exit ${exitCode})`;
   } catch (error) {
-    if (error instanceof ExpectedError) return error.message.split("\n")[0]!;
+    if (error instanceof ExpectedError) return error.message;
     throw error;
   }
 }

@@ -208,15 +208,15 @@ type Life = JudgedRun["lives"][number];
 
 /** The groups of lanes, each with the states that its key explains. */
 const lifeKinds = [
-  { kind: undefined, title: "instances", states: ["pending", "running", "shutting-down", "terminated"] },
-  { kind: "node", title: "nodes", states: ["pending", "ready", "not ready"] },
-  { kind: "pod", title: "pods", states: ["pending", "ready", "terminating", "not ready"] },
+  { kind: undefined, noun: "instance", states: ["pending", "running", "shutting-down", "terminated"] },
+  { kind: "node", noun: "node", states: ["pending", "ready", "not ready"] },
+  { kind: "pod", noun: "pod", states: ["pending", "ready", "terminating", "not ready"] },
 ] as const;
 
 function lifeLanes(run: JudgedRun, view: View): Content {
-  return lifeKinds.map(({ kind, title, states }) => {
+  return lifeKinds.map(({ kind, noun, states }) => {
     const lives = run.lives.filter((life) => life.kind === kind).sort(kind === undefined ? byZone : byBeginning);
-    return lives.length > 0 && lifeGroup(lives, view, title, states);
+    return lives.length > 0 && lifeGroup(lives, view, noun, states);
   });
 }
 
@@ -233,9 +233,9 @@ function byBeginning(left: Life, right: Life): number {
 /** How many letters a name and its detail may have to fit on one line; pods have long names, and get two. */
 const oneLine = 24;
 
-function lifeGroup(lives: JudgedRun["lives"], view: View, title: string, states: readonly string[]): Content {
+function lifeGroup(lives: JudgedRun["lives"], view: View, noun: string, states: readonly string[]): Content {
   const { shown, more } = cut(lives, most.lives);
-  return html`<div class="lane-group"><div class="lane-name"><span>${title}</span></div>
+  return html`<div class="lane-group"><div class="lane-name"><span>${noun}s</span></div>
 <small>${states.map((state) => html`<span class="state-key"><i class="${lookOf(state)}"></i>${state}</span> `)}</small></div>
 ${shown.map((life) => {
   const [called, where] = [life.kind === "node" ? firstLabel(life.name) : life.name, firstLabel(life.zone)];
@@ -263,7 +263,7 @@ ${shown.map((life) => {
     ),
   });
 })}
-${more > 0 && html`<p class="more">and ${count(more, `more ${title.slice(0, -1)}`)}, in report.json</p>`}`;
+${more > 0 && html`<p class="more">and ${count(more, `more ${noun}`)}, in report.json</p>`}`;
 }
 
 function lookOf(state: string): string {

@@ -77,7 +77,11 @@ function hit(run: JudgedRun): Figure {
   const targets = new Set(injected.flatMap((fault) => fault.targets.map((target) => target.id)));
   const zones = run.plan?.blastRadius.zonesLost ?? [];
   if (injected.length === 0) return { name: "hit", value: "nothing", detail: "no fault was injected" };
-  const detail = zones.length > 0 ? html`all of ${name(listed(zones))}` : count(injected.length, "fault");
+  const isAll = injected.every((fault) => fault.targets.every(({ zone }) => zones.includes(zone)));
+  const detail =
+    zones.length > 0
+      ? html`${isAll ? "" : "including "}all of ${name(listed(zones))}`
+      : count(injected.length, "fault");
   return { name: "hit", value: count(targets.size, "target"), detail };
 }
 

@@ -32,7 +32,7 @@ export interface WatchedObject {
 }
 
 /**
- * The reason in {@link WatchedPod.waits} for a pod that has ended but can't be removed; followed by the names of its
+ * The reason in {@link WatchedPod.waits} for a pod that has ended but can't be removed; the message lists its
  * finalizers.
  */
 export const keptByFinalizer = "Finalizer";
@@ -52,10 +52,10 @@ export interface WatchedPod extends WatchedObject {
   /** It can't stand in for another pod: it is static, or runs to completion like a Job's. */
   readonly apart?: true;
   /**
-   * Why it isn't running, as Kubernetes reports it: `ImagePullBackOff: Back-off pulling image …`. Absent if nothing
+   * Why it isn't running, as Kubernetes reports it, such as `ImagePullBackOff`. Absent if nothing
    * blocks it.
    */
-  readonly waits?: string;
+  readonly waits?: { readonly reason: string; readonly message: string | undefined };
   readonly address: string | undefined;
   /** Undefined if it declares neither a port nor a readiness check on one. */
   readonly question: PodQuestion | undefined;

@@ -1,4 +1,11 @@
-import type { Change, Target, WatchedNode, WatchedPod, WatchedSlice } from "../core/index.ts";
+import {
+  keptByFinalizer,
+  type Change,
+  type Target,
+  type WatchedNode,
+  type WatchedPod,
+  type WatchedSlice,
+} from "../core/index.ts";
 import { workloadKey } from "../kinds/index.ts";
 import type { Detail, Milestone } from "../journal/index.ts";
 
@@ -150,11 +157,16 @@ export class ClusterHistory {
   /** Each reason once: a pod alternates between failing to pull its image and waiting to retry. */
   #tellWaiting(pod: WatchedPod, times: Times): void {
     if (pod.waits === undefined) return;
-    const reason = pod.waits.split(":")[0]!;
+    const { reason, message } = pod.waits;
     const key = `${pod.uid} ${reason}`;
     if (this.#waits.has(key)) return;
     this.#waits.add(key);
-    this.#tellPod(pod, ["waiting"], times, { why: pod.waits.slice(0, longestWhy) });
+    const why = (message ? `${reason}: ${message}` : reason).slice(0, longestWhy);
+    this.#tellPod(pod, ["waiting"], times, {
+      why,
+      reason,
+      ...(reason === keptByFinalizer && { finalizers: message! }),
+    });
   }
 
   #tellNode({ name, uid, instanceId, zone }: WatchedNode, state: string, times: Times): void {

@@ -1,5 +1,5 @@
 import { messageOf, withDeadline, type Clock, type FaultPlan } from "../core/index.ts";
-import type { Journal } from "../journal/index.ts";
+import type { Journal, JournalWords } from "../journal/index.ts";
 import type { Fault, ObserveContext, Sighting } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 
@@ -29,6 +29,7 @@ export interface EffectWatchInput {
   readonly clock: Clock;
   readonly run: ObserveContext["run"];
   readonly journal: Pick<Journal, "append" | "runTime">;
+  readonly words: JournalWords;
 }
 
 /** A fault whose effect is looked for. */
@@ -56,19 +57,20 @@ export function watchEffect({
   clock,
   run,
   journal,
+  words,
 }: EffectWatchInput): EffectWatch {
   const stopping = new AbortController();
   const beganMs = clock.now();
   /** Targets without a visible effect yet, by id: what was seen instead, and when. */
-  const waiting = new Map(
-    plan.targets.map((target) => [target.id, { says: `nothing was seen of ${target.name}`, lastMs: beganMs }]),
+  const waiting = new Map<string, { target?: string; saw?: string; lastMs: number }>(
+    plan.targets.map((target) => [target.id, { target: target.name, lastMs: beganMs }]),
   );
   const seen = new Set<string>();
   /** Targets on which the effect is still in force: when that was last seen, and when it first seemed to have ended. */
   const inForce = new Map<string, { lastMs: number; goneMs?: number }>();
 
   const take = ({ id, took, says, partly, mayMiss, exitCode }: Sighting, askedMs: number): void => {
-    if (!took) return void waiting.set(id, { says, lastMs: askedMs });
+    if (!took) return void waiting.set(id, { saw: says, lastMs: askedMs });
     journal.append("fault.effect", {
       fault,
       id,
@@ -137,14 +139,13 @@ export function watchEffect({
       await pause(pauseMs);
       pauseMs = Math.min(lookAgainMs.last, pauseMs * lookAgainMs.growth);
     }
-    if (waiting.size === 0 && seen.size === 0) waiting.set("", { says: "nothing was seen of it", lastMs: beganMs });
-    for (const [id, { says, lastMs }] of waiting) {
-      const told = failure === "" ? says : `${says}, and then it could not be checked: ${failure}`;
+    if (waiting.size === 0 && seen.size === 0) waiting.set("", { lastMs: beganMs });
+    for (const [id, { lastMs, ...instead }] of waiting) {
       journal.append("fault.effect", {
         fault,
         id,
         took: false,
-        says: told,
+        says: words.noEffect({ ...instead, failure }),
         notYet: journal.runTime(lastMs),
         seen: journal.runTime(clock.now()),
       });

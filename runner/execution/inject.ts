@@ -358,6 +358,7 @@ export class Injector {
           clock,
           run,
           journal,
+          words: this.#input.words,
         }),
       );
     }

@@ -133,7 +133,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note }, stoppers);
     let stalledMs = 0;
     const blind = recordBlindness(journal, (ms) => (stalledMs += ms));
-    stoppers.push(await startLoads({ scenario: input.scenario, world, journal, clock, blind }));
+    stoppers.push(await startLoads({ scenario: input.scenario, world, journal, words: input.words, clock, blind }));
     let phase = 0;
     for (const { name, kind, probe, everyMs, timeoutMs, isWall } of opened) {
       for (const stream of probe.streams) {

@@ -62,6 +62,7 @@ export {
   type Ending,
   type JournalWords,
   type RunNote,
+  type ShadowDifference,
   type Trouble,
 } from "./run-facts.ts";
 export { isRunId, partsOfRunName, runId, runStamp } from "./run-name.ts";

@@ -103,4 +103,13 @@ export interface JournalWords {
   note(fact: RunNote): string;
   /** What a run that only measures does in place of a fault. */
   measuring(forMs: number): string;
+  /** No effect was seen on a target. `saw`: what its fault saw instead; `failure`: why the last check failed. */
+  noEffect(fact: { target?: string; saw?: string; failure?: string }): string;
+  difference(fact: ShadowDifference): string;
 }
+
+/** How the answer to a request differed from the answer to its copy; each pair has the original first. */
+export type ShadowDifference =
+  | { readonly code: "status"; readonly statuses: readonly [number, number] }
+  | { readonly code: "masked" }
+  | { readonly code: "body"; readonly index?: number; readonly excerpts?: readonly [string, string] };

@@ -1,6 +1,7 @@
+import type { Detail } from "../journal/index.ts";
 import type { NoteFact } from "./facts/run.ts";
 
-// Journals of earlier versions have two texts in place of facts. They are taken apart here, and nowhere else.
+// Journals of earlier versions have some texts in place of facts. They are taken apart here, and nowhere else.
 
 /** Each line of a measured command's output was a note that began with this. */
 const outputMark = "command: ";
@@ -16,4 +17,11 @@ export function whySpared(recorded: string): string {
   return (
     /^Kubernetes: create pods\/eviction \S+ in namespace \S+: (.*?)(?: \(\d{3}\))?$/s.exec(recorded)?.[1] ?? recorded
   );
+}
+
+/** Why a pod waits was recorded only as `Reason: message`. */
+export function waitIn({ why, reason, finalizers = "" }: Detail = {}): { reason: string; finalizers: string[] } {
+  if (reason !== undefined) return { reason: String(reason), finalizers: String(finalizers).split(",") };
+  const [first = "", rest = ""] = String(why).split(": ");
+  return { reason: first, finalizers: rest.split(", ") };
 }

@@ -14,7 +14,7 @@ import { demandsOf } from "./traffic/demands.ts";
 /** Whether a drill can be run on a platform. */
 export interface Fit {
   readonly scenario: Scenario;
-  /** Why not, in a few words; undefined when it can. */
+  /** Why not; undefined when it can. */
   readonly reason: string | undefined;
   /** The commands that would opt its targets in, if nothing else is in the way. */
   readonly allow?: readonly string[];
@@ -56,7 +56,7 @@ export async function fitsOf(scenarios: readonly Scenario[], input: FitsInput): 
     async (scenario) =>
       void found.set(
         scenario,
-        await planned(scenario, input).catch((error: unknown) => ({ reason: inBrief(messageOf(error)) })),
+        await planned(scenario, input).catch((error: unknown) => ({ reason: messageOf(error) })),
       ),
   );
   const harm = (scenario: Scenario): readonly number[] => harmOf(scenario, found.get(scenario)!.plan!);
@@ -113,20 +113,12 @@ async function planned(
     environment.optIn !== undefined &&
     refusals({ ...scenario.limits }, { ...environment.limits }, { ...always, optIn: undefined }).length === 0;
   return {
-    reason: inBrief(reason),
+    reason,
     ...(isAllowable && {
       plan,
       allow: plan.faults.flatMap((fault) => optInCommandsFor(fault, environment, inventory)),
     }),
   };
-}
-
-/** Keeps the problem and drops the remedy, which is meant for a single drill. */
-function inBrief(message: string): string {
-  return message
-    .replace(/^(fault|probe) \S+: /, "")
-    .split("; ")[0]!
-    .replaceAll(/\s+/g, " ");
 }
 
 /**

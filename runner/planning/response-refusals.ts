@@ -34,9 +34,7 @@ export function responseRefusals({
           ]),
       ...objections.map((objection) => `response ${id}: ${objection}`),
       ...tooLong(id, scenario, environment),
-      ...targetPolicyRefusals(response, environment, inventory).map((refusal) =>
-        refusal.replace(/^fault (\S+) would hit/, "response $1 would change"),
-      ),
+      ...targetPolicyRefusals(response, environment, inventory, `response ${id} would change`),
     ];
   });
 }

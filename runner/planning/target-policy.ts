@@ -11,7 +11,12 @@ export function asksForPods({ optIn, deny, kubernetes }: Pick<Environment, "optI
 }
 
 /** What a fault touches that this environment doesn't allow, or that can't be checked. */
-export function targetPolicyRefusals(fault: PlannedFault, environment: Environment, inventory: Inventory): string[] {
+export function targetPolicyRefusals(
+  fault: PlannedFault,
+  environment: Environment,
+  inventory: Inventory,
+  who = `fault ${fault.id} would hit`,
+): string[] {
   const { optIn, deny } = environment;
   if (!optIn && !deny) return [];
   const { things, opaque } = affectedBy(fault, inventory, environment.aws !== undefined);
@@ -42,7 +47,7 @@ export function targetPolicyRefusals(fault: PlannedFault, environment: Environme
     const reason = `without the opt-in that environment ${environment.name} asks for (optIn.${what} ${asked}); select those that have it, or opt these in${commands.length === 0 ? "" : `: ${commands.join(" && ")}`}`;
     for (const thing of those) add(reason, thing);
   }
-  return [...bad].map(([reason, who]) => `fault ${fault.id} would hit ${listed(who, 3)}, ${reason}`);
+  return [...bad].map(([reason, what]) => `${who} ${listed(what, 3)}, ${reason}`);
 }
 
 /** The commands that opt a fault's targets in; empty if they already are, or no command can do it. */

@@ -50,8 +50,9 @@ function runOnce({ name, program, args, log, output, isStopped }: Service): Prom
   }).finally(() => clearInterval(looking));
 }
 
+/** A record for {@link failureIn}. `exit` comes last, as it may be a message. */
 const endOfProgram = (name: string, how: string, afterMs: number): string =>
-  `service: ${name} ended with ${how} after ${(afterMs / 1000).toFixed(1)} s; again in ${againAfterMs / 1000} s`;
+  `service: restarting=${name} uptime=${(afterMs / 1000).toFixed(1)}s exit=${how}`;
 
 /**
  * A program that exits this often on one machine, each time so soon after its start, before the cluster has come up,
@@ -74,13 +75,13 @@ export interface Failure {
  * has its name before each line.
  */
 export function failureIn(console: string): Failure | undefined {
-  const ends = [...console.matchAll(/^service: (\S+) ended with (.*) after (\d+\.\d) s; again/gm)].filter(
-    ([, , , afterSeconds]) => Number(afterSeconds) < soonSeconds,
+  const ends = [...console.matchAll(/^service: restarting=(\S+) uptime=([\d.]+)s exit=(.*)/gm)].filter(
+    ([, , afterSeconds]) => Number(afterSeconds) < soonSeconds,
   );
   const [program, of] =
     [...Map.groupBy(ends, ([, name = ""]) => name)].find(([, all]) => all.length >= endsTooOften) ?? [];
   if (program === undefined || of === undefined) return undefined;
   const all = console.split("\n").filter((line) => line !== "" && !line.startsWith("service: "));
   const own = all.flatMap((line) => (line.startsWith(`${program}: `) ? [line.slice(program.length + 2)] : []));
-  return { program, how: of.at(-1)?.[2] ?? "", lines: own.length > 0 ? own : all };
+  return { program, how: of.at(-1)?.[3] ?? "", lines: own.length > 0 ? own : all };
 }

@@ -1,4 +1,5 @@
 import type { Mask } from "../../core/index.ts";
+import type { JournalWords, ShadowDifference } from "../../journal/index.ts";
 import { mostHeard, type Compared, type Difference, type HeardAnswer, type World } from "../../platform/index.ts";
 
 export interface ComparisonOptions {
@@ -6,6 +7,7 @@ export interface ComparisonOptions {
   readonly normalise: readonly string[];
   readonly mask: Pick<Mask, "text">;
   readonly patterns: World["patterns"];
+  readonly words: Pick<JournalWords, "difference">;
 }
 
 type Bodies = readonly [first: string, copy: string];
@@ -47,7 +49,7 @@ export class Comparison {
         first.status === copy.status && first.body !== copy.body ? this.#normalised(bodies) : Promise.resolve(bodies);
       this.#counted = this.#counted.then(async () => {
         if (first.status === copy.status) await this.#count(n, bodies, await normalised);
-        else this.#differ(n, `status ${first.status}, and ${copy.status} from the shadow`);
+        else this.#differ(n, { code: "status", statuses: [first.status, copy.status] });
       });
     }
   }
@@ -66,9 +68,9 @@ export class Comparison {
     return taken;
   }
 
-  #differ(n: number, what: string): void {
+  #differ(n: number, found: ShadowDifference): void {
     this.#different += 1;
-    if (this.#isTold()) this.#told.push({ n, what });
+    if (this.#isTold()) this.#told.push({ n, what: this.#options.words.difference(found) });
   }
 
   #isTold(): boolean {
@@ -79,7 +81,7 @@ export class Comparison {
   async #count(n: number, bodies: Bodies, normalised: Bodies | undefined): Promise<void> {
     if (!normalised) this.#unanswered += 1;
     else if (normalised[0] === normalised[1]) this.#same += 1;
-    else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies) : "");
+    else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies) : { code: "body" });
   }
 
   /** @returns undefined where it takes too long */
@@ -95,23 +97,22 @@ export class Comparison {
   }
 
   /** Secrets are masked in the whole bodies first: a fragment of one couldn't be recognised. */
-  async #whatDiffers(bodies: Bodies): Promise<string> {
+  async #whatDiffers(bodies: Bodies): Promise<ShadowDifference> {
     const { mask } = this.#options;
     const masked = await this.#normalised([mask.text(bodies[0]), mask.text(bodies[1])]);
-    if (!masked) return "body";
+    if (!masked) return { code: "body" };
     const [first, copy] = masked;
-    if (first === copy) return "body, in a part that is masked as a secret";
+    if (first === copy) return { code: "masked" };
     let at = 0;
     while (first[at] === copy[at]) at += 1;
-    const where = `body from character ${at + 1} on`;
     // It may have been cut within a secret.
-    if (bodies.some((body) => body.length >= mostHeard)) return where;
-    return `${where}: ${around(first, at)}, and ${around(copy, at)} from the shadow`;
+    if (bodies.some((body) => body.length >= mostHeard)) return { code: "body", index: at };
+    return { code: "body", index: at, excerpts: [around(first, at), around(copy, at)] };
   }
 }
 
 function around(text: string, at: number): string {
   const from = Math.max(0, at - shown.before);
   const part = text.slice(from, from + shown.all).toWellFormed();
-  return `“${from > 0 ? "…" : ""}${part}${from + shown.all < text.length ? "…" : ""}”`;
+  return `${from > 0 ? "…" : ""}${part}${from + shown.all < text.length ? "…" : ""}`;
 }

@@ -1,6 +1,6 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
 import type { Clock } from "../../core/index.ts";
-import type { Journal } from "../../journal/index.ts";
+import type { Journal, JournalWords } from "../../journal/index.ts";
 import { rawWindow } from "../../judging/index.ts";
 import { partsOf, type LoadPart } from "../../planning/index.ts";
 import type { World } from "../../platform/index.ts";
@@ -16,6 +16,7 @@ export interface LoadsInput {
   readonly scenario: Pick<Scenario, "load">;
   readonly world: World;
   readonly journal: Journal;
+  readonly words: JournalWords;
   readonly clock: Clock;
   /** As that of the probes. */
   blind(fromMs: number, toMs: number): void;
@@ -30,7 +31,7 @@ export interface LoadsInput {
  * @throws ExpectedError when a load can't be sent at all
  */
 export async function startLoads(input: LoadsInput): Promise<() => Promise<void>> {
-  const { scenario, world, clock } = input;
+  const { scenario, world, words, clock } = input;
   const parts = Object.entries(scenario.load ?? {}).flatMap(([name, one]) => partsOf(name, one));
   if (parts.length === 0) return async () => {};
   const http = await world.http();
@@ -41,7 +42,7 @@ export async function startLoads(input: LoadsInput): Promise<() => Promise<void>
       const only = startPart(input, part, { sender: http.sender(spec), startAtMs });
       return () => only.stop();
     }
-    const comparison = new Comparison({ normalise: part.normalise, mask: world.mask, patterns: world.patterns });
+    const comparison = new Comparison({ normalise: part.normalise, mask: world.mask, patterns: world.patterns, words });
     const first = startPart(input, part, {
       sender: http.sender(spec, true),
       startAtMs,

@@ -27,11 +27,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
         takesDown: false,
         says: `the disruption budget ${namespace}/${name} blocks every drain`,
         evidence: [
-          {
-            object,
-            field: says.startsWith("max") ? "spec.maxUnavailable" : "spec.minAvailable",
-            value: says.slice(says.indexOf(":") + 1).trim(),
-          },
+          { object, field: "spec", value: says },
           { object, field: "status.disruptionsAllowed", value: `0, with all ${pods} pods healthy` },
         ],
         leads: "Nodes with its pods can neither be drained nor upgraded.",

@@ -1,4 +1,5 @@
 import { keptByFinalizer } from "../../core/index.ts";
+import { waitIn } from "../recorded-texts.ts";
 import { gistOf, type FindCause, type Trouble } from "./trouble.ts";
 
 /** A controller takes its finalizer off within this time, in milliseconds. */
@@ -7,9 +8,10 @@ const finalizesWithinMs = 1_000;
 interface Held {
   readonly name: string;
   readonly workload: string;
-  /** The reason before the colon is what several share: messages name the pod or its image. */
+  /** What several pods share: their messages name the pod or its image. */
   readonly reason: string;
   readonly why: string;
+  readonly finalizers: readonly string[];
 }
 
 const namesOf = (pods: readonly Held[]): string[] => [...new Set(pods.map(({ name }) => name))];
@@ -24,11 +26,13 @@ function heldUp({ history, fromMs, toMs }: Trouble): Held[] {
     const last = life.findLast(({ state }) => state === "waiting");
     if (!last) return [];
     const why = String(last.detail?.["why"]);
-    const reason = why.split(":")[0]!;
+    const { reason, finalizers } = waitIn(last.detail);
     const over = life.find(({ state, seen }) => (state === "ready" || state === "gone") && seen >= last.seen);
     const fits = over ? over.seen > fromMs && over.seen <= toMs && toMs < Infinity : toMs === Infinity;
     const isPassing = reason === keptByFinalizer && over !== undefined && over.seen - last.seen < finalizesWithinMs;
-    return fits && !isPassing ? [{ name: last.subject, workload: String(last.detail?.["workload"]), reason, why }] : [];
+    return fits && !isPassing
+      ? [{ name: last.subject, workload: String(last.detail?.["workload"]), reason, why, finalizers }]
+      : [];
   });
 }
 
@@ -45,7 +49,7 @@ export const podWaits: FindCause = (trouble) => {
     return {
       code: "pod-kept",
       targets: namesOf(inTheWay),
-      finalizers: [...new Set(inTheWay.flatMap(({ why }) => why.slice(keptByFinalizer.length + 2).split(", ")))],
+      finalizers: [...new Set(inTheWay.flatMap(({ finalizers }) => finalizers))],
     };
   if (kind === "pods-gone") return undefined;
   const [most] = [...Map.groupBy(waiting, ({ reason }) => reason).values()].sort((a, b) => b.length - a.length);

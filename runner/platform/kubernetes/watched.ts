@@ -72,9 +72,9 @@ function watchedPod(raw: V1Pod): WatchedPod {
 }
 
 /** A grace period of 0 means that its kubelet is done with it, or isn't waited for: then only finalizers keep it. */
-function whyKept({ metadata: { deletionGracePeriodSeconds, finalizers = [] } = {} }: V1Pod): string | undefined {
+function whyKept({ metadata: { deletionGracePeriodSeconds, finalizers = [] } = {} }: V1Pod): WatchedPod["waits"] {
   return deletionGracePeriodSeconds === 0 && finalizers.length > 0
-    ? `${keptByFinalizer}: ${finalizers.join(", ")}`
+    ? { reason: keptByFinalizer, message: finalizers.join(",") }
     : undefined;
 }
 
@@ -82,7 +82,7 @@ function whyKept({ metadata: { deletionGracePeriodSeconds, finalizers = [] } = {
 const ordinary = new Set(["ContainerCreating", "PodInitializing"]);
 
 /** The reason and the message of the container that can't run, or of the scheduler that finds no node. */
-function whyWaiting({ status }: V1Pod): string | undefined {
+function whyWaiting({ status }: V1Pod): WatchedPod["waits"] {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const held = containers
     .map(({ state }) => state?.waiting)
@@ -91,7 +91,7 @@ function whyWaiting({ status }: V1Pod): string | undefined {
     ({ type, status: value }) => type === "PodScheduled" && value === "False",
   );
   const { reason, message } = held ?? unscheduled ?? {};
-  return reason === undefined ? undefined : [reason, ...(message ? [message] : [])].join(": ");
+  return reason === undefined ? undefined : { reason, message };
 }
 
 function watchedNode(raw: V1Node): WatchedNode {

@@ -99,7 +99,7 @@ describe("the files of a master's programs", () => {
 
 describe("a master", () => {
   const ended = (program: string, how: string, after = "0.2"): string =>
-    `service: ${program} ended with ${how} after ${after} s; again in 1 s\n`;
+    `service: restarting=${program} uptime=${after}s exit=${how}\n`;
 
   it("has no trouble while a program has ended less than three times, whatever others did", () => {
     const console = [

@@ -33,7 +33,7 @@ describe("a program that is kept running", function () {
     });
     const program = processRef(await second);
     assert.match(heard, /^kube-test: oh no$/m);
-    assert.match(heard, /^service: kube-test ended with 3 after \d+\.\d s; again in 1 s$/m);
+    assert.match(heard, /^service: restarting=kube-test uptime=\d+\.\ds exit=3$/m);
     assert.ok(program && isAlive(program));
     child.kill("SIGKILL");
     while (isAlive(program)) await wait(20);

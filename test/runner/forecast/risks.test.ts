@@ -73,7 +73,11 @@ const weaknesses: Readonly<
     ["down bank/deployment/payments"],
     "0",
   ],
-  "a budget that allows nothing": [({ budgets }) => (budgets[0]!.allowed = 0), ["budget-blocks bank/payments"], "2"],
+  "a budget that allows nothing": [
+    ({ budgets }) => (budgets[0]!.allowed = 0),
+    ["budget-blocks bank/payments"],
+    "minAvailable: 2",
+  ],
   "a budget for nobody": [({ budgets }) => (budgets[0]!.pods = 0), ["budget-empty bank/payments"], "0"],
   "no readiness check": [
     ({ workloads }) => (workloads[0]!.checked = false),

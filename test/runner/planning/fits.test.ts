@@ -178,7 +178,7 @@ describe("which drills of the catalogue a platform can run", () => {
       const all = await clock.until(fitsOf(scenarios, { world, kinds, inventory, identity, seed: 1, clock }));
       assert.equal(all.length, scenarios.length);
       const fits = all.flatMap(({ scenario, reason }) => (reason === undefined ? [scenario.name] : []));
-      const why = new Map(all.map(({ scenario, reason }) => [scenario.name, reason]));
+      const why = new Map(all.map(({ scenario, reason }) => [scenario.name, reason?.split("; ")[0]]));
       assert.equal(fits[0], fitting[0], `the one to begin with: ${why.get(fitting[0]!)}`);
       assert.deepEqual(
         fits.filter((one) => fitting.includes(one)),

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { journalWords as words } from "../../../../reports/words/journal.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { Comparison } from "../../../../runner/execution/traffic/comparison.ts";
 import { ownPatterns } from "../../platform/own-patterns.ts";
@@ -15,7 +16,7 @@ type Pair = readonly [first: HeardAnswer | undefined, copy: HeardAnswer | undefi
 
 /** What comes of these pairs, the copy heard first in every second one. */
 async function compared(pairs: readonly Pair[], normalise: readonly string[] = []): Promise<Compared> {
-  const comparison = new Comparison({ normalise, mask, patterns });
+  const comparison = new Comparison({ normalise, mask, patterns, words });
   for (const [n, [first, copy]] of pairs.entries()) {
     if (n % 2 === 0) comparison.settled("first", n, first);
     comparison.settled("copy", n, copy);
@@ -70,7 +71,7 @@ describe("answers compared with those to copies", () => {
   });
 
   it("tell the first five of a run, and count the rest", async () => {
-    const comparison = new Comparison({ normalise: [], mask, patterns });
+    const comparison = new Comparison({ normalise: [], mask, patterns, words });
     const differ = (n: number): void => {
       comparison.settled("first", n, says("a"));
       comparison.settled("copy", n, says("b"));

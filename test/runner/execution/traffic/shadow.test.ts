@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { connect } from "../../../../runner/platform/clients.ts";
+import { journalWords as words } from "../../../../reports/words/journal.ts";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import type { Entry, EntryBodies } from "../../../../runner/journal/journal.ts";
@@ -63,6 +64,7 @@ describe("a load with a shadow", () => {
     };
     const stop = await startLoads({
       scenario: { load },
+      words,
       world,
       journal: journal as unknown as Journal,
       clock: realClock,
