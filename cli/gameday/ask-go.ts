@@ -1,4 +1,4 @@
-import { decisionLine } from "../../reports/words/day-lines.ts";
+import { dayReasons, decisionLine } from "../../reports/words/day-lines.ts";
 import { isGo, readName, readSaying, type Answer, type Asked, type DayJournal } from "../../runner/campaigns/index.ts";
 import type { Conversation } from "./conversation.ts";
 import { keysText, nearestKey, readKey, type Key, type Pressed } from "./keys.ts";
@@ -24,7 +24,7 @@ export interface AskGoInput {
 export class NobodyThere extends Error {
   override readonly name = "NobodyThere";
   constructor(question: string) {
-    super(`nobody was there to answer: ${question}`);
+    super(dayReasons.unanswered(question));
   }
 }
 

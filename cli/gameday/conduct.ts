@@ -1,5 +1,5 @@
 import { announcementText } from "../../reports/words/announcement.ts";
-import { countdownLine, drillEndLine, restoredLine, whyFinished } from "../../reports/words/day-lines.ts";
+import { countdownLine, dayQuestions, dayReasons, drillEndLine, drillLines, restoredLine, whyFinished } from "../../reports/words/day-lines.ts";
 import { dayInWords, killedMeanwhile } from "../../reports/words/day-minutes.ts";
 import {
   afterDrill,
@@ -91,14 +91,14 @@ class Day {
     if (!journal.entries.some(({ type }) => type === "announcement")) await this.#announce();
     const isTold = journal.entries.some((entry) => entry.type === "decision" && entry.step === null && entry.go);
     if (gameday.tell.length > 0 && !isTold) {
-      if (!(await this.#people.ask(null, "step", "Has everybody been told? Go or no-go for the day?")))
-        return stopped("no-go for the day");
+      if (!(await this.#people.ask(null, "step", dayQuestions.day)))
+        return stopped(dayReasons.noGo);
     }
     const toDo = [...steps.keys()].filter((step) => step >= next || postponed.includes(step));
     if (cutOff) {
       const told = await this.#cutOff(cutOff.step, cutOff.run);
-      if (toDo.length > 0 && !(await this.#people.ask(cutOff.step, "going on", `${told} Go on with the day?`)))
-        return stopped("no-go after a drill that was cut off");
+      if (toDo.length > 0 && !(await this.#people.ask(cutOff.step, "going on", dayQuestions.goOn(told))))
+        return stopped(dayReasons.noGoAfterCutOff);
     }
     for (const step of toDo) {
       const end = await this.#step(step);
@@ -136,7 +136,7 @@ class Day {
     if (drills.length === 0 || unattended) return undefined;
     this.#people.isAt(null);
     conversation.say(
-      `\nNot run so far:\n${drills.map(({ number, planned, why }) => ` ${String(number).padStart(2)}. ${planned.title}: ${why}`).join("\n")}`,
+      `\n${drillLines.postponed(drills)}`,
     );
     for (;;) {
       const typed =
@@ -164,7 +164,7 @@ class Day {
   }
 
   async #question(step: number, text: string): Promise<End | undefined> {
-    return (await this.#people.ask(step, "step", text)) ? undefined : stopped(`no-go: ${text}`);
+    return (await this.#people.ask(step, "step", text)) ? undefined : stopped(dayReasons.noGoTo(text));
   }
 
   async #drill(step: number, drill: PlannedDrill): Promise<End | undefined> {
@@ -172,26 +172,26 @@ class Day {
     const people = this.#people;
     const all = this.#started.steps.flatMap((one, index) => (one.kind === "drill" ? [index] : []));
     conversation.say(
-      `\nDrill ${all.indexOf(step) + 1} of ${all.length}: ${drill.title} (${drill.drill}, seed ${drill.seed})\nChecking what would be hit, and whether that is safe …`,
+      `\n${drillLines.checking(all.indexOf(step) + 1, all.length, drill)}`,
     );
     const look = await drills.look(drill, people.stop);
     if (look.text !== "") conversation.say(look.text);
     if (look.code !== exitCodes.held) {
-      const why = look.said.join(" ") || `firedrill plan ended with exit code ${look.code}`;
+      const why = look.said.join(" ") || dayReasons.planFailed(look.code);
       await this.#skip(step, "refused", why, look.code);
-      return (await people.ask(step, "going on", `“${drill.title}” cannot be run; go on with the day?`))
+      return (await people.ask(step, "going on", dayQuestions.goOnWithout(drill.title)))
         ? undefined
-        : stopped(`no-go after “${drill.title}” could not be run`);
+        : stopped(dayReasons.noGoAfter(drill.title, false));
     }
     if (await this.#isOutside(step, look.takesMs)) return undefined;
     const approval = await this.#approval(step, drill, look.hash);
     if (approval === "again") return this.#drill(step, drill);
     if (approval === "skip") return undefined;
-    const go = await people.ask(step, "step", drill.ask ?? `Go or no-go for “${drill.title}”?`);
+    const go = await people.ask(step, "step", drill.ask ?? dayQuestions.drill(drill.title));
     if (go === undefined) return undefined;
     if (!go) {
       await this.#skip(step, "no-go", "no-go", exitCodes.inconclusive);
-      return drill.onNoGo === "end" ? stopped(`no-go for “${drill.title}”, which ends the day`) : undefined;
+      return drill.onNoGo === "end" ? stopped(dayReasons.noGoFor(drill.title)) : undefined;
     }
     if (!(await this.#countDown(step, drill))) return undefined;
     // The question may have been discussed for a long time.
@@ -199,7 +199,7 @@ class Day {
 
     await journal.append("drill.begun", { step, plan: look.hash });
     const next = people.next(step, `by ${people.timeIn(look.takesMs)}`);
-    conversation.say(`\nIt begins; ${next}`);
+    conversation.say(`\n${drillLines.begins(next)}`);
     const watched = watchDrill(step, journal, conversation, (beganMs) =>
       people.isAt(step, clock.now() - (clock.wall() - beganMs)),
     );
@@ -217,9 +217,9 @@ class Day {
     const then = afterDrill(end.code, drill.onBroken);
     if (then === "go-on") return undefined;
     if (then === "stop") return stopped(told);
-    return (await people.ask(step, "going on", `${told} Go on with the day?`))
+    return (await people.ask(step, "going on", dayQuestions.goOn(told)))
       ? undefined
-      : stopped(`no-go after “${drill.title}”`);
+      : stopped(dayReasons.noGoAfter(drill.title, true));
   }
 
   /**
@@ -237,7 +237,7 @@ class Day {
     }
     const tell = (): void =>
       conversation.say(
-        `\nNot approved yet: ${lacks.join("\n")}\nA second person types:\n\n  ${command}\n\nThe day goes on once the file that this writes is here: ${file}`,
+        `\n${drillLines.unapproved(lacks, command, file)}`,
       );
     if (lacks.length > 0) {
       tell();
@@ -252,14 +252,14 @@ class Day {
       const pressed = await this.#people.waiting(
         ["again", "skip"],
         approved,
-        () => `waiting for a second person to approve “${drill.title}”`,
+        () => drillLines.waiting(drill.title),
       );
       if (pressed?.key === "skip") await this.#people.leaveOut(step, pressed);
       if (pressed) return pressed.key === "skip" ? "skip" : "again";
     }
     if (by !== undefined) {
       await journal.append("approval", { step, by, plan });
-      conversation.say(`Approved by ${by}`);
+      conversation.say(drillLines.approved(by));
     }
     return "go-on";
   }
@@ -304,7 +304,7 @@ class Day {
     // Its journal exists before anything is broken.
     const mayBeLeft = end.run ? end.run.open.length > 0 : end.code === null && run !== null;
     if (mayBeLeft)
-      conversation.say(`Something may still be broken. Undo it, and check by hand: ${recoverCommand(run)}`);
+      conversation.say(drillLines.mayBeLeft(recoverCommand(run)));
     return told;
   }
 
@@ -316,7 +316,7 @@ class Day {
 
   async #skip(step: number, because: SkippedFor, why: string, code: number): Promise<void> {
     await this.#input.journal.append("step.skipped", { step, because, why, code });
-    this.#input.conversation.say(`Not run: ${why}`);
+    this.#input.conversation.say(drillLines.skipped(why));
   }
 }
 

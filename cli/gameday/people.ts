@@ -1,5 +1,5 @@
 import { stepText } from "../../reports/words/announcement.ts";
-import { pauseLines } from "../../reports/words/day-lines.ts";
+import { dayReasons, drillLines, nextLine, pauseLines } from "../../reports/words/day-lines.ts";
 import type { Asked, DayEntry, DayJournal } from "../../runner/campaigns/index.ts";
 import { exitCodes, messageOf, type Clock } from "../../runner/core/index.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
@@ -22,7 +22,7 @@ export class StoppedBy extends Error {
   override readonly name = "StoppedBy";
   readonly by: string;
   constructor(by: string, why: string) {
-    super(`stopped by ${by}${why === "" ? "" : `: ${why}`}`);
+    super(dayReasons.stoppedBy(by, why));
     this.by = by;
   }
 }
@@ -75,7 +75,7 @@ export class People {
    */
   next(step: number | string | null, when = ""): string {
     const coming = typeof step === "string" ? step : stepText(this.#started.steps, (step ?? -1) + 1);
-    return `next${when === "" ? "" : `, ${when} UTC`}: ${coming}`;
+    return nextLine(coming, when);
   }
 
   /** The time of day in so many milliseconds, in UTC: `10:45`. */
@@ -85,9 +85,9 @@ export class People {
 
   /** Skips a drill at the lead's request. */
   async leaveOut(step: number, { text }: Pressed): Promise<void> {
-    const why = `left out by ${this.#who()}${text === "" ? "" : `: ${text}`}`;
+    const why = dayReasons.leftOutBy(this.#who(), text);
     await this.#input.journal.append("step.skipped", { step, because: "left out", why, code: exitCodes.inconclusive });
-    this.#input.conversation.say(`Not run: ${why}`);
+    this.#input.conversation.say(drillLines.skipped(why));
   }
 
   /** An unplanned pause at the lead's request. */

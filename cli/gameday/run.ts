@@ -1,5 +1,6 @@
 import { dirname, join, relative, resolve } from "node:path";
 import { openingText } from "../../reports/words/announcement.ts";
+import { dayReasons } from "../../reports/words/day-lines.ts";
 import { dayInWords } from "../../reports/words/day-minutes.ts";
 import {
   dayFileName,
@@ -72,7 +73,7 @@ export async function gamedayRunCommand(file: string | undefined, options: Gamed
   const isInterrupted = (how: string): void => {
     if (!interrupt.signal.aborted)
       conversation.say("The day is being ended; a drill that is under way is undone first …");
-    interrupt.abort(new Error(`interrupted by ${how}`));
+    interrupt.abort(new Error(dayReasons.interruptedBy(how)));
   };
   const conversation = attended
     ? onTerminal(process.stdin, process.stdout, realClock, () => isInterrupted("Ctrl-C"))

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { comparisonMarkdown, comparisonText } from "../../reports/past/comparison.ts";
+import { comparisonNote } from "../../reports/words/differences.ts";
 import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { readBaseline } from "../gate/baseline-file.ts";
@@ -44,9 +45,10 @@ export async function compareCommand(
 }
 
 function printed(comparisons: readonly RunsComparison[], format: string): string {
-  const [first, ...others] = comparisons;
+  const drills = comparisons.map((one) => ({ ...one, notes: one.notes.map(comparisonNote) }));
+ const [first, ...others] = drills;
   if (format === "json")
-    return `${visibleLines(JSON.stringify({ schemaVersion: 1, ...(others.length === 0 ? first : { drills: comparisons }) }, null, 2))}\n`;
+    return `${visibleLines(JSON.stringify({ schemaVersion: 1, ...(others.length === 0 ? first : { drills }) }, null, 2))}\n`;
   const columns = terminalColumns(process.stdout);
   return comparisons
     .map((one) => (format === "markdown" ? comparisonMarkdown(one) : comparisonText(one, columns)))

@@ -6,6 +6,7 @@ import { document, section } from "../page/document.ts";
 import { figures, html, name, type Content, type Markup } from "../page/markup.ts";
 import { cell, rowHead, tableHead } from "../page/tables.ts";
 import { sign } from "../page/verdict.ts";
+import { weaknessLines } from "../words/differences.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "./words.ts";
 
@@ -85,9 +86,9 @@ function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, {
   return table(
     ["drill", "what was found", "found", "tried again"],
     findings.map(
-      ({ drill, title, environment, what, found, times, last, state, retest }) => html`<tr role="row">
+      ({ drill, title, environment, broken, headline, found, times, last, state, retest }) => html`<tr role="row">
 ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>`)}
-${cell(what.map((one) => html`<p>${figures(one)}</p>`))}
+${cell(weaknessLines({ broken, headline }).map((one) => html`<p>${figures(one)}</p>`))}
 ${cell([link(found), times > 1 && html`<small>seen in ${times} runs, last ${link(last)}</small>`])}
 ${cell([retest ? link(retest) : "not held since", html`<small>${stateWords[state]}</small>`])}
 </tr>`,

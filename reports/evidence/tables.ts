@@ -1,5 +1,6 @@
 import type { Evidence } from "../../runner/campaigns/index.ts";
 import { csvLine, csvText } from "../words/csv-cells.ts";
+import { weaknessLines } from "../words/differences.ts";
 import { approvedBy, drillFileOf, ranBy, recordOf } from "./words.ts";
 
 /** All tests, one a line, for spreadsheets. */
@@ -64,13 +65,13 @@ export function findingsCsv({ findings }: Evidence): string {
       "held",
       "held in run",
     ]),
-    ...findings.map(({ state, drill, environment, what, found, times, last, retest }) =>
+    ...findings.map(({ state, drill, environment, broken, headline, found, times, last, retest }) =>
       csvLine(
         [
           state,
           drill,
           environment,
-          what.join("; "),
+          weaknessLines({ broken, headline }).join("; "),
           found.at,
           found.run,
           String(times),

@@ -9,7 +9,7 @@ import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { measuredTime } from "../../runner/core/figures.ts";
 import { sentenceLines, tableLines } from "../words/columns.ts";
-import { differenceInWords, grownInWords } from "../words/differences.ts";
+import { comparisonNote, differenceInWords, grownInWords } from "../words/differences.ts";
 import { escaped, fitting, table } from "../words/markdown.ts";
 import { scoreText } from "../words/scores.ts";
 import { nothing } from "../words/times.ts";
@@ -25,7 +25,7 @@ const mostBytes = { rows: 50_000, notes: 4_000 };
  */
 export function comparisonText(comparison: RunsComparison, columns?: number): string {
   const { drill } = comparison;
-  const notes = [...grownLines(comparison), ...comparison.notes];
+  const notes = [...grownLines(comparison), ...comparison.notes.map(comparisonNote)];
   const lines = [
     ...sentenceLines(`${visible(drill)}: ${comparison.sides.map(({ name }) => visible(name)).join(" → ")}`, columns),
     "",
@@ -45,7 +45,7 @@ export function comparisonText(comparison: RunsComparison, columns?: number): st
 /** The same for a pull request; stays under what a comment may hold. */
 export function comparisonMarkdown(comparison: RunsComparison): string {
   const { shown, more } = fitting(
-    [...grownLines(comparison), ...comparison.notes].map((note) => `- ${escaped(note, 500)}`),
+    [...grownLines(comparison), ...comparison.notes.map(comparisonNote)].map((note) => `- ${escaped(note, 500)}`),
     mostBytes.notes,
   );
   const parts = [

@@ -13,7 +13,7 @@ export function causeInWords(cause: Cause): string {
 
 function mainCause(cause: Cause): string {
   const targets = "targets" in cause ? cause.targets : [];
-  const who = listedInProse(targets);
+  const who = listedInProse(targets.toSorted((a, b) => a.localeCompare(b, "en", { numeric: true })));
   const by = (one: string, several: string): string => (targets.length === 1 ? one : several);
   switch (cause.code) {
     case "wrong-member":
@@ -38,7 +38,7 @@ function mainCause(cause: Cause): string {
     case "volume-gone":
       return `the ${by("volume", "volumes")} of ${who} ${by("is", "are")} not attached: EC2 reports ${by("it", "them")} as “${cause.state}”`;
     case "still-cut-off":
-      return `fault ${cause.fault} was undone, but ${cause.zone === undefined ? `${who} ${by("is", "are")} still cut off` : `zone ${cause.zone} is still cut off: no answer from ${who}`}`;
+      return `the fault was undone, but ${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer` : `zone ${cause.zone} is still cut off: no answer from ${who}`}`;
     case "member-down": {
       const why = cause.keepsCrashing
         ? "it exits after every start, as it does on an empty disk; see its log"

@@ -1,7 +1,10 @@
-import type { Answer, DayBodies, DayFacts } from "../../runner/campaigns/index.ts";
+import type { Answer, DayBodies, DayDrill, DayFacts, JudgedDay, PlannedDrill } from "../../runner/campaigns/index.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
 import { listedInProse } from "../../runner/core/lists.ts";
-import { aside, was } from "./sentences.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { dayEnd, dayExit, dayHeadline, drillSays, drillState, leftBroken } from "./day.ts";
+import { aside, because, was } from "./sentences.ts";
+import { signs } from "./verdicts.ts";
 
 // What the terminal says about a game day while it goes on.
 
@@ -32,11 +35,70 @@ export const pauseLines = {
 };
 
 /**
- * Why a day ends that has been through all its steps. A drill that was cut off has been tried, and has shown nothing.
+ * The reason for ending a day that got through all its steps. A drill that was cut off proves nothing.
  */
 export function whyFinished({ drills }: DayFacts): string {
   const died = drills.filter(({ state }) => state === "died").map(({ planned }) => `“${planned.title}”`);
   return died.length === 0
     ? "all planned steps are done"
     : `nothing is left to do, but ${listedInProse(died)} ${was(died.length)} cut off and not watched to the end`;
+}
+
+/** The reasons that a day's journal gives for ending early, or for skipping a drill. */
+export const dayReasons = {
+  noGo: "no-go for the day",
+  noGoAfterCutOff: "no-go after a drill that was cut off",
+  noGoTo: (question: string) => `no-go: ${question}`,
+  noGoFor: (title: string) => `no-go for “${title}”, which ends the day`,
+  noGoAfter: (title: string, wasRun: boolean) => `no-go after “${title}”${wasRun ? "" : " could not be run"}`,
+  stoppedBy: (who: string, why: string) => `stopped by ${who}${because(why)}`,
+  leftOutBy: (who: string, why: string) => `left out by ${who}${because(why)}`,
+  interruptedBy: (how: string) => `interrupted by ${how}`,
+  unanswered: (question: string) => `nobody was there to answer: ${question}`,
+  planFailed: (code: number) => `firedrill plan ended with exit code ${code}`,
+};
+
+/** The go/no-go questions. */
+export const dayQuestions = {
+  day: "Has everybody been told? Go or no-go for the day?",
+  drill: (title: string) => `Go or no-go for “${title}”?`,
+  goOn: (outcome: string) => `${outcome} Go on with the day?`,
+  goOnWithout: (title: string) => `“${title}” cannot be run; go on with the day?`,
+};
+
+export const drillLines = {
+  checking: (number: number, of: number, { title, drill, seed }: PlannedDrill) =>
+    `Drill ${number} of ${of}: ${title} (${drill}, seed ${seed})\nChecking what would be hit, and whether that is safe …`,
+  unapproved: (lacks: readonly string[], command: string, file: string) =>
+    `Not approved yet: ${lacks.join("\n")}\nA second person types:\n\n  ${command}\n\nThe day goes on once the file that this writes is here: ${file}`,
+  waiting: (title: string) => `waiting for a second person to approve “${title}”`,
+  approved: (by: string) => `Approved by ${by}`,
+  begins: (next: string) => `It begins; ${next}`,
+  skipped: (why: string) => `Not run: ${why}`,
+  postponed: (drills: readonly DayDrill[]) =>
+    `Not run so far:\n${drills.map(({ number, planned, why }) => ` ${String(number).padStart(2)}. ${planned.title}: ${why}`).join("\n")}`,
+  mayBeLeft: (command: string) => `Something may still be broken. Undo it, and check by hand: ${command}`,
+};
+
+/** @param when such as `at 10:45`, in UTC; empty if unknown */
+export function nextLine(coming: string, when: string): string {
+  return `next${when && `, ${when} UTC`}: ${coming}`;
+}
+
+/** The summary that a day ends with. */
+export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
+  const end = dayEnd(day);
+  return [
+    `Game day: ${day.day.title}`,
+    ...day.drills.map(
+      (drill) =>
+        `  ${drill.run && drill.state === "run" ? signs[drill.run.verdict.value] : "·"} ${drillState(drill).padEnd(12)}  ${drill.number}. ${drill.planned.title}: ${drillSays(drill)}`,
+    ),
+    ...leftBroken(day).map(({ planned, runId }) =>
+      `Something may still be broken by “${planned.title}”: firedrill recover ${runId ? quoted(runId) : ""}`.trimEnd(),
+    ),
+    ...(end === null ? [] : [end]),
+    `${dayHeadline(day)} Exit code ${day.exitCode}: ${dayExit(day)}`,
+    ...(day.day.isAnythingLeft ? [`To go on with it: ${resumeCommand}`] : []),
+  ];
 }

@@ -1,6 +1,7 @@
-import type { Difference, GrownStep } from "../../runner/campaigns/index.ts";
+import type { ComparisonNote, Difference, GrownStep, WeaknessFound } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
+import { aside } from "./sentences.ts";
 import { visible } from "./untrusted.ts";
 
 /**
@@ -35,4 +36,17 @@ function moreInWords({ now, before }: NonNullable<Difference["more"]>): string {
 /** Where the time went, in half a sentence. */
 export function grownInWords({ fault, step, byMs }: GrownStep): string {
   return `the step that grew most: ${visible(step)} after ${visible(fault)}, by ${time(byMs)}`;
+}
+
+export function comparisonNote(note: ComparisonNote): string {
+  if (note.code === "other-measure")
+    return "they do not all break, watch and ask for the same things: their times are not comparable";
+  return note.code === "incomplete"
+    ? `${note.run} ended early, or broke nothing: its figures are left out`
+    : `they are from different environments: ${note.environments.join(", ")}`;
+}
+
+/** For an auditor: each SLO that was broken, with what was measured and why. */
+export function weaknessLines({ broken, headline }: Pick<WeaknessFound, "broken" | "headline">): string[] {
+  return broken.length === 0 ? [headline] : broken.map(({ name, measured, why }) => `${name}: ${measured}${aside(why)}`);
 }

@@ -76,6 +76,11 @@ export function actsOf({ faults, responses }: RunFacts): (FaultFacts & { readonl
   ];
 }
 
+/** An id such as `zone` reads badly in a sentence: it is left out if there is only one fault. */
+function inProse({ called }: { readonly called: string }, run: RunFacts): string {
+  return actsOf(run).length === 1 ? "the fault" : called;
+}
+
 /**
  * What a verdict of held doesn't rest on, a clause each: it was spared, nobody could see it, or it took effect only in
  * part.
@@ -88,7 +93,7 @@ export function caveatsOf(run: RunFacts): string[] {
       value === "unobservable" ? `nobody could see whether ${fault.called} took effect: ${saw.join(", ")}` : "",
       partly.length === 0
         ? ""
-        : `${fault.called} took effect only in part: ${partly.length > 2 ? `${partly[0]!}; the same goes for ${partly.length - 1} more` : clauses(...partly)}`,
+        : `${inProse(fault, run)} took effect only in part: ${partly.length > 2 ? `${partly[0]!}; the same goes for ${partly.length - 1} more` : clauses(...partly)}`,
     ].filter(Boolean);
   });
 }
@@ -98,7 +103,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
   const fault = "fault" in doubt ? actsOf(run).find(({ id }) => id === doubt.fault)! : undefined;
   switch (doubt.code) {
     case "no-effect":
-      return `${fault!.called} ${fault!.effect!.value === "hit-nothing" ? "hit nothing" : "was not seen to take effect"}: ${effectOf(fault!, fault!.effect!)}`;
+      return `${inProse(fault!, run)} ${fault!.effect!.value === "hit-nothing" ? "hit nothing" : "was not seen to take effect"}: ${effectOf(fault!, fault!.effect!)}`;
     case "untried":
       return `none of the pods that “${doubt.slo}” is about was hit: ${allSpared(doubt.spared)}`;
     case "ended-by-others": {
@@ -110,7 +115,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
     case "unnoticed":
       return `there is no sign that fault ${doubt.fault} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
     case "idle-responses":
-      return `${listedInProse(doubt.responses.map((id) => `response ${id}`))} had nothing to fix, as no probe went bad (${listed(doubt.probes)}); hit something that the probes depend on`;
+      return `${listedInProse(doubt.responses.map((id) => `response ${id}`))} had nothing to fix, as no check failed (probe ${listed(doubt.probes)}); hit something that the probes depend on`;
     case "left-missing": {
       const all = [
         ...(doubt.absent?.map(absenceInWords) ?? doubt.missing),

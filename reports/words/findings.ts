@@ -21,7 +21,7 @@ export function findingInWords({ counterexample, ...finding }: Finding): JudgedF
 }
 
 export function blameInWords({ member, answer }: NonNullable<Counterexample["blamed"]>): string {
-  return `member ${member} answered from the past: ${answer}`;
+  return `member ${member} gave a stale answer: ${answer}`;
 }
 
 export function basisInWords(basis: FindingBasis): string {

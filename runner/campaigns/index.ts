@@ -54,6 +54,7 @@ export {
   type ComparedFigure,
   type ComparedRow,
   type ComparedSide,
+  type ComparisonNote,
   type RunsComparison,
   type Side,
 } from "./past/compare.ts";

@@ -128,7 +128,7 @@ export default defineFault<{ to: number }>({
           id,
           took: live?.metadata?.uid === id && isSeen && pods === to,
           inForce: live?.spec?.replicas === to,
-          says: `deployment/${name} has ${pods} pods`,
+          says: `deployment/${name} has ${pods} ${pods === 1 ? "pod" : "pods"}`,
         };
       }),
     );

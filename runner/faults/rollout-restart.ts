@@ -96,7 +96,7 @@ export default defineFault({
           id,
           took: pods > 0,
           says: isOurs
-            ? `${workload} has ${pods} pods with the new template`
+            ? `${workload} has ${pods} ${pods === 1 ? "pod" : "pods"} with the new template`
             : `${workload} now has a different template`,
         };
       }),

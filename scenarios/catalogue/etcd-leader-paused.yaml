@@ -34,4 +34,4 @@ limits: { zones: 0, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: etcd-stale-reads, slo: etcd stays consistent, because: answered from the past }
+  - { sabotage: etcd-stale-reads, slo: etcd stays consistent, because: gave a stale answer }

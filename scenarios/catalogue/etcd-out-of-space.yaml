@@ -38,4 +38,4 @@ limits: { zones: 0, instances: 0, etcdMembersDown: 9, quorumLoss: expected }
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: etcd-stale-reads, slo: etcd stays consistent, because: answered from the past }
+  - { sabotage: etcd-stale-reads, slo: etcd stays consistent, because: gave a stale answer }

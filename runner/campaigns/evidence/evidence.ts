@@ -6,8 +6,10 @@ export interface WeaknessFound {
   readonly drill: string;
   readonly title: string;
   readonly environment: string;
-  /** Each objective that was broken, with what was measured and why. */
-  readonly what: readonly string[];
+  /** The SLOs that were broken, each as it was last measured. */
+  readonly broken: TestedRun["objectives"];
+  /** Of the last run that showed it. */
+  readonly headline: string;
   readonly found: When;
   /** How many runs have shown it. */
   readonly times: number;
@@ -93,7 +95,7 @@ function findingsOf(runs: readonly TestedRun[]): WeaknessFound[] {
     first: TestedRun;
     last: TestedRun;
     times: number;
-    what: Map<string, string>;
+    what: Map<string, TestedRun["objectives"][number]>;
     held: TestedRun | null;
     same: boolean;
   }[] = [];
@@ -102,8 +104,7 @@ function findingsOf(runs: readonly TestedRun[]): WeaknessFound[] {
     if (run.verdict === "broken") {
       const finding = open ?? { first: run, last: run, times: 0, what: new Map(), held: null, same: false };
       if (!open) found.push(finding);
-      for (const { name, verdict, measured, why } of run.objectives)
-        if (verdict === "broken") finding.what.set(name, `${name}: ${measured}${why === "" ? "" : ` (${why})`}`);
+      for (const slo of run.objectives) if (slo.verdict === "broken") finding.what.set(slo.name, slo);
       Object.assign(finding, { last: run, times: finding.times + 1, held: null });
     } else if (open && run.verdict === "held" && run.record.changes.length === 0) {
       open.held = run;
@@ -114,7 +115,8 @@ function findingsOf(runs: readonly TestedRun[]): WeaknessFound[] {
     drill: last.drill,
     title: last.title,
     environment: last.environment,
-    what: what.size > 0 ? [...what.values()] : [last.headline],
+    broken: [...what.values()],
+ headline: last.headline,
     found: whenOf(first),
     times,
     last: whenOf(last),

@@ -27,9 +27,14 @@ export interface RunsComparison {
   readonly rows: readonly ComparedRow[];
   /** The step that grew most, for each side after the first; null where none did. */
   readonly grown: readonly (GrownStep | null)[];
-  /** Caveats, one sentence each. */
-  readonly notes: readonly string[];
+  readonly notes: readonly ComparisonNote[];
 }
+
+/** Why a comparison may mislead. */
+export type ComparisonNote =
+  | { readonly code: "other-measure" }
+  | { readonly code: "environments"; readonly environments: readonly string[] }
+  | { readonly code: "incomplete"; readonly run: string };
 
 export interface ComparedSide {
   readonly name: string;
@@ -212,7 +217,7 @@ function sideOfBaseline({ name, drill }: { readonly name: string; readonly drill
   return { name, runs: drill.runs, verdicts: { held: drill.runs, broken: 0, inconclusive: 0 }, score: null };
 }
 
-function notesOf(sides: readonly Side[], baseline: DrillBaseline | undefined): string[] {
+function notesOf(sides: readonly Side[], baseline: DrillBaseline | undefined): ComparisonNote[] {
   const runs = sides.flatMap((side) => side.runs);
   const measures = new Set([...runs.map(({ measure }) => measure), ...(baseline ? [baseline.measure] : [])]);
   const environments = new Set([
@@ -222,9 +227,9 @@ function notesOf(sides: readonly Side[], baseline: DrillBaseline | undefined): s
   const incomplete = runs.filter(({ complete }) => !complete);
   return [
     ...(measures.size > 1
-      ? ["they do not all break, watch and ask for the same things: their times are not comparable"]
+      ? [{ code: "other-measure" as const }]
       : []),
-    ...(environments.size > 1 ? [`they are from different environments: ${[...environments].join(", ")}`] : []),
-    ...incomplete.map(({ run }) => `${run} ended early, or broke nothing: its figures are left out`),
+    ...(environments.size > 1 ? [{ code: "environments" as const, environments: [...environments] }] : []),
+    ...incomplete.map(({ run }) => ({ code: "incomplete" as const, run })),
   ];
 }

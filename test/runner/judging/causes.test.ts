@@ -146,12 +146,12 @@ describe("the cause of what did not hold", () => {
 
   it("is a zone that is still cut off, though that was undone", () => {
     const told: Told[] = [["member", "down", 300, { why: "no answer" }]];
-    expectCause("fault it was undone, but zone eu-west-1c is still cut off: no answer from peer-7 and peer-8", {
+    expectCause("the fault was undone, but zone eu-west-1c is still cut off: no answer from peer-7 and peer-8", {
       targets: cutOff,
       told,
       undone: true,
     });
-    expectCause("fault it was undone, but peer-7 is still cut off", {
+    expectCause("the fault was undone, but peer-7 still does not answer", {
       targets: cutOff.slice(0, 1),
       told,
       undone: true,

@@ -48,10 +48,10 @@ describe("an SLO that etcd does not lie", () => {
     assert.ok(run.consistency[0].findings[0].counterexample!.operations.some(({ impossible }) => impossible));
   });
 
-  it("names the member that has answered from the past, in the headline as well", () => {
+  it("names the member that gave a stale answer, in the headline as well", () => {
     const stale: HistoryRecord = { c: 1, m: "b", t: [6, 7], op: "get", k: "x", kv: null, r: 1 };
     const { slo, run } = judged([...honest, stale]);
-    const cause = "member b answered from the past: get x → nothing at revision 1";
+    const cause = "member b gave a stale answer: get x → nothing at revision 1";
     assert.equal(slo.cause, cause);
     assert.ok(run.verdict.headline.includes(cause), run.verdict.headline);
   });

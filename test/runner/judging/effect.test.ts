@@ -63,7 +63,7 @@ describe("a verdict of held", () => {
   it("needs the effect on each of them: one that went on running makes it inconclusive, and comes first", () => {
     const { verdict } = judged({}, [seen(1), seen(2, false)], true);
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-    assert.equal(verdict.headline, "Inconclusive: Fault one was not seen to take effect: peer-2 is running.");
+    assert.equal(verdict.headline, "Inconclusive: The fault was not seen to take effect: peer-2 is running.");
   });
 
   it("is none when a journal that should tell of the effect tells nothing", () => {
@@ -74,11 +74,11 @@ describe("a verdict of held", () => {
     const why = Object.fromEntries(spared.map((id) => [id, budget]));
     assert.equal(
       judged({ spared, why }, [], true).verdict.headline,
-      `Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared (${budget}).`,
+      `Inconclusive: The fault hit nothing: peer-1, peer-2 were spared (${budget}).`,
     );
     assert.equal(
       judged({ spared }, []).verdict.headline,
-      "Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared.",
+      "Inconclusive: The fault hit nothing: peer-1, peer-2 were spared.",
     );
   });
 
@@ -91,7 +91,7 @@ describe("a verdict of held", () => {
       [],
       true,
     ).verdict;
-    assert.equal(headline, `Inconclusive: Fault one hit nothing: peer-1, peer-2 were spared (${said}).`);
+    assert.equal(headline, `Inconclusive: The fault hit nothing: peer-1, peer-2 were spared (${said}).`);
   });
 
   it("stands for those that were hit when others were spared", () => {
@@ -394,7 +394,7 @@ describe("a platform that was bad", () => {
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
     assert.match(
       verdict.headline,
-      /^Inconclusive: Fault one hit nothing: .* Broken all the same: “writes are back within 5 s”\.$/,
+      /^Inconclusive: The fault hit nothing: .* Broken all the same: “writes are back within 5 s”\.$/,
     );
   });
 
@@ -403,7 +403,7 @@ describe("a platform that was bad", () => {
     assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1]);
     assert.match(
       verdict.headline,
-      /^Broken: .*\. Note that fault one was not seen to take effect: peer-2 is running\.$/,
+      /^Broken: .*\. Note that the fault was not seen to take effect: peer-2 is running\.$/,
     );
   });
 });

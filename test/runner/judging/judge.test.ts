@@ -67,7 +67,7 @@ describe("the verdict on a run", () => {
     );
     assert.match(
       headlineOf("of-a-later-version", [{ ...pod, kind: "workload", name: "web" }]),
-      /^Held: Fault one hit workload web\. /,
+      /^Held: Fault “one” hit workload web\. /,
     );
     const workers = [1, 2].map((index) => ({
       ...instance(index),

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { weaknessLines } from "../../../../reports/words/differences.ts";
 import { evidenceOf, type Evidence } from "../../../../runner/campaigns/evidence/evidence.ts";
 import type { TestedRun } from "../../../../runner/campaigns/evidence/tested.ts";
 import { tested } from "./tested-runs.ts";
@@ -22,7 +23,7 @@ describe("a finding in the evidence for an auditor", () => {
   it("says what was broken, how often, and is a new one when it comes back", () => {
     const [again, first] = findings(tested(1, "broken"), tested(2, "broken"), tested(3, "held"), tested(5, "broken"));
     assert.deepEqual(
-      [first!.state, first!.times, first!.what],
+      [first!.state, first!.times, weaknessLines(first!)],
       ["addressed", 2, ["writes are back within 5 s: 12 s (the election took 9 s)"]],
     );
     assert.deepEqual([again!.state, again!.found.at.slice(0, 10)], ["open", "2026-11-05"]);

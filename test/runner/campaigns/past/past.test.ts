@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { comparisonNote } from "../../../../reports/words/differences.ts";
 import {
   compareRuns,
   type BaselineSide,
@@ -123,7 +124,7 @@ describe("runs side by side", () => {
       { name: "b", runs: [odd] },
     ]);
     assert.deepEqual(rows[0]!.figures[1], null);
-    assert.match(notes.join("\n"), /not all break.*\n.*different environments: lab, staging\n.*0009 ended early/);
+    assert.match(notes.map(comparisonNote).join("\n"), /not all break.*\n.*different environments: lab, staging\n.*0009 ended early/);
   });
 
   it("may be of many sides, each compared with the first", () => {
