@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { realClock, type Clock } from "../runner/core/clock.ts";
 import { ascending, quantile } from "../runner/core/latency.ts";
-import type { Observation } from "../runner/judging/observation-columns.ts";
+import type { Observation } from "../runner/judging/observations.ts";
 import { findOutages } from "../runner/judging/outages.ts";
 import type { ProbeStream } from "../runner/kinds/probe.ts";
 import { startStream } from "../runner/execution/ask-repeatedly.ts";

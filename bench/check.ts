@@ -9,7 +9,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { median } from "../runner/campaigns/statistics/median.ts";
+import { median } from "../runner/campaigns/statistics.ts";
 import { jepsenLog, registerHistory } from "../test/runner/consistency/register-log.ts";
 import { storeLog } from "../test/runner/consistency/store-log.ts";
 import { printFigures } from "./figures.ts";

@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { journalWords } from "../reports/words/journal.ts";
+import { journalWords } from "../reports/words/endings.ts";
 import { keepHeapSmall } from "../runner/core/heap.ts";
 import { createMask } from "../runner/core/mask.ts";
 import { realClock as clock } from "../runner/core/clock.ts";

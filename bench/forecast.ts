@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { median } from "../runner/campaigns/statistics/median.ts";
+import { median } from "../runner/campaigns/statistics.ts";
 import type { Forecast } from "../runner/forecast/index.ts";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { printFigures, type Figure } from "./figures.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Etcd3 } from "etcd3";
-import { median } from "../runner/campaigns/statistics/median.ts";
+import { median } from "../runner/campaigns/statistics.ts";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { printFigures } from "./figures.ts";
 import { fillCluster, size, touchPod } from "./kubernetes-scale/cluster.ts";

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { labFootprint } from "../lab/index.ts";
-import { median } from "../runner/campaigns/statistics/median.ts";
+import { median } from "../runner/campaigns/statistics.ts";
 import { printFigures } from "./figures.ts";
 
 const main = join(import.meta.dirname, "../cli/main.js");

@@ -5,7 +5,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { median } from "../runner/campaigns/statistics/median.ts";
+import { median } from "../runner/campaigns/statistics.ts";
 import { printFigures, type Figure } from "./figures.ts";
 import type { MeasuredLoop } from "./open-loop/firedrill.ts";
 import type { Measured } from "./open-loop/measured.ts";

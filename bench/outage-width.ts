@@ -12,7 +12,7 @@ import { ascending, quantile } from "../runner/core/latency.ts";
 import { createMask } from "../runner/core/mask.ts";
 import { environmentSchema } from "../runner/environment/environment.ts";
 import { startStream } from "../runner/execution/ask-repeatedly.ts";
-import { letterOf } from "../runner/journal/journal.ts";
+import { letterOf } from "../runner/journal/entries.ts";
 import type { Outage } from "../runner/judging/judged-run.ts";
 import { emptyStream, probesOf, readObservation } from "../runner/judging/stream-history.ts";
 import type { ProbeContext } from "../runner/kinds/probe.ts";

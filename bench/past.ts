@@ -7,8 +7,8 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { median } from "../runner/campaigns/statistics/median.ts";
-import { runStamp } from "../runner/journal/run-name.ts";
+import { median } from "../runner/campaigns/statistics.ts";
+import { runStamp } from "../runner/journal/journal-file.ts";
 import { printFigures, type Figure } from "./figures.ts";
 
 const root = join(import.meta.dirname, "..");

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { journalWords } from "../reports/words/journal.ts";
+import { journalWords } from "../reports/words/endings.ts";
 import { connect } from "../runner/platform/clients.ts";
 import { realClock } from "../runner/core/clock.ts";
 import { environmentSchema } from "../runner/environment/environment.ts";

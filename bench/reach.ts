@@ -5,7 +5,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { median } from "../runner/campaigns/statistics/median.ts";
+import { median } from "../runner/campaigns/statistics.ts";
 import { printFigures } from "./figures.ts";
 import type { Reached } from "./reach/inside.ts";
 

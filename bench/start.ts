@@ -6,7 +6,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { globSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { median } from "../runner/campaigns/statistics/median.ts";
+import { median } from "../runner/campaigns/statistics.ts";
 import { printFigures } from "./figures.ts";
 
 const root = join(import.meta.dirname, "..");

@@ -16,7 +16,7 @@ import { scriptElement, scriptHash } from "./page/script.ts";
 import { alarm, hero, objectives, surprises } from "./page/verdict.ts";
 import { timelines } from "./page/views.ts";
 import { waterfalls } from "./page/waterfall.ts";
-import { notesBesides } from "./words/measured-work.ts";
+import { notesBesides } from "./words/events.ts";
 import { utcOf, zeroOf } from "./words/times.ts";
 
 export default defineFormat({

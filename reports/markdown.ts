@@ -9,18 +9,29 @@ import type {
   Recovery,
 } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
-import { callOf, purposeOf } from "./words/changes.ts";
-import { consistencyInWords, counterexamples, operationLines } from "./words/consistency.ts";
-import { loadCells, loadHeads, shadowsInWords } from "./words/loads.ts";
-import { code, codeBlock, details, escaped, fitting, mostCharacters, table } from "./words/markdown.ts";
-import { endOfWork, notesBesides, outagesByStep } from "./words/measured-work.ts";
-import { recoveryTime, criticalPath, recoveryName, unseenWay } from "./words/recoveries.ts";
-import { requestHeads, requestRows } from "./words/requests.ts";
-import { inForceInWords, worthInWords } from "./words/responses.ts";
-import { responsibility } from "./words/responsibility.ts";
-import { targetsByZone } from "./words/targets.ts";
+import { callOf, endOfWork, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
+import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
+import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
+import { code, codeBlock, details, escaped, fitting, mostCharacters, table } from "./words/untrusted.ts";
+import {
+  criticalPath,
+  inForceInWords,
+  recoveryName,
+  recoveryTime,
+  unseenWay,
+  worthInWords,
+} from "./words/recoveries.ts";
+import {
+  effectInWords,
+  exitMeaning,
+  openFaults,
+  recoverCommand,
+  responsibility,
+  signs,
+  tally,
+} from "./words/verdicts.ts";
+import { targetsByZone } from "./words/sentences.ts";
 import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
-import { effectInWords, exitMeaning, openFaults, recoverCommand, signs, tally } from "./words/verdicts.ts";
 
 /**
  * The whole stays under the limit of a pull request comment (65 536 characters), whatever the run: each part has

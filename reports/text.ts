@@ -3,18 +3,21 @@ import { listed } from "../runner/core/lists.ts";
 import type { JudgedFault, JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat, plainStyle, type Style } from "./format.ts";
 import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "./words/columns.ts";
-import { consistencyInWords, counterexamples, operationLines } from "./words/consistency.ts";
-import { cut } from "./words/lists.ts";
-import { shadowsInWords } from "./words/loads.ts";
-import { recoveryTime, criticalPath, recoveryName, unseenWay } from "./words/recoveries.ts";
-import { loadRows, requestHeads, requestRows } from "./words/requests.ts";
-import { inForceInWords, worthInWords } from "./words/responses.ts";
-import { responsibility } from "./words/responsibility.ts";
-import { targetsByZone } from "./words/targets.ts";
-import { endOfWork, notesBesides, outagesByStep } from "./words/measured-work.ts";
+import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
+import { cut, targetsByZone } from "./words/sentences.ts";
+import { loadRows, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
+import {
+  criticalPath,
+  inForceInWords,
+  recoveryName,
+  recoveryTime,
+  unseenWay,
+  worthInWords,
+} from "./words/recoveries.ts";
+import { effectInWords, openFaults, reasonOf, recoverCommand, responsibility, signs } from "./words/verdicts.ts";
+import { endOfWork, notesBesides, outagesByStep } from "./words/events.ts";
 import { moment, nothing, utcOf, zeroOf } from "./words/times.ts";
 import { visible } from "./words/untrusted.ts";
-import { effectInWords, openFaults, reasonOf, recoverCommand, signs } from "./words/verdicts.ts";
 
 /** What fits a screen; the other formats have the rest. */
 const most = { faults: 12, recoveries: 12, requests: 12, slos: 40, notes: 5, operations: 12 };

@@ -8,7 +8,7 @@ import { checkEtcd } from "../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../runner/consistency/read-history.ts";
 import { historyVersion, recordLine, type OperationRecord } from "../../runner/consistency/records.ts";
 import { judgePlain } from "../../runner/consistency/search/judge.ts";
-import { noLimit } from "../../runner/consistency/verdict.ts";
+import { noLimit } from "../../runner/consistency/facts.ts";
 import { seeded } from "../../runner/core/rng.ts";
 import { jepsenLog, registerHistory } from "../../test/runner/consistency/register-log.ts";
 

@@ -1,8 +1,8 @@
 import { closeSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { seeded } from "../../runner/core/rng.ts";
-import type { EntryBodies, EntryType, RawObservation } from "../../runner/journal/journal.ts";
-import { hashedLines } from "../../runner/journal/line-hash.ts";
+import type { EntryBodies, EntryType, RawObservation } from "../../runner/journal/entries.ts";
+import { hashedLines } from "../../runner/journal/journal-file.ts";
 import { journalFileName } from "../../runner/journal/read-journal.ts";
 import { drill } from "../../test/runner/journal-builder.ts";
 

@@ -1,14 +1,5 @@
-import { operationLines } from "../../reports/words/consistency.ts";
-import { findingInWords } from "../../reports/words/findings.ts";
-import {
-  budgetOf,
-  checkEtcd,
-  judgePlain,
-  readHistory,
-  type Budget,
-  type Finding,
-  type ReadHistory,
-} from "../../runner/consistency/index.ts";
+import { findingInWords, operationLines } from "../../reports/words/findings.ts";
+import { budgetOf, loadChecks, type Budget, type Finding, type ReadHistory } from "../../runner/consistency/index.ts";
 import {
   exitCodes,
   ExpectedError,
@@ -39,7 +30,9 @@ export interface CheckOptions {
  */
 export async function checkCommand(path: string, options: CheckOptions): Promise<ExitCode> {
   const budget = budgetOf(realClock, givenDuration("--within", options.within), parseSize(options.memory));
-  const findings = judge(path, await readHistory(path, options.format, budget), options, budget).map(findingInWords);
+  const { readHistory } = await loadChecks();
+  const read = await readHistory(path, options.format, budget);
+  const findings = (await judge(path, read, options, budget)).map(findingInWords);
   const broken = findings.find(({ counterexample }) => counterexample);
   if (options.json === true)
     process.stdout.write(`${JSON.stringify({ history: path, verdict: overall(findings), findings }, null, 2)}\n`);
@@ -52,7 +45,13 @@ export async function checkCommand(path: string, options: CheckOptions): Promise
   return { held: exitCodes.held, broken: exitCodes.broken, unknown: exitCodes.inconclusive }[overall(findings)];
 }
 
-function judge(path: string, read: ReadHistory, { model, initial }: CheckOptions, budget: Budget): readonly Finding[] {
+async function judge(
+  path: string,
+  read: ReadHistory,
+  { model, initial }: CheckOptions,
+  budget: Budget,
+): Promise<readonly Finding[]> {
+  const { checkEtcd, judgePlain } = await loadChecks();
   if (read.kind === "unknown") return [{ check: "linearizability", verdict: "unknown", basis: read.why }];
   if (read.kind === "etcd") {
     if (model !== undefined && model !== "etcd")

@@ -2,7 +2,7 @@ import { existsSync, lstatSync } from "node:fs";
 import { basename, join } from "node:path";
 import { loadFormats } from "../../reports/format.ts";
 import { dayHtml } from "../../reports/gameday/html.ts";
-import { dayInWords } from "../../reports/words/day-minutes.ts";
+import { dayInWords } from "../../reports/words/day.ts";
 import {
   dayFileName,
   evidenceOf,

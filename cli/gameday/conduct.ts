@@ -1,6 +1,14 @@
-import { announcementText } from "../../reports/words/announcement.ts";
-import { countdownLine, dayQuestions, dayReasons, drillEndLine, drillLines, restoredLine, whyFinished } from "../../reports/words/day-lines.ts";
-import { dayInWords, killedMeanwhile } from "../../reports/words/day-minutes.ts";
+import {
+  announcementText,
+  countdownLine,
+  dayQuestions,
+  dayReasons,
+  drillEndLine,
+  drillLines,
+  restoredLine,
+  whyFinished,
+} from "../../reports/words/day-lines.ts";
+import { dayInWords, killedMeanwhile } from "../../reports/words/day.ts";
 import {
   afterDrill,
   judgeDay,
@@ -12,16 +20,13 @@ import {
   type PlannedDrill,
   type SkippedFor,
 } from "../../runner/campaigns/index.ts";
-import { exitCodes, messageOf } from "../../runner/core/index.ts";
+import { exitCodes, messageOf, type Clock } from "../../runner/core/index.ts";
 import { outsideHours } from "../../runner/planning/index.ts";
-import { NobodyThere } from "./ask-go.ts";
-import { countDown } from "./count-down.ts";
-import type { DrillEnd, DrillRunner } from "./drill-runner.ts";
-import { People, StoppedBy, type PeopleInput } from "./people.ts";
-import { restoredSince } from "./restored-since.ts";
-import { watchDrill } from "./watch-drill.ts";
+import { NobodyThere, People, StoppedBy, type PeopleInput } from "./people.ts";
+import { watchDrill, type DrillEnd, type DrillRunner } from "./drill-process.ts";
+import { restoredSince } from "./report.ts";
 
-export interface ConductInput extends PeopleInput {
+interface ConductInput extends PeopleInput {
   /** For a resumed day: completed steps aren't repeated. */
   readonly journal: DayJournal;
   readonly drills: DrillRunner;
@@ -91,8 +96,7 @@ class Day {
     if (!journal.entries.some(({ type }) => type === "announcement")) await this.#announce();
     const isTold = journal.entries.some((entry) => entry.type === "decision" && entry.step === null && entry.go);
     if (gameday.tell.length > 0 && !isTold) {
-      if (!(await this.#people.ask(null, "step", dayQuestions.day)))
-        return stopped(dayReasons.noGo);
+      if (!(await this.#people.ask(null, "step", dayQuestions.day))) return stopped(dayReasons.noGo);
     }
     const toDo = [...steps.keys()].filter((step) => step >= next || postponed.includes(step));
     if (cutOff) {
@@ -135,9 +139,7 @@ class Day {
     );
     if (drills.length === 0 || unattended) return undefined;
     this.#people.isAt(null);
-    conversation.say(
-      `\n${drillLines.postponed(drills)}`,
-    );
+    conversation.say(`\n${drillLines.postponed(drills)}`);
     for (;;) {
       const typed =
         (
@@ -171,9 +173,7 @@ class Day {
     const { journal, conversation, drills, clock } = this.#input;
     const people = this.#people;
     const all = this.#started.steps.flatMap((one, index) => (one.kind === "drill" ? [index] : []));
-    conversation.say(
-      `\n${drillLines.checking(all.indexOf(step) + 1, all.length, drill)}`,
-    );
+    conversation.say(`\n${drillLines.checking(all.indexOf(step) + 1, all.length, drill)}`);
     const look = await drills.look(drill, people.stop);
     if (look.text !== "") conversation.say(look.text);
     if (look.code !== exitCodes.held) {
@@ -235,10 +235,7 @@ class Day {
       await this.#skip(step, "refused", lacks.join(" "), exitCodes.refused);
       return "skip";
     }
-    const tell = (): void =>
-      conversation.say(
-        `\n${drillLines.unapproved(lacks, command, file)}`,
-      );
+    const tell = (): void => conversation.say(`\n${drillLines.unapproved(lacks, command, file)}`);
     if (lacks.length > 0) {
       tell();
       const approved = async (stop: AbortSignal): Promise<void> => {
@@ -249,11 +246,7 @@ class Day {
           if (lacks.length > 0 && lacks.join() !== told) tell();
         }
       };
-      const pressed = await this.#people.waiting(
-        ["again", "skip"],
-        approved,
-        () => drillLines.waiting(drill.title),
-      );
+      const pressed = await this.#people.waiting(["again", "skip"], approved, () => drillLines.waiting(drill.title));
       if (pressed?.key === "skip") await this.#people.leaveOut(step, pressed);
       if (pressed) return pressed.key === "skip" ? "skip" : "again";
     }
@@ -303,8 +296,7 @@ class Day {
     conversation.say(told);
     // Its journal exists before anything is broken.
     const mayBeLeft = end.run ? end.run.open.length > 0 : end.code === null && run !== null;
-    if (mayBeLeft)
-      conversation.say(drillLines.mayBeLeft(recoverCommand(run)));
+    if (mayBeLeft) conversation.say(drillLines.mayBeLeft(recoverCommand(run)));
     return told;
   }
 
@@ -322,4 +314,25 @@ class Day {
 
 function stopped(reason: string): End {
   return { outcome: "stopped", reason };
+}
+
+/** Announcements besides each full minute, in milliseconds before the end. */
+const saidMs = [30_000, 10_000, 5_000, 4_000, 3_000, 2_000, 1_000];
+
+/**
+ * Counts down, announcing the time left each minute, and each second towards the end.
+ *
+ * @throws the reason of `stop` when that aborts
+ */
+async function countDown(forMs: number, clock: Clock, say: (leftMs: number) => void, stop: AbortSignal): Promise<void> {
+  const untilMs = clock.now() + forMs;
+  const minutes = Array.from({ length: Math.floor(forMs / 60_000) }, (_, index) => (index + 1) * 60_000).reverse();
+  const moments = [...new Set([forMs, ...minutes, ...saidMs])]
+    .filter((leftMs) => leftMs <= forMs && leftMs > 0)
+    .sort((a, b) => b - a);
+  for (const leftMs of moments) {
+    await clock.sleep(untilMs - leftMs - clock.now(), stop);
+    say(leftMs);
+  }
+  await clock.sleep(untilMs - clock.now(), stop);
 }

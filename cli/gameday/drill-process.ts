@@ -1,21 +1,67 @@
 import { join } from "node:path";
-import { dayRunOf, type DayRun, type PlannedDrill } from "../../runner/campaigns/index.ts";
+import { lineTeller, stateInWords } from "../../reports/words/live.ts";
+import { dayRunOf, type DayJournal, type DayRun, type PlannedDrill } from "../../runner/campaigns/index.ts";
 import { exitCodes } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { parseEntry } from "../../runner/journal/index.ts";
+import { parseEntry, type Entry } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { longestDrillMs } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { approvalState } from "../approval/approval-state.ts";
-import { drillWords, platformWords } from "../processes/drill-words.ts";
-import { judgedJustNow, judgedRun } from "../report/judged-run.ts";
+import { approvalState, type ApprovalState } from "../approval/approval-state.ts";
+import { follow, newProgress, type Progress } from "../live/progress.ts";
 import { planText } from "../plan/plan.ts";
 import { readPrintedPlan } from "../plan/printed-plan.ts";
+import { drillWords, platformWords } from "../processes/drill-words.ts";
 import { followProgram } from "../processes/followed-program.ts";
+import { judgedJustNow, judgedRun } from "../report/judged-run.ts";
 import { terminalColumns } from "../terminal/terminal-columns.ts";
-import type { DrillRunner } from "./drill-runner.ts";
+import type { Conversation } from "./conversation.ts";
 
-export interface DrillProcessOptions {
+/** The result of checking the platform before a drill. */
+export interface Look {
+  /** 0 when the drill may run; otherwise what it would have ended with. */
+  readonly code: number;
+  /** Why it may not, or what went wrong; empty when it may. */
+  readonly said: readonly string[];
+  /** What would be hit, for people; empty when there is no plan. */
+  readonly text: string;
+  /** The plan's id, so that exactly this plan is run. */
+  readonly hash: string;
+  /** The longest that the drill may take, in milliseconds. */
+  readonly takesMs: number;
+}
+
+/** How a drill's process ended. */
+export interface DrillEnd {
+  /** Null when it was killed. */
+  readonly code: number | null;
+  readonly signal: string | null;
+  /** The last lines of its standard error. */
+  readonly said: readonly string[];
+  /** Its run, judged from its own journal; null when it had none. */
+  readonly run: DayRun | null;
+}
+
+/** What a drill reports while it runs. */
+export interface DrillEvents {
+  onEntry(entry: Entry): void;
+  /** A line of standard error. */
+  onLine(line: string): void;
+}
+
+/** Runs the drills of a day, each by itself. */
+export interface DrillRunner {
+  /** Touches nothing. @throws the reason of `stop` when that aborts */
+  look(drill: PlannedDrill, stop: AbortSignal): Promise<Look>;
+  /** Whether a second person has approved the plan yet. */
+  approval(drill: PlannedDrill, plan: string): Promise<ApprovalState>;
+  /** Runs to the end. When `stop` aborts, asks the drill to stop and waits until it has undone its faults. */
+  run(drill: PlannedDrill, plan: string, events: DrillEvents, stop: AbortSignal): Promise<DrillEnd>;
+  /** What is known of a run from its journal; null when nothing is. */
+  judged(run: string): Promise<DayRun | null>;
+}
+
+interface DrillProcessOptions {
   /** This program: Node, and the file that it runs. */
   readonly program: readonly string[];
   readonly platform: { readonly env?: string; readonly lab?: string };
@@ -108,4 +154,66 @@ export function judgedIn(out: string): DrillRunner["judged"] {
 
 function keptOf(run: JudgedRun | undefined): DayRun | null {
   return run ? dayRunOf(run) : null;
+}
+
+/** A drill that is followed. */
+interface WatchedDrill {
+  readonly events: DrillEvents;
+  /** The name of its run, once it is known. */
+  run(): string | null;
+  /** Its current status in a few words: what is broken, and since when. @param wallMs UTC, milliseconds since 1970 */
+  state(wallMs: number): string;
+  /** Resolves when what it said is in the day's journal. @throws ExpectedError when that can't be written */
+  written(): Promise<void>;
+}
+
+/**
+ * Shows what a drill does as it does it, and keeps in the day's journal which run it is and when it first broke
+ * something.
+ *
+ * @param began called with the start of the run's clock, in milliseconds since 1970
+ */
+export function watchDrill(
+  step: number,
+  journal: DayJournal,
+  conversation: Conversation,
+  began: (originMs: number) => void,
+): WatchedDrill {
+  const progress = newProgress();
+  const tellLine = lineTeller("time");
+  const writing: Promise<void>[] = [];
+  let run: string | null = null;
+  let brokeAtMs: number | null = null;
+  const keep = (written: Promise<void>): void => {
+    writing.push(written);
+    // Reported by written(); until then nobody handles it.
+    written.catch(() => undefined);
+  };
+  return {
+    events: {
+      onEntry(entry) {
+        if (entry.type === "run.started") {
+          run = entry.run;
+          began(Date.parse(entry.at) - entry.t);
+          keep(journal.append("drill.running", { step, run }));
+        }
+        if (entry.type === "fault.intent" && progress.firstFaultMs === undefined)
+          keep(journal.append("drill.broke", { step, faultAt: entry.at, says: entry.says }));
+        if (entry.type === "fault.intent") brokeAtMs ??= Date.parse(entry.at);
+        follow(progress, entry);
+        const line = tellLine(entry, progress.firstFaultMs);
+        if (line !== undefined) conversation.say(line);
+      },
+      onLine: (line) => conversation.say(line),
+    },
+    run: () => run,
+    state: (wallMs) => stateOf(progress, brokeAtMs === null ? null : Math.max(0, wallMs - brokeAtMs)),
+    written: async () => void (await Promise.all(writing)),
+  };
+}
+
+function stateOf({ faults, missing }: Progress, sinceMs: number | null): string {
+  // Names only, not what was done to them: what comes next shares the line.
+  const inPlace = [...faults].filter(([, { stays, state }]) => stays && state !== "undone").map(([id]) => id);
+  return stateInWords(sinceMs, inPlace, [...missing.keys()]);
 }

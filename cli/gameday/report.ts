@@ -1,10 +1,16 @@
-import { dirname, resolve } from "node:path";
-import { dayInWords } from "../../reports/words/day-minutes.ts";
-import { judgeDay, readDay } from "../../runner/campaigns/index.ts";
-import { closingText } from "./closing-text.ts";
-import { judgedIn } from "./drill-process.ts";
-import { restoredSince } from "./restored-since.ts";
-import { writeDay } from "./write-day.ts";
+import { constants, lstatSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { dayHtml } from "../../reports/gameday/html.ts";
+import { dayMarkdown } from "../../reports/gameday/markdown.ts";
+import { closingLines } from "../../reports/words/day-lines.ts";
+import { dayInWords, keptFrom } from "../../reports/words/day.ts";
+import { judgeDay, readDay, type DayBodies, type DayEntry, type JudgedDay } from "../../runner/campaigns/index.ts";
+import { messageOf, replaceFile } from "../../runner/core/index.ts";
+import type { WrittenReports } from "../report/write-reports.ts";
+import { shellWords } from "../terminal/shell-words.ts";
+import { visibleLines } from "../terminal/visible-lines.ts";
+import { judgedIn, type DrillRunner } from "./drill-process.ts";
 
 /**
  * `firedrill gameday report`: prints a day's result from its journal, and rewrites its reports.
@@ -24,4 +30,64 @@ export async function gamedayReportCommand(folder: string): Promise<number> {
   process.stdout.write(closingText(day, folder, paths));
   for (const failure of failures) process.stderr.write(`${failure}\n`);
   return day.exitCode;
+}
+
+/**
+ * The short text that a day ends with, and where the rest is. Ends in a newline.
+ *
+ * @param folder of the day
+ */
+export function closingText(day: JudgedDay, folder: string, paths: readonly string[]): string {
+  const lines = ["", ...closingLines(day, shellWords(["firedrill", "gameday", "run", "--resume", folder])), ...paths];
+  return `${visibleLines(lines.join("\n"))}\n`;
+}
+
+/**
+ * Writes `report.html` and `report.md` of a day. What people have filled in at the end of a `report.md` that is there
+ * is kept. A file that can't be written doesn't hold up the other.
+ *
+ * @param folder of the day
+ */
+export async function writeDay(folder: string, day: JudgedDay): Promise<WrittenReports> {
+  const paths: string[] = [];
+  const failures: string[] = [];
+  const write = async (extension: string, text: () => Promise<string>): Promise<void> => {
+    const path = join(folder, `report.${extension}`);
+    try {
+      replaceFile(path, await text());
+      paths.push(path);
+    } catch (error) {
+      failures.push(`${path} could not be written: ${messageOf(error)}`);
+    }
+  };
+  await write("html", async () => dayHtml(day));
+  await write("md", async () => dayMarkdown(day, await filledIn(join(folder, "report.md"))));
+  return { paths, failures };
+}
+
+/** What people have written below the marker line; undefined if there is no report yet. */
+async function filledIn(path: string): Promise<string | undefined> {
+  if (!lstatSync(path, { throwIfNoEntry: false })?.isFile()) return undefined;
+  const text = await readFile(path, { encoding: "utf8", flag: constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) });
+  const at = text.indexOf(`${keptFrom}\n`);
+  return at === -1 ? undefined : text.slice(at + keptFrom.length + 1);
+}
+
+/**
+ * Drills that may have left something broken when they ended, and of which nothing is left by now: `firedrill recover`
+ * or the watchdog has restored it since.
+ *
+ * @param judged what the run's own journal says today
+ */
+export async function restoredSince(
+  entries: readonly DayEntry[],
+  judged: DrillRunner["judged"],
+): Promise<DayBodies["drill.restored"][]> {
+  const { steps } = entries[0] as DayEntry & { type: "day.started" };
+  const restored: DayBodies["drill.restored"][] = [];
+  for (const { planned, runId, mayBeLeft } of judgeDay(entries).drills) {
+    const run = mayBeLeft && runId !== null ? await judged(runId) : null;
+    if (run?.open.length === 0) restored.push({ step: steps.indexOf(planned), run });
+  }
+  return restored;
 }

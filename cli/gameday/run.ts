@@ -1,7 +1,6 @@
 import { dirname, join, relative, resolve } from "node:path";
-import { openingText } from "../../reports/words/announcement.ts";
-import { dayReasons } from "../../reports/words/day-lines.ts";
-import { dayInWords } from "../../reports/words/day-minutes.ts";
+import { dayReasons, openingText } from "../../reports/words/day-lines.ts";
+import { dayInWords } from "../../reports/words/day.ts";
 import {
   dayFileName,
   dayVersion,
@@ -29,13 +28,12 @@ import { version } from "../version.js";
 import { noteOwnRecord } from "../trust/agreements.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 import { userAtHost } from "../run/who-runs.ts";
-import { closingText } from "./closing-text.ts";
+import { closingText, writeDay } from "./report.ts";
 import { conduct } from "./conduct.ts";
 import { monologue, onTerminal } from "./conversation.ts";
 import { drillProcesses } from "./drill-process.ts";
 import { drillsOf, scenarioOf } from "./drills.ts";
 import { namedOptions, platformOfDay } from "./platform.ts";
-import { writeDay } from "./write-day.ts";
 
 export interface GamedayRunOptions {
   readonly env?: string;

@@ -46,7 +46,7 @@ export async function compareCommand(
 
 function printed(comparisons: readonly RunsComparison[], format: string): string {
   const drills = comparisons.map((one) => ({ ...one, notes: one.notes.map(comparisonNote) }));
- const [first, ...others] = drills;
+  const [first, ...others] = drills;
   if (format === "json")
     return `${visibleLines(JSON.stringify({ schemaVersion: 1, ...(others.length === 0 ? first : { drills }) }, null, 2))}\n`;
   const columns = terminalColumns(process.stdout);

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import type { ChalkInstance } from "chalk";
-import { allBack, elapsedInWords, lastSeenInWords, phaseInWords } from "../../reports/words/live-state.ts";
+import { allBack, elapsedInWords, lastSeenInWords, phaseInWords } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { recentMs, type Progress, type StreamProgress } from "./progress.ts";
 

@@ -1,4 +1,4 @@
-import type { Turn } from "../../reports/words/live-lines.ts";
+import type { Turn } from "../../reports/words/live.ts";
 import type { Entry } from "../../runner/journal/index.ts";
 
 /** A shorter good spell between two bad answers doesn't end an outage: a flapping service is reported once. */

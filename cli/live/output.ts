@@ -1,4 +1,4 @@
-import { lineTeller, turnLine } from "../../reports/words/live-lines.ts";
+import { lineTeller, turnLine } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { hashedLines, type Entry } from "../../runner/journal/index.ts";
 import { outageTeller } from "./outages.ts";

@@ -1,4 +1,4 @@
-import type { LastSeen } from "../../reports/words/live-state.ts";
+import type { LastSeen } from "../../reports/words/live.ts";
 import type { Target } from "../../runner/core/index.ts";
 import type { Entry, Milestone, PhaseName, RawObservation } from "../../runner/journal/index.ts";
 import { breaksNothing } from "../../runner/judging/index.ts";

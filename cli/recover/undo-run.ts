@@ -1,4 +1,4 @@
-import { noticeWords } from "../../reports/words/notices.ts";
+import { noticeWords } from "../../reports/words/live.ts";
 import { messageOf, realClock } from "../../runner/core/index.ts";
 import { keepReceipt, signEnd } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";

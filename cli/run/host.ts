@@ -1,5 +1,5 @@
-import { journalWords } from "../../reports/words/journal.ts";
-import { noticeWords } from "../../reports/words/notices.ts";
+import { journalWords } from "../../reports/words/endings.ts";
+import { noticeWords } from "../../reports/words/live.ts";
 import { inWords } from "../../reports/words/report.ts";
 import type { Host } from "../../runner/execution/index.ts";
 import { ownPlace } from "../platform/own-place.ts";

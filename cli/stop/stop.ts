@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { ActNames } from "../../reports/words/act-names.ts";
+import { ActNames } from "../../reports/words/live.ts";
 import { exitCodes, ExpectedError, realClock, type ExitCode } from "../../runner/core/index.ts";
 import { journalFileName, readJournal } from "../../runner/journal/index.ts";
 import {

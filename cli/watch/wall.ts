@@ -1,6 +1,6 @@
 import { inWords } from "../../reports/words/report.ts";
 import { chartsMarkup, nextLimit, nowMarkup, phaseWord, slosMarkup, type WallState } from "../../reports/wall/wall.ts";
-import { lastSeenInWords } from "../../reports/words/live-state.ts";
+import { lastSeenInWords } from "../../reports/words/live.ts";
 import { roughTime, type Clock } from "../../runner/core/index.ts";
 import type { Entry, Followed } from "../../runner/journal/index.ts";
 import { judge, type JudgedRun, type JudgeOptions } from "../../runner/judging/index.ts";

@@ -1,5 +1,5 @@
 import type { Evidence } from "../../runner/campaigns/index.ts";
-import { csvLine, csvText } from "../words/csv-cells.ts";
+import { csvLine, csvText } from "../words/untrusted.ts";
 import { weaknessLines } from "../words/differences.ts";
 import { approvedBy, drillFileOf, ranBy, recordOf } from "./words.ts";
 

@@ -2,7 +2,7 @@ import type { Comparison, Forecast, Risk, ServiceForecast } from "../../runner/f
 import { document, section } from "../page/document.ts";
 import { figures, html, name, type Content, type Markup } from "../page/markup.ts";
 import { rowHead, tableHead } from "../page/tables.ts";
-import { cut } from "../words/lists.ts";
+import { cut } from "../words/sentences.ts";
 import { utcOf } from "../words/times.ts";
 import { failuresOf, type Failure, type Told } from "./failures.ts";
 import { mapOf } from "./map.ts";

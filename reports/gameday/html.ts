@@ -20,7 +20,7 @@ import {
   momentTime,
   reportLink,
 } from "../words/day.ts";
-import { cut } from "../words/lists.ts";
+import { cut } from "../words/sentences.ts";
 import { nothing } from "../words/times.ts";
 
 /** Long days are cut here; the day's journal has all of it. */

@@ -18,7 +18,7 @@ import {
   momentTime,
   reportLink,
 } from "../words/day.ts";
-import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/markdown.ts";
+import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/untrusted.ts";
 import { nothing } from "../words/times.ts";
 import { signs } from "../words/verdicts.ts";
 

@@ -1,8 +1,7 @@
 import type { EndedRun, GateResult, Place } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { grownInWords } from "../words/differences.ts";
-import { code, escaped } from "../words/markdown.ts";
-import { visible } from "../words/untrusted.ts";
+import { code, escaped, visible } from "../words/untrusted.ts";
 import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from "./words.ts";
 import { trackedName } from "../words/slos.ts";
 

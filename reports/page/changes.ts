@@ -1,7 +1,7 @@
 import { count } from "../../runner/core/counts.ts";
 import type { JudgedChange } from "../../runner/judging/index.ts";
-import { callOf, purposeOf } from "../words/changes.ts";
-import { cut } from "../words/lists.ts";
+import { callOf, purposeOf } from "../words/events.ts";
+import { cut } from "../words/sentences.ts";
 import { moment, nothing } from "../words/times.ts";
 import { html, name, type Markup } from "./markup.ts";
 import { cell, rowHead, tableHead } from "./tables.ts";

@@ -1,6 +1,6 @@
 import { count } from "../../runner/core/counts.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { cut } from "../words/lists.ts";
+import { cut } from "../words/sentences.ts";
 import { moment } from "../words/times.ts";
 import type { LaneReading } from "./browser/readings.ts";
 import { html, name, type Markup } from "./markup.ts";

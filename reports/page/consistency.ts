@@ -1,5 +1,5 @@
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { consistencyInWords, counterexamples } from "../words/consistency.ts";
+import { consistencyInWords, counterexamples } from "../words/findings.ts";
 import { counterexampleDrawing } from "./counterexample.ts";
 import { section } from "./document.ts";
 import { html, name, type Markup } from "./markup.ts";

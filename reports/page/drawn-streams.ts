@@ -1,5 +1,5 @@
 import type { JudgedProbe, JudgedStream } from "../../runner/judging/index.ts";
-import { cut } from "../words/lists.ts";
+import { cut } from "../words/sentences.ts";
 import { longestOutage } from "../words/verdicts.ts";
 
 /** How many lanes of one probe a page can hold and stay readable. */

@@ -1,6 +1,6 @@
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedStream, Outage } from "../../runner/judging/index.ts";
-import { cut } from "../words/lists.ts";
+import { cut } from "../words/sentences.ts";
 import { moment, momentWithError, outageLength } from "../words/times.ts";
 import { percent, type Axis } from "./axis.ts";
 import { html, type Content, type Markup } from "./markup.ts";

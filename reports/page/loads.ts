@@ -1,7 +1,7 @@
 import { count } from "../../runner/core/counts.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { cut } from "../words/lists.ts";
-import { loadCells, loadHeads, shadowsInWords } from "../words/loads.ts";
+import { cut } from "../words/sentences.ts";
+import { loadCells, loadHeads, shadowsInWords } from "../words/requests.ts";
 import { html, name, type Markup } from "./markup.ts";
 import { cell, rowHead, tableHead } from "./tables.ts";
 

@@ -1,8 +1,8 @@
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, MeasuredWork } from "../../runner/judging/index.ts";
-import { cut } from "../words/lists.ts";
-import { endOfWork, outputOf, outagesByStep, type OutputLine } from "../words/measured-work.ts";
+import { cut } from "../words/sentences.ts";
+import { endOfWork, outputOf, outagesByStep, type OutputLine } from "../words/events.ts";
 import { moment } from "../words/times.ts";
 import { percent, type Axis } from "./axis.ts";
 import { timeLink } from "./browser/instants.ts";

@@ -7,12 +7,10 @@ import type {
   MeasuredWork,
   RequestSlice,
 } from "../../runner/judging/index.ts";
-import { cut } from "../words/lists.ts";
-import { outputOf, phaseCalled } from "../words/measured-work.ts";
-import { loadName } from "../words/requests.ts";
-import { firstLabel } from "../words/targets.ts";
+import { cut, firstLabel } from "../words/sentences.ts";
+import { outputOf, phaseCalled } from "../words/events.ts";
+import { loadName, totalRequests } from "../words/requests.ts";
 import { zeroTimeOf } from "../words/times.ts";
-import { totalRequests } from "../words/total-requests.ts";
 import { visible } from "../words/untrusted.ts";
 import type { LaneReading, Readings } from "./browser/readings.ts";
 import { drawnStreams, withoutPrefix } from "./drawn-streams.ts";

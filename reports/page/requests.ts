@@ -1,7 +1,7 @@
 import { count } from "../../runner/core/counts.ts";
 import type { JudgedLoad, JudgedRun, JudgedSlo, JudgedStream } from "../../runner/judging/index.ts";
-import { cut } from "../words/lists.ts";
-import type { TotalRequests } from "../words/total-requests.ts";
+import { cut } from "../words/sentences.ts";
+import type { TotalRequests } from "../words/requests.ts";
 import { failureLane } from "./failures.ts";
 import { heatLane } from "./heat-map.ts";
 import type { View } from "./lanes.ts";

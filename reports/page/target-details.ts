@@ -2,7 +2,7 @@ import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, Recovery } from "../../runner/judging/index.ts";
 import type { RunEvent } from "../words/events.ts";
-import { cut } from "../words/lists.ts";
+import { cut } from "../words/sentences.ts";
 import { recoveryName } from "../words/recoveries.ts";
 import { clock, middle, moment, nothing } from "../words/times.ts";
 import { timeLink } from "./browser/instants.ts";

@@ -10,11 +10,9 @@ import { time } from "../../runner/core/durations.ts";
 import { measuredTime } from "../../runner/core/figures.ts";
 import { sentenceLines, tableLines } from "../words/columns.ts";
 import { comparisonNote, differenceInWords, grownInWords } from "../words/differences.ts";
-import { escaped, fitting, table } from "../words/markdown.ts";
-import { scoreText } from "../words/scores.ts";
+import { escaped, fitting, table, visible } from "../words/untrusted.ts";
+import { scoreText, signs } from "../words/verdicts.ts";
 import { nothing } from "../words/times.ts";
-import { visible } from "../words/untrusted.ts";
-import { signs } from "../words/verdicts.ts";
 
 const mostBytes = { rows: 50_000, notes: 4_000 };
 

@@ -3,11 +3,10 @@ import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
-import { scoreText } from "../words/scores.ts";
+import { scoreText, signs } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { backAfter } from "../words/trends.ts";
+import { backAfter } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
-import { signs } from "../words/verdicts.ts";
 
 const runningWord = "… running";
 /** What a narrow terminal has below each run. */

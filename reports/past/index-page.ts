@@ -5,9 +5,9 @@ import { document, section } from "../page/document.ts";
 import { figures, html, name, type Markup } from "../page/markup.ts";
 import { cell, rowHead, tableHead } from "../page/tables.ts";
 import { sign } from "../page/verdict.ts";
-import { scoreText } from "../words/scores.ts";
+import { scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { backAfter } from "../words/trends.ts";
+import { backAfter } from "../words/differences.ts";
 
 /**
  * The page over a folder of runs, which lies in that folder: its links are relative, so that it works from disk and

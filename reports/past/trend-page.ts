@@ -8,7 +8,7 @@ import { figures, html, name, type Markup } from "../page/markup.ts";
 import { cell, rowHead, tableHead } from "../page/tables.ts";
 import { sign } from "../page/verdict.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { trendChange, summedTime } from "../words/trends.ts";
+import { trendChange, summedTime } from "../words/differences.ts";
 
 const box = { width: 900, height: 200, left: 70, right: 20, top: 12, bottom: 26 } as const;
 

@@ -4,7 +4,7 @@ import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { sentenceLines, tableLines, titleLines } from "../words/columns.ts";
 import { utcOf } from "../words/times.ts";
-import { trendChange, summedTime } from "../words/trends.ts";
+import { trendChange, summedTime } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
 import { signs } from "../words/verdicts.ts";
 

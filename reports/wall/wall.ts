@@ -5,7 +5,7 @@ import { axisOf } from "../page/axis.ts";
 import { html, name, type Markup } from "../page/markup.ts";
 import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";
-import { cut } from "../words/lists.ts";
+import { cut } from "../words/sentences.ts";
 
 /** What a run is at. Times are those of its clock, in milliseconds. */
 export interface WallState {

@@ -1,9 +1,62 @@
 import { count } from "../../runner/core/counts.ts";
-import { time } from "../../runner/core/durations.ts";
-import type { Absence, Ending, Trouble } from "../../runner/journal/index.ts";
-import type { RunFacts } from "../../runner/judging/index.ts";
+import { roughTime, time } from "../../runner/core/durations.ts";
+import type { Absence, Ending, JournalWords, Trouble } from "../../runner/journal/index.ts";
+import type { NoteFact, RunFacts } from "../../runner/judging/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
 import { aside, because, clauses, firstClauses } from "./sentences.ts";
-import { watchedByKind } from "./watched.ts";
+
+/** How to speak of what a kind of probe watches. A probe's own name is only ever a label. */
+export interface Watched {
+  /** Goes on with `for 1.2 s`. */
+  readonly failed: string;
+  /** Goes on with `3 min after the fault`. */
+  readonly still: string;
+  /** That nothing went wrong. Only kinds that show what users notice have it. */
+  readonly fine?: string;
+}
+
+export const stateOf = (who: string, how: string): Watched => ({
+  failed: `${who} ${how}`,
+  still: `${who} still ${how}`,
+});
+
+const kinds: Readonly<Record<string, Watched>> = {
+  "asg-capacity": stateOf("groups were", "below capacity"),
+  "audit-trail": stateOf("changes were", "missing from the audit log"),
+  "consumer-lag": stateOf("consumers were", "behind"),
+  endpoints: stateOf("Services were", "short of endpoints"),
+  "etcd-durability": stateOf("acknowledged writes were", "missing"),
+  "etcd-hash": { failed: "etcd's members held different data", still: "etcd's members still held different data" },
+  "etcd-members": stateOf("members were", "down"),
+  "etcd-quorum": stateOf("etcd was", "without a quorum"),
+  "etcd-reachable": stateOf("members were", "unreachable"),
+  "etcd-write": { failed: "writes failed", still: "writes were still failing", fine: "no write failed" },
+  events: { ...stateOf("events were", "held up"), fine: "events kept flowing" },
+  http: { failed: "requests failed", still: "requests were still failing", fine: "no request failed" },
+  "instances-running": stateOf("machines were", "missing"),
+  "kube-api": { ...stateOf("the API was", "down"), fine: "the API stayed up" },
+  "nodes-ready": stateOf("nodes were", "missing"),
+  "pods-gone": stateOf("pods were", "stuck terminating"),
+  "pods-ready": stateOf("pods were", "not ready"),
+  "policy-unchanged": stateOf("access rules were", "different from before"),
+  separated: {
+    failed: "connections got through",
+    still: "connections still got through",
+    fine: "no forbidden connection got through",
+  },
+  "targets-healthy": stateOf("target groups were", "short of healthy targets"),
+  "turned-away": {
+    failed: "the firewall handled requests wrongly",
+    still: "the firewall still handled requests wrongly",
+  },
+  "volumes-attached": stateOf("volumes were", "detached"),
+  "workload-available": stateOf("replicas were", "unavailable"),
+};
+
+/** Undefined for a kind that may watch anything, such as a query. */
+export function watchedByKind(kind: string): Watched | undefined {
+  return Object.hasOwn(kinds, kind) ? kinds[kind] : undefined;
+}
 
 /** From the facts, or as it was recorded where a journal has only the text. */
 export function reasonOfEnd({ ending, outcomeReason }: RunFacts["run"]): string {
@@ -11,7 +64,7 @@ export function reasonOfEnd({ ending, outcomeReason }: RunFacts["run"]): string 
 }
 
 /** Why a run ended, in one line. */
-export function endingInWords(ending: Ending): string {
+function endingInWords(ending: Ending): string {
   const { gist, details } = partsOfEnding(ending);
   return `${gist}${because(details)}`;
 }
@@ -101,3 +154,85 @@ export function absenceInWords(absence: Absence): string {
       return `the platform couldn't be checked${aside(absence.why)}`;
   }
 }
+
+/** @param calls of the run, if the note may be about them */
+export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
+  switch (note.code) {
+    case "recorded":
+      return note.text;
+    case "output":
+      return `command: ${note.text}`;
+    case "warning":
+      return `warning: ${note.text}`;
+    case "protected":
+      return `environment ${note.environment} is protected, and --allow-protected was given; the command that repeats this run leaves that flag out, as it has to be typed each time`;
+    case "partial-baseline":
+      return `measuring the remaining probes, though there was ${endingInWords({ ...note, code: "no-baseline" })}`;
+    case "lagging":
+      return `answers from probe ${note.stream} lag by up to ${time(note.delayMs)}, so the run waits that much longer for recovery`;
+    case "time-limit":
+      return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
+    case "waiting":
+      return `the probes are good, but not everything that was hit is back: ${firstClauses(note.absent.map(absenceInWords))}`;
+    case "slept":
+      return `firedrill's machine slept for ${roughTime(note.forMs)}: nothing is known about that time, and it counts towards every deadline`;
+    case "clock-set":
+      return `the clock of firedrill's machine was set ${note.byMs > 0 ? "ahead" : "back"} by ${roughTime(Math.abs(note.byMs))}: durations are not affected, and times of day in the report follow the clock as it was at the start`;
+    case "not-watched":
+      return `${{ machines: "machines", cluster: "the targets in Kubernetes", pod: `pod ${note.name}`, fault: `the progress of fault ${note.name}` }[note.what]} can't be watched: ${note.why}`;
+    case "unreadable":
+      return `${note.what} could not be read: ${note.why}`;
+    case "leases-denied":
+      return `the age of the nodes' reports is unknown: these credentials may not watch leases in ${note.namespace}`;
+    case "job-denied":
+      return `job/${note.name} in ${note.namespace} has lost a pod and may have given up, but these credentials may not get jobs; check with: kubectl -n ${quoted(note.namespace)} get job ${quoted(note.name)}`;
+    case "refresh-unchecked":
+      return `couldn't check whether an instance refresh has failed: ${note.why ?? "these credentials lack autoscaling:DescribeInstanceRefreshes"}`;
+    case "undo-error":
+      return `undo of ${note.fault}: ${note.why}`;
+    case "close-error":
+      return `a probe did not close cleanly: ${note.why}`;
+    case "stop-condition":
+      return `stop condition: ${note.because ? endingInWords(note.because) : note.reason}`;
+    case "undelivered":
+      return `${note.to} could not be notified of ${note.about === "broken" ? "what is not undone" : `the ${note.about}`}: ${note.why}`;
+    case "stalls":
+      return `firedrill itself stalled and could not observe: ${count(note.times, "time")}, ${time(note.longestMs)} at the longest, ${time(note.totalMs)} in all`;
+    case "calls": {
+      const actions = Object.entries(calls!.byAction).sort((a, b) => b[1] - a[1]);
+      return `${count(
+        actions.reduce((total, [, made]) => total + made, 0),
+        "call",
+      )} to AWS, ${calls!.mostInASecond} in the busiest second: ${actions.map(([action, made]) => `${action} ${made}`).join(", ")}`;
+    }
+    case "unsent":
+      return `load ${note.load}, endpoint ${note.endpoint}${note.copiedTo === undefined ? "" : `, its copy to ${note.copiedTo}`}: ${note.unsent} of ${count(note.of, "request")} were not sent, as firedrill could not keep up: the platform got less load than the drill says`;
+    case "gap":
+      return `the journal has a gap: entry ${note.entry} comes after entry ${note.after}`;
+    case "repeated":
+      return `the journal has ${count(note.entries, "entry", "entries")} twice: each counts once`;
+    case "newer-format":
+      return `this journal has format ${note.version}; this firedrill knows up to ${note.known}`;
+    case "unknown-type":
+      return `entries of type ${note.type} were left out: this firedrill doesn't know them`;
+    case "unfinished":
+      return "the journal stops here: the run did not end";
+  }
+}
+
+/** What a run writes into its journal beside its facts. */
+export const journalWords: JournalWords = {
+  ending: endingInWords,
+  absence: absenceInWords,
+  note: (fact) => noteInWords(fact),
+  measuring: (forMs) => `nothing is broken by firedrill: it measures for ${time(forMs)} while others work`,
+  noEffect: ({ target = "it", saw = `nothing was seen of ${target}`, failure }) =>
+    failure ? `${saw}, and then it could not be checked: ${failure}` : saw,
+  difference(found) {
+    if (found.code === "status") return `status ${found.statuses[0]}, and ${found.statuses[1]} from the shadow`;
+    if (found.code === "masked") return "body, in a part that is masked as a secret";
+    const { index, excerpts } = found;
+    const where = index === undefined ? "body" : `body from character ${index + 1} on`;
+    return excerpts ? `${where}: “${excerpts[0]}”, and “${excerpts[1]}” from the shadow` : where;
+  },
+};

@@ -6,8 +6,9 @@ import type {
   Violation,
 } from "../../runner/consistency/index.ts";
 import { count } from "../../runner/core/counts.ts";
+import { time } from "../../runner/core/durations.ts";
 import { listedInProse } from "../../runner/core/lists.ts";
-import type { JudgedFinding } from "../../runner/judging/index.ts";
+import type { Cause, JudgedCounterexample, JudgedFinding, JudgedRun } from "../../runner/judging/index.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 
 /** What a consistency check found, with its words. */
@@ -170,4 +171,92 @@ function named({ text, client, line }: NamedOperation): string {
 
 function onKey(key: string): string {
   return key === "" ? "" : `key ${JSON.stringify(key)}: `;
+}
+
+/** What was found of a probe's history and what recording it has cost the cluster, each in one sentence. */
+export function consistencyInWords({ findings, cost }: NonNullable<JudgedRun["consistency"]>[number]): {
+  readonly verdict: string;
+  readonly cost: string | null;
+} {
+  const told = findings.filter(({ verdict }) => verdict !== "held");
+  const verdict =
+    told.length === 0
+      ? `consistent: ${count(findings.length, "check")} held`
+      : told.map(({ check, verdict: value, says }) => `${check} ${value}: ${says}`).join("; ");
+  if (!cost) return { verdict, cost: null };
+  const { operations, ok, failed, ambiguous, writesPerSecond, operationsPerSecond, latency, writes } = cost;
+  const took = latency ? `; answers took ${time(latency.p50)} (p50), ${time(latency.p99)} (p99)` : "";
+  const added = writes
+    ? `; a write took ${time(writes.aloneMs)} before, ${time(writes.besideMs)} beside it until the first fault (p50)`
+    : "";
+  return {
+    verdict,
+    cost: `${count(operations, "operation")} (${ok} ok, ${failed} failed, ${ambiguous} without an answer), ${operationsPerSecond}/s, of them ${writesPerSecond} writes/s${took}${added}`,
+  };
+}
+
+/** The counterexamples of a run, with what they belong to. */
+export function counterexamples(
+  run: JudgedRun,
+): readonly { readonly probe: string; readonly check: string; readonly shown: JudgedCounterexample }[] {
+  return (run.consistency ?? []).flatMap(({ probe, findings }) =>
+    findings.flatMap(({ check, counterexample }) => (counterexample ? [{ probe, check, shown: counterexample }] : [])),
+  );
+}
+
+/** The few operations of a counterexample, a line each. */
+export function operationLines({ operations }: JudgedCounterexample): readonly string[] {
+  return operations.map(({ client, callMs, returnMs, text, impossible, line }) => {
+    const when = returnMs === null ? `${callMs} …` : `${callMs} … ${returnMs}`;
+    return `${impossible ? ">" : " "} client ${client}  ${when}  ${text}${line > 0 ? `  (line ${line})` : ""}`;
+  });
+}
+
+/** What was behind a verdict, as a clause; the platform's own words are in quotes. */
+export function causeInWords(cause: Cause): string {
+  const others = "others" in cause ? cause.others : 0;
+  return clauses(mainCause(cause), others > 0 && `${count(others, "more target")} had a similar problem`);
+}
+
+function mainCause(cause: Cause): string {
+  const targets = "targets" in cause ? cause.targets : [];
+  const who = listedInProse(targets.toSorted((a, b) => a.localeCompare(b, "en", { numeric: true })));
+  const by = (one: string, several: string): string => (targets.length === 1 ? one : several);
+  switch (cause.code) {
+    case "wrong-member":
+      return blameInWords(cause);
+    case "etcd-alarm": {
+      const why =
+        cause.fault !== undefined
+          ? `fault ${cause.fault} raised its ${cause.alarm} alarm`
+          : `${cause.alarm === "NOSPACE" ? "it ran out of space" : "its members hold different data"} (alarm ${cause.alarm})`;
+      return `etcd refused writes because ${why}: “etcdserver: ${cause.message}”`;
+    }
+    case "pod-waits":
+      return `${by("pod", "pods")} ${who} couldn't start: “${cause.why}”`;
+    case "pod-kept":
+      return `${by("pod", "pods")} ${who} couldn't be deleted, held by the finalizer ${cause.finalizers.join(", ")}`;
+    case "launch-refused":
+      return `no replacement could be launched for ${who}: “${cause.why}”`;
+    case "machine-gone":
+      return cause.state === "terminated"
+        ? `no replacement was launched for ${who}`
+        : `EC2 still reports ${who} as “${cause.state}”`;
+    case "volume-gone":
+      return `the ${by("volume", "volumes")} of ${who} ${by("is", "are")} not attached: EC2 reports ${by("it", "them")} as “${cause.state}”`;
+    case "still-cut-off":
+      return `the fault was undone, but ${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer` : `zone ${cause.zone} is still cut off: no answer from ${who}`}`;
+    case "member-down": {
+      const why = cause.keepsCrashing
+        ? "it exits after every start, as it does on an empty disk; see its log"
+        : `“${cause.why}”`;
+      return `etcd does not come up on ${who}, though ${by("the machine is running with its disk", "the machines are running with their disks")}: ${why}`;
+    }
+    case "stuck":
+      return `the recovery of ${who} ${cause.after === "fault" ? "never reached" : `got to “${cause.after}”, but not to`} “${cause.before}”`;
+    case "too-late":
+      return cause.slowest
+        ? `the slowest step was “${cause.slowest.step}” for ${cause.slowest.target}, at ${time(cause.slowest.tookMs)}`
+        : `the limit is ${time(cause.limitMs)}`;
+  }
 }

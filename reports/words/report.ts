@@ -1,11 +1,10 @@
 import type { JudgedRun, RunFacts } from "../../runner/judging/index.ts";
-import { reasonOfEnd } from "./endings.ts";
+import { noteInWords, reasonOfEnd } from "./endings.ts";
 import { faultInWords } from "./faults.ts";
 import { findingInWords } from "./findings.ts";
 import { headlineOf } from "./headline.ts";
-import { noteInWords } from "./notes.ts";
 import { recoveryInWords } from "./recoveries.ts";
-import { scoreInWords } from "./scores.ts";
+import { scoreInWords } from "./verdicts.ts";
 import { sloInWords } from "./slos.ts";
 
 /** The report of a run: what the judge has found, and beside each fact its words. Every format is made from this. */

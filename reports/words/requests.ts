@@ -1,8 +1,15 @@
+import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { LatencySummary } from "../../runner/core/index.ts";
-import type { JudgedLoad, JudgedProbe, JudgedRun, JudgedStream, RequestSlice } from "../../runner/judging/index.ts";
+import type {
+  JudgedLoad,
+  JudgedProbe,
+  JudgedRun,
+  JudgedStream,
+  LatencySlice,
+  RequestSlice,
+} from "../../runner/judging/index.ts";
 import { nothing } from "./times.ts";
-import { totalRequests, type TotalRequests } from "./total-requests.ts";
 
 type Row = readonly [whose: string, stands: string, rate: string, latency: string, failed: string];
 
@@ -96,4 +103,153 @@ export function percentiles(latency: LatencySummary | null): string {
 
 function sum(counts: Readonly<Record<string, number>>): number {
   return Object.values(counts).reduce((total, count) => total + count, 0);
+}
+
+export interface TotalRequests {
+  /** Such as `pay, all 6`. */
+  readonly name: string;
+  readonly good: number;
+  readonly bad: number;
+  readonly unknown: number;
+  /** Those of each stream. */
+  readonly outages: JudgedStream["outages"];
+  /** How many failed how, most frequent first. */
+  readonly reasons: JudgedStream["reasons"];
+  readonly slices: readonly RequestSlice[];
+  /** In slices; each percentile is the tightest upper bound that the buckets allow. */
+  readonly latencies: readonly LatencySlice[];
+  /** The same of all slices together; null when no request succeeded. */
+  readonly latency: LatencySlice | null;
+}
+
+/**
+ * The requests of all streams of a probe that are alike, such as those from several nodes; null where there is one, or
+ * none counts requests.
+ */
+export function totalRequests({ name, streams }: JudgedProbe): TotalRequests | null {
+  const counted = streams.flatMap(({ requests }) => (requests ? [requests] : []));
+  if (streams.length < 2 || counted.length < streams.length) return null;
+  const slices = together(counted.map((one) => one.slices));
+  const sum = (of: "good" | "bad" | "unknown"): number => streams.reduce((total, stream) => total + stream[of], 0);
+  const reasons = added(streams.flatMap((stream) => stream.reasons.map(({ why, count }) => [why, count] as const)));
+  const slowest = (fromMs: number, toMs: number): number =>
+    Math.max(
+      0,
+      ...streams.flatMap(({ latency }) =>
+        latency.flatMap(({ atMs, max }) => (atMs >= fromMs && atMs < toMs ? [max] : [])),
+      ),
+    );
+  const all = added(slices.flatMap(({ buckets }) => Object.entries(buckets)));
+  return {
+    name: `${name}, all ${streams.length}`,
+    good: sum("good"),
+    bad: sum("bad"),
+    unknown: sum("unknown"),
+    outages: streams.flatMap(({ outages }) => outages),
+    reasons: Object.entries(reasons)
+      .map(([why, count]) => ({ why, count }))
+      .sort((a, b) => b.count - a.count),
+    slices,
+    latencies: slices.flatMap(({ atMs, forMs, buckets }) =>
+      latencyOf(buckets, atMs, slowest(atMs - forMs / 2, atMs + forMs / 2)),
+    ),
+    latency: latencyOf(all, 0, slowest(-Infinity, Infinity))[0] ?? null,
+  };
+}
+
+/**
+ * The judge begins slices at multiples of their length, give or take what a probe sends at once: these are as long as
+ * those of each stream.
+ */
+function together(streams: readonly (readonly RequestSlice[])[]): RequestSlice[] {
+  const known = streams.flatMap((slices, stream) =>
+    slices.filter(({ atMs, forMs }) => Number.isFinite(atMs) && forMs > 0).map((slice) => ({ ...slice, stream })),
+  );
+  const longestMs = known.reduce((most, slice) => Math.max(most, slice.forMs), 0);
+  const byPlace = Map.groupBy(known, ({ atMs }) => Math.floor(atMs / longestMs));
+  return [...byPlace]
+    .sort(([a], [b]) => a - b)
+    .map(([, own]) => ({
+      atMs:
+        own.reduce((sum, { atMs, forMs }) => sum + atMs * forMs, 0) / own.reduce((sum, { forMs }) => sum + forMs, 0),
+      forMs: own.reduce((sum, { forMs }) => sum + forMs, 0) / new Set(own.map(({ stream }) => stream)).size,
+      ok: own.reduce((sum, { ok }) => sum + ok, 0),
+      unknown: own.reduce((sum, { unknown }) => sum + unknown, 0),
+      failed: added(own.flatMap(({ failed }) => Object.entries(failed))),
+      buckets: added(own.flatMap(({ buckets }) => Object.entries(buckets))),
+    }));
+}
+
+function added(counts: readonly (readonly [what: string, count: number])[]): Record<string, number> {
+  const sums = new Map<string, number>();
+  for (const [what, count] of counts) sums.set(what, (sums.get(what) ?? 0) + count);
+  return Object.fromEntries(sums);
+}
+
+function latencyOf(buckets: Readonly<Record<string, number>>, atMs: number, slowestMs: number): LatencySlice[] {
+  const sorted = Object.entries(buckets)
+    .map(([bound, count]) => ({ bound: Number(bound), count }))
+    .filter(({ count }) => count > 0)
+    .sort((a, b) => a.bound - b.bound);
+  const all = sorted.reduce((sum, { count }) => sum + count, 0);
+  if (all === 0) return [];
+  const below = (share: number): number => {
+    let left = share * all;
+    return Math.min(
+      sorted.find(({ count }) => (left -= count) <= 0)?.bound ?? sorted.at(-1)!.bound,
+      slowestMs || Infinity,
+    );
+  };
+  return [{ atMs, p50: below(0.5), p99: below(0.99), "p99.9": below(0.999), max: slowestMs || sorted.at(-1)!.bound }];
+}
+
+/** A load's endpoint as the cells of a row: load, endpoint, ok, failed by kind, not sent, latency. */
+export function loadCells({
+  load,
+  endpoint,
+  copiedTo,
+  ok,
+  failed,
+  unknown,
+  latency,
+}: JudgedLoad): readonly [
+  load: string,
+  endpoint: string,
+  ok: string,
+  failed: string,
+  unknown: string,
+  latency: string,
+] {
+  const kinds = Object.entries(failed)
+    .map(([kind, count]) => `${count} × ${kind}`)
+    .join(", ");
+  const times = latency === null ? nothing : `${percentiles(latency)} / ${time(latency.max)}`;
+  return [
+    load,
+    copiedTo === undefined ? endpoint : `${endpoint}, copied to ${copiedTo}`,
+    String(ok),
+    kinds || nothing,
+    String(unknown),
+    times,
+  ];
+}
+
+export const loadHeads = ["load", "endpoint", "succeeded", "failed", "not sent", "p50 / p99 / p99.9 / max"] as const;
+
+/** How the answers to copied requests compared: a sentence for each endpoint, and what differed first. */
+export function shadowsInWords(
+  run: JudgedRun,
+): readonly { readonly sentence: string; readonly differences: readonly string[] }[] {
+  return (run.loads ?? []).flatMap((load) => (load.shadow ? [inWords(load, load.shadow)] : []));
+}
+
+function inWords(load: JudgedLoad, { to, same, different, unanswered, told }: NonNullable<JudgedLoad["shadow"]>) {
+  const missing =
+    unanswered === 0 ? "" : `; ${unanswered} more could not be compared, as one of the two gave no answer`;
+  const compared = `${count(same + different, "answer")} of load ${loadName(load)} compared with those of ${to}`;
+  const first = different > told.length ? `, the first ${told.length} here` : "";
+  return {
+    sentence: `${compared}: ${different === 0 ? "none differs" : `${count(different, "differs", "differ")}${first}`}${missing}`,
+    differences: told.map(({ n, what }) => `request ${n + 1}: ${what}`),
+  };
 }

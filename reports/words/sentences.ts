@@ -1,3 +1,6 @@
+import type { Target } from "../../runner/core/index.ts";
+import { listed } from "../../runner/core/lists.ts";
+
 /** A clause as a sentence. Begin no clause with a name: it would get a capital. */
 export function sentence(clause: string): string {
   const begun = /^etcd\b/.test(clause) ? clause : `${clause.slice(0, 1).toUpperCase()}${clause.slice(1)}`;
@@ -26,4 +29,51 @@ export function clauses(...all: readonly (string | false | undefined)[]): string
 /** The same for what may be many: the first three, and how many more. */
 export function firstClauses(all: readonly string[]): string {
   return clauses(...(all.length > 4 ? [...all.slice(0, 3), `and ${all.length - 3} more`] : all));
+}
+
+/** A list cut to what a reader takes in, and how many were left out. */
+export interface Cut<T> {
+  readonly shown: readonly T[];
+  readonly more: number;
+}
+
+export function cut<T>(items: readonly T[], most: number): Cut<T> {
+  return { shown: items.slice(0, most), more: Math.max(0, items.length - most) };
+}
+
+/**
+ * A nested object as rows of path and values, in its own order: `aws.region`, `eu-west-1`. Lists of words are one row.
+ */
+export function flattened(value: unknown, path = ""): { path: string; values: readonly string[] }[] {
+  if (value === undefined) return [];
+  if (value === null || typeof value !== "object") return [{ path, values: [String(value)] }];
+  if (Array.isArray(value) && value.every((item) => item === null || typeof item !== "object")) {
+    return [{ path, values: value.length === 0 ? ["none"] : value.map(String) }];
+  }
+  const rows = Object.entries(value).flatMap(([key, item]) => flattened(item, path === "" ? key : `${path}.${key}`));
+  return rows.length > 0 || path === "" ? rows : [{ path, values: ["none"] }];
+}
+
+type Named = Pick<Target, "name" | "zone" | "node"> & { readonly kind?: Target["kind"] };
+
+/**
+ * What a target is called: nodes by the first label of their host names, and a machine that is one with it, as those of
+ * a group share their name: `worker ip-10-200-1-9`.
+ */
+export function calledOf({ kind, name, node }: Named): string {
+  if (kind === "node") return firstLabel(name);
+  return kind === "instance" && node !== undefined ? `${name} ${firstLabel(node)}` : name;
+}
+
+/** `peer-2, peer-5, peer-8 (eu-west-1b)`: names by zone. */
+export function targetsByZone(targets: readonly Named[]): string {
+  if (targets.length === 0) return "nothing";
+  return [...Map.groupBy(targets, ({ zone }) => zone)]
+    .map(([zone, there]) => `${listed(there.map(calledOf))}${zone === "" ? "" : ` (${zone})`}`)
+    .join("; ");
+}
+
+/** Host names are too long for a lane or a cell; within one cluster the first label tells them apart. */
+export function firstLabel(hostName: string): string {
+  return hostName.split(".", 1)[0]!;
 }

@@ -5,8 +5,7 @@ import { measuredTime } from "../../runner/core/figures.ts";
 import type { Bar, Expectation } from "../../runner/core/index.ts";
 import { listed, listedInProse } from "../../runner/core/lists.ts";
 import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from "../../runner/judging/index.ts";
-import { causeInWords } from "./causes.ts";
-import { basisInWords, violationInWords } from "./findings.ts";
+import { basisInWords, causeInWords, violationInWords } from "./findings.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 
 /** An SLO with the texts of its row in a report. */

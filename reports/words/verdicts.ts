@@ -4,11 +4,12 @@ import type {
   JudgedSlo,
   JudgedStream,
   Outage,
+  ScoreFacts,
   VerdictValue,
 } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { countOutages } from "./slos.ts";
-import { outageLength } from "./times.ts";
+import { nothing, outageLength, utcOf } from "./times.ts";
 
 /** A sign beside each verdict, as colour alone is not seen by everyone. */
 export const signs: Readonly<Record<VerdictValue, string>> = { held: "✓", broken: "✗", inconclusive: "?" };
@@ -104,4 +105,77 @@ export function streamInWords(stream: JudgedStream): string {
   const outages =
     longest === null ? "no outage" : `${outagesInWords(stream.outages)}, the longest ${outageLength(longest)}`;
   return `${stream.good} good, ${stream.bad} bad, ${stream.unknown} unknown; ${outages}`;
+}
+
+/** A score as it is shown: `37%`, `−4%`, or that it is not known. */
+export function scoreText(value: number | null): string {
+  return value === null ? "unknown" : `${Math.round(value * 100)}%`.replace("-", "−").replace("−0%", "0%");
+}
+
+/** A score with the SLO that decides it, or why there is none. */
+export function scoreInWords({ value, slo, basis }: ScoreFacts): string {
+  if (value === null)
+    return `not known: ${basis === "slo-unknown" ? `“${slo!}” is inconclusive` : basis === "no-slo" ? "there is no SLO" : "the run is inconclusive"}`;
+  return `${value < 0 ? "−" : ""}${Number(Math.abs(value * 100).toFixed(1))}%${basis === "margin-at-most" ? " at most, as others are not known" : ""}, by “${slo!}”`;
+}
+
+/** How a length compares: `+12%`, `−3%`; a dash where there is nothing to compare with. */
+function changeText(byPart: number | null): string {
+  if (byPart === null || Number.isNaN(byPart)) return nothing;
+  if (!Number.isFinite(byPart)) return byPart > 0 ? "+∞" : "−∞";
+  const percent = Math.round(Math.abs(byPart) * 100);
+  return percent === 0 ? "±0%" : `${byPart > 0 ? "+" : "−"}${percent}%`;
+}
+
+/** A fact for an auditor. */
+interface Fact {
+  readonly what: string;
+  readonly says: string;
+}
+
+/** Who ran it, which drill, which plan, and approved by whom; empty for a journal that doesn't say. */
+export function responsibility({ run }: JudgedRun): Fact[] {
+  const { by, drillFile, planHash, approval } = run;
+  return [
+    ...(by ? [{ what: "run by", says: runBy(by) }] : []),
+    ...(drillFile ? [{ what: "drill file", says: origin(drillFile) }] : []),
+    ...(planHash === undefined ? [] : [{ what: "plan", says: planHash }]),
+    ...(approval ? [{ what: "approved by", says: approvedBy(approval, planHash) }] : []),
+  ];
+}
+
+/**
+ * Whoever runs a drill can set the names of their machine and job; the AWS and Kubernetes identities come from those
+ * services.
+ */
+function runBy({ user, host, ci, aws, kubernetes }: NonNullable<JudgedRun["run"]["by"]>): string {
+  const job = ci && [ci.name, ci.job, ci.url && `(${ci.url})`].filter(Boolean).join(" ");
+  return [
+    `${user}@${host}${job ? `, in ${job}` : ""} (claimed)`,
+    aws && `on AWS as ${aws}`,
+    kubernetes && `on Kubernetes as ${kubernetes}`,
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+function origin({ path, sha256, commit, changed }: NonNullable<JudgedRun["run"]["drillFile"]>): string {
+  const from =
+    commit === undefined
+      ? "of no known commit"
+      : `${changed ? "CHANGED since" : "of"} ${commit.includes(" ") ? commit : `commit ${commit}`}`;
+  return `${path}, ${from}, SHA-256 ${sha256}`;
+}
+
+function approvedBy(
+  { by, at, hash, key, verified, cosigner }: NonNullable<JudgedRun["run"]["approval"]>,
+  planHash: string | undefined,
+): string {
+  const signed =
+    key === undefined
+      ? "not signed"
+      : verified
+        ? `signature verified, key ${key}`
+        : `signed with key ${key}, which was not checked`;
+  return `${by}, ${utcOf(at)}, ${signed}${cosigner ? `; and by ${cosigner.by}, ${utcOf(cosigner.at)}, signature verified` : ""}${hash === planHash ? "" : `; not this plan, but the drill: ${hash}`}`;
 }

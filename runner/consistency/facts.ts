@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { fact, flag, list, number, oneOf, text } from "../core/index.ts";
+import { fact, flag, list, number, oneOf, text, type Clock } from "../core/index.ts";
 
 // What the checks find, as codes and figures. Operations and events are quoted in a short notation, such as `put a = x
 // at revision 2`.
@@ -165,3 +165,26 @@ export type ShownOperation = z.output<typeof shownOperation>;
 export type Counterexample = z.output<typeof counterexampleSchema>;
 /** One check of a history, with a verdict of its own. */
 export type Finding = z.output<typeof findingSchema>;
+
+export type Verdict = Finding["verdict"];
+export type CheckName = Finding["check"];
+
+/** How much a check may take. */
+export interface Budget {
+  /** Whether the time is over. */
+  over(): boolean;
+  readonly memoryBytes: number;
+}
+
+export const noLimit: Budget = { over: () => false, memoryBytes: Infinity };
+
+/** A time limit from now, on this clock, and a memory limit for a search's cache. */
+export function budgetOf(clock: Pick<Clock, "now">, withinMs: number, memoryBytes: number): Budget {
+  const endMs = clock.now() + withinMs;
+  return { over: () => clock.now() >= endMs, memoryBytes };
+}
+
+/** A value as a counterexample shows it: its ends, when it is long. */
+export function short(text: string): string {
+  return text === "" ? '""' : text.length > 24 ? `${text.slice(0, 10)}…${text.slice(-10)}` : text;
+}

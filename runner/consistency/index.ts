@@ -2,11 +2,24 @@
  * Whether a recorded history of operations is consistent: linearizable, and for etcd also its watches, leases, members
  * and durability.
  */
-export { budgetOf } from "./budget.ts";
-export { checkEtcd } from "./etcd/check.ts";
-export { blameSchema, counterexampleSchema, findingBasisSchema, findingSchema, violationSchema } from "./facts.ts";
-export { judgeRecorded, type JudgedConsistency, type RecordedHistory } from "./judge-recorded.ts";
-export { readHistory, type ReadHistory } from "./read-history.ts";
+export type { HistoryCheck, JudgedConsistency } from "./checks.ts";
+export {
+  blameSchema,
+  budgetOf,
+  counterexampleSchema,
+  findingBasisSchema,
+  findingSchema,
+  noLimit,
+  violationSchema,
+  type Budget,
+  type Counterexample,
+  type Finding,
+  type FindingBasis,
+  type NamedOperation,
+  type ShownOperation,
+  type Violation,
+} from "./facts.ts";
+export type { ReadHistory } from "./read-history.ts";
 export {
   historyFileName,
   historyVersion,
@@ -17,14 +30,6 @@ export {
   type OperationRecord,
   type WatchRecord,
 } from "./records.ts";
-export { judgePlain } from "./search/judge.ts";
-export {
-  noLimit,
-  type Budget,
-  type Counterexample,
-  type Finding,
-  type FindingBasis,
-  type NamedOperation,
-  type ShownOperation,
-  type Violation,
-} from "./verdict.ts";
+
+/** The readers and checkers. Most runs record no history, and never load them. */
+export const loadChecks = (): Promise<typeof import("./checks.ts")> => import("./checks.ts");

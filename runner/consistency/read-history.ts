@@ -1,13 +1,12 @@
-import { ExpectedError } from "../core/index.ts";
-import type { EtcdHistory } from "./etcd-history.ts";
-import { EtcdHistoryReader, excerpt } from "./history-file.ts";
-import { readLines } from "./read-lines.ts";
-import { BadRecord } from "./records.ts";
+import { closeSync, openSync, readSync } from "node:fs";
+import { ExpectedError, messageOf } from "../core/index.ts";
+import { EtcdHistory } from "./etcd-history.ts";
+import type { Budget, FindingBasis } from "./facts.ts";
+import { BadRecord, historyVersion, type HistoryHead, type HistoryRecord } from "./records.ts";
 import type { PlainOperation } from "./search/history.ts";
 import { JepsenReader } from "./search/jepsen.ts";
 import type { PlainModel } from "./search/models.ts";
 import { PorcupineReader } from "./search/porcupine.ts";
-import type { Budget, FindingBasis } from "./verdict.ts";
 
 export type ReadHistory =
   | { readonly kind: "etcd"; readonly history: EtcdHistory }
@@ -71,4 +70,139 @@ function formatOf(line: string): HistoryFormat | undefined {
 function readerOf(format: HistoryFormat, path: string): EtcdHistoryReader | JepsenReader | PorcupineReader {
   if (format === "jepsen") return new JepsenReader();
   return format === "porcupine" ? new PorcupineReader() : new EtcdHistoryReader(path);
+}
+
+/** Takes the lines of firedrill's own format, from the first on. */
+export class EtcdHistoryReader {
+  readonly #path: string;
+  #history: EtcdHistory | undefined;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /**
+   * @throws ExpectedError with the file and the line where it is not a record; a last line that was cut short is left
+   *   out
+   */
+  take(line: string, number: number, torn: boolean): void {
+    if (line === "") return;
+    let value: unknown;
+    try {
+      value = JSON.parse(line);
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+      // The process died while it wrote it.
+      if (torn && this.#history) return;
+      throw this.#bad(number, `no JSON: ${excerpt(line)}`);
+    }
+    if (typeof value !== "object" || value === null || Array.isArray(value))
+      throw this.#bad(number, `no record: ${excerpt(line)}`);
+    try {
+      if (this.#history) this.#history.add(value as HistoryRecord, number);
+      else this.#history = new EtcdHistory(checkedHead(value as HistoryHead));
+    } catch (error) {
+      if (error instanceof BadRecord) throw this.#bad(number, error.message);
+      // A record of another shape than its own name says.
+      if (error instanceof TypeError) throw this.#bad(number, `no record: ${excerpt(line)}`);
+      throw error;
+    }
+  }
+
+  /** @throws ExpectedError when there was nothing */
+  end(): EtcdHistory {
+    if (!this.#history) throw new ExpectedError(`${this.#path} is empty; give the file of a history`);
+    this.#history.close();
+    return this.#history;
+  }
+
+  #bad(line: number, why: string): ExpectedError {
+    return new ExpectedError(`${this.#path}:${line} ${why}`);
+  }
+}
+
+function checkedHead(head: HistoryHead): HistoryHead {
+  if (head.firedrill !== "etcd-history")
+    throw new BadRecord(
+      `is not the head of a history; it begins with {"firedrill":"etcd-history","version":${historyVersion}}`,
+    );
+  if (!(head.version <= historyVersion))
+    throw new BadRecord(`"version" is ${JSON.stringify(head.version)}; this firedrill reads up to ${historyVersion}`);
+  if (
+    head.members !== undefined &&
+    !(Array.isArray(head.members) && head.members.every((member) => typeof member === "string"))
+  )
+    throw new BadRecord('"members" is not a list of names');
+  if (head.alone !== undefined && !(Array.isArray(head.alone) && head.alone.every((ms) => typeof ms === "number")))
+    throw new BadRecord('"alone" is not a list of milliseconds');
+  if (head.startedAt !== undefined && !(Date.parse(head.startedAt) > 0))
+    throw new BadRecord('"startedAt" is not a time');
+  return head;
+}
+
+function excerpt(line: string): string {
+  return line.length > 60 ? `${line.slice(0, 60)}…` : line;
+}
+
+const chunkBytes = 1 << 20;
+/** A JavaScript string holds at most half a gigabyte. */
+const longestLineBytes = 1 << 28;
+const newline = 10;
+const carriageReturn = 13;
+
+/**
+ * Gives each line of a file, whatever its size, without its end: LF, CRLF, or CR alone. Nothing else could go on
+ * meanwhile, so it is read without a stream, which would take longer to load than most histories to judge.
+ *
+ * @param each the line's number from 1, and whether it was cut short: the last one, without an end
+ * @throws ExpectedError when the file can't be read, and what `each` throws
+ */
+function readLines(path: string, each: (line: string, number: number, torn: boolean) => void): void {
+  const file = reading(path, () => openSync(path, "r"));
+  try {
+    let buffer = Buffer.allocUnsafe(chunkBytes);
+    let filled = 0;
+    let number = 0;
+    const give = (text: string): void => {
+      if (number === 0 && text.includes("\0"))
+        throw new ExpectedError(`${path} is not text in UTF-8; save it as UTF-8`);
+      // A BOM isn't part of the first line.
+      const lines = (number === 0 && text.charCodeAt(0) === 0xfeff ? text.slice(1) : text).replaceAll(/\r\n?/g, "\n");
+      let start = 0;
+      for (let stop = lines.indexOf("\n"); stop >= 0; start = stop + 1, stop = lines.indexOf("\n", start))
+        each(lines.slice(start, stop), (number += 1), false);
+      if (start < lines.length) each(lines.slice(start), number + 1, true);
+    };
+    for (;;) {
+      const read = reading(path, () => readSync(file, buffer, filled, buffer.length - filled, null));
+      if (read === 0) break;
+      const from = Math.max(0, filled - 1);
+      filled += read;
+      // A CR that stands last may be the first half of a CRLF.
+      const end = Math.max(
+        buffer.subarray(from, filled).lastIndexOf(newline),
+        buffer.subarray(from, filled - 1).lastIndexOf(carriageReturn),
+      );
+      if (end >= 0) {
+        give(buffer.toString("utf8", 0, from + end + 1));
+        buffer.copyWithin(0, from + end + 1, filled);
+        filled -= from + end + 1;
+      } else if (filled > longestLineBytes)
+        throw new ExpectedError(
+          `${path}:${number + 1} is longer than ${longestLineBytes} bytes; give each operation a line of its own`,
+        );
+      else if (filled === buffer.length) buffer = Buffer.concat([buffer, Buffer.allocUnsafe(buffer.length)]);
+    }
+    give(buffer.toString("utf8", 0, filled));
+  } finally {
+    closeSync(file);
+  }
+}
+
+function reading<T>(path: string, how: () => T): T {
+  try {
+    return how();
+  } catch (error) {
+    throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the file of a history`);
+  }
 }

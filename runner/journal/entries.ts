@@ -13,11 +13,29 @@ import {
   type Plan,
   type PodQuestion,
   type UndoRecord,
+  type Value,
 } from "../core/index.ts";
 import type { Environment, Occasion } from "../environment/index.ts";
 import type { ChangedService } from "../platform/index.ts";
-import { approvalSchema, drillOriginSchema, runBySchema } from "./responsibility.ts";
-import type { Absence, Ending, RunNote } from "./run-facts.ts";
+import {
+  approvalSchema,
+  drillOriginSchema,
+  runBySchema,
+  type Absence,
+  type Ending,
+  type RunNote,
+} from "./run-facts.ts";
+
+/** The journal's format; readers take this and every older one. */
+export const journalVersion = 1;
+/**
+ * The rules by which a run is judged. From 2 on, a run has recorded what its services answered, and what its faults did
+ * until they ended. A run that hasn't is judged as it was at the time.
+ */
+export const judgingRules = 2;
+
+export const valueOf = { g: "good", b: "bad", u: "unknown" } as const satisfies Record<string, Value>;
+export const letterOf = { good: "g", bad: "b", unknown: "u" } as const satisfies Record<Value, string>;
 
 // Every time in an entry is in milliseconds on the run's clock.
 
@@ -160,7 +178,7 @@ export const changeSchema = z.object({
 export const actSchema = z.enum(["plan", "inject", "undo"]);
 
 /** What each type of entry carries. */
-export const entrySchemas = {
+const entrySchemas = {
   "run.started": z.object({
     version: number,
     /** The `judgingRules` at the time; left out by runs that didn't record where their answers came from. */
@@ -318,7 +336,7 @@ export const entrySchemas = {
  * What every line has. `hash` covers this entry and all lines before it (`line-hash.ts`); early versions of firedrill
  * didn't write it.
  */
-export const lineSchema = z.object({
+const lineSchema = z.object({
   seq: number,
   at: text.refine((utc) => !Number.isNaN(Date.parse(utc)), "expected a time"),
   t: number,

@@ -1,4 +1,4 @@
-import { createHash, type Hash } from "node:crypto";
+import { createHash, randomBytes, type Hash } from "node:crypto";
 import { mkdir, open, readFile, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
@@ -11,8 +11,8 @@ import {
   type Clock,
   type Mask,
 } from "../core/index.ts";
-import type { Entry, EntryBodies, EntryType } from "./journal.ts";
-import { hashedLines } from "./line-hash.ts";
+import type { Change, World } from "../platform/index.ts";
+import type { Entry, EntryBodies, EntryType } from "./entries.ts";
 import { journalFileName, parseEntry } from "./read-journal.ts";
 
 /** The journal can no longer be written (a full disk, a folder that went away). Nothing may be broken any more. */
@@ -204,4 +204,75 @@ function sinkOn(file: FileHandle): JournalSink {
 /** Microseconds are below what a timer can tell. */
 function round(timeMs: number): number {
   return Math.round(timeMs * 1_000) / 1_000;
+}
+
+/**
+ * Writes entries as the lines of a journal, in their order. Each line ends with a hash of all lines before it and of
+ * its own entry, so that editing, removing or inserting a line shows in those that follow.
+ *
+ * @param before what is in the journal already
+ * @returns takes an entry, and gives its line with the line break
+ */
+export function hashedLines(before: Hash = createHash("sha256")): (entry: object) => string {
+  return (entry) => {
+    const text = JSON.stringify(entry);
+    const line = `${text.slice(0, -1)},"hash":"${lineHash(before, text)}"}\n`;
+    before.update(line);
+    return line;
+  };
+}
+
+/**
+ * The hash of a line: SHA-256 as base64, of the lines before it as they are and of its own without the hash.
+ *
+ * @param before of all lines before it
+ * @param text the line without its hash and its line break
+ */
+export function lineHash(before: Hash, text: string): string {
+  return before.copy().update(`${text}\n`).digest("base64");
+}
+
+/** A line without its hash, and the hash; undefined when it has none. */
+export function splitHash(line: string): { readonly text: string; readonly hash: string } | undefined {
+  const [end, hash] = /,"hash":"([\w+/]{43}=)"\}$/.exec(line.slice(-60)) ?? [];
+  return end === undefined ? undefined : { text: `${line.slice(0, -end.length)}}`, hash: hash! };
+}
+
+/**
+ * From now on, each call that changes something is an entry of the journal; those made while the run was planned come
+ * first.
+ *
+ * @returns what was recorded, which grows
+ */
+export function recordChanges(world: World, journal: Journal): readonly Change[] {
+  const { aws, kubernetes } = world.environment;
+  const recorded: Change[] = [];
+  if (!aws && !kubernetes) return recorded;
+  world.onChange((change) => {
+    recorded.push(change);
+    const { sentMs, endedMs: _, act, ...body } = change;
+    journal.append("change", { ...body, from: journal.runTime(sentMs), ...act });
+  });
+  return recorded;
+}
+
+/** What the name of a run says: when it began, and its drill; undefined for one that was named by hand. */
+export function partsOfRunName(name: string): { readonly stamp: string; readonly drill: string } | undefined {
+  const [, stamp, drill] = /^(\d{8}T\d{6}Z)-(.+)-[0-9a-f]{4}$/.exec(name) ?? [];
+  return stamp === undefined || drill === undefined ? undefined : { stamp, drill };
+}
+
+/** A run's start time as it begins its name, so that names sort chronologically. */
+export function runStamp(wallMs: number): string {
+  return new Date(wallMs).toISOString().replaceAll(/[-:]|\.\d+/g, "");
+}
+
+/** A unique name for a run of a drill; names sort chronologically. */
+export function runId(drill: string, wallMs: number): string {
+  return `${runStamp(wallMs)}-${drill}-${randomBytes(2).toString("hex")}`;
+}
+
+/** Whether a text is one that {@link runId} could have made. */
+export function isRunId(text: string): boolean {
+  return /^\d{8}T\d{6}Z-[a-z][a-z0-9-]*-[0-9a-f]{4}$/.test(text);
 }

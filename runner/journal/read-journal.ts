@@ -1,15 +1,15 @@
-import { closeSync, openSync, readSync } from "node:fs";
-import { join } from "node:path";
+import { createHash, randomBytes } from "node:crypto";
+import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { open, readdir, type FileHandle } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import { StringDecoder } from "node:string_decoder";
-import { ExpectedError, keepHeapSmall, messageOf } from "../core/index.ts";
-import { flawOf } from "./entries.ts";
-import { entryOrder } from "./entry-order.ts";
-import { journalVersion, type Entry } from "./journal.ts";
+import { ExpectedError, keepHeapSmall, messageOf, readOwn, replaceFile, type Clock } from "../core/index.ts";
+import { flawOf, journalVersion, type Entry } from "./entries.ts";
 
 export const journalFileName = "journal.ndjson";
 
 /** A journal that is read as far as it goes, whatever happened to it. */
-export interface ReadJournal {
+interface ReadJournal {
   /** Read from the file as they are asked for, so that a long journal is never in memory as a whole. For one reader. */
   readonly entries: Iterable<Entry>;
   /** What was wrong, one line each. Complete when all entries have been read. */
@@ -190,4 +190,234 @@ export function parseEntry(line: string): Entry | undefined {
   }
   const isEntry = typeof value === "object" && value !== null && "type" in value && "t" in value;
   return isEntry ? (value as Entry) : undefined;
+}
+
+interface Missing {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * Checks entry numbers as they come. A duplicate, as after a retried write
+ * or files that were joined, must not be counted twice; one that was missing may come later.
+ *
+ * @returns a function that takes the next entry's number: `afterGap` is the number before the gap that it ends
+ */
+export function entryOrder(): (seq: number) => { readonly isRepeated: boolean; readonly afterGap?: number } {
+  let highest: number | undefined;
+  let missing: Missing[] = [];
+  return (seq) => {
+    const last = highest;
+    if (last === undefined || seq > last) {
+      highest = seq;
+      if (last === undefined || seq === last + 1) return { isRepeated: false };
+      missing.push({ from: last + 1, to: seq - 1 });
+      return { isRepeated: false, afterGap: last };
+    }
+    const gap = missing.find(({ from, to }) => seq >= from && seq <= to);
+    if (!gap) return { isRepeated: true };
+    const left = [
+      { from: gap.from, to: seq - 1 },
+      { from: seq + 1, to: gap.to },
+    ].filter(({ from, to }) => from <= to);
+    missing = [...missing.filter((one) => one !== gap), ...left];
+    return { isRepeated: false };
+  };
+}
+
+/** Clocks that are kept right drift by less in a run. */
+const setBackMs = 1_000;
+
+/** What a journal says of an entry's time. */
+interface Timed {
+  /** UTC, by the wall clock. */
+  readonly at: string;
+  /** Elapsed milliseconds. */
+  readonly t: number;
+}
+
+/**
+ * When an entry was written, in UTC. The wall clock may be changed during a run; elapsed time can't.
+ *
+ * @param wasSet whether the run has noticed that: otherwise a clock that is ahead means that the journal was taken up
+ *   again later
+ */
+export function timeOf({ at, t }: Timed, first: Timed, wasSet = false): string {
+  const leastMs = Date.parse(first.at) + t - first.t;
+  if (wasSet) return new Date(leastMs).toISOString();
+  return leastMs - Date.parse(at) > setBackMs ? new Date(leastMs).toISOString() : at;
+}
+
+/** What was added to a journal. */
+export interface Followed {
+  readonly entries: readonly Entry[];
+  /** The file was replaced or truncated: these are its first entries, and all earlier ones are void. */
+  readonly again: boolean;
+}
+
+interface FollowOptions {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** How often to look, in milliseconds. */
+  readonly everyMs?: number;
+}
+
+/**
+ * Tails a journal from its beginning, waiting for the file if it doesn't exist yet. It only reads, so
+ * the writer is unaffected. Waits for the end of a partial line, and skips lines that aren't entries. Ends when
+ * `signal` aborts.
+ *
+ * @throws the system's error when the file is there and can't be read
+ */
+export async function* followJournal(
+  path: string,
+  { clock, signal, everyMs = 100 }: FollowOptions,
+): AsyncGenerator<Followed> {
+  let seen = 0;
+  let inode: number | undefined;
+  let rest = Buffer.alloc(0);
+  while (!signal.aborted) {
+    const file = await openIfThere(path);
+    if (file) {
+      try {
+        const { size, ino } = await file.stat();
+        let again = inode !== undefined && (ino !== inode || size < seen);
+        inode = ino;
+        if (again) [seen, rest] = [0, Buffer.alloc(0)];
+        while (!signal.aborted && seen < size) {
+          const most = Math.min(chunkBytes, size - seen);
+          const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(most), 0, most, seen);
+          if (bytesRead === 0) break;
+          seen += bytesRead;
+          const text = Buffer.concat([rest, buffer.subarray(0, bytesRead)]);
+          // Bytes, not characters: a character may be cut as well.
+          const end = text.lastIndexOf(0x0a) + 1;
+          rest = text.subarray(end);
+          const entries = text
+            .subarray(0, end)
+            .toString("utf8")
+            .split("\n")
+            .flatMap((line) => (line === "" ? [] : (parseEntry(line) ?? [])));
+          if (entries.length > 0 || again) yield { entries, again };
+          again = false;
+        }
+        if (again) yield { entries: [], again };
+      } finally {
+        await file.close();
+      }
+    }
+    await clock.sleep(everyMs, signal).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
+  }
+}
+
+async function openIfThere(path: string): Promise<FileHandle | undefined> {
+  try {
+    return await open(path, "r");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
+  }
+}
+
+/** A cache of results for the runs in a folder, so that each is read once. */
+export interface ReadOnce<T> {
+  /** The result of `read` for a run's folder, cached while the folder is unchanged. Errors aren't cached. */
+  of(run: string, read: (folder: string) => Promise<T>): Promise<T>;
+  /** Keeps all of it for the next process, if the folder of runs can be written. */
+  keep(): Promise<void>;
+}
+
+/** Stands for what JSON has no number for. */
+const endless = "\uFDD0";
+
+/**
+ * @param out the folder of runs; `.firedrill-<what>` in it may be deleted at any time
+ * @param what names the cached data, which must be plain data
+ */
+export async function readOnce<T>(out: string, what: string): Promise<ReadOnce<T>> {
+  const runs = resolve(out);
+  const path = join(runs, `.firedrill-${what}`);
+  // Another version may read the same run differently, texts name the folder, and a power failure may leave half a
+  // file.
+  const maker = `${programNow()}\n${runs}\n`;
+  const sealOf = (text: string): string => createHash("sha256").update(maker).update(text).digest("hex");
+  const before = (await readOwn(path).catch(() => undefined)) ?? "";
+  const text = before.slice(0, before.lastIndexOf("\n") + 1);
+  const lines = before.slice(text.length) === sealOf(text) ? text.split("\n").filter(Boolean) : [];
+  const kept = new Map(lines.map((line) => [line.slice(0, line.indexOf("\t")), line]));
+  let hasNews = false;
+  return {
+    async of(run, read) {
+      const folder = join(runs, run);
+      const state = stateOf(folder);
+      if (state === undefined) return read(folder);
+      const name = inAscii(JSON.stringify(run));
+      const start = `${name}\t${state}\t`;
+      const line = kept.get(name);
+      if (line?.startsWith(start)) return JSON.parse(line.slice(start.length)) as T;
+      const made = await read(folder);
+      const value = JSON.stringify(made, (_, one: unknown) => (one === Infinity ? endless : one)).replaceAll(
+        `"${endless}"`,
+        "1e999",
+      );
+      kept.set(name, start + inAscii(value));
+      hasNews = true;
+      return made;
+    },
+    async keep() {
+      if (!hasNews) return;
+      try {
+        const there = new Set(await readdir(runs));
+        const all = [...kept]
+          .flatMap(([name, line]) => (there.has(JSON.parse(name) as string) ? [`${line}\n`] : []))
+          .join("");
+        replaceFile(path, all + sealOf(all));
+      } catch {
+        // Read-only, full, or somebody else's: what is not kept is read again.
+        return;
+      }
+    },
+  };
+}
+
+/** The same JSON: a long text without other characters takes half the room, and a fraction of the time to read. */
+function inAscii(json: string): string {
+  return json.replaceAll(/[\u0080-\uffff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
+/** Changes with the journal of a run and the histories beside it; undefined where there is none. */
+function stateOf(folder: string): string | undefined {
+  try {
+    const files = readdirSync(folder)
+      .filter((file) => file.endsWith(".ndjson"))
+      .map((file) => {
+        const { size, mtimeMs, ctimeMs } = statSync(join(folder, file));
+        return [file, size, mtimeMs, ctimeMs];
+      });
+    return files.length === 0 ? undefined : JSON.stringify(files);
+  } catch {
+    // Whoever reads it says what is wrong with it.
+    return undefined;
+  }
+}
+
+/** Identifies this build: the package's files are named by their content, while those of a checkout may be edited. */
+function programNow(): string {
+  const top = join(import.meta.dirname, "../..");
+  const folders = import.meta.filename.endsWith(".ts") ? ["cli", "runner", "scenarios"] : ["shared"];
+  try {
+    return JSON.stringify(
+      folders.flatMap((folder) =>
+        readdirSync(join(top, folder), { recursive: true, encoding: "utf8" }).map((file) => {
+          const { size, mtimeMs } = statSync(join(top, folder, file));
+          return [file, size, mtimeMs];
+        }),
+      ),
+    );
+  } catch {
+    // Bundled into some other program, which can't be identified: nothing is reused.
+    return randomBytes(16).toString("hex");
+  }
 }

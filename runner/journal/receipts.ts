@@ -1,9 +1,25 @@
 import { createHash } from "node:crypto";
+import { createReadStream, existsSync, readdirSync, realpathSync } from "node:fs";
+import { appendFile, open, readdir } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { ExpectedError } from "../core/index.ts";
-import type { Entry } from "./journal.ts";
+import { z } from "zod";
+import { isMapping } from "../../scenarios/parameters.ts";
+import {
+  checkSshSignature,
+  ExpectedError,
+  messageOf,
+  ownFolder,
+  privateFile,
+  readOwn,
+  replaceFile,
+  signWithSsh,
+} from "../core/index.ts";
+import { platformKey, type Environment } from "../environment/index.ts";
+import type { Entry } from "./entries.ts";
+import { isRunId } from "./journal-file.ts";
 import { journalPath, linesOf, parseEntry } from "./read-journal.ts";
-import { extentOf, firstBytes } from "./signatures.ts";
 
 /**
  * A journal's state at some time, as one token that can be stored elsewhere: `<run>.<lines>.<SHA-256 of those lines>`.
@@ -57,7 +73,7 @@ export async function whyNotAsIn(receipt: Receipt, folder: string): Promise<stri
 }
 
 /** The first entry of a journal; undefined where there is none, or it can't be read. */
-export function firstEntry(folder: string): Entry | undefined {
+function firstEntry(folder: string): Entry | undefined {
   try {
     const [first] = linesOf(journalPath(folder));
     return first && !first.torn ? parseEntry(first.line) : undefined;
@@ -72,4 +88,236 @@ async function hashOfLines(path: string, most?: number): Promise<{ lines: number
   const hash = createHash("sha256");
   if (bytes > 0) await pipeline(firstBytes(path, bytes), hash);
   return { lines, sha256: hash.digest("hex") };
+}
+
+/** How many of a folder's newest runs are searched for the last one on a platform. */
+const mostLookedAt = 200;
+
+const keptSchema = z.object({
+  receipt: z.string(),
+  /** Of the run or the day, without links. */
+  folder: z.string(),
+  /**
+   * Only where a run has ended by itself: a new record begins in this folder, and the next run on that platform follows
+   * it.
+   */
+  platform: z.string().optional(),
+});
+type Kept = z.output<typeof keptSchema>;
+
+/** In the user's own folder, so that others who can write to the runs can't forge a match. */
+function keptFile(variables: NodeJS.ProcessEnv): string | undefined {
+  const folder = ownFolder("state", variables);
+  return folder && join(folder, "receipts.ndjson");
+}
+
+async function readKept(variables: NodeJS.ProcessEnv): Promise<Kept[]> {
+  const file = keptFile(variables);
+  const lines = ((file && (await readOwn(file))) ?? "").split("\n");
+  return lines.flatMap((line) => {
+    try {
+      return keptSchema.safeParse(JSON.parse(line)).data ?? [];
+    } catch (error) {
+      // A full disk has left half a line.
+      if (error instanceof SyntaxError) return [];
+      throw error;
+    }
+  });
+}
+
+/**
+ * Stores the journal's current receipt on this machine. The record is valid without it, so a problem with storing it is
+ * reported but isn't a failure.
+ *
+ * @param folder of a run, or the path of a journal
+ * @param ranOn given by the run itself, at its end
+ * @returns undefined when there is none
+ */
+export async function keepReceipt(
+  folder: string,
+  variables: NodeJS.ProcessEnv,
+  say: (line: string) => void,
+  ranOn?: Environment,
+): Promise<string | undefined> {
+  let receipt: string | undefined;
+  try {
+    receipt = await receiptOf(folder);
+    const file = keptFile(variables);
+    if (receipt === undefined || file === undefined) return receipt;
+    const kept: Kept = {
+      receipt,
+      folder: realpathSync(dirname(journalPath(folder))),
+      ...(ranOn && { platform: platformKey(ranOn) }),
+    };
+    await appendFile(file, `\n${JSON.stringify(kept)}`, privateFile);
+  } catch (error) {
+    say(`no receipt of ${journalPath(folder)} is kept on this machine: ${messageOf(error)}`);
+  }
+  return receipt;
+}
+
+/**
+ * The receipts that this user has kept of what was written in a folder of runs, by the name of each one's folder there.
+ */
+export async function keptReceipts(out: string, variables: NodeJS.ProcessEnv): Promise<Map<string, Receipt[]>> {
+  const within = realpathSync(out);
+  const found = new Map<string, Receipt[]>();
+  for (const { receipt, folder, platform } of await readKept(variables)) {
+    if (dirname(folder) !== within) continue;
+    const before = platform === undefined ? (found.get(basename(folder)) ?? []) : [];
+    found.set(basename(folder), [...before, ...receiptsIn(receipt, "that this machine has kept")]);
+  }
+  return found;
+}
+
+/**
+ * The receipt of the run before this one on its platform: the last that this user has kept, or a later one in the
+ * folder of runs.
+ *
+ * @returns undefined where none is known, as on a fresh CI runner
+ */
+export async function previousReceipt(
+  run: string,
+  environment: Environment,
+  out: string,
+  variables: NodeJS.ProcessEnv,
+): Promise<string | undefined> {
+  const platform = platformKey(environment);
+  // Names begin with the time, and a receipt with the name.
+  const kept = (await readKept(variables)).findLast((one) => one.platform === platform && one.receipt < run)?.receipt;
+  const later = (existsSync(out) ? readdirSync(out) : []).filter(
+    (name) => isRunId(name) && name < run && name > (kept ?? ""),
+  );
+  const last = later
+    .sort()
+    .slice(-mostLookedAt)
+    .findLast((name) => {
+      const started = firstEntry(join(out, name));
+      return (
+        started?.type === "run.started" &&
+        started.run === name &&
+        isMapping(started.environment) &&
+        platformKey(started.environment) === platform
+      );
+    });
+  return last === undefined ? kept : receiptOf(join(out, last));
+}
+
+/** The previous run's receipt, as recorded in this run. */
+export function previousOf(folder: string): Receipt | undefined {
+  const started = firstEntry(folder);
+  return started?.type === "run.started" ? receiptsIn(String(started.previous), `in run ${started.run}`)[0] : undefined;
+}
+
+/** A signature next to a journal, and the result of checking it. */
+export interface JournalSignature {
+  readonly file: string;
+  /** It covers the journal up to this line. */
+  readonly lines: number;
+  /** The fingerprint of the key, `SHA256:…`; null when it doesn't fit these lines. */
+  readonly key: string | null;
+  /** Who that is by the file of allowed signers. */
+  readonly signer: string | null;
+  /** The file allows the key at the time that the journal gives, but not now. */
+  readonly expired?: true;
+}
+
+/**
+ * Signs a journal as it is now, beside it: `journal.57.sig` is a signature of its first 57 lines, so that what is
+ * appended later doesn't invalidate it.
+ *
+ * @param folder of a run, or the path of a journal
+ * @param key an SSH key
+ * @returns the path of the signature
+ * @throws ExpectedError when it can't be signed
+ */
+export async function signJournal(folder: string, key: string): Promise<string> {
+  const path = journalPath(folder);
+  const { lines, bytes } = await extentOf(path);
+  const signature = join(dirname(path), `${basename(path, ".ndjson")}.${lines}.sig`);
+  replaceFile(signature, await signWithSsh(firstBytes(path, bytes), key));
+  return signature;
+}
+
+/**
+ * A key that can't sign is better found before anything is broken.
+ *
+ * @throws ExpectedError if the environment's key can't sign
+ */
+export async function requireSigning({ signingKey }: Pick<Environment, "signingKey">): Promise<void> {
+  if (signingKey !== undefined) await signWithSsh("", signingKey);
+}
+
+/**
+ * Signs a finished journal, if its environment has a signing key. The record is valid
+ * without a signature, so a problem with signing is reported but isn't a failure.
+ *
+ * @param say takes a line for people
+ */
+export async function signEnd(
+  folder: string,
+  { signingKey }: Pick<Environment, "signingKey">,
+  say: (line: string) => void,
+): Promise<void> {
+  if (signingKey === undefined) return;
+  try {
+    await signJournal(folder, signingKey);
+  } catch (error) {
+    say(`${journalPath(folder)} is not signed: ${messageOf(error)}`);
+  }
+}
+
+/**
+ * Looks at all signatures beside a journal, in the order of their lines.
+ *
+ * @param signers a file of allowed signers; left out: any key will do
+ * @param atMs when the journal was written, milliseconds since 1970
+ * @throws ExpectedError when ssh-keygen or the file of signers is missing
+ */
+export async function checkSignatures(
+  folder: string,
+  { signers, atMs }: { readonly signers?: string | undefined; readonly atMs?: number | undefined },
+): Promise<JournalSignature[]> {
+  const path = journalPath(folder);
+  const found = (await readdir(dirname(path))).flatMap((file) => {
+    const [, journal, lines] = /^(\w+)\.(\d{1,12})\.sig$/.exec(file) ?? [];
+    return journal === basename(path, ".ndjson") && Number(lines) > 0 ? [{ file, lines: Number(lines) }] : [];
+  });
+  const checked: JournalSignature[] = [];
+  for (const { file, lines } of found.sort((a, b) => a.lines - b.lines)) {
+    const { lines: there, bytes } = await extentOf(path, lines);
+    const whole = there === lines;
+    const { key, signer } = whole
+      ? await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers, atMs })
+      : { key: null, signer: null };
+    const isExpired =
+      signer !== null &&
+      atMs !== undefined &&
+      (await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers })).signer === null;
+    checked.push({ file, lines, key, signer, ...(isExpired && { expired: true }) });
+  }
+  return checked;
+}
+
+function firstBytes(path: string, bytes: number): Readable {
+  return createReadStream(path, { end: bytes - 1 });
+}
+
+/** How many whole lines a file has, up to `most`, and how long they are. */
+async function extentOf(path: string, most = Infinity): Promise<{ lines: number; bytes: number }> {
+  let [lines, bytes, read] = [0, 0, 0];
+  const file = await open(path, "r");
+  try {
+    for await (const chunk of file.createReadStream({ autoClose: false }) as AsyncIterable<Buffer>) {
+      for (let end = chunk.indexOf(0x0a); end >= 0 && lines < most; end = chunk.indexOf(0x0a, end + 1)) {
+        lines += 1;
+        bytes = read + end + 1;
+      }
+      if (lines >= most) break;
+      read += chunk.length;
+    }
+  } finally {
+    await file.close();
+  }
+  return { lines, bytes };
 }

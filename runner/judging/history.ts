@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { actsOf } from "../../scenarios/acts.ts";
 import { ExpectedError, type Bar, type Counterpart, type Expectation, type Plan, type Target } from "../core/index.ts";
 import {
@@ -14,16 +15,12 @@ import {
   type PhaseName,
 } from "../journal/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
-import type { JudgedChange, Note } from "./judged-run.ts";
-import { workOfCommand } from "./measured.ts";
-import { undelivered } from "./notifications.ts";
-import { joined, type Stall } from "./presence.ts";
-import { noteIn, whySpared } from "./recorded-texts.ts";
-import { withLateDeliveries } from "./events/late-deliveries.ts";
-import { addEvents } from "./events/read-events.ts";
-import type { EventHistory, FaultHistory, History } from "./run-history.ts";
+import { addEvents, withLateDeliveries } from "./events.ts";
+import type { JudgedChange, Note, RunFacts } from "./judged-run.ts";
+import { noteIn, whySpared, workOfCommand, type EventHistory, type FaultHistory, type History } from "./run-history.ts";
+import { joined, type Stall } from "./observations.ts";
 import { emptyStream, probesOf, readObservation, type StreamRead } from "./stream-history.ts";
-import { readWindow } from "./traffic/raw-window.ts";
+import { readWindow } from "./traffic/window.ts";
 
 /**
  * When a fault began to take effect: while the first call that broke something was under way, or, where no call is
@@ -373,4 +370,29 @@ function beginningOf(entries: Iterable<Entry>): {
       },
     },
   };
+}
+
+/** A note for the report that a message wasn't delivered; undefined if it was. */
+export function undelivered(
+  { to, about, outcome }: Pick<Extract<Entry, { type: "notification" }>, "to" | "about" | "outcome">,
+  atMs: number,
+): Note | undefined {
+  return outcome === "delivered" ? undefined : { atMs, fact: { code: "undelivered", to, about, why: outcome } };
+}
+
+/**
+ * Adds the delivery results of the verdict's notifications, which are sent after judging. They aren't part of the
+ * verdict, so nothing else changes.
+ *
+ * @param entries of its journal: the first, and its notifications
+ */
+export function withNotifications(judged: RunFacts, entries: readonly Entry[]): RunFacts {
+  const started = entries.find((entry) => entry.type === "run.started");
+  if (!started) return judged;
+  const zeroMs = started.t - judged.run.startMs;
+  const isKnown = (note: Note): boolean => judged.notes.some((known) => isDeepStrictEqual(known, note));
+  const news = entries
+    .flatMap((entry) => (entry.type === "notification" ? (undelivered(entry, entry.t - zeroMs) ?? []) : []))
+    .filter((note) => !isKnown(note));
+  return news.length === 0 ? judged : { ...judged, notes: [...judged.notes, ...news].sort((a, b) => a.atMs - b.atMs) };
 }

@@ -2,48 +2,43 @@
  * From a journal to facts: the verdict, outages, SLOs, the steps of a recovery, causes. Pure: a journal gives the same
  * facts wherever it is read. `reports/words` puts them into words.
  */
-export { judgeRun } from "./judge-run.ts";
-export { judge, type JudgeOptions } from "./judge.ts";
-export { ownLengths, type OwnLength } from "./waterfall/own-lengths.ts";
-export type {
-  JudgedChange,
-  JudgedCounterexample,
-  JudgedFault,
-  JudgedFinding,
-  JudgedLoad,
-  JudgedObservation,
-  JudgedProbe,
-  JudgedResponse,
-  JudgedResponses,
-  JudgedRun,
-  JudgedSlo,
-  JudgedStream,
-  LatencySlice,
-  MeasuredTime,
-  MeasuredWork,
-  Outage,
-  Recovery,
-  RecoveryStep,
-  RequestSlice,
-  Score,
-  VerdictValue,
-} from "./judged-run.ts";
+export type { Doubt, NoteFact, Noticed, Remark, Spared } from "./facts/run.ts";
+export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
+export { undelivered, withNotifications } from "./history.ts";
+export { judge, judgeRun, recordedHistories, type JudgeOptions } from "./judge.ts";
 export {
   reportSchema,
   type EffectFacts,
   type FaultFacts,
+  type JudgedChange,
+  type JudgedCounterexample,
+  type JudgedFault,
+  type JudgedFinding,
+  type JudgedLoad,
+  type JudgedObservation,
+  type JudgedProbe,
+  type JudgedResponse,
+  type JudgedResponses,
+  type JudgedRun,
+  type JudgedSlo,
+  type JudgedStream,
+  type LatencySlice,
+  type MeasuredTime,
+  type MeasuredWork,
+  type Outage,
+  type Recovery,
   type RecoveryFacts,
+  type RecoveryStep,
+  type RequestSlice,
   type RunFacts,
+  type Score,
   type ScoreFacts,
   type SloFacts,
+  type VerdictValue,
 } from "./judged-run.ts";
-export type { Doubt, NoteFact, Noticed, Remark, Spared } from "./facts/run.ts";
-export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
-export { breaksNothing, workOfCommand, workOfOthers } from "./measured.ts";
-export { undelivered, withNotifications } from "./notifications.ts";
-export { recordedHistories } from "./recorded-histories.ts";
+export { breaksNothing, workOfCommand, workOfOthers } from "./run-history.ts";
 export { areaScores, type AreaScore } from "./score.ts";
 export { isCertain, longestLateMs, toleratedMs } from "./slo/finding.ts";
 export { latencyEncoder } from "./traffic/latencies.ts";
-export { rawWindow } from "./traffic/raw-window.ts";
-export { OpenWindow } from "./traffic/window.ts";
+export { OpenWindow, rawWindow } from "./traffic/window.ts";
+export { ownLengths, type OwnLength } from "./waterfall.ts";

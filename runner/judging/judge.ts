@@ -1,32 +1,24 @@
-import { judgeRecorded, type JudgedConsistency, type RecordedHistory } from "../consistency/index.ts";
+import { dirname, join } from "node:path";
+import { loadChecks, noLimit, type HistoryCheck, type JudgedConsistency } from "../consistency/index.ts";
+import { ExpectedError } from "../core/index.ts";
 import { reportUrl, wallsOf } from "../environment/index.ts";
-import type { Entry } from "../journal/index.ts";
+import { readJournal, type Entry } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
-import { causeOf } from "./causes/index.ts";
-import { clusterLives } from "./cluster-lanes.ts";
-import { effectOf } from "./effect.ts";
+import { causeOf } from "./causes.ts";
+import { clusterLives, instanceLives, judgedProbe, leaderTimeline, observationsOf } from "./lanes.ts";
+import { effectOf, withNotices } from "./effect.ts";
 import { readHistory } from "./history.ts";
 import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from "./judged-run.ts";
-import { instanceLives, judgedProbe, leaderTimeline } from "./lanes.ts";
-import { measuredIn } from "./measured.ts";
-import { withNotices } from "./noticed.ts";
-import { observationsOf } from "./observations.ts";
-import { judgedResponses } from "./responses.ts";
-import type { FaultHistory, History } from "./run-history.ts";
+import { measuredIn, type FaultHistory, type History } from "./run-history.ts";
+import { isOpen, judgedResponses, verdictOf } from "./verdict.ts";
 import { scoreOf } from "./score.ts";
-import { allowingForDelay } from "./slo/delayed.ts";
-import { judgeSlo } from "./slo/judge-slo.ts";
-import { noBetterThanTable } from "./slo/no-better-than-table.ts";
-import { partOf } from "./slo/part-of-run.ts";
-import { unwatched } from "./slo/unwatched.ts";
-import { surpriseOf } from "./surprises.ts";
-import { judgedLoad } from "./traffic/judged-loads.ts";
-import { isOpen, verdictOf } from "./verdict.ts";
+import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
+import { judgedLoad } from "./traffic/latencies.ts";
 import { waterfall } from "./waterfall.ts";
 
 export interface JudgeOptions {
   /** The histories that probes have recorded beside the journal, by probe. */
-  readonly recorded?: ReadonlyMap<string, RecordedHistory>;
+  readonly recorded?: ReadonlyMap<string, HistoryCheck>;
   /** Whether the run has each answer on its own. */
   readonly observations?: boolean;
 }
@@ -42,11 +34,12 @@ export const judge = (entries: Iterable<Entry>, options: JudgeOptions = {}): Run
   judgeHistory(readHistory(entries), options);
 
 /** The same, of a journal that has been read. */
-export function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
+function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
   const history = withNotices(read);
-  const consistency = history.recorded.map(({ probe }) =>
-    judgeRecorded(probe, recorded?.get(probe) ?? { why: undefined }, history.firstFaultAt),
-  );
+  const consistency = history.recorded.map(({ probe }) => ({
+    probe,
+    ...(recorded?.get(probe) ?? noHistory())(history.firstFaultAt),
+  }));
   const { started, ended, endMs, milestones, plan } = history;
   const { scenario } = started;
   const recoveries = waterfall(history);
@@ -210,4 +203,66 @@ function notesOf({ notes, blind, ended, endMs, calls }: History, loads: readonly
   }
   if (!ended) all.push({ atMs: endMs, fact: { code: "unfinished" } });
   return all.sort((a, b) => a.atMs - b.atMs);
+}
+
+interface JudgeRunOptions extends Pick<JudgeOptions, "observations"> {
+  /** Entries that could not be written any more. */
+  readonly unwritten?: readonly Entry[];
+}
+
+/**
+ * Judges a run by all that it has recorded, its journal and the histories beside it, as far as they tell: also a run
+ * that never ended, one whose journal is damaged, and one of a newer firedrill.
+ *
+ * @param folder the folder of a run, or the path of its journal
+ * @returns with what was wrong with the journal, one line each
+ * @throws ExpectedError when nothing can be told
+ */
+export async function judgeRun(
+  folder: string,
+  { unwritten = [], ...keep }: JudgeRunOptions = {},
+): Promise<{ run: RunFacts; problems: readonly string[] }> {
+  const { entries, problems } = readJournal(folder);
+  const history = readHistory(
+    (function* () {
+      yield* entries;
+      yield* unwritten;
+    })(),
+  );
+  const recorded = await recordedHistories(folder.endsWith(".ndjson") ? dirname(folder) : folder, history);
+  return { run: judgeHistory(history, { ...keep, recorded }), problems };
+}
+
+/**
+ * The histories that a run's journal lists as complete, by probe. One that is missing or doesn't match comes with the
+ * reason.
+ */
+export async function recordedHistories(
+  folder: string,
+  { recorded }: Pick<History, "recorded">,
+): Promise<ReadonlyMap<string, HistoryCheck>> {
+  const found = new Map<string, HistoryCheck>();
+  for (const { probe, file, lines } of recorded) found.set(probe, await readRecorded(join(folder, file), lines));
+  return found;
+}
+
+async function readRecorded(path: string, lines: number): Promise<HistoryCheck> {
+  const { checkOf, readHistory } = await loadChecks();
+  try {
+    const read = await readHistory(path, "firedrill", noLimit);
+    if (read.kind !== "etcd") return noHistory(`${path} is not a history of etcd`);
+    const { history } = read;
+    const there = 1 + history.length + history.watches.length + history.hashes.length;
+    return there === lines ? checkOf(history) : noHistory(`${path} has ${there} lines and was written with ${lines}`);
+  } catch (error) {
+    if (error instanceof ExpectedError) return noHistory(error.message);
+    throw error;
+  }
+}
+
+function noHistory(why?: string): HistoryCheck {
+  return () => ({
+    findings: [{ check: "linearizability", verdict: "unknown", basis: { code: "no-history", why } }],
+    cost: null,
+  });
 }

@@ -29,15 +29,22 @@ import {
   scenarioSchema,
   undoneSchema,
 } from "../journal/index.ts";
-import { bar, endless, instant, recorded, stretch } from "./facts/fact.ts";
-import { latencySummary, lifeSchema, loadSchema, probeSchema } from "./facts/observed.ts";
 import {
+  bar,
   breachSchema,
   doubtSchema,
+  endless,
+  instant,
+  latencySummary,
+  lifeSchema,
+  loadSchema,
   noteSchema,
   noticeSchema,
+  probeSchema,
+  recorded,
   remarkSchema,
   sparedSchema,
+  stretch,
   verdictBasisSchema,
 } from "./facts/run.ts";
 import { causeSchema, measureSchema, recoveryDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
@@ -50,7 +57,7 @@ export type {
   LatencySlice,
   Outage,
   RequestSlice,
-} from "./facts/observed.ts";
+} from "./facts/run.ts";
 
 // The one declaration of a report: its types, its JSON Schema, its validation and its page in the docs all come from
 // here.

@@ -1,9 +1,10 @@
 import { ascending, quantile, type Plan } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
-import type { InstanceLife, JudgedProbe, RunFacts, JudgedStream } from "./judged-run.ts";
-import type { ObservationColumns } from "./observation-columns.ts";
-import type { ProbeHistory, StreamHistory } from "./run-history.ts";
-import { countedRequests } from "./traffic/counted.ts";
+import { failedIn } from "../platform/index.ts";
+import type { InstanceLife, JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
+import type { Observation, ObservationColumns } from "./observations.ts";
+import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
+import { countedRequests } from "./traffic/latencies.ts";
 
 /** A lane is a picture: more than this can't be told apart, and would only make the report large. */
 const maxSegments = 600;
@@ -197,4 +198,80 @@ function cutTerminated(segments: InstanceLife["segments"]): InstanceLife["segmen
     const next = segments.find((other) => other.instanceId !== one.instanceId && other.fromMs >= one.fromMs);
     return next ? { ...one, toMs: Math.min(one.toMs, next.fromMs) } : one;
   });
+}
+
+type LifeSegment = { -readonly [K in keyof InstanceLife["segments"][number]]: InstanceLife["segments"][number][K] };
+
+/** What each milestone of a pod or a node makes of it; null: it is no more. */
+const states: Readonly<Record<string, string | null>> = {
+  created: "pending",
+  scheduled: "pending",
+  registered: "pending",
+  started: "started",
+  ready: "ready",
+  "not ready": "not ready",
+  terminating: "terminating",
+  gone: null,
+};
+
+/** The lives of the pods and nodes that were hit, and of what came in their place, each by its uid. */
+export function clusterLives(milestones: readonly Milestone[], endMs: number): InstanceLife[] {
+  const lives = new Map<string, { name: string; zone: string; kind: "pod" | "node"; segments: LifeSegment[] }>();
+  for (const { facet, subject, state, detail, seen } of milestones) {
+    if (facet !== "pod" && facet !== "node") continue;
+    const uid = String(detail?.["uid"] ?? subject);
+    const life = lives.get(uid) ?? { name: subject, zone: "", kind: facet, segments: [] };
+    lives.set(uid, life);
+    life.zone = String(detail?.[facet === "pod" ? "node" : "zone"] ?? life.zone);
+    const last = life.segments.at(-1);
+    const now = states[state];
+    // A pod that is leaving stops to be ready on its way, which is no state of its own.
+    const goesOn = last !== undefined && (last.state === now || (last.state === "terminating" && now !== null));
+    if (now === undefined || goesOn) continue;
+    if (last) last.toMs = seen;
+    if (now !== null) life.segments.push({ fromMs: seen, toMs: endMs, state: now, instanceId: uid });
+  }
+  return [...lives.values()].filter(({ segments }) => segments.length > 0);
+}
+
+/**
+ * All answers of all streams, in the order in which they were asked; made as they are read, as there may be millions.
+ */
+export function observationsOf({ probes }: Pick<History, "probes">): Iterable<JudgedObservation> {
+  return {
+    *[Symbol.iterator]() {
+      const streams = probes.flatMap((probe) =>
+        probe.streams.map((stream) => ({
+          probe: probe.name,
+          name: stream.name,
+          observations: stream.observations.toArray(),
+          requests: stream.requests,
+          next: 0,
+        })),
+      );
+      for (;;) {
+        let first: (typeof streams)[number] | undefined;
+        let firstMs = Infinity;
+        for (const one of streams) {
+          const startMs = one.observations[one.next]?.start ?? Infinity;
+          if (startMs < firstMs) [first, firstMs] = [one, startMs];
+        }
+        if (!first) return;
+        yield observed(first.probe, first, first.next);
+        first.next += 1;
+      }
+    },
+  };
+}
+
+function observed(
+  probe: string,
+  { name, observations, requests }: { observations: readonly Observation[] } & Pick<StreamHistory, "name" | "requests">,
+  index: number,
+): JudgedObservation {
+  const { start, end, value, why } = observations[index]!;
+  // Windows and observations are both by time; one that was cut off before its requests were told has no window.
+  const window = requests?.windows.length === observations.length ? requests.windows[index] : undefined;
+  const one = { probe, stream: name, fromMs: window?.fromMs ?? start, toMs: end, value, why };
+  return window ? { ...one, requests: { ok: window.ok, failed: failedIn(window), unknown: window.unknown } } : one;
 }

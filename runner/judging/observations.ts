@@ -1,46 +1,180 @@
-import { failedIn } from "../platform/index.ts";
-import type { JudgedObservation } from "./judged-run.ts";
-import type { Observation } from "./observation-columns.ts";
-import type { History, StreamHistory } from "./run-history.ts";
+import { ascending, type Value } from "../core/index.ts";
+
+const chunkSize = 4_096;
+const values = ["good", "bad", "unknown"] as const satisfies readonly Value[];
+
+interface Chunk {
+  readonly start: Float64Array;
+  readonly end: Float64Array;
+  readonly value: Uint8Array;
+  readonly why: Uint32Array;
+}
 
 /**
- * All answers of all streams, in the order in which they were asked; made as they are read, as there may be millions.
+ * Observations of one stream, in a fifth of the memory that objects take: a long drill has millions. Reasons are few,
+ * and each is kept once.
  */
-export function observationsOf({ probes }: Pick<History, "probes">): Iterable<JudgedObservation> {
+export class ObservationColumns {
+  private chunks: Chunk[] = [];
+  private readonly reasons: string[] = [];
+  private readonly reasonIndex = new Map<string, number>();
+  private count = 0;
+  private latest = -Infinity;
+  private inOrder = true;
+
+  add(start: number, end: number, value: Value, why: string): void {
+    const at = this.count % chunkSize;
+    if (at === 0) {
+      this.chunks.push({
+        start: new Float64Array(chunkSize),
+        end: new Float64Array(chunkSize),
+        value: new Uint8Array(chunkSize),
+        why: new Uint32Array(chunkSize),
+      });
+    }
+    const chunk = this.chunks.at(-1)!;
+    chunk.start[at] = start;
+    chunk.end[at] = end;
+    chunk.value[at] = values.indexOf(value);
+    chunk.why[at] = this.reason(why);
+    this.count += 1;
+    this.inOrder &&= start >= this.latest;
+    this.latest = start;
+  }
+
+  static of(observations: Iterable<Observation>): ObservationColumns {
+    const columns = new ObservationColumns();
+    for (const { start, end, value, why } of observations) columns.add(start, end, value, why);
+    return columns;
+  }
+
+  get size(): number {
+    return this.count;
+  }
+
+  /** Visits all of them, by start. What only counts needs no objects, which take longer than the counting. */
+  each(visit: (start: number, end: number, value: Value, why: string) => void): void {
+    this.putInOrder();
+    let left = this.count;
+    for (const { start, end, value, why } of this.chunks) {
+      const size = Math.min(chunkSize, left);
+      for (let at = 0; at < size; at += 1) visit(start[at]!, end[at]!, values[value[at]!]!, this.reasons[why[at]!]!);
+      left -= size;
+    }
+  }
+
+  /** By start; made anew each time, as all of a run at once would take much memory: keep it while it is needed. */
+  toArray(): Observation[] {
+    const all: Observation[] = [];
+    this.each((start, end, value, why) => all.push({ start, end, value, why }));
+    return all;
+  }
+
+  /** Answers of a probe whose questions overlap come in the order of their ends. */
+  private putInOrder(): void {
+    if (this.inOrder) return;
+    this.inOrder = true;
+    const sorted = this.toArray().sort((a, b) => a.start - b.start);
+    this.chunks = [];
+    this.count = 0;
+    this.latest = -Infinity;
+    for (const { start, end, value, why } of sorted) this.add(start, end, value, why);
+  }
+
+  private reason(why: string): number {
+    const known = this.reasonIndex.get(why);
+    if (known !== undefined) return known;
+    this.reasons.push(why);
+    this.reasonIndex.set(why, this.reasons.length - 1);
+    return this.reasons.length - 1;
+  }
+}
+
+/** One question and its answer; milliseconds on any one clock. */
+export interface Observation {
+  readonly start: number;
+  readonly end: number;
+  readonly value: Value;
+  readonly why: string;
+}
+
+/** A stretch in which the harness itself stalled: it could neither ask nor read an answer. */
+export interface Stall {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** How long it takes to read an answer that has come, while nothing is in the way. */
+export const readMs = 0.5;
+
+/** When the harness was running: it stalls now and then, and answers wait unread meanwhile. */
+export interface Presence {
+  /** When a question that was asked at `start` was surely on its way: at once, or after the stall that followed. */
+  sent(start: number): number;
+  /** The first moment at or after `time` at which the harness is known to have run. */
+  next(time: number): number;
+}
+
+/**
+ * Tells from a stream's own times when the harness was running: whenever it asked or took an answer. Right after either
+ * it reads what has come, so that an answer which is not there by then had not come.
+ */
+export function presenceOf(observations: ObservationColumns, everyMs: number): Presence {
+  const starts = new Float64Array(observations.size);
+  const ends = new Float64Array(observations.size);
+  let size = 0;
+  let inOrder = true;
+  observations.each((start, end) => {
+    inOrder &&= size === 0 || ends[size - 1]! <= end;
+    starts[size] = start;
+    ends[size] = end;
+    size += 1;
+  });
+  if (!inOrder) ends.sort();
+  // Timers are late by about a millisecond at the best of times.
+  const lateMs = everyMs + Math.max(1.5, everyMs / 20);
   return {
-    *[Symbol.iterator]() {
-      const streams = probes.flatMap((probe) =>
-        probe.streams.map((stream) => ({
-          probe: probe.name,
-          name: stream.name,
-          observations: stream.observations.toArray(),
-          requests: stream.requests,
-          next: 0,
-        })),
-      );
-      for (;;) {
-        let first: (typeof streams)[number] | undefined;
-        let firstMs = Infinity;
-        for (const one of streams) {
-          const startMs = one.observations[one.next]?.start ?? Infinity;
-          if (startMs < firstMs) [first, firstMs] = [one, startMs];
-        }
-        if (!first) return;
-        yield observed(first.probe, first, first.next);
-        first.next += 1;
-      }
+    sent(start) {
+      const following = starts[firstFrom(starts, start + everyMs / 10)];
+      return following !== undefined && following - start > lateMs ? following : start;
     },
+    next: (time) => Math.min(starts[firstFrom(starts, time)] ?? Infinity, ends[firstFrom(ends, time)] ?? Infinity),
   };
 }
 
-function observed(
-  probe: string,
-  { name, observations, requests }: { observations: readonly Observation[] } & Pick<StreamHistory, "name" | "requests">,
-  index: number,
-): JudgedObservation {
-  const { start, end, value, why } = observations[index]!;
-  // Windows and observations are both by time; one that was cut off before its requests were told has no window.
-  const window = requests?.windows.length === observations.length ? requests.windows[index] : undefined;
-  const one = { probe, stream: name, fromMs: window?.fromMs ?? start, toMs: end, value, why };
-  return window ? { ...one, requests: { ok: window.ok, failed: failedIn(window), unknown: window.unknown } } : one;
+/** The index of the first that is not less than `value`. */
+function firstFrom(sorted: Float64Array, value: number): number {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const mid = (low + high) >> 1;
+    if (sorted[mid]! < value) low = mid + 1;
+    else high = mid;
+  }
+  return low;
+}
+
+/** How much of a stretch of time the harness stalled. */
+export function stalledMs(blind: readonly Stall[], from: number, to: number): number {
+  let sum = 0;
+  let reached = from;
+  for (const one of blind) {
+    const begin = Math.max(reached, one.from);
+    const end = Math.min(to, one.to);
+    if (end <= begin) continue;
+    sum += end - begin;
+    reached = end;
+  }
+  return sum;
+}
+
+/** Overlapping stretches as one. */
+export function joined(stretches: readonly Stall[]): Stall[] {
+  const result: Stall[] = [];
+  for (const one of stretches.toSorted((a, b) => ascending(a.from, b.from))) {
+    const last = result.at(-1);
+    if (last && one.from <= last.to) result[result.length - 1] = { from: last.from, to: Math.max(last.to, one.to) };
+    else result.push(one);
+  }
+  return result;
 }

@@ -1,11 +1,11 @@
+import type { Scenario } from "../../scenarios/schema.ts";
 import type { Bar, Counterpart, Expectation, Plan, Target, UndoRecord } from "../core/index.ts";
-import type { EntryBodies, Milestone, PhaseName } from "../journal/index.ts";
+import type { Detail, EntryBodies, Milestone, PhaseName } from "../journal/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
-import type { Noticed } from "./facts/run.ts";
-import type { FaultFacts, JudgedChange, Note } from "./judged-run.ts";
-import type { ObservationColumns } from "./observation-columns.ts";
+import type { NoteFact, Noticed } from "./facts/run.ts";
+import type { FaultFacts, JudgedChange, MeasuredWork, Note } from "./judged-run.ts";
+import type { ObservationColumns, Stall } from "./observations.ts";
 import type { Outages } from "./outages.ts";
-import type { Stall } from "./presence.ts";
 
 /** What the journal says of one endpoint of a load, or of the copies of its requests. */
 export interface LoadHistory {
@@ -146,4 +146,64 @@ export interface History {
   readonly silent: readonly { readonly id: string; readonly at: Bar }[];
   /** The probes that have recorded a whole history. */
   readonly recorded: readonly Pick<EntryBodies["history"], "probe" | "file" | "lines">[];
+}
+
+/**
+ * What stands in place of a fault while others work, and while a command runs: firedrill breaks nothing, and knows no
+ * targets.
+ */
+export const workOfOthers = { id: "others", kind: "observe" } as const;
+export const workOfCommand = { id: "command", kind: "during" } as const;
+
+/** Whether it is no fault, but the work of others that was measured. */
+export function isMeasured({ kind }: Pick<FaultHistory, "kind">): boolean {
+  return kind === workOfOthers.kind || kind === workOfCommand.kind;
+}
+
+/** Whether a drill only measures: a command, or the work of others. */
+export function breaksNothing({ faults }: Pick<Scenario, "faults">): boolean {
+  return faults.every(({ kind }) => kind === workOfCommand.kind);
+}
+
+/**
+ * The work of others that a run has measured; undefined of a drill that broke something itself, and where nothing
+ * began.
+ */
+export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | undefined {
+  const work = faults.find(isMeasured);
+  if (!work) return undefined;
+  const { kind, says, intentMs, injectedMs, failedMs, sightings } = work;
+  const exitCode = sightings.find((one) => one.exitCode !== undefined)?.exitCode;
+  return {
+    of: kind === workOfCommand.kind ? "command" : "others",
+    says,
+    fromMs: intentMs,
+    toMs: injectedMs ?? failedMs,
+    ...(exitCode === undefined ? {} : { exitCode }),
+  };
+}
+
+// Journals of earlier versions have some texts in place of facts. They are taken apart here, and nowhere else.
+
+/** Each line of a measured command's output was a note that began with this. */
+const outputMark = "command: ";
+
+export function noteIn(text: string, hasCommand: boolean): NoteFact {
+  return hasCommand && text.startsWith(outputMark)
+    ? { code: "output", text: text.slice(outputMark.length) }
+    : { code: "recorded", text };
+}
+
+/** A refused eviction was recorded with the request and the status around the API server's own words. */
+export function whySpared(recorded: string): string {
+  return (
+    /^Kubernetes: create pods\/eviction \S+ in namespace \S+: (.*?)(?: \(\d{3}\))?$/s.exec(recorded)?.[1] ?? recorded
+  );
+}
+
+/** Why a pod waits was recorded only as `Reason: message`. */
+export function waitIn({ why, reason, finalizers = "" }: Detail = {}): { reason: string; finalizers: string[] } {
+  if (reason !== undefined) return { reason: String(reason), finalizers: String(finalizers).split(",") };
+  const [first = "", rest = ""] = String(why).split(": ");
+  return { reason: first, finalizers: rest.split(", ") };
 }

@@ -1,16 +1,19 @@
-import { exitCodes, type ExitCode } from "../core/index.ts";
-import { breachesIn } from "./breaches.ts";
-import { effectOf, endedByOthers, isInDoubt, tookHold, untried } from "./effect.ts";
-import type { Doubt, VerdictBasis } from "./facts/run.ts";
+import { exitCodes, type ExitCode, type WellAgain } from "../core/index.ts";
+import { effectOf, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
+import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import { faultBar } from "./history.ts";
-import type { RecoveryFacts, SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
-import { leftMissing, notBackOf, stillBad } from "./left-missing.ts";
-import { measuredIn, workOfCommand } from "./measured.ts";
-import { unnoticed } from "./noticed.ts";
-import { idleResponses } from "./responses.ts";
-import type { FaultHistory, History } from "./run-history.ts";
+import type { FaultFacts, RecoveryFacts, ResponsesFacts, SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
+import {
+  isMeasured,
+  measuredIn,
+  workOfCommand,
+  type FaultHistory,
+  type History,
+  type ProbeHistory,
+} from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";
-import { sloMet } from "./waterfall/objectives.ts";
+import { recoveryOf, type ProbeRecovered } from "./slo/recovery.ts";
+import { sloMet } from "./waterfall.ts";
 
 /**
  * The verdict on a whole run: that of its worst SLO, but never `held` if the run didn't come to its own end, part of
@@ -156,4 +159,166 @@ function notAskedOf({ asked }: History, slos: readonly SloFacts[]): VerdictFacts
     ...new Set(all.flatMap(({ namespace, workload }) => ((namespace === "") === areTargets ? [workload] : []))),
   ];
   return { pods: named(false), targets: named(true) };
+}
+
+/** All that a probe `separated` calls bad is a breach. Those after the first fault come first. */
+function breachesIn({ probes, faults }: Pick<History, "probes" | "faults">): Breach | undefined {
+  const all = probes
+    .filter(({ kind }) => kind === "separated")
+    .flatMap(({ streams }) => streams)
+    .flatMap(({ observations }) =>
+      observations.toArray().flatMap(({ end, value, why }) => (value === "bad" ? [{ says: why, atMs: end }] : [])),
+    )
+    .sort((a, b) => a.atMs - b.atMs);
+  const later = faults.length === 0 ? [] : all.filter(({ atMs }) => atMs >= 0);
+  const counted = later.length > 0 ? later : all;
+  return counted[0] && { ...counted[0], found: counted.length, afterFault: later.length > 0 };
+}
+
+/**
+ * What was still missing as the run ended, though no SLO may be about it: what was hit and is not back, and probes that
+ * stayed bad. Nothing for runs in which nobody could have looked for it.
+ */
+function leftMissing(history: History, recoveries: readonly RecoveryFacts[]): Doubt[] {
+  const { rules, faults, returned, ended } = history;
+  if (rules < 2 || faults.length === 0 || ended?.outcome !== "finished") return [];
+  const { toMs } = windowOf(history);
+  // A measurement that is stopped by hand doesn't wait for what others are doing.
+  const left = {
+    missing: returned?.missing ?? [],
+    notBack: returned || faults.some(isMeasured) ? [] : notBackOf(recoveries),
+    stillBad: stillBad(history, toMs),
+  };
+  const unsteady = ended.because?.code === "recovery-timeout" ? unsteadyOf(history, toMs) : [];
+  if ([...Object.values(left), unsteady].some(({ length }) => length > 0))
+    return [
+      {
+        code: "left-missing",
+        afterMs: toMs,
+        ...left,
+        ...(unsteady.length > 0 && { unsteady }),
+        ...(returned?.absent && { absent: returned.absent }),
+      },
+    ];
+  return returned?.unknown === undefined ? [] : [{ code: "return-unknown", why: returned.unknown }];
+}
+
+/** The targets that should have come back, and were not seen to. */
+function notBackOf(recoveries: readonly RecoveryFacts[]): string[] {
+  return [
+    ...new Set(
+      recoveries.flatMap(({ target, whole, notReplaced }) =>
+        whole === null && notReplaced === undefined ? [target] : [],
+      ),
+    ),
+  ];
+}
+
+function stillBad(history: History, toMs: number): { stream: string; why: string }[] {
+  return recoveriesOf(history, toMs).flatMap(({ endsBad, stream, last }) =>
+    endsBad ? [{ stream, why: last?.why ?? "" }] : [],
+  );
+}
+
+/** A service that comes and goes until the timeout hasn't recovered, though its last answer may happen to be good. */
+function unsteadyOf(history: History, toMs: number): string[] {
+  return recoveriesOf(history, toMs).flatMap(({ endsBad, at, stream }) =>
+    !endsBad && at.max === Infinity ? [stream] : [],
+  );
+}
+
+/** Where an SLO says that a probe has to be bad, it is as it should be. */
+function recoveriesOf({ started: { scenario }, probes }: History, toMs: number): ProbeRecovered[] {
+  const isMeant = ({ name, wall }: ProbeHistory): boolean =>
+    wall === undefined && !scenario.slos.some(({ probe, never }) => probe === name && never);
+  return probes
+    .filter(isMeant)
+    .flatMap((probe) => recoveryOf(probe, { fromMs: 0, toMs }, scenario.recovery.stableFor) ?? []);
+}
+
+/**
+ * What was done about the faults, and when all was well again; undefined of a drill that has no responses. One whose
+ * responses were left out has an empty list of them: it is what the others are compared with.
+ */
+export function judgedResponses(
+  history: History,
+  judged: (fault: FaultHistory) => FaultFacts,
+): ResponsesFacts | undefined {
+  const {
+    started: { scenario },
+    faults,
+    responses,
+    counterparts,
+  } = history;
+  if (scenario.respond === undefined || faults.length === 0) return undefined;
+  const given = responses.map((response) => {
+    const fault = faults.find(({ id }) => id === response.respondsTo);
+    const seen = effectOf(response)?.at;
+    const begun = fault && faultBar(fault);
+    return {
+      ...judged(response),
+      to: response.respondsTo!,
+      inForce:
+        seen && begun ? { min: Math.max(0, seen.min - begun.max), max: Math.max(0, seen.max - begun.min) } : null,
+    };
+  });
+  return { given, leftOut: scenario.respond.length === 0, well: wellAgain(history), counterparts };
+}
+
+/**
+ * That responses had nothing to fix: nothing was bad in this run, nor in one without them. Then nobody knows whether
+ * they would have helped.
+ */
+function idleResponses(history: History): Doubt[] {
+  const {
+    faults,
+    responses,
+    counterparts,
+    started: { scenario },
+  } = history;
+  if (faults.length === 0 || responses.length === 0) return [];
+  const well = wellAgain(history).filter(({ probe }) => probe in scenario.probes);
+  const wasBad = (some: readonly WellAgain[]): boolean => some.some(({ maxMs }) => maxMs !== 0);
+  if (well.length === 0 || wasBad(well) || counterparts.some((run) => wasBad(run.well))) return [];
+  return [{ code: "idle-responses", responses: responses.map(({ id }) => id), probes: well.map(({ probe }) => probe) }];
+}
+
+/** Of each probe, counted from the first fault. One of which nothing is known is left out. */
+function wellAgain(history: History): WellAgain[] {
+  const {
+    started: { scenario },
+    faults,
+    probes,
+  } = history;
+  const begun = faultBar(faults[0]!);
+  const undoneMs = Math.min(...faults.map((fault) => undoBeganMs(fault, history)));
+  return probes.flatMap((probe): WellAgain[] => {
+    const recovery = recoveryOf(
+      probe,
+      { fromMs: begun.min, toMs: windowOf(history).toMs },
+      scenario.recovery.stableFor,
+    );
+    if (!recovery) return [];
+    const { at, wasBad } = recovery;
+    if (!wasBad) return [{ probe: probe.name, minMs: 0, maxMs: 0 }];
+    const whole = {
+      minMs: Math.max(0, at.min - begun.max),
+      ...(at.max === Infinity ? {} : { maxMs: Math.max(0, at.max - begun.min) }),
+    };
+    // What was asked before the undo and waited may have been answered by it.
+    return [
+      { probe: probe.name, ...whole, ...(at.max > undoneMs - probe.timeoutMs ? { onceUndone: true as const } : {}) },
+    ];
+  });
+}
+
+/** When the drill began to put a fault right; never, of one that the platform has to heal. */
+function undoBeganMs(
+  { id, injectedMs, undoRecord, undone }: FaultHistory,
+  { started: { scenario }, phases }: History,
+): number {
+  if (undoRecord === null || injectedMs === null) return Infinity;
+  const lastsMs = scenario.faults.find((spec) => spec.id === id)?.for ?? Infinity;
+  const stopped = phases.find(({ phase, fromMs }) => phase === "undo" && fromMs > injectedMs)?.fromMs ?? Infinity;
+  return Math.min(injectedMs + lastsMs, stopped, undone?.atMs ?? Infinity);
 }

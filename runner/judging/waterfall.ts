@@ -1,17 +1,21 @@
 import type { Bar, Target } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
-import { hitBar } from "./history.ts";
+import { faultBar, hitBar } from "./history.ts";
 import type { RecoveryFacts, StepFacts } from "./judged-run.ts";
 import type { FaultHistory } from "./run-history.ts";
-import { electionSteps } from "./waterfall/election.ts";
-import { restartSteps, reunionSteps } from "./waterfall/member.ts";
-import { isNode, nodeSteps } from "./waterfall/node.ts";
-import { sloMet, sloStep } from "./waterfall/objectives.ts";
-import { podSteps } from "./waterfall/pod.ts";
-import { replacementSteps } from "./waterfall/replacement.ts";
-import { servedSteps } from "./waterfall/served.ts";
+import { windowOf } from "./slo/finding.ts";
+import { recoveryFrom } from "./slo/recovery.ts";
+import {
+  electionSteps,
+  replacementSteps,
+  restartSteps,
+  reunionSteps,
+  runsAgain,
+  survivorEnds,
+  survivorSteps,
+} from "./waterfall/machines.ts";
+import { isNode, nodeSteps, podSteps, servedSteps } from "./waterfall/kubernetes.ts";
 import { isOf, newsOf, stepOf, type Step, type WaterfallInput, type WayBack } from "./waterfall/steps.ts";
-import { runsAgain, survivorEnds, survivorSteps } from "./waterfall/survivor.ts";
 
 /**
  * How each target that was lost came back, step by step: only what concerns the replacement counts (another instance
@@ -175,4 +179,93 @@ function withDurations(steps: readonly Step[]): StepFacts[] {
 
 function middle({ min, max }: Bar): number {
   return (min + max) / 2;
+}
+
+const sloStep = "SLO met";
+
+/** When all that the drill's objectives are about was well again: every probe that one of them names. */
+export function sloMet(fault: FaultHistory, input: WaterfallInput): Step[] {
+  const { scenario } = input.started;
+  const begun = faultBar(fault);
+  const endMs = windowOf(input).toMs;
+  const step = sloStep;
+  const found = scenario.slos.flatMap((slo) => {
+    const probe = slo.never === undefined ? input.probes.find(({ name }) => name === slo.probe) : undefined;
+    return probe
+      ? [
+          {
+            slo,
+            recovery: recoveryFrom(fault, input.faults, {
+              probe,
+              endMs,
+              stableForMs: scenario.recovery.stableFor,
+              limitMs: slo.recoversWithin,
+            }).recovery,
+          },
+        ]
+      : [];
+  });
+  if (found.length === 0) return [];
+  const open = found.find(({ recovery }) => recovery === null || recovery.at.max === Infinity);
+  if (open) return [{ step, at: null, source: "probes", remark: { code: "not-seen", detail: open.slo.name } }];
+  const wrong = found.filter(({ recovery }) => recovery!.wasBad);
+  if (wrong.length === 0) return [{ step, at: begun, source: "probes", remark: { code: "never-bad" } }];
+  const last = wrong.reduce((a, b) => (b.recovery!.at.max > a.recovery!.at.max ? b : a));
+  const at = { min: Math.max(begun.min, ...wrong.map(({ recovery }) => recovery!.at.min)), max: last.recovery!.at.max };
+  return [{ step, at, source: `probe ${last.slo.probe}`, remark: { code: "last-slo", slo: last.slo.name } }];
+}
+
+/**
+ * What each step waits for. From run to run steps change places: the name in DNS may follow the new machine by a moment
+ * or by half a minute. How long a step took by itself counts from the last thing that it had to wait for, not from what
+ * came before it.
+ */
+const waitsFor: Readonly<Record<string, readonly string[]>> = {
+  "leader elected": ["leader lost"],
+  "first write": ["leader elected"],
+  "new instance running": ["group noticed"],
+  "volume attached": ["old instance gone", "new instance running"],
+  "DNS changed": ["new instance running"],
+  "member started": ["volume attached", "new instance running", "machine running again"],
+  "member reachable": ["member unreachable"],
+  "member caught up": ["member started", "member reachable"],
+  "machine running again": ["machine stopped"],
+  "node registered": ["new instance running"],
+  "node ready": ["node lost", "node registered", "machine running again"],
+  scheduled: ["replacement created"],
+  started: ["scheduled"],
+  ready: ["started"],
+  "address of its Service": ["ready"],
+  "first request served": ["ready"],
+};
+
+/** A step of the recovery from a fault: of several targets, that which took longest by itself. */
+export interface OwnLength {
+  readonly fault: string;
+  readonly step: string;
+  readonly ms: number;
+}
+
+/** How long each step took by itself, so that runs can be compared step by step. */
+export function ownLengths(waterfall: readonly RecoveryFacts[]): OwnLength[] {
+  const longest = new Map<string, OwnLength>();
+  for (const { fault, steps } of waterfall) {
+    const seen = new Map(steps.flatMap(({ step, at }) => (at ? [[step, (at.min + at.max) / 2] as const] : [])));
+    for (const { step } of steps) {
+      const endMs = seen.get(step);
+      if (step === "fault" || endMs === undefined) continue;
+      const ms = Math.max(0, endMs - beginOf(step, steps, seen));
+      const key = JSON.stringify([fault, step]);
+      if ((longest.get(key)?.ms ?? -Infinity) < ms) longest.set(key, { fault, step, ms });
+    }
+  }
+  return [...longest.values()];
+}
+
+/** When all that a step waits for was there: what was not seen is taken for what it waited for itself. */
+function beginOf(step: string, steps: readonly StepFacts[], seen: ReadonlyMap<string, number>): number {
+  // The objectives are met once everything else is.
+  const before =
+    step === "SLO met" ? steps.flatMap((one) => (one.step === step ? [] : [one.step])) : (waitsFor[step] ?? []);
+  return Math.max(seen.get("fault") ?? 0, ...before.map((one) => seen.get(one) ?? beginOf(one, steps, seen)));
 }

@@ -45,7 +45,7 @@ export async function tellWhatIsLeft(
   { mask, version, noticeWords }: Omit<NotifierForOptions, "record">,
 ): Promise<void> {
   if (!notify) return;
-  const [{ dueNotices, remind }, { postJson }] = await Promise.all([import("./remind.ts"), import("./post.ts")]);
+  const [{ dueNotices, remind }, { postJson }] = await Promise.all([import("./notifier.ts"), import("./post.ts")]);
   const due = dueNotices(run, notify, realClock, noticeWords);
   if (due.length === 0) return;
   const journal = await openJournal({ folder: run.folder, clock: realClock, mask, after: run.last });

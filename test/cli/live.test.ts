@@ -5,9 +5,9 @@ import { Chalk } from "chalk";
 import { outageTeller } from "../../cli/live/outages.ts";
 import { drawBoard } from "../../cli/live/board.ts";
 import { follow, newProgress } from "../../cli/live/progress.ts";
-import { lineTeller, turnLine } from "../../reports/words/live-lines.ts";
+import { lineTeller, turnLine } from "../../reports/words/live.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
-import type { Entry, EntryBodies, EntryType, RawObservation } from "../../runner/journal/journal.ts";
+import type { Entry, EntryBodies, EntryType, RawObservation } from "../../runner/journal/entries.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 

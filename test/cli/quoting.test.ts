@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { forCiLog, guardLog, tellCi } from "../../cli/terminal/ci-log.ts";
 import { optionIn, shellWords } from "../../cli/terminal/shell-words.ts";
 import { drillCommand } from "../../reports/forecast/words.ts";
-import { escaped } from "../../reports/words/markdown.ts";
+import { escaped } from "../../reports/words/untrusted.ts";
 import type { Risk } from "../../runner/forecast/index.ts";
 import { groupsThatCannotReplace } from "../../runner/forecast/risks/machines.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
-import { slackMessage } from "../../runner/notifying/slack.ts";
+import { slackMessage } from "../../runner/notifying/receivers.ts";
 import { quoted } from "../../scenarios/shell.ts";
 
 const root = join(import.meta.dirname, "../..");

@@ -1,13 +1,12 @@
 import { tmpdir } from "node:os";
 import { z } from "zod";
-import { journalWords } from "../../reports/words/journal.ts";
+import { journalWords } from "../../reports/words/endings.ts";
 import type { UndoRecord } from "../../runner/core/plan.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { Injector } from "../../runner/execution/inject.ts";
-import { openJournal } from "../../runner/journal/journal-file.ts";
-import { journalVersion, judgingRules, type Entry, type RawObservation } from "../../runner/journal/journal.ts";
+import { openJournal, recordChanges } from "../../runner/journal/journal-file.ts";
+import { journalVersion, judgingRules, type Entry, type RawObservation } from "../../runner/journal/entries.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
-import { recordChanges } from "../../runner/journal/record-changes.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/judged-run.ts";
 import type { Fault } from "../../runner/kinds/fault.ts";
 import type { Kinds } from "../../runner/kinds/kinds.ts";

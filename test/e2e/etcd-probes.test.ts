@@ -5,7 +5,7 @@ import { connect } from "../../runner/platform/clients.ts";
 import type { EtcdFleet } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
-import type { Milestone } from "../../runner/journal/journal.ts";
+import type { Milestone } from "../../runner/journal/entries.ts";
 import { takeInventory } from "../../runner/platform/discovery.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import type { OpenProbe } from "../../runner/kinds/probe.ts";

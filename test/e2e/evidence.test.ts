@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { hashedLines } from "../../runner/journal/line-hash.ts";
+import { hashedLines } from "../../runner/journal/journal-file.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
-import { signJournal } from "../../runner/journal/signatures.ts";
+import { signJournal } from "../../runner/journal/receipts.ts";
 import { expectExit, root } from "./firedrill.ts";
 
 describe("what an auditor gets", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readDay } from "../../runner/campaigns/gameday/day-file.ts";
+import { readDay } from "../../runner/campaigns/gameday/day.ts";
 import { expectExit, firedrill, RunsFolder, startFiredrill } from "./firedrill.ts";
 import { onTerminal, type OnTerminal } from "./terminal.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { readDay } from "../../runner/campaigns/gameday/day-file.ts";
+import { readDay } from "../../runner/campaigns/gameday/day.ts";
 import type { JudgedDay } from "../../runner/campaigns/gameday/judge-day.ts";
 import { expectAccount } from "../e2e/account.ts";
 import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";

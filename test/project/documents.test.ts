@@ -9,7 +9,7 @@ import { parseEnvironment } from "../../runner/environment/environment-file.ts";
 import { exitCodes } from "../../runner/core/errors.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
-import { webhookMessage } from "../../runner/notifying/webhook.ts";
+import { webhookMessage } from "../../runner/notifying/receivers.ts";
 import { mostSevere } from "../../runner/core/exit-code-severity.ts";
 import { forecastRights } from "../../runner/forecast/index.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import csv from "../../reports/csv.ts";
-import type { Entry } from "../../runner/journal/journal.ts";
+import type { Entry } from "../../runner/journal/entries.ts";
 import type { JudgedObservation } from "../../runner/judging/judged-run.ts";
 import { judge } from "../judged.ts";
 import { answers, JournalBuilder } from "../runner/journal-builder.ts";

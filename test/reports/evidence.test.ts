@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { evidencePage } from "../../reports/evidence/page.ts";
 import { findingsCsv, testsCsv } from "../../reports/evidence/tables.ts";
-import { evidenceOf } from "../../runner/campaigns/evidence/evidence.ts";
+import { evidenceOf } from "../../runner/campaigns/evidence.ts";
 import { tested } from "../runner/campaigns/evidence/tested-runs.ts";
 import { hostileTexts } from "./any-run.ts";
 

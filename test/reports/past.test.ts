@@ -5,9 +5,7 @@ import { indexPage } from "../../reports/past/index-page.ts";
 import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
 import { compareRuns } from "../../runner/campaigns/past/compare.ts";
-import { listingOf, type Listing } from "../../runner/campaigns/past/listing.ts";
-import type { RunSummary } from "../../runner/campaigns/past/summary.ts";
-import { trendOf } from "../../runner/campaigns/past/trend.ts";
+import { listingOf, trendOf, type Listing, type RunSummary } from "../../runner/campaigns/past/summary.ts";
 import { repeats, summed } from "../runner/campaigns/past/many-runs.ts";
 import { hostileTexts } from "./any-run.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import json from "../../reports/json.ts";
-import type { Entry } from "../../runner/journal/journal.ts";
+import type { Entry } from "../../runner/journal/entries.ts";
 import { judge } from "../judged.ts";
 import { violations } from "../scenarios/json-schema-validator.ts";
 import { shippedSchema } from "../shipped-schema.ts";

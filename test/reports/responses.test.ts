@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { WellAgain } from "../../runner/core/index.ts";
 import type { JudgedResponses, JudgedRun } from "../../runner/judging/index.ts";
-import { worthInWords } from "../../reports/words/responses.ts";
+import { worthInWords } from "../../reports/words/recoveries.ts";
 import { heldRun } from "./sample-runs.ts";
 
 const well = (minMs: number, maxMs?: number, more: Partial<WellAgain> = {}): WellAgain => ({

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { Entry } from "../../runner/journal/journal.ts";
+import type { Entry } from "../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { judge } from "../judged.ts";
 import { brokenRun } from "./sample/broken.ts";

@@ -1,5 +1,5 @@
 import type { Target } from "../../runner/core/plan.ts";
-import type { Entry, Outcome, RawObservation } from "../../runner/journal/journal.ts";
+import type { Entry, Outcome, RawObservation } from "../../runner/journal/entries.ts";
 import type { Ending } from "../../runner/journal/run-facts.ts";
 import { answers, drill, instance, JournalBuilder } from "../runner/journal-builder.ts";
 

@@ -1,11 +1,11 @@
 import { tmpdir } from "node:os";
 import { z } from "zod";
-import { journalWords } from "../../reports/words/journal.ts";
+import { journalWords } from "../../reports/words/endings.ts";
 import type { Answer } from "../../runner/core/answer.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { run } from "../../runner/execution/run.ts";
 import { openJournal, type JournalSink } from "../../runner/journal/journal-file.ts";
-import type { Entry, EntryType, Outcome } from "../../runner/journal/journal.ts";
+import type { Entry, EntryType, Outcome } from "../../runner/journal/entries.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { Fault } from "../../runner/kinds/fault.ts";
 import type { Kinds } from "../../runner/kinds/kinds.ts";

@@ -5,7 +5,7 @@ import type {
   Milestone,
   Outcome,
   RawObservation,
-} from "../../runner/journal/journal.ts";
+} from "../../runner/journal/entries.ts";
 import type { Target } from "../../runner/core/plan.ts";
 import { scenarioSchema, type Scenario } from "../../scenarios/schema.ts";
 

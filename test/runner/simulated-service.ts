@@ -1,5 +1,4 @@
-import type { Observation } from "../../runner/judging/observation-columns.ts";
-import type { Stall } from "../../runner/judging/presence.ts";
+import type { Observation, Stall } from "../../runner/judging/observations.ts";
 import { seeded } from "../../runner/core/rng.ts";
 
 export type OutageKind = "refuse" | "error" | "hang" | "hold";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { EtcdHistory } from "../../runner/consistency/etcd-history.ts";
-import { EtcdHistoryReader } from "../../runner/consistency/history-file.ts";
+import { EtcdHistoryReader } from "../../runner/consistency/read-history.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";

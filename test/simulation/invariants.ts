@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
-import type { Entry } from "../../runner/journal/journal.ts";
+import type { Entry } from "../../runner/journal/entries.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { openFaults } from "../../runner/recovery/recover.ts";

@@ -1,7 +1,7 @@
-import type { Entry } from "../../runner/journal/journal.ts";
+import type { Entry } from "../../runner/journal/entries.ts";
 import type { JudgedRun, JudgedSlo } from "../../runner/judging/judged-run.ts";
 import { toleratedMs } from "../../runner/judging/slo/finding.ts";
-import { negligibleMs } from "../../runner/judging/unseen.ts";
+import { negligibleMs } from "../../runner/judging/stream-history.ts";
 import type { ProbeSpec } from "../../scenarios/schema.ts";
 import { contradictionOfEvents } from "./events/knows-events.ts";
 import type { Lived } from "./live.ts";

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { journalWords } from "../../reports/words/journal.ts";
+import { journalWords } from "../../reports/words/endings.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import { run } from "../../runner/execution/run.ts";
 import { openJournal } from "../../runner/journal/journal-file.ts";

@@ -1,4 +1,4 @@
-import type { EntryBodies } from "../../runner/journal/journal.ts";
+import type { EntryBodies } from "../../runner/journal/entries.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { earlierRun } from "./earlier-run.ts";
 import type { Lived } from "./live.ts";

@@ -210,7 +210,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an outage goes on while nothing is known",
-    file: "runner/judging/unseen.ts",
+    file: "runner/judging/stream-history.ts",
     code: "if (gaps.length === 0) return found;",
     instead: "return found;",
   },
@@ -228,13 +228,13 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an acknowledged event that never arrived is no loss",
-    file: "runner/judging/events/fates.ts",
+    file: "runner/judging/events.ts",
     code: "if (first[n] !== undefined) continue;",
     instead: "continue;",
   },
   {
     name: "an event that comes again is not counted",
-    file: "runner/judging/events/fates.ts",
+    file: "runner/judging/events.ts",
     code: "sentMs[n]! <= toMs) again += 1;",
     instead: "sentMs[n]! <= toMs) again += 0;",
   },
@@ -331,13 +331,13 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "lines that stand twice in a journal count twice",
-    file: "runner/journal/entry-order.ts",
+    file: "runner/journal/read-journal.ts",
     code: "if (!gap) return { isRepeated: true };",
     instead: "if (!gap) return { isRepeated: false };",
   },
   {
     name: "a run ends before it began when the clock is set back",
-    file: "runner/journal/entry-time.ts",
+    file: "runner/journal/read-journal.ts",
     code: "return leastMs - Date.parse(at) > setBackMs ?",
     instead: "return leastMs - Date.parse(at) > Infinity ?",
   },

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { counterpartsOf } from "../../runner/campaigns/past/counterparts.ts";
+import { counterpartsOf } from "../../runner/campaigns/past/expected.ts";
 import { summaryOf } from "../../runner/campaigns/past/summary.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";

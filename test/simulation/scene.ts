@@ -1,5 +1,5 @@
 import { ExpectedError, messageOf } from "../../runner/core/errors.ts";
-import type { Outcome } from "../../runner/journal/journal.ts";
+import type { Outcome } from "../../runner/journal/entries.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { leftRunIn, NotBegun, type LeftRun } from "../../runner/recovery/recover.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";

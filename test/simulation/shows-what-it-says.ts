@@ -1,4 +1,4 @@
-import type { Entry } from "../../runner/journal/journal.ts";
+import type { Entry } from "../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { isFair } from "./life.ts";
 import type { Lived } from "./live.ts";

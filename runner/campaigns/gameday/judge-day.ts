@@ -1,7 +1,6 @@
 import { exitCodes, ExpectedError, mostSevere, type ExitCode } from "../../core/index.ts";
 import { timeOf } from "../../journal/index.ts";
-import { lastAnswers, type Answer } from "./answers.ts";
-import type { DayEntry, DayOutcome, DayRun, SkippedFor } from "./day.ts";
+import { lastAnswers, type Answer, type DayEntry, type DayOutcome, type DayRun, type SkippedFor } from "./day.ts";
 import type { PlannedDrill, PlannedStep } from "./draw.ts";
 import { isAnythingLeft } from "./progress.ts";
 

@@ -1,8 +1,10 @@
+import type { OnBroken } from "../../../scenarios/gameday.ts";
+import { exitCodes } from "../../core/index.ts";
 import type { DayEntry } from "./day.ts";
 import type { PlannedStep } from "./draw.ts";
 
 /** How far a day has come. */
-export interface DayProgress {
+interface DayProgress {
   /** The first step that the day has not come to yet. */
   readonly next: number;
   /** A drill that began, but has no end in the day's journal. */
@@ -77,4 +79,30 @@ export function pauseLeftMs(entries: readonly DayEntry[], step: number): number 
   const since = entries.slice(entries.indexOf(began));
   const stoppedAt = since.find(({ type }) => type === "day.ended") ?? since.at(-1)!;
   return Math.max(0, began.forMs - (stoppedAt.t - began.t));
+}
+
+/** What follows a drill: the next one, a question, or the end of the day. */
+type Next = "go-on" | "ask" | "stop";
+
+/**
+ * What comes after a drill that ended with this code. Something that could not be undone, an interruption and a process
+ * that died end the day whatever the file says; what nobody can judge is asked about.
+ *
+ * @param code null when the drill's process was killed
+ * @param onBroken what the file says for a broken SLO; an abort is one
+ */
+export function afterDrill(code: number | null, onBroken: OnBroken): Next {
+  switch (code) {
+    case exitCodes.held:
+      return "go-on";
+    case exitCodes.broken:
+    case exitCodes.aborted:
+      return onBroken;
+    case exitCodes.inconclusive:
+    case exitCodes.refused:
+    case exitCodes.badInput:
+      return "ask";
+    default:
+      return "stop";
+  }
 }

@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { ExpectedError, inKeyOrder } from "../../core/index.ts";
+import { asTracked, type Scenario } from "../../../scenarios/schema.ts";
+import { ExpectedError, hashOf, inKeyOrder } from "../../core/index.ts";
 import { ownLengths, type JudgedRun } from "../../judging/index.ts";
-import type { Sample } from "../statistics/differences.ts";
-import { median } from "../statistics/median.ts";
+import { median, type Sample } from "../statistics.ts";
 import type { NotCompared } from "./result.ts";
 
 const time = z.strictObject({
@@ -29,7 +29,7 @@ const drill = z.strictObject({
   accepted: z.array(z.strictObject({ on: z.string(), what: z.string(), why: z.string() })).optional(),
 });
 
-export const baselineSchema = z.strictObject({ schemaVersion: z.literal(1), drills: z.record(z.string(), drill) });
+const baselineSchema = z.strictObject({ schemaVersion: z.literal(1), drills: z.record(z.string(), drill) });
 
 /** What recovery took when all was well, by a drill's id in the suite. */
 export type Baseline = z.output<typeof baselineSchema>;
@@ -119,7 +119,7 @@ function stepTimes(runs: readonly JudgedRun[]): Pick<DrillBaseline, "steps"> {
   return Object.keys(steps).length === 0 ? {} : { steps };
 }
 
-export interface NamedSample {
+interface NamedSample {
   readonly slo: string;
   readonly of: string;
   readonly sample: Sample;
@@ -160,4 +160,38 @@ export function stepOf(plusMinusMs: number): number {
 /** Without the noise of binary fractions. */
 export function rounded(value: number, stepMs: number): number {
   return Number.isFinite(value) ? Number((Math.round(value / stepMs) * stepMs).toFixed(1)) : value;
+}
+
+/**
+ * A fingerprint of how a drill measures: what it breaks, what it watches and how often, and what each SLO is about, but
+ * not what it allows, nor any words. Times of two runs with the same one can be compared.
+ *
+ * @returns twelve hexadecimal digits
+ */
+export function measureOf({ probes, load, baseline, faults, respond = [], slos, recovery }: Scenario): string {
+  const what = slos.map(asTracked).map(({ name, probe, from, during, latency }) => ({
+    name,
+    probe,
+    from,
+    during,
+    parts: latency && Object.keys(latency).sort(),
+  }));
+  const measured = {
+    probes,
+    load,
+    baseline: baseline.for,
+    faults,
+    ...(respond.length > 0 && { respond }),
+    slos: what,
+    stableFor: recovery.stableFor,
+  };
+  return fingerprintOf(measured);
+}
+
+/** Stored baselines and runs have `connection: keep-alive` where today's default is `mixed`; both count as the same. */
+export function fingerprintOf(parts: object): string {
+  const text = JSON.stringify(parts, (key, value) =>
+    key === "connection" && value === "mixed" ? "keep-alive" : value,
+  );
+  return hashOf(JSON.parse(text), 12);
 }

@@ -1,7 +1,6 @@
 import { exitCodes, messageOf, mostSevere, type Clock } from "../../core/index.ts";
 import { newLacks, type Lack } from "../health.ts";
-import { mayBegin, roundsOf } from "./order.ts";
-import type { EndedRun, GateDrill, PlannedRun } from "./result.ts";
+import type { Comparison, EndedRun, GateDrill, PlannedRun } from "./result.ts";
 
 /**
  * How a gate runs drills and checks the platform. Environments are named as drills name them; null is that of the
@@ -204,4 +203,67 @@ export async function drive(input: DriveInput): Promise<Driven> {
   if (interrupt.aborted) stop({ code: "interrupted" }, exitCodes.interrupted);
   for (const planned of waiting) onEvent({ type: "not-run", planned, stopped: stopped! });
   return { runs, notRun: waiting, notWhole, exitCode: mostSevere(codes), stopped };
+}
+
+/**
+ * All runs in their order: round after round, so that what drifts with time hits every drill alike, and within a round
+ * as listed, except where a drill has to come after another.
+ */
+export function roundsOf(drills: readonly GateDrill[]): PlannedRun[] {
+  const inOrder = ordered(drills);
+  const rounds = Math.max(0, ...drills.map(({ repeat }) => repeat));
+  return Array.from({ length: rounds }, (_, index) => index + 1).flatMap((round) =>
+    inOrder.filter(({ repeat }) => repeat >= round).map((drill) => ({ drill, round })),
+  );
+}
+
+/**
+ * Each drill as early as it is listed, and behind those that it comes after. What is not among them is not waited for.
+ */
+function ordered(drills: readonly GateDrill[]): GateDrill[] {
+  const result: GateDrill[] = [];
+  const place = (drill: GateDrill): void => {
+    if (result.includes(drill)) return;
+    for (const other of drills) if (drill.after.includes(other.id)) place(other);
+    result.push(drill);
+  };
+  for (const drill of drills) place(drill);
+  return result;
+}
+
+/**
+ * Whether the next run may begin now. The order is kept: nothing overtakes it.
+ *
+ * @param running what is under way
+ */
+export function mayBegin({ drill, round }: PlannedRun, running: readonly PlannedRun[]): boolean {
+  return running.every(
+    (other) =>
+      other.drill.environment !== drill.environment &&
+      (drill.beside.includes(other.drill.id) || other.drill.beside.includes(drill.id)) &&
+      !(drill.after.includes(other.drill.id) && other.round === round),
+  );
+}
+
+export interface Conclusion {
+  readonly exitCode: number;
+  /** It was to compare with a baseline, and could compare nothing. */
+  readonly sawNothing: boolean;
+}
+
+/** A gate's result: the worst of its drills, the comparison with the baseline, and how it ended. */
+export function conclude(driven: Driven, comparison: Comparison | null): Conclusion {
+  const slower = comparison?.times.filter((time) => time.slower) ?? [];
+  // A gate that should have compared, but couldn't compare anything, has checked nothing.
+  const sawNothing =
+    comparison !== null &&
+    driven.exitCode === exitCodes.held &&
+    driven.runs.length > 0 &&
+    comparison.times.every(({ finding }) => finding === "too few runs");
+  const exitCode = mostSevere([
+    driven.exitCode,
+    ...(slower.length > 0 ? [exitCodes.broken] : []),
+    ...(sawNothing ? [exitCodes.inconclusive] : []),
+  ]);
+  return { exitCode, sawNothing };
 }

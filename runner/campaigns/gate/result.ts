@@ -1,6 +1,5 @@
 import type { JudgedRun } from "../../judging/index.ts";
-import type { Difference } from "../statistics/differences.ts";
-import type { GrownStep } from "../statistics/grown-step.ts";
+import type { Difference, GrownStep } from "../statistics.ts";
 
 /** A drill of a gate, with all that the suite says of it. */
 export interface GateDrill {

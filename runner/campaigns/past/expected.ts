@@ -1,8 +1,7 @@
-import { asTracked, type Slo } from "../../../scenarios/schema.ts";
-import type { Expectation, ExpectedTime, Plan } from "../../core/index.ts";
-import { measureOf } from "../gate/measure.ts";
-import { mostValues, nextValue } from "../statistics/next-value.ts";
-import { lastRunsOf, type DrillThere } from "./same-drill.ts";
+import { asTracked, type Scenario, type Slo } from "../../../scenarios/schema.ts";
+import type { Counterpart, Expectation, ExpectedTime, Plan } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import { environmentNameOf, measureOf, otherPlatform } from "../gate/baseline.ts";
 import type { RunSummary, SummedSlo } from "./summary.ts";
 
 /** What is expected from earlier runs, of which `held` did; it has no words yet. */
@@ -61,4 +60,90 @@ function timesOf(told: readonly SummedSlo[]): ExpectedTime[] {
     const next = lengths.every(Number.isFinite) ? nextValue(lengths) : undefined;
     return next ? [{ of, ...next }] : [];
   });
+}
+
+/** Older runs say less and less about today's platform. */
+const mostRuns = 5;
+
+/**
+ * Earlier runs on the same platform that differ from this drill in nothing but its responses: without them where it has
+ * some, with them where they are left out. Newest first. Pure.
+ */
+export function counterpartsOf(drill: DrillThere, runs: readonly RunSummary[]): Counterpart[] {
+  const { scenario } = drill;
+  const { respond } = scenario;
+  if (respond === undefined) return [];
+  const measure = measureOf({ ...scenario, respond: [] });
+  return lastRunsOf(
+    drill,
+    runs,
+    ({ responses }) => responses?.measure === measure && responses.leftOut === respond.length > 0,
+    mostRuns,
+  ).map(({ run, responses }) => ({ run, well: responses!.well }));
+}
+
+interface DrillThere {
+  readonly scenario: Scenario;
+  readonly environment: Environment;
+  /**
+   * Distinguishes it from others of the same name; left out if nothing does, as for labs, which are created for each
+   * use.
+   */
+  readonly platform?: RunSummary["platform"];
+}
+
+/**
+ * The last runs of a drill on the same platform that have ended and are whole, of those that can be compared; newest
+ * first. Pure.
+ */
+function lastRunsOf(
+  { scenario, environment, platform }: DrillThere,
+  runs: readonly RunSummary[],
+  isAlike: (run: RunSummary) => boolean,
+  most: number,
+): RunSummary[] {
+  const here = { environment: environmentNameOf({ environment }), platform };
+  return runs
+    .filter(
+      (run) =>
+        run.drill === scenario.name &&
+        otherPlatform(run, here) === undefined &&
+        run.complete &&
+        !run.running &&
+        isAlike(run),
+    )
+    .sort((a, b) => (a.startedAt < b.startedAt ? 1 : -1))
+    .slice(0, most);
+}
+
+/** Student's t at 97.5%, by degrees of freedom: from 2, as fewer values tell nothing of how they vary. */
+const studentsT = [4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262];
+
+/** With fewer values than this, nothing can be said of the next one. */
+export const fewestValues = 3;
+/** More than these are not looked at: {@link nextValue} takes the first. */
+export const mostValues = studentsT.length + 2;
+
+/** Lengths of time below this many milliseconds count as alike: that none was measured may be luck. */
+const alikeMs = 100;
+/** Values that happen to be the same say too little of how they vary. */
+const leastSpread = 0.1;
+
+/**
+ * The 95% prediction interval for the next of a series of durations, if nothing changes. Durations vary by factors
+ * rather than by sums, so this is Student's interval on their logarithms.
+ *
+ * @param lengthsMs finite; the newest first
+ * @returns undefined with too few of them
+ */
+export function nextValue(
+  lengthsMs: readonly number[],
+): { readonly minMs: number; readonly maxMs: number } | undefined {
+  const logs = lengthsMs.slice(0, mostValues).map((ms) => Math.log(ms + alikeMs));
+  const t = studentsT[logs.length - fewestValues];
+  if (t === undefined) return undefined;
+  const mean = logs.reduce((sum, one) => sum + one, 0) / logs.length;
+  const spread = Math.sqrt(logs.reduce((sum, one) => sum + (one - mean) ** 2, 0) / (logs.length - 1));
+  const reach = t * Math.max(spread, leastSpread) * Math.sqrt(1 + 1 / logs.length);
+  return { minMs: Math.max(0, Math.exp(mean - reach) - alikeMs), maxMs: Math.exp(mean + reach) - alikeMs };
 }

@@ -1,6 +1,8 @@
 import type { Bar, WellAgain } from "../../core/index.ts";
 import {
+  areaScores,
   ownLengths,
+  type AreaScore,
   type JudgedRun,
   type JudgedSlo,
   type OwnLength,
@@ -8,8 +10,8 @@ import {
   type Score,
   type VerdictValue,
 } from "../../judging/index.ts";
-import { environmentNameOf } from "../gate/baseline.ts";
-import { measureOf } from "../gate/measure.ts";
+import { environmentNameOf, measureOf } from "../gate/baseline.ts";
+import { differences, median, tolerance, type Difference, type Sample } from "../statistics.ts";
 
 /** What is kept of a run to list it beside others, and to compare it with them. Plain data; lengths in milliseconds. */
 export interface RunSummary {
@@ -124,4 +126,147 @@ function lastBack(waterfall: readonly Recovery[]): SummedTime | null {
   if (whole.length === 0 || whole.length < expected.length) return null;
   const last = whole.reduce((a, b) => (b.min + b.max > a.min + a.max ? b : a));
   return last.max === 0 ? null : timeOf(last, (last.min + last.max) / 2);
+}
+
+/** A run in a list, and where its reports are. */
+export interface ListedRun {
+  readonly summary: RunSummary;
+  /** The name of its folder, in the folder of runs. */
+  readonly folder: string;
+  /** Whether `report.html` is there. */
+  readonly hasPage: boolean;
+  /** What is wrong with its journal, one line each. */
+  readonly problems: readonly string[];
+}
+
+/** A gate or a game day, whose runs have folders of their own. */
+export interface ListedCampaign {
+  readonly kind: "gate" | "game day";
+  readonly folder: string;
+  readonly says: string;
+  /** The file of its report in its folder; null where it has none. */
+  readonly page: string | null;
+}
+
+/** All that is in a folder of runs. */
+export interface Listing {
+  /** Newest first. */
+  readonly runs: readonly ListedRun[];
+  /** Of the runs that are listed. */
+  readonly areas: readonly AreaScore[];
+  /** Newest first. */
+  readonly campaigns: readonly ListedCampaign[];
+  /** Folders that aren't runs, or can't be read, each with the reason. */
+  readonly odd: readonly { readonly folder: string; readonly why: string }[];
+}
+
+export interface Filter {
+  readonly drill?: string;
+  readonly verdict?: VerdictValue;
+  /** Milliseconds since 1970: those that began then or later, and those that began before. */
+  readonly sinceMs?: number;
+  readonly untilMs?: number;
+}
+
+/** Those runs that a filter lets through, newest first. Pure. */
+export function listingOf(
+  runs: readonly ListedRun[],
+  { odd = [], campaigns = [] }: Partial<Pick<Listing, "odd" | "campaigns">>,
+  { drill, verdict, sinceMs = -Infinity, untilMs = Infinity }: Filter,
+): Listing {
+  const shown = runs.filter(({ summary }) => {
+    const beganMs = Date.parse(summary.startedAt);
+    return (
+      (drill === undefined || summary.drill === drill) &&
+      (verdict === undefined || (summary.verdict === verdict && !summary.running)) &&
+      beganMs >= sinceMs &&
+      beganMs < untilMs
+    );
+  });
+  const inOrder = shown.toSorted((a, b) => (a.summary.startedAt < b.summary.startedAt ? 1 : -1));
+  return {
+    runs: inOrder,
+    areas: areaScores(inOrder.flatMap(({ summary }) => (summary.running ? [] : [summary]))),
+    campaigns: campaigns.toSorted((a, b) => (a.folder < b.folder ? 1 : -1)),
+    odd,
+  };
+}
+
+/** How long recovery took, run after run. Plain data. */
+export interface Trend {
+  readonly drill: string;
+  readonly series: readonly TrendSeries[];
+  /** How many runs are left out because they ended early or broke nothing. */
+  readonly leftOut: number;
+}
+
+export interface TrendSeries {
+  /** The SLO's name, or `last target whole again`. */
+  readonly name: string;
+  /** Which figure: `recovery`, `p99`. */
+  readonly of: string;
+  /** By time, oldest first; at least one. */
+  readonly points: readonly TrendPoint[];
+  /** The newest runs beside those before them; null where there are none before. */
+  readonly change: (Difference & { readonly newest: number; readonly before: number }) | null;
+}
+
+export interface TrendPoint extends SummedTime {
+  readonly run: string;
+  /** UTC, ISO 8601. */
+  readonly startedAt: string;
+  readonly verdict: VerdictValue;
+  /** What was allowed then; null where nothing was said. */
+  readonly limitMs: number | null;
+}
+
+/** How many runs count as recent at most, and how many earlier ones they are compared with. */
+const sizes = { newest: 5, before: 20 } as const;
+
+/** The name of the series that no SLO is about. */
+const wholeAgain = "the last target is healthy again";
+
+/**
+ * The times of a drill's SLOs over its runs, and how long it took until all was whole. Pure.
+ *
+ * @param runs of one drill, in any order
+ */
+export function trendOf(drill: string, runs: readonly RunSummary[]): Trend {
+  const complete = runs.filter((run) => run.complete).toSorted((a, b) => (a.startedAt < b.startedAt ? -1 : 1));
+  const series = new Map<string, { name: string; of: string; points: TrendPoint[] }>();
+  const add = (name: string, of: string, point: TrendPoint): void => {
+    const key = JSON.stringify([name, of]);
+    const one = series.get(key) ?? { name, of, points: [] };
+    series.set(key, one);
+    one.points.push(point);
+  };
+  for (const { run, startedAt, slos, recovery, verdict } of complete) {
+    for (const slo of slos) {
+      for (const { of, limitMs, ms, plusMs, minusMs } of slo.times)
+        add(slo.name, of, { run, startedAt, verdict: slo.verdict, limitMs, ms, plusMs, minusMs });
+    }
+    if (recovery) add(wholeAgain, "recovery", { run, startedAt, verdict, limitMs: null, ...recovery });
+  }
+  const all = [...series.values()];
+  const halves = all.map(({ points }) => {
+    const from = points.length - Math.min(sizes.newest, Math.ceil(points.length / 2));
+    return { newest: points.slice(from), before: points.slice(Math.max(0, from - sizes.before), from) };
+  });
+  const compared = halves.filter(({ before }) => before.length > 0);
+  const found = differences(
+    compared.map(({ newest, before }) => ({ now: sampleOf(newest), before: sampleOf(before), tolerated: tolerance })),
+  );
+  const changes = halves.map((half) => {
+    const index = compared.indexOf(half);
+    return index < 0 ? null : { ...found[index]!, newest: half.newest.length, before: half.before.length };
+  });
+  return {
+    drill,
+    series: all.map((one, index) => ({ ...one, change: changes[index]! })),
+    leftOut: runs.length - complete.length,
+  };
+}
+
+function sampleOf(points: readonly TrendPoint[]): Sample {
+  return { values: points.map(({ ms }) => ms), plusMinus: median(points.map(({ plusMs }) => plusMs)) };
 }

@@ -6,7 +6,7 @@ import { entriesIfAny, runStamp, type Entry } from "../../journal/index.ts";
 import { runNames } from "../../recovery/index.ts";
 
 /** When each group was last hit. UTC, milliseconds since 1970. */
-export type Hits = ReadonlyMap<string, { readonly atMs: number; readonly run: string }>;
+type Hits = ReadonlyMap<string, { readonly atMs: number; readonly run: string }>;
 
 /** A drill that began earlier than this before a moment has hit nothing after it. */
 const longestRunMs = 24 * 3_600_000;
@@ -78,4 +78,27 @@ export function tooSoon(
     3,
   );
   return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it may again from ${new Date(freeMs).toISOString()} on`;
+}
+
+/** A run begins after its slot was claimed; clocks that were set meanwhile are off by no more than this. */
+const slackMs = 2 * 3_600_000;
+
+/**
+ * The run that a slot's drill has made: known by the seed, which the slot draws.
+ *
+ * @param out the folder of runs
+ * @param sinceMs when it can have begun at the earliest: UTC, milliseconds since 1970
+ * @returns its name; undefined if it never wrote a journal
+ */
+export async function findRunOf(out: string, seed: number, sinceMs: number): Promise<string | undefined> {
+  const earliest = runStamp(sinceMs - slackMs);
+  for (const name of await runNames(out)) {
+    if (!/^\d{8}T\d{6}Z-/.test(name) || name < earliest) continue;
+    if (seedOfRun(join(out, name)) === seed) return name;
+  }
+  return undefined;
+}
+
+function seedOfRun(folder: string): number | undefined {
+  return entriesIfAny(folder).find((entry) => entry.type === "run.started")?.seed;
 }

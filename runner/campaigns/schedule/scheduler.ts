@@ -1,11 +1,10 @@
 import { hostname } from "node:os";
+import { formatDuration } from "../../../scenarios/duration.ts";
 import type { Clock } from "../../core/index.ts";
 import { outsideHours, type Calendar } from "../../planning/index.ts";
-import { watchClock } from "./clock-watch.ts";
-import { decide } from "./decide.ts";
 import type { Recurring, Slot } from "./slots.ts";
 import type { StateFile } from "./state-file.ts";
-import { stateOf, type OpenSlot } from "./state.ts";
+import { decide, stateOf, type OpenSlot } from "./state.ts";
 
 /** The wall clock is checked at least this often: timers don't notice that it was set, or that the machine slept. */
 const lookEveryMs = 30_000;
@@ -15,7 +14,7 @@ const behindMs = 2_000;
 /** The outcome of a slot's run; for a skipped slot, `exit` is the refusal's code, if that should count as a failure. */
 export type SlotEnd = { readonly exit: number } | { readonly skipped: string; readonly exit?: number };
 
-export interface SchedulerInput {
+interface SchedulerInput {
   readonly recurring: readonly Recurring[];
   /** Windows and blackouts; none when left out. */
   readonly calendar?: Calendar;
@@ -164,4 +163,36 @@ async function pause(clock: Clock, durationMs: number, stop: AbortSignal): Promi
 
 function reasonOf({ reason }: AbortSignal): string {
   return reason instanceof Error ? reason.message : String(reason);
+}
+
+/** Smaller steps are routine clock corrections. */
+const toleranceMs = 2_000;
+
+/** A step of the wall clock, or a sleep of the machine. */
+interface ClockStep {
+  /** By how much the clock was set, or for how long the machine slept. */
+  readonly byMs: number;
+  readonly says: string;
+}
+
+/**
+ * Detects when the wall clock was set, and when this machine slept, which its monotonic time counts. A virtual machine
+ * that was paused can't detect that: its clock is put forward afterwards, and that is what is reported.
+ *
+ * @returns a function to poll: it gives the step since its last call, or undefined
+ */
+function watchClock(clock: Pick<Clock, "now" | "wall" | "slept">): () => ClockStep | undefined {
+  let aheadMs = clock.wall() - clock.now();
+  let sleptMs = clock.slept();
+  return () => {
+    const nowAheadMs = clock.wall() - clock.now();
+    const byMs = Math.round(nowAheadMs - aheadMs);
+    const asleepMs = Math.round(clock.slept() - sleptMs);
+    // What is slewed bit by bit is no step, and must not add up to one.
+    aheadMs = nowAheadMs;
+    sleptMs += asleepMs;
+    if (asleepMs >= toleranceMs) return { byMs: asleepMs, says: `this machine slept for ${formatDuration(asleepMs)}` };
+    if (Math.abs(byMs) < toleranceMs) return undefined;
+    return { byMs, says: `the clock was set ${byMs < 0 ? "back" : "forward"} by ${formatDuration(Math.abs(byMs))}` };
+  };
 }

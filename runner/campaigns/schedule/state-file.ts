@@ -1,7 +1,7 @@
 import { mkdir, open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { appendHere, ExpectedError, messageOf, privateFile, privateFolder, type Clock } from "../../core/index.ts";
-import { recordSchema, type RecordOf, type ScheduleRecord } from "./record.ts";
+import { recordSchema, type RecordOf, type ScheduleRecord } from "./state.ts";
 
 export const stateFileName = "schedule.ndjson";
 

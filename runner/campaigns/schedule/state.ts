@@ -1,7 +1,72 @@
-import type { RecordOf, ScheduleRecord } from "./record.ts";
+import { z } from "zod";
+import { slotsAfter, type Recurring, type Slot } from "./slots.ts";
+
+const at = z.string();
+const slot = z.string();
+const exit = z.int();
+/** A slot's entry, and when it is due; UTC. */
+const due = { at, slot, of: z.string(), due: z.string() };
+
+/** A line of a schedule's state. `at` is when it was written; all times UTC. */
+export const recordSchema = z.discriminatedUnion("type", [
+  /** A scheduler has started; `since`: from when the slots of a new entry count. */
+  z.strictObject({
+    type: z.literal("started"),
+    at,
+    pid: z.int(),
+    host: z.string(),
+    entries: z.array(
+      z.strictObject({
+        name: z.string(),
+        cron: z.string(),
+        timeZone: z.string(),
+        jitterMs: z.number(),
+        lateMs: z.number(),
+        since: z.string(),
+      }),
+    ),
+  }),
+  z.strictObject({ type: z.literal("stopped"), at, why: z.string() }),
+  /** The wall clock jumped. */
+  z.strictObject({ type: z.literal("clock"), at, byMs: z.number(), says: z.string() }),
+  /**
+   * From this line on the slot is never run again, whatever happens. `asked`: the scheduled time, if the clocks skip it
+   * that day.
+   */
+  z.strictObject({ type: z.literal("claimed"), ...due, asked: z.string().optional() }),
+  /** One of its drills begins, as `firedrill run`; its run is known by the seed. */
+  z.strictObject({ type: z.literal("begun"), at, slot, drill: z.string(), seed: z.int() }),
+  /** It has ended. `run`: its folder, where it got so far. */
+  z.strictObject({
+    type: z.literal("finished"),
+    at,
+    slot,
+    drill: z.string(),
+    exit,
+    run: z.string().optional(),
+    says: z.string().optional(),
+  }),
+  z.strictObject({ type: z.literal("ended"), at, slot, exit }),
+  /** It was due, and nothing was run: why. */
+  z.strictObject({ type: z.literal("skipped"), ...due, why: z.string() }),
+  /** It was not run in time; with `count`, the last of that many, starting at `first`. */
+  z.strictObject({ type: z.literal("missed"), ...due, count: z.int(), first: z.string(), why: z.string() }),
+  /** It was claimed, and its scheduler was gone before it had ended. */
+  z.strictObject({
+    type: z.literal("interrupted"),
+    at,
+    slot,
+    why: z.string(),
+    run: z.string().optional(),
+    todo: z.string(),
+  }),
+]);
+
+export type ScheduleRecord = z.output<typeof recordSchema>;
+export type RecordOf<T extends ScheduleRecord["type"]> = Extract<ScheduleRecord, { type: T }>;
 
 /** The state that a schedule's records add up to. Times are UTC, in milliseconds since 1970. */
-export interface ScheduleState {
+interface ScheduleState {
   /** For each entry: its recurrence, and up to when its slots have been handled. */
   readonly seen: ReadonlyMap<string, { readonly recurs: string; readonly untilMs: number }>;
   /** Slots that were claimed: none of them is ever run again. */
@@ -82,4 +147,59 @@ export function stateOf(records: readonly ScheduleRecord[]): ScheduleState {
     started,
     lastMs: lastAt === undefined ? undefined : Date.parse(lastAt),
   };
+}
+
+/** Slots of one recurring thing that were not run in time. */
+interface Missed {
+  readonly first: Slot;
+  readonly last: Slot;
+  readonly count: number;
+  /** A later slot of the same entry was already due: only that one is run. */
+  readonly overtaken: boolean;
+}
+
+interface Decision {
+  readonly missed: readonly Missed[];
+  /** Those that may begin now, at most one of each recurring thing, first due first. */
+  readonly due: readonly Slot[];
+  /** Slots that are not due yet, the next of each recurring thing, first to begin first. */
+  readonly next: readonly Slot[];
+}
+
+/** Older slots aren't counted one by one: a scheduler that was down for longer has missed them all. */
+const lookBackMs = 7 * 24 * 3_600_000;
+
+/**
+ * What is to be done at a moment. Pure: the same records at the same moment give the same answer, so nothing depends on
+ * when the scheduler was started, or on how long it slept.
+ *
+ * @param nowMs the wall clock; UTC, milliseconds since 1970
+ */
+export function decide(
+  recurring: readonly Recurring[],
+  { seen, claimed }: Pick<ScheduleState, "seen" | "claimed">,
+  nowMs: number,
+): Decision {
+  const missed: Missed[] = [];
+  const due: Slot[] = [];
+  const next: Slot[] = [];
+  for (const one of recurring) {
+    const late: Slot[] = [];
+    const ready: Slot[] = [];
+    const untilMs = seen.get(one.name)?.untilMs ?? nowMs;
+    for (const slot of slotsAfter(one, Math.max(untilMs, nowMs - lookBackMs))) {
+      if (claimed.has(slot.key)) continue;
+      if (slot.startMs > nowMs) {
+        next.push(slot);
+        break;
+      }
+      (slot.lateFromMs < nowMs ? late : ready).push(slot);
+    }
+    const newest = ready.pop();
+    if (late.length > 0) missed.push({ first: late[0]!, last: late.at(-1)!, count: late.length, overtaken: false });
+    if (ready.length > 0) missed.push({ first: ready[0]!, last: ready.at(-1)!, count: ready.length, overtaken: true });
+    if (newest) due.push(newest);
+  }
+  const byStart = (a: Slot, b: Slot): number => a.startMs - b.startMs;
+  return { missed, due: due.sort(byStart), next: next.sort(byStart) };
 }

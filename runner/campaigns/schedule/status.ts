@@ -1,9 +1,7 @@
 import type { VerdictValue } from "../../judging/index.ts";
 import type { Hold } from "../../recovery/index.ts";
 import type { RunSummary } from "../past/summary.ts";
-import { decide } from "./decide.ts";
-import type { ScheduleRecord } from "./record.ts";
-import { stateOf } from "./state.ts";
+import { decide, stateOf, type ScheduleRecord } from "./state.ts";
 
 /** Where things stand. Plain data; all times UTC, ISO 8601. */
 export interface Status {

@@ -1,4 +1,4 @@
-import type { Counterexample } from "../verdict.ts";
+import type { Counterexample } from "../facts.ts";
 import { outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
 import type { Judged } from "./linearizability.ts";
 import { compareText, named, pastAnswer, rowText, shown } from "./shown.ts";

@@ -1,8 +1,8 @@
-import type { Budget, FindingBasis, Verdict } from "../verdict.ts";
+import type { Budget, FindingBasis, Verdict } from "../facts.ts";
 import type { EtcdHistory } from "../etcd-history.ts";
 import { findComponents, itemsOf, keysOf } from "./components.ts";
 import { makeProblem, type Problem, type Scope } from "./problem.ts";
-import { findRoom, type Guest } from "./free-revisions.ts";
+import { findRoom, type Guest } from "./settle.ts";
 import { ComponentSearch, type Contradicted } from "./search.ts";
 import { EtcdState, nothing, type Conflict } from "./state.ts";
 

@@ -1,8 +1,7 @@
 import { Ints, orderBy } from "../columns.ts";
 import { branches, kindOf, outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
-import type { FindingBasis } from "../verdict.ts";
-import { FreeRevisions } from "./free-revisions.ts";
-import { settle, type Evidence, type OpenOperation } from "./settle.ts";
+import type { FindingBasis } from "../facts.ts";
+import { FreeRevisions, settle, type Evidence, type OpenOperation } from "./settle.ts";
 
 /** All that the checks of etcd's operations need to know of a history, made once. */
 export interface Problem {

@@ -1,8 +1,7 @@
-import type { Budget, FindingBasis } from "../verdict.ts";
+import type { Budget, FindingBasis } from "../facts.ts";
 import { keysOf } from "./components.ts";
 import type { Problem } from "./problem.ts";
-import { findRoom, type Guest } from "./free-revisions.ts";
-import type { OpenOperation } from "./settle.ts";
+import { findRoom, type Guest, type OpenOperation } from "./settle.ts";
 import { EtcdState, type Conflict, type Need } from "./state.ts";
 
 /** An open operation that was put before an item. Its revision, not known yet, is a negative number of its own. */

@@ -1,5 +1,5 @@
 import { kindOf, outcomes } from "../etcd-history.ts";
-import type { Finding } from "../verdict.ts";
+import type { Finding } from "../facts.ts";
 import { explain } from "./explain.ts";
 import type { Judged } from "./linearizability.ts";
 import { named, pastAnswer, shown } from "./shown.ts";

@@ -1,6 +1,5 @@
 import { kindOf, kinds, outcomes, ownMember, relations, steps, targets, type EtcdHistory } from "../etcd-history.ts";
-import { short } from "../short.ts";
-import type { Counterexample, NamedOperation, ShownOperation } from "../verdict.ts";
+import { short, type Counterexample, type NamedOperation, type ShownOperation } from "../facts.ts";
 
 /** An operation as a counterexample shows it. */
 export function shown(history: EtcdHistory, item: number, impossible = false): ShownOperation {

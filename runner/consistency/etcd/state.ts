@@ -1,8 +1,7 @@
 import { kindOf, branches, steps, targets, type EtcdHistory } from "../etcd-history.ts";
 
 /**
- * A moment that isn't known as a number yet: the revision of an operation that was put between others. Told from real
- * ones by being negative.
+ * Negative for a placeholder: the revision of an operation that was inserted between others, and isn't known yet.
  */
 export type Revision = number;
 
@@ -17,7 +16,7 @@ export type ConflictKind =
   | "lease ended"
   | "future";
 
-/** Why an operation can't come next, and what would have to stand before it so that it could. */
+/** Why an operation can't come next, and what would have to precede it. */
 export interface Conflict {
   readonly kind: ConflictKind;
   /** The operation's number, or, from the history's length on, the end of a lease. */
@@ -37,16 +36,20 @@ export interface Need {
   readonly keys: readonly number[];
   readonly lo: Revision;
   readonly hi: Revision;
-  /** Nothing else than exactly this revision will do; 0 when any does. */
+  /** The only revision that will do; 0 if any will. */
   readonly exactly: Revision;
 }
 
-/** The log's entries: of a key, or of something else, told by a negative first number. */
+/** An entry of the undo log starts with a key, or with one of the negative markers below. */
 const entryLength = 8;
 const endOfLease = -1;
 const newPin = -2;
 
-export const nothing: Need = { effect: "none", keys: [], lo: 0, hi: 0, exactly: 0 };
+function needOf(effect: Need["effect"], keys: readonly number[], lo: Revision, hi: Revision, exactly = 0): Need {
+  return { effect, keys, lo, hi, exactly };
+}
+
+export const nothing = needOf("none", [], 0, 0);
 
 /**
  * etcd's state, as documented: a put sets mod_revision and increments the version, or begins a new life of the key with
@@ -69,7 +72,7 @@ export class EtcdState {
   readonly told: Float64Array;
   /** 0 for keys that are left out. */
   readonly active: Uint8Array;
-  /** Revisions that became known, of those that weren't. */
+  /** The real revisions of placeholders, once known. */
   readonly pins = new Map<Revision, Revision>();
   conflict: Conflict | undefined;
   /** Something was asked of a revision that isn't known, which makes a positive answer one of several. */
@@ -104,7 +107,7 @@ export class EtcdState {
     this.active = active;
   }
 
-  /** What was changed so far stays; what is changed from now on can be taken back. */
+  /** Commits the changes so far; later ones can be rewound. */
   settle(): void {
     this.#logged = 0;
   }
@@ -119,7 +122,7 @@ export class EtcdState {
     return this.#logged;
   }
 
-  /** Takes all back that was changed since `mark`. */
+  /** Reverts every change since `mark`. */
   rewind(mark: number): void {
     const log = this.#log;
     while (this.#logged > mark) {
@@ -217,7 +220,7 @@ export class EtcdState {
 
   /** A settled operation that changes nothing where it was seen to. */
   hadNoEffect(item: number, key: number, keys: readonly number[], at: Revision): void {
-    this.#fails("no effect", item, key, -1, -1, { effect: "any", keys, lo: 0, hi: at - 1, exactly: 0 });
+    this.#fails("no effect", item, key, -1, -1, needOf("any", keys, 0, at - 1));
   }
 
   #isTaken(step: number, branch: number): boolean {
@@ -292,13 +295,7 @@ export class EtcdState {
         if (has) {
           if (!this.#isRow(item, key, row, step, hi)) return false;
         } else if (this.mod[key] !== 0) {
-          return this.#fails("absent", item, key, -1, step, {
-            effect: "delete",
-            keys: [key],
-            lo: this.mod[key]!,
-            hi,
-            exactly: 0,
-          });
+          return this.#fails("absent", item, key, -1, step, needOf("delete", [key], this.mod[key]!, hi));
         }
       }
       if (has) row += 1;
@@ -331,21 +328,9 @@ export class EtcdState {
         return this.#fails("row", item, key, row, step, need);
       }
       if (created < 0 || create > created) {
-        return this.#fails("row", item, key, row, step, {
-          effect: "delete",
-          keys: [key],
-          lo: Math.max(created, 0),
-          hi: create - 1,
-          exactly: 0,
-        });
+        return this.#fails("row", item, key, row, step, needOf("delete", [key], Math.max(created, 0), create - 1));
       }
-      return this.#fails("row", item, key, row, step, {
-        effect: "put",
-        keys: [key],
-        lo: create - 1,
-        hi: create,
-        exactly: create,
-      });
+      return this.#fails("row", item, key, row, step, needOf("put", [key], create - 1, create, create));
     }
     return this.#fails("row", item, key, row, step, nothing);
   }
@@ -365,16 +350,16 @@ export class EtcdState {
       }
     }
     if (!whole || told < 0 || count === told) return true;
-    if (end - lo > 1)
-      return this.#fails("count", item, lo, -1, step, { effect: "any", keys: range(lo, end), lo: 0, hi, exactly: 0 });
+    if (end - lo > 1) return this.#fails("count", item, lo, -1, step, needOf("any", range(lo, end), 0, hi));
     const effect = told > count ? "put" : "delete";
-    return this.#fails("count", item, lo, -1, step, {
-      effect: told > 1 ? "none" : effect,
-      keys: [lo],
-      lo: Math.max(effect === "put" ? this.gone[lo]! : 0, 0),
-      hi,
-      exactly: 0,
-    });
+    return this.#fails(
+      "count",
+      item,
+      lo,
+      -1,
+      step,
+      needOf(told > 1 ? "none" : effect, [lo], Math.max(effect === "put" ? this.gone[lo]! : 0, 0), hi),
+    );
   }
 
   #compares(item: number, from: number, to: number, hi: Revision): boolean {
@@ -404,13 +389,7 @@ export class EtcdState {
         this.#changeFor(from, succeeded, hi),
       );
     const keys = succeeded ? [history.compareKey.data[failed]!] : [...history.compareKey.data.subarray(from, to)];
-    return this.#fails("compare", item, keys[0]!, succeeded ? failed : from, -1, {
-      effect: "any",
-      keys,
-      lo: 0,
-      hi,
-      exactly: 0,
-    });
+    return this.#fails("compare", item, keys[0]!, succeeded ? failed : from, -1, needOf("any", keys, 0, hi));
   }
 
   /** What would have to happen to a key so that a comparison comes out as it did. */
@@ -422,9 +401,9 @@ export class EtcdState {
     const isNumber = target === "version" || target === "create" || target === "mod";
     if (isNumber && history.compareOperand.data[compare] === 0 && history.compareRelation.data[compare] !== 2) {
       const wantsAbsent = (history.compareRelation.data[compare] === 0) === succeeded;
-      return { effect: wantsAbsent ? "delete" : "put", keys: [key], lo: last, hi, exactly: 0 };
+      return needOf(wantsAbsent ? "delete" : "put", [key], last, hi);
     }
-    return { effect: "any", keys: [key], lo: target === "version" || target === "create" ? 0 : last, hi, exactly: 0 };
+    return needOf("any", [key], target === "version" || target === "create" ? 0 : last, hi);
   }
 
   /** @param wanted what the answer says, if there is one: a revision that isn't known can be made to be so */
@@ -468,13 +447,7 @@ export class EtcdState {
     const lease = this.#history.lease.data[item]!;
     for (const key of this.#keysOfLease[lease]!) {
       if (this.active[key] === 1 && this.mod[key] !== 0 && this.lease[key] === lease) {
-        return this.#fails("lease", item, key, -1, -1, {
-          effect: "delete",
-          keys: [key],
-          lo: this.mod[key]!,
-          hi,
-          exactly: 0,
-        });
+        return this.#fails("lease", item, key, -1, -1, needOf("delete", [key], this.mod[key]!, hi));
       }
     }
     return true;

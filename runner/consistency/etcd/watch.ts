@@ -1,8 +1,7 @@
 import type { WatchEvent } from "../../platform/index.ts";
 import { outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
 import type { WatchRecord } from "../records.ts";
-import { short } from "../short.ts";
-import type { Counterexample, Finding } from "../verdict.ts";
+import { short, type Counterexample, type Finding } from "../facts.ts";
 import { named, shown } from "./shown.ts";
 
 const check = "watch";

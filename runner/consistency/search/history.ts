@@ -1,3 +1,5 @@
+import { BadRecord } from "../records.ts";
+
 /** What can be asked of a register or of the keys of a store, without revisions. */
 export type Call =
   | { readonly f: "read" }
@@ -21,4 +23,50 @@ export interface PlainOperation {
   /** A comparison that failed: the value was another one. */
   readonly differs?: true;
   readonly line: number;
+}
+
+/** An operation as it is told, from its call on. */
+type Told = { -readonly [Key in keyof PlainOperation]: PlainOperation[Key] } & { isWithout?: true };
+
+/** Pairs the calls and completions of operations in a log. Time is the position among them: a line may have several. */
+export class Pairing {
+  #place = 0;
+  readonly #open = new Map<string, Told>();
+  readonly #all: Told[] = [];
+
+  invoked(client: string, key: string, call: Call, line: number): void {
+    if (this.#open.has(client))
+      throw new BadRecord(`process ${client} calls before it has the answer to its last call`);
+    const told: Told = { client, key, call, answer: null, callMs: (this.#place += 1), returnMs: Infinity, line };
+    this.#open.set(client, told);
+    this.#all.push(told);
+  }
+
+  /** On which key a client waits for an answer. */
+  keyOf(client: string): string {
+    return this.#open.get(client)?.key ?? "";
+  }
+
+  /** @param end how it ended; `nothing`: it certainly had no effect, `differs`: a comparison found another value */
+  ended(client: string, end: "ok" | "nothing" | "differs" | "lost", answer: Value): void {
+    this.#place += 1;
+    const told = this.#open.get(client);
+    if (!told) throw new BadRecord(`process ${client} has an answer without a matching call`);
+    this.#open.delete(client);
+    if (end === "nothing") told.isWithout = true;
+    if (end === "differs") told.differs = true;
+    if (end === "ok" || end === "differs") told.returnMs = this.#place;
+    told.answer = answer;
+  }
+
+  /**
+   * In the order of their calls, without what had no effect and was not answered. What never ended may have taken
+   * effect.
+   */
+  all(): PlainOperation[] {
+    this.#open.clear();
+    return this.#all.filter(
+      ({ call, returnMs, isWithout }) => !isWithout && (call.f !== "read" || returnMs < Infinity),
+    );
+  }
 }

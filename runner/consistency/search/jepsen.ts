@@ -1,8 +1,75 @@
 import { BadRecord } from "../records.ts";
-import { EdnMaps } from "./edn-maps.ts";
-import { readEdn, shownEdn, type Edn } from "./edn.ts";
-import type { Call, PlainOperation, Value } from "./history.ts";
-import { Pairing } from "./pairing.ts";
+import { Pairing, type Call, type PlainOperation, type Value } from "./history.ts";
+
+/**
+ * A value of EDN, Clojure's notation: a word, number or text as it is written, a list of any kind, or a map by its
+ * keys.
+ */
+type Edn = string | readonly Edn[] | ReadonlyMap<string, Edn>;
+
+/** The text ends within a value: more may follow. */
+class Unfinished extends BadRecord {}
+
+const blank = /(?:[\s,]|;[^\n]*)*/y;
+const word = /"(?:[^"\\]|\\.)*"|\\\S[^\s,()[\]{}]*|[^\s,()[\]{}"\\;]+/y;
+const tag = /#[^\s,()[\]{}"]*/y;
+/** Deeper than any operation. */
+const deepest = 100;
+const closing: Readonly<Record<string, string>> = { "[": "]", "(": ")", "{": "}" };
+
+/**
+ * Reads the value that begins at a position in a text. Tags such as `#inst` are skipped.
+ *
+ * @returns it, and where what follows it begins
+ * @throws BadRecord where there is none, {@link Unfinished} where the text ends before it does
+ */
+function readEdn(text: string, from = 0, depth = 0): { readonly value: Edn; readonly end: number } {
+  if (depth > deepest) throw new BadRecord("is nested too deeply for an operation");
+  const at = past(blank, text, from);
+  if (text.startsWith("#_", at)) throw new BadRecord("leaves a value out with #_; remove both");
+  if (text[at] === "#")
+    return text[at + 1] === "{" ? readList(text, at + 1, depth) : readEdn(text, past(tag, text, at), depth + 1);
+  if (text[at] === "{") {
+    const { value, end } = readList(text, at, depth);
+    if (value.length % 2 !== 0) throw new BadRecord("has a map with a key and no value");
+    return {
+      value: new Map(
+        value.flatMap((key, index) => (index % 2 === 0 ? [[shownEdn(key), value[index + 1]!] as const] : [])),
+      ),
+      end,
+    };
+  }
+  if (text[at] === "[" || text[at] === "(") return readList(text, at, depth);
+  const end = past(word, text, at);
+  if (end === at && (at === text.length || text[at] === '"')) throw new Unfinished("ends within a value");
+  if (end === at) throw new BadRecord(`has ${text[at]} where a value should be`);
+  return { value: text.slice(at, end), end: past(blank, text, end) };
+}
+
+function readList(text: string, open: number, depth: number): { readonly value: Edn[]; readonly end: number } {
+  const value: Edn[] = [];
+  let at = past(blank, text, open + 1);
+  while (text[at] !== closing[text[open]!]) {
+    const next = readEdn(text, at, depth + 1);
+    value.push(next.value);
+    at = next.end;
+  }
+  return { value, end: past(blank, text, at + 1) };
+}
+
+/** The position after a match there. */
+function past(pattern: RegExp, text: string, from: number): number {
+  pattern.lastIndex = from;
+  return pattern.test(text) ? pattern.lastIndex : from;
+}
+
+/** As it is written, with single spaces: the same value is the same text. */
+function shownEdn(value: Edn): string {
+  if (typeof value === "string") return value;
+  if (value instanceof Map)
+    return `{${[...(value as ReadonlyMap<string, Edn>)].map(([key, of]) => `${key} ${shownEdn(of)}`).join(", ")}}`;
+  return `[${(value as readonly Edn[]).map(shownEdn).join(" ")}]`;
+}
 
 /**
  * What the logger of operations says, in logs of today (`… [jepsen worker 0] jepsen.util: 0 …`) and of old (`INFO
@@ -166,4 +233,57 @@ function withOwnKey(operation: PlainOperation): PlainOperation {
   const { value } = readEdn(call.value);
   if (!Array.isArray(value) || value.length !== 2) return operation;
   return { ...operation, key: shownEdn(value[0] as Edn), call: { f: "write", value: shownEdn(value[1] as Edn) } };
+}
+
+/** What may stand between maps: vectors and lists around them, and comments. */
+const between = /(?:[\s,[\]()]|;[^\n]*)*/y;
+/** No operation is longer. */
+const longestMap = 65_536;
+
+/**
+ * Takes the maps out of a text line by line, in their order: a line may have several, and a map may go on in the next
+ * lines.
+ */
+class EdnMaps {
+  #begun = "";
+  #begunAt = 0;
+
+  /** Whether the next line goes on with a map. */
+  get isWithin(): boolean {
+    return this.#begun !== "";
+  }
+
+  /**
+   * @returns the maps that end in this line, each with the line in which it begins
+   * @throws BadRecord where something else stands there
+   */
+  *take(line: string, number: number): Generator<{ readonly map: Edn; readonly begunAt: number }> {
+    const text = `${this.#begun}${line}\n`;
+    let begunAt = this.isWithin ? this.#begunAt : number;
+    this.#begun = "";
+    for (let at = past(between, text, 0); at < text.length; begunAt = number) {
+      if (text[at] !== "{" && text[at] !== "#")
+        throw new BadRecord(`has ${JSON.stringify(text.slice(at, at + 20))} where an operation should be`);
+      let end: number;
+      let map: Edn;
+      try {
+        ({ value: map, end } = readEdn(text, at));
+      } catch (error) {
+        if (!(error instanceof Unfinished)) throw error;
+        [this.#begun, this.#begunAt] = [text.slice(at), begunAt];
+        if (this.#begun.length > longestMap) this.end();
+        return;
+      }
+      yield { map, begunAt };
+      at = past(between, text, end);
+    }
+  }
+
+  /** A last operation that was cut short is left out. @throws BadRecord where more than that would be lost */
+  end(): void {
+    if ((this.#begun.match(/:type\s/g) ?? []).length > 1)
+      throw new BadRecord(
+        `has an operation in line ${this.#begunAt} that does not end; is a bracket or a quote missing?`,
+      );
+  }
 }

@@ -1,10 +1,15 @@
-import type { Budget, Counterexample, Finding } from "../verdict.ts";
-import { findContradiction } from "./contradiction.ts";
-import { explainContradiction, explainOrder } from "./explain.ts";
+import {
+  short,
+  type Budget,
+  type Counterexample,
+  type Finding,
+  type NamedOperation,
+  type Violation,
+} from "../facts.ts";
+import { findContradiction, type Contradiction } from "./contradiction.ts";
 import type { PlainOperation, Value } from "./history.ts";
 import { linearize } from "./linearize.ts";
 import type { PlainModel } from "./models.ts";
-import { smallest, until } from "./smallest.ts";
 
 const check = "linearizability";
 /** How many answers are compared with what was there before them, from the first on that can't be explained. */
@@ -107,4 +112,160 @@ export function findFirstWrong(
 function soon(operations: readonly PlainOperation[], budget: Budget): Budget {
   let left = 20 + operations.length / 10;
   return { over: () => (left -= 1) < 0 || budget.over(), memoryBytes: budget.memoryBytes };
+}
+
+/** One answer, and what it contradicts. */
+function explainContradiction({ rule, others }: Contradiction, stuck: PlainOperation): Counterexample {
+  const other = others.at(-1);
+  return show([...others, stuck], stuck, {
+    code: "contradiction",
+    key: stuck.key,
+    rule,
+    answer: named(stuck),
+    ...(other && { other: named(other) }),
+  });
+}
+
+/**
+ * Operations that no order explains.
+ *
+ * @param since the read before them that tells what was there
+ * @param all the history of the key, which also tells of answers that came later
+ */
+function explainOrder(
+  { operations: few, since }: { readonly operations: readonly PlainOperation[]; readonly since?: PlainOperation },
+  stuck: PlainOperation,
+  all: readonly PlainOperation[],
+): Counterexample {
+  const operations = all.filter(({ client, callMs }) =>
+    few.some((one) => one.client === client && one.callMs === callMs),
+  );
+  return show(operations, stuck, {
+    code: "no-order",
+    key: stuck.key,
+    answer: named(stuck),
+    ...(since && { since: named(since) }),
+    operations: operations.length - (since ? 1 : 0),
+  });
+}
+
+function show(operations: readonly PlainOperation[], stuck: PlainOperation, violation: Violation): Counterexample {
+  return {
+    violation,
+    stuckAtMs: stuck.returnMs,
+    operations: operations.map((operation) => ({
+      client: operation.client,
+      callMs: operation.callMs,
+      returnMs: operation.returnMs === Infinity ? null : operation.returnMs,
+      text: textOf(operation),
+      impossible: operation === stuck,
+      line: operation.line,
+    })),
+  };
+}
+
+function named(operation: PlainOperation): NamedOperation {
+  return { text: whatOf(operation), client: operation.client, line: operation.line };
+}
+
+function textOf(operation: PlainOperation): string {
+  if (operation.differs) return `${whatOf(operation)}, which found another value`;
+  return operation.returnMs === Infinity ? `${whatOf(operation)}, answer lost` : whatOf(operation);
+}
+
+function whatOf({ call, answer }: PlainOperation): string {
+  if (call.f === "read") return `read of ${answer === null ? "nothing" : short(answer)}`;
+  return call.f === "cas"
+    ? `compare-and-set from ${short(call.from)} to ${short(call.to)}`
+    : `${call.f} of ${short(call.value)}`;
+}
+
+/** Beyond this many the shortest beginning that is wrong is shown as it is. */
+const mostTried = 400;
+/** How often a search for fewer may look at its budget: what is wrong is known by then. */
+const mostLooks = 200;
+
+/**
+ * A few operations that are not linearizable by themselves, out of many that aren't. What came before a read is told by
+ * that read. Then every operation goes that can be left out without making it right. What is left out can't be what is
+ * wrong: a read, or a write whose value no operation that stays has seen or asks for.
+ *
+ * @param operations not linearizable, and linearizable until the answer of `stuck`
+ * @returns them, and the read that tells what was there before, where there is one
+ */
+export function smallest(
+  operations: readonly PlainOperation[],
+  stuck: PlainOperation,
+  fresh: Value,
+  budget: Budget,
+): { operations: PlainOperation[]; since?: PlainOperation } {
+  let looks = 0;
+  const own: Budget = { over: () => (looks += 1) > mostLooks || budget.over(), memoryBytes: budget.memoryBytes };
+  const isWrong = (some: readonly PlainOperation[], first: Value): boolean =>
+    linearize(some, first, own).verdict === "broken";
+  const since = findLastRead(operations, stuck, isWrong);
+  const first = since ? since.read.answer : fresh;
+  let few = since ? since.left : [...operations];
+  for (let before = Infinity; few.length < before && few.length <= mostTried && !own.over();) {
+    before = few.length;
+    for (const operation of [...few].reverse()) {
+      if (operation === stuck || !canGo(operation, few)) continue;
+      const without = few.filter((other) => other !== operation);
+      if (isWrong(without, first)) few = without;
+    }
+  }
+  return since ? { operations: [since.read, ...few], since: since.read } : { operations: few };
+}
+
+/**
+ * The last read after which all is wrong, whatever was before: what had returned is in its value, and what had been
+ * called may be.
+ */
+function findLastRead(
+  operations: readonly PlainOperation[],
+  stuck: PlainOperation,
+  isWrong: (some: readonly PlainOperation[], first: Value) => boolean,
+): { read: PlainOperation; left: PlainOperation[] } | undefined {
+  const reads = operations.filter(
+    ({ call, answer, returnMs }) => call.f === "read" && answer !== null && returnMs < stuck.callMs,
+  );
+  for (const read of reads.sort((a, b) => b.callMs - a.callMs)) {
+    const left = operations.flatMap((operation) => {
+      if (operation === read || operation.returnMs < read.callMs) return [];
+      if (operation.callMs > read.returnMs) return [operation];
+      return operation.call.f === "read" || operation.differs ? [] : [{ ...operation, returnMs: Infinity }];
+    });
+    // A read without a value shows what was there at first, which is another one here.
+    if (left.some(({ call, answer }) => call.f === "read" && answer === null)) return undefined;
+    if (isWrong(left, read.answer)) return { read, left };
+  }
+  return undefined;
+}
+
+/** What had happened at a moment: what returned later had not answered yet. */
+export function until(operations: readonly PlainOperation[], endMs: number): PlainOperation[] {
+  return operations.flatMap((operation) => {
+    if (operation.callMs > endMs) return [];
+    if (operation.returnMs <= endMs) return [operation];
+    if (operation.call.f === "read" || operation.differs) return [];
+    return [{ ...operation, returnMs: Infinity }];
+  });
+}
+
+function canGo({ call, differs }: PlainOperation, among: readonly PlainOperation[]): boolean {
+  if (call.f === "read" || differs) return true;
+  // What no read shows was overwritten before anybody looked, or is what is wrong.
+  if (call.f === "append")
+    return among.every((other) => other.call.f !== "cas" && !(other.answer ?? "").includes(call.value));
+  const written = call.f === "write" ? call.value : call.to;
+  // What is seen to differ could differ no longer from what was there before.
+  return !among.some(
+    (other) =>
+      other.differs === true ||
+      (other.call.f === "read"
+        ? other.answer === written
+        : other.call.f === "cas"
+          ? other.call.from === written
+          : other.call.f === "append"),
+  );
 }

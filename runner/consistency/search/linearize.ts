@@ -1,11 +1,9 @@
-import type { Budget } from "../verdict.ts";
-import { DeadEnds } from "./dead-ends.ts";
+import type { Budget } from "../facts.ts";
 import { Demand } from "./demand.ts";
 import type { PlainOperation, Value } from "./history.ts";
 import { KeyModel, unasked, wrong } from "./models.ts";
-import { never, Timeline } from "./timeline.ts";
 
-export interface Linearized {
+interface Linearized {
   readonly verdict: "held" | "broken" | "unknown";
   /** Why it isn't known. */
   readonly why?: "time" | "memory";
@@ -190,4 +188,115 @@ function twinsOf(time: Timeline, model: KeyModel): Int32Array {
   for (let moment = 0; moment < end; moment += 1) if (!time.isCall(moment)) next(operationAt[moment]!);
   for (let operation = 0; operation < returns.length; operation += 1) if (returns[operation] === never) next(operation);
   return twins;
+}
+
+const bytesEach = 120;
+
+/**
+ * Configurations from which no order went on. One that has used more of the operations without an answer can do less:
+ * it need not be tried, either.
+ */
+class DeadEnds {
+  /** Their approximate size in memory. */
+  bytes = 0;
+  /** By all but that: which of those without an answer were used, as bits. */
+  readonly #used = new Map<string, Int32Array[]>();
+
+  get isEmpty(): boolean {
+    return this.#used.size === 0;
+  }
+
+  add(configuration: string, used: Int32Array): void {
+    const known = this.#used.get(configuration);
+    if (known) known.push(used.slice());
+    else this.#used.set(configuration, [used.slice()]);
+    this.bytes += bytesEach + configuration.length + used.byteLength;
+  }
+
+  has(configuration: string, used: Int32Array): boolean {
+    return (
+      this.#used.get(configuration)?.some((fewer) => fewer.every((word, index) => (word & ~used[index]!) === 0)) ??
+      false
+    );
+  }
+}
+
+/** It never returned. */
+const never = 2 ** 31 - 1;
+
+/**
+ * Calls and returns in the order of time, as a list from which operations are taken out and put back. A moment is a
+ * place in that order; at one instant calls come first, so that what only touches is concurrent.
+ */
+class Timeline {
+  readonly calls: Int32Array;
+  /** `never` for those without an answer. */
+  readonly returns: Int32Array;
+  readonly operationAt: Int32Array;
+  /** Behind the last moment. */
+  readonly end: number;
+  readonly #after: Int32Array;
+  readonly #before: Int32Array;
+
+  /** @param operations in the order of their calls */
+  constructor(operations: readonly PlainOperation[]) {
+    const count = operations.length;
+    const byReturn: number[] = [];
+    for (let operation = 0; operation < count; operation += 1)
+      if (operations[operation]!.returnMs < Infinity) byReturn.push(operation);
+    byReturn.sort((a, b) => operations[a]!.returnMs - operations[b]!.returnMs);
+    const end = count + byReturn.length;
+    this.end = end;
+    this.calls = new Int32Array(count);
+    this.returns = new Int32Array(count).fill(never);
+    this.operationAt = new Int32Array(end);
+    this.#after = new Int32Array(end + 1);
+    this.#before = new Int32Array(end + 1);
+    for (let moment = 0, called = 0, returned = 0; moment < end; moment += 1) {
+      const isCall =
+        called < count &&
+        (returned === byReturn.length || operations[called]!.callMs <= operations[byReturn[returned]!]!.returnMs);
+      const operation = isCall ? called++ : byReturn[returned++]!;
+      this.operationAt[moment] = operation;
+      (isCall ? this.calls : this.returns)[operation] = moment;
+      this.#after[moment] = moment + 1;
+      this.#before[moment + 1] = moment;
+    }
+    // A ring through the end.
+    this.#before[0] = end;
+  }
+
+  get first(): number {
+    return this.#after[this.end]!;
+  }
+
+  after(moment: number): number {
+    return this.#after[moment]!;
+  }
+
+  isCall(moment: number): boolean {
+    return this.calls[this.operationAt[moment]!] === moment;
+  }
+
+  takeOut(operation: number): void {
+    // The return first, so that a cursor at the call can still continue from there.
+    if (this.returns[operation] !== never) this.#unlink(this.returns[operation]!);
+    this.#unlink(this.calls[operation]!);
+  }
+
+  /** The last that was taken out comes back first. */
+  putBack(operation: number): void {
+    this.#link(this.calls[operation]!);
+    if (this.returns[operation] !== never) this.#link(this.returns[operation]!);
+  }
+
+  #unlink(moment: number): void {
+    this.#after[this.#before[moment]!] = this.#after[moment]!;
+    this.#before[this.#after[moment]!] = this.#before[moment]!;
+  }
+
+  #link(moment: number): void {
+    this.#after[this.#before[moment]!] = moment;
+    this.#before[this.#after[moment]!] = moment;
+  }
 }

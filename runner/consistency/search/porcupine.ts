@@ -1,6 +1,5 @@
 import { BadRecord } from "../records.ts";
-import type { Call, PlainOperation } from "./history.ts";
-import { Pairing } from "./pairing.ts";
+import { Pairing, type Call, type PlainOperation } from "./history.ts";
 
 /**
  * One operation, and what may stand around it. Texts are passed over in long steps: those of a store that appends have

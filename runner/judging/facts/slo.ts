@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { blameSchema, findingBasisSchema, violationSchema } from "../../consistency/index.ts";
 import { fact, list, number, oneOf, text } from "../../core/index.ts";
-import { bar, endless, instant, recorded, stretch } from "./fact.ts";
+import { bar, endless, instant, recorded, stretch } from "./run.ts";
 
 const length = { length: bar, bestMs: endless };
 const outages = z.object({ certain: number, possible: number });

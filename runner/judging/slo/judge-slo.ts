@@ -1,19 +1,25 @@
-import { sloForms, type SloForm } from "../../../scenarios/schema.ts";
-import type { SloBasis } from "../facts/slo.ts";
-import type { SloFacts } from "../judged-run.ts";
-import { isMeasured } from "../measured.ts";
-import type { ProbeHistory } from "../run-history.ts";
-import { judgeAvailability } from "./availability.ts";
-import { judgeConsistent } from "./consistent.ts";
-import { judgeDuplicates, judgeLossless, judgeOrdered } from "./events.ts";
-import { judgeErrorBudget } from "./error-budget.ts";
-import { notMeasured, type Finding, type SloInput, type Window } from "./finding.ts";
+import { sloForms, type SloForm, type SloWindow } from "../../../scenarios/schema.ts";
+import type { Bar, Expectation, Target } from "../../core/index.ts";
+import { concerns } from "../causes.ts";
+import type { SloBasis, Surprise } from "../facts/slo.ts";
+import type { RecoveryFacts, SloFacts } from "../judged-run.ts";
+import { isMeasured, type FaultHistory, type History, type ProbeHistory } from "../run-history.ts";
+import { judgeAlways, judgeAvailability, judgeErrorBudget, judgeNever, judgeWall } from "./availability.ts";
+import { judgeConsistent, judgeDuplicates, judgeLossless, judgeOrdered } from "./integrity.ts";
+import {
+  atMost,
+  countsRequests,
+  notMeasured,
+  timeOf,
+  usedOf,
+  windowOf,
+  type Finding,
+  type SloInput,
+  type Window,
+} from "./finding.ts";
 import { judgeLatency } from "./latency.ts";
 import { judgeLongestOutage } from "./longest-outage.ts";
-import { judgeAlways, judgeNever } from "./presence.ts";
 import { judgeRecovery } from "./recovers-within.ts";
-import { countsRequests } from "./requests.ts";
-import { judgeWall } from "./wall.ts";
 
 const judges: Record<SloForm, (input: SloInput) => Finding> = {
   always: judgeAlways,
@@ -65,4 +71,184 @@ function downBefore({ streams }: ProbeHistory): SloBasis | undefined {
       .filter(({ start, end }) => start.max < 0 && (end?.min ?? Infinity) > 0)
       .map(({ why }): SloBasis => ({ code: "down-before", stream: name, why })),
   )[0];
+}
+
+/**
+ * Judges an SLO whose probe lags behind the platform, as an alarm does. It is held only by all the answers that may be
+ * about its part of the run, and broken only by those that must be.
+ *
+ * @param part null when the run has no such part
+ */
+export function allowingForDelay(
+  probe: ProbeHistory | undefined,
+  part: Window | null,
+  history: History,
+  judgeIn: (window: Window | null) => SloFacts,
+): SloFacts {
+  if (!probe?.delayMs || !part || history.faults.length === 0) return judgeIn(part);
+  const { delayMs } = probe;
+  const { toMs: endMs } = windowOf(history);
+  const open = (slo: SloFacts, doubt: "ended-too-soon" | "other-part"): SloFacts => ({
+    ...slo,
+    verdict: "inconclusive",
+    used: null,
+    lag: { delayMs, doubt },
+  });
+
+  const widest = {
+    ...judgeIn({ fromMs: part.fromMs, toMs: Math.min(part.toMs + delayMs, endMs) }),
+    part,
+    lag: { delayMs },
+  };
+  if (widest.verdict === "inconclusive") return widest;
+  if (widest.verdict === "held") {
+    const recoveryFromMs = history.phases.findLast(({ phase }) => phase === "recover")?.fromMs ?? endMs;
+    return endMs - recoveryFromMs >= delayMs ? widest : open(widest, "ended-too-soon");
+  }
+  // Before the first fault it was good, so early bad answers can only be about the fault.
+  const fromMs = part.fromMs === 0 && widest.form !== "never" ? 0 : part.fromMs + delayMs;
+  const isSure = fromMs < part.toMs && judgeIn({ fromMs, toMs: part.toMs }).verdict === "broken";
+  return isSure ? widest : open(widest, "other-part");
+}
+
+/** An objective that was met for as long as it was watched: in a run that ended early, that proves nothing. */
+export function unwatched(slo: SloFacts, { rules, ended }: Pick<History, "rules" | "ended">): SloFacts {
+  if (rules < 2 || slo.verdict !== "held" || ended?.outcome === "finished") return slo;
+  return { ...slo, verdict: "inconclusive", used: null, basis: { code: "unwatched", hasEnded: ended !== null } };
+}
+
+/**
+ * The part of the run that an SLO is about. `fault` is from the beginning of the first injection until the last fault
+ * is over; what lies between two faults is a part of it. `recovery` is the rest.
+ *
+ * @param recoveries how each target came back
+ * @returns null when the run has no such part: no fault was over before the run was
+ */
+export function partOf(
+  history: Pick<History, "phases" | "endMs" | "faults">,
+  recoveries: readonly RecoveryFacts[],
+  during: SloWindow = "all",
+): Window | null {
+  const whole = windowOf(history);
+  if (during === "all") return whole;
+  const overMs = Math.max(whole.fromMs, ...history.faults.map((fault) => endOf(fault, recoveries)));
+  if (during === "fault") return { fromMs: whole.fromMs, toMs: Math.min(overMs, whole.toMs) };
+  return overMs < whole.toMs ? { fromMs: overMs, toMs: whole.toMs } : null;
+}
+
+/**
+ * When a fault is over, at the latest: when its undo is verified, or, where nothing is to be undone, when the last of
+ * its targets is back. Infinity where that was not seen, or can't be: nobody looks after what a rollout replaces.
+ */
+function endOf(
+  { id, kind, intentMs, injectedMs, undoRecord, undone }: FaultHistory,
+  recoveries: readonly RecoveryFacts[],
+): number {
+  if (isMeasured({ kind })) return injectedMs ?? Infinity;
+  if (undone) return undone.verified ? undone.atMs : Infinity;
+  const own = recoveries.filter(({ fault }) => fault === id);
+  if (undoRecord !== null || own.length === 0) return Infinity;
+  return Math.max(...own.map(({ whole }) => (whole === null ? Infinity : intentMs + whole.max)));
+}
+
+/**
+ * By kind of probe: the steps at which something it counts is back. Until then, a probe that needs all of them is one
+ * short.
+ */
+const backWith: Readonly<Record<string, readonly string[]>> = {
+  "pods-ready": ["ready"],
+  "workload-available": ["ready"],
+  "nodes-ready": ["node ready"],
+  "instances-running": ["new instance running", "machine running again"],
+  "asg-capacity": ["new instance running"],
+  "etcd-members": ["member caught up"],
+};
+/** Other keys of a selection can't be matched against a target. */
+const comparable = new Set(["role", "namespace", "owner"]);
+
+interface Away {
+  readonly target: string;
+  readonly length: Bar;
+}
+
+/**
+ * An SLO on downtime can't be better than the recovery table if both cover the same things: control planes may report
+ * a loss late. The table's extra time then goes into the error bar, and decides.
+ */
+export function noBetterThanTable(
+  slo: SloFacts,
+  probe: ProbeHistory | undefined,
+  history: History,
+  recoveries: readonly RecoveryFacts[],
+): SloFacts {
+  const limitMs = slo.slo.longestOutage ?? slo.slo.recoversWithin;
+  const [measured] = slo.times ?? [];
+  if (
+    history.rules < 2 ||
+    slo.verdict !== "held" ||
+    limitMs === undefined ||
+    !measured ||
+    !probe ||
+    wereAsked(probe, history)
+  )
+    return slo;
+  const longest = awayIn(probe, history, recoveries).reduce<Away | undefined>(
+    (a, b) => (a && a.length.min >= b.length.min ? a : b),
+    undefined,
+  );
+  if (!longest || longest.length.min <= measured.length.max + probe.everyMs) return slo;
+  const length = { min: measured.length.min, max: longest.length.max };
+  return {
+    ...slo,
+    verdict: atMost(length, limitMs),
+    measure: { code: slo.form === "longestOutage" ? "outage" : "recovery", length, bestMs: longest.length.min },
+    basis: { code: "slower-target", target: longest.target, took: longest.length, reported: measured.length },
+    used: usedOf(longest.length.min, limitMs),
+    times: [timeOf(measured.of, length, longest.length.min)],
+  };
+}
+
+/** What its pods said themselves is better than what the table has from Kubernetes. */
+function wereAsked({ name }: ProbeHistory, { asked }: History): boolean {
+  const workloads = asked.get(name) ?? [];
+  return workloads.length > 0 && workloads.every(({ way }) => way !== undefined);
+}
+
+/** How long each thing that a probe counts was down; empty if the probe accepts fewer than all. */
+function awayIn(probe: ProbeHistory, history: History, recoveries: readonly RecoveryFacts[]): Away[] {
+  const spec = history.started.scenario.probes[probe.name];
+  const steps = backWith[probe.kind];
+  if (!spec || !steps || "atLeast" in spec || Object.keys(spec.select ?? {}).some((key) => !comparable.has(key)))
+    return [];
+  const isMeant = (target: Target): boolean =>
+    probe.kind === "nodes-ready"
+      ? target.node !== undefined && target.kind !== "pod"
+      : concerns(probe, target, history);
+  return history.faults.flatMap((fault) => {
+    const names = new Set(fault.targets.filter(isMeant).map(({ name }) => name));
+    return recoveries
+      .filter((one) => one.fault === fault.id && names.has(one.target))
+      .flatMap(({ target, steps: its }) => {
+        const [gone, back] = [
+          its.find(({ step }) => step === "fault")?.at,
+          its.findLast(({ step }) => steps.includes(step))?.at,
+        ];
+        return gone && back
+          ? [{ target, length: { min: Math.max(0, back.min - gone.max), max: back.max - gone.min } }]
+          : [];
+      });
+  });
+}
+
+/** How an SLO differs from what was expected of it, if it does. */
+export function surpriseOf(slo: SloFacts, expected: Expectation): Surprise | undefined {
+  // An unknown result is no surprise.
+  if (slo.verdict === "inconclusive") return undefined;
+  if (expected.verdict !== undefined && expected.verdict !== slo.verdict) return { code: "verdict" };
+  for (const { of, minMs, maxMs } of expected.times ?? []) {
+    const measured = slo.times?.find((time) => time.of === of)?.length;
+    if (measured && measured.min > maxMs) return { code: "longer", of };
+    if (measured && measured.max < minMs) return { code: "shorter", of };
+  }
+  return undefined;
 }

@@ -1,23 +1,25 @@
 import type { Bar } from "../../core/index.ts";
-import { stalledMs } from "../presence.ts";
-import { deliveries } from "../events/deliveries.ts";
-import type { ProbeHistory } from "../run-history.ts";
+import { firstArrivals, isOnItsWay } from "../events.ts";
+import { stalledMs } from "../observations.ts";
+import type { EventHistory, ProbeHistory } from "../run-history.ts";
 import { Latencies } from "../traffic/latencies.ts";
 import {
   atMost,
+  countsRequests,
   eachInWindow,
+  inFlightAt,
   notAsked,
   notMeasured,
   rank,
+  requestsIn,
   timeOf,
   uncovered,
   usedOf,
+  windowsIn,
   type Finding,
   type SloInput,
   type Window,
 } from "./finding.ts";
-import { quantileOf, type Told } from "./quantiles.ts";
-import { countsRequests, inFlightAt, requestsIn, windowsIn } from "./requests.ts";
 
 const parts = ["p50", "p99", "p99.9", "max"] as const;
 const quantiles = { p50: 0.5, p99: 0.99, "p99.9": 0.999, max: 1 } as const;
@@ -135,4 +137,50 @@ function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
 
 function share({ length, limit }: { length: Bar; limit: number }): number {
   return usedOf(Number.isFinite(length.max) ? length.max : length.min, limit);
+}
+
+/**
+ * From when each acknowledged event was sent until it was read back. While the harness stalled, one may have lain there
+ * unread. What has not arrived took at least until reading ended.
+ */
+function deliveries(events: EventHistory, { window, blind }: Pick<SloInput, "window" | "blind">): Told | undefined {
+  const { sentMs, ackedMs, ended } = events;
+  const first = firstArrivals(events);
+  const fastest: number[] = [];
+  const slowest: number[] = [];
+  let missing = 0;
+  for (const [n, acked] of ackedMs.entries()) {
+    const sent = sentMs[n];
+    if (acked === undefined || acked === Infinity || sent === undefined || !isOnItsWay(events, first, n, window))
+      continue;
+    const came = first[n];
+    if (came === undefined) missing += 1;
+    slowest.push(came === undefined ? Infinity : came - sent);
+    fastest.push(
+      came === undefined
+        ? Math.max(0, (ended?.readUntilMs ?? sent) - sent)
+        : Math.max(0, came - sent - stalledMs(blind, sent, came)),
+    );
+  }
+  if (slowest.length === missing) return undefined;
+  const [fast, slow] = [Float64Array.from(fastest).sort(), Float64Array.from(slowest).sort()];
+  return {
+    quantile: (q) => ({ min: quantileOf(fast, 0, 0, q), max: quantileOf(slow, 0, 0, q) }),
+    among: () => ({ counts: "events", of: slowest.length, unknown: missing }),
+  };
+}
+
+/** Latencies with their error bars, and of how many answers they are. */
+interface Told {
+  quantile(q: number, limitMs: number): Bar;
+  among(limitMs: number): { counts: "answers" | "requests" | "events"; of: number; unknown: number };
+}
+
+/**
+ * The smallest of the values that at least `q` of them don't exceed, with so many zeros before the values, and so many
+ * infinities after them.
+ */
+function quantileOf(sorted: Float64Array, zeros: number, infinities: number, q: number): number {
+  const index = Math.max(0, Math.ceil(q * (zeros + sorted.length + infinities)) - 1) - zeros;
+  return index < 0 ? 0 : (sorted[index] ?? Infinity);
 }

@@ -2,7 +2,7 @@ import type { Bar } from "../../core/index.ts";
 import type { Gap, Measure, SloBasis } from "../facts/slo.ts";
 import type { Outage, VerdictValue } from "../judged-run.ts";
 import type { Silence } from "../outages.ts";
-import { stalledMs } from "../presence.ts";
+import { stalledMs } from "../observations.ts";
 import type { ProbeHistory, StreamHistory } from "../run-history.ts";
 import {
   atMost,

@@ -1,6 +1,6 @@
 import type { Bar } from "../../core/index.ts";
 import { faultBar, partsOf } from "../history.ts";
-import type { Stall } from "../presence.ts";
+import type { Stall } from "../observations.ts";
 import type { FaultHistory } from "../run-history.ts";
 import {
   atMost,
@@ -17,7 +17,6 @@ import {
   type Window,
 } from "./finding.ts";
 import { recoveryFrom, recoveryOf } from "./recovery.ts";
-import { strikesOf } from "./strikes.ts";
 
 /**
  * `recoversWithin`: from a fault to the return that lasted. A probe that never was wrong recovers at 0; of several
@@ -135,4 +134,33 @@ function judgeFrom(fault: FaultHistory, input: SloInput): { finding: Finding; le
 /** While firedrill itself stalled, before the probe was due back, an outage may have come and gone. */
 function unseenUntil(dueMs: number, window: Window, { probe, blind }: SloInput): Stall | undefined {
   return probe.streams.flatMap((stream) => unseenIn(stream, probe, window, blind)).find(({ from }) => from < dueMs);
+}
+
+/**
+ * Faults that take their targets one by one, as a drain does, strike several times: after each there is as much time.
+ * Strikes between which nothing could have come back for `stableForMs` are one.
+ *
+ * @returns faults by time; the first strike of each is the fault as it was given
+ */
+function strikesOf(faults: readonly FaultHistory[], stableForMs: number): FaultHistory[] {
+  return faults.flatMap((fault) => {
+    const hits = [...fault.hits].sort(([, a], [, b]) => a.min - b.min);
+    const strikes: (typeof hits)[] = [];
+    let reachedMs = -Infinity;
+    for (const hit of hits) {
+      if (strikes.length === 0 || hit[1].min - reachedMs >= stableForMs) strikes.push([hit]);
+      else strikes.at(-1)!.push(hit);
+      reachedMs = Math.max(reachedMs, hit[1].max);
+    }
+    const later = strikes.slice(1).map((strike): FaultHistory => {
+      const own = new Map(strike);
+      return {
+        ...fault,
+        targets: fault.targets.filter(({ id }) => own.has(id)),
+        hits: own,
+        intentMs: strike[0]![1].min,
+      };
+    });
+    return [fault, ...later];
+  });
 }

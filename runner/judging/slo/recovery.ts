@@ -1,8 +1,7 @@
 import type { Bar } from "../../core/index.ts";
 import { faultBar, recoveryEndMs } from "../history.ts";
-import type { Observation } from "../observation-columns.ts";
+import type { Observation, Stall } from "../observations.ts";
 import { outagesBetween } from "../outages.ts";
-import type { Stall } from "../presence.ts";
 import type { FaultHistory, ProbeHistory, StreamHistory } from "../run-history.ts";
 import { inWindow, longestLateMs, toleratedMs, type Window } from "./finding.ts";
 

@@ -1,5 +1,8 @@
 import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type JsHistogram } from "hdr-histogram-js";
 import { ExpectedError, messageOf, type Bar, type LatencySummary } from "../../core/index.ts";
+import { failedIn, failuresOf, spacingOf, type Compared, type RequestWindow } from "../../platform/index.ts";
+import type { JudgedLoad, JudgedStream, LatencySlice, RequestSlice } from "../judged-run.ts";
+import type { History, LoadHistory, RequestHistory } from "../run-history.ts";
 
 /** The resolution: one part in a thousand, from a microsecond to an hour. */
 const shape = {
@@ -137,4 +140,123 @@ function upperBound(ms: number): number {
 
 function within(us: number): number {
   return Math.min(shape.highestTrackableValue, Math.max(0, us));
+}
+
+/** Requests over time, for a picture of them. */
+interface RequestsOverTime {
+  readonly slices: readonly RequestSlice[];
+  /** Coarser: a percentile of few requests would be chance. */
+  readonly latencies: readonly LatencySlice[];
+  /** Of all that succeeded; null when none did. */
+  readonly latency: LatencySummary | null;
+}
+
+/** More can't be told apart in a picture. */
+const most = { slices: 600, latencies: 300 };
+/** A slice has at least so many requests, where they are that many: a share of fewer says little. */
+const fewestRequests = 10;
+const shortestLatencyMs = 1_000;
+
+/** Cuts windows of requests into slices, each of whole windows. */
+export function requestsOverTime({ windows, spacingMs }: RequestHistory): RequestsOverTime {
+  const first = windows[0];
+  if (!first) return { slices: [], latencies: [], latency: null };
+  const wholeMs = windows.at(-1)!.toMs - first.fromMs;
+  const windowMs = Math.max(1, Math.round(first.toMs - first.fromMs));
+  const whole = new Latencies();
+  const coarse = new Map<number, Latencies>();
+  const coarseMs = multipleOf(shortestLatencyMs, wholeMs / most.latencies);
+  const own = new Latencies();
+  const slices = slicesOf(
+    windows,
+    multipleOf(windowMs, Math.max(wholeMs / most.slices, fewestRequests * spacingMs)),
+  ).map((part): RequestSlice => {
+    own.reset();
+    for (const { latencies } of part) if (latencies !== undefined) own.add(latencies);
+    whole.addAll(own);
+    const slice = sliceOf(part, own);
+    const index = Math.floor(slice.atMs / coarseMs);
+    const at = coarse.get(index) ?? new Latencies();
+    at.addAll(own);
+    coarse.set(index, at);
+    return slice;
+  });
+  const latencies = [...coarse].flatMap(([index, one]) => {
+    const summary = one.summary();
+    return summary ? [{ atMs: (index + 0.5) * coarseMs, ...summary }] : [];
+  });
+  return { slices, latencies, latency: whole.summary() };
+}
+
+function multipleOf(unitMs: number, leastMs: number): number {
+  return unitMs * Math.max(1, Math.ceil(leastMs / unitMs - 1e-9));
+}
+
+function slicesOf(windows: readonly RequestWindow[], forMs: number): readonly (readonly RequestWindow[])[] {
+  return [...Map.groupBy(windows, ({ fromMs, toMs }) => Math.floor((fromMs + toMs) / 2 / forMs)).values()];
+}
+
+function sliceOf(windows: readonly RequestWindow[], latencies: Latencies): RequestSlice {
+  const fromMs = windows[0]!.fromMs;
+  const forMs = windows.at(-1)!.toMs - fromMs;
+  return {
+    atMs: rounded(fromMs + forMs / 2),
+    forMs: rounded(forMs),
+    ok: windows.reduce((total, { ok }) => total + ok, 0),
+    failed: failuresOf(windows),
+    unknown: windows.reduce((total, { unknown }) => total + unknown, 0),
+    buckets: latencies.buckets(),
+  };
+}
+
+function rounded(ms: number): number {
+  return Math.round(ms * 10) / 10;
+}
+
+/** What a report shows of a probe's requests: their sums, and how they went over time. */
+export function countedRequests(requests: RequestHistory): Omit<JudgedStream, "name" | "segments" | "outages"> {
+  const { windows } = requests;
+  const sum = (of: (window: RequestWindow) => number): number =>
+    windows.reduce((total, window) => total + of(window), 0);
+  const reasons = Object.entries(failuresOf(windows)).map(([why, count]) => ({ why, count }));
+  const unknown = sum((window) => window.unknown);
+  if (unknown > 0) reasons.push({ why: "not sent, or not heard", count: unknown });
+  const { slices, latencies, latency } = requestsOverTime(requests);
+  return {
+    good: sum(({ ok }) => ok),
+    bad: sum(failedIn),
+    unknown,
+    latency: latencies,
+    requests: { lateMs: windows.reduce((most, { lateMs }) => Math.max(most, lateMs), 0), latency, slices },
+    reasons: reasons.sort((a, b) => b.count - a.count),
+  };
+}
+
+/** What came of a load's requests, over the whole run. */
+export function judgedLoad(
+  { load, endpoint, shadow, windows }: LoadHistory,
+  { started, comparisons }: Pick<History, "started" | "comparisons">,
+): JudgedLoad {
+  const inOrder = windows.toSorted((a, b) => a.fromMs - b.fromMs);
+  const to = started.scenario.load?.[load]?.shadow?.to ?? "";
+  const own = comparisons.filter((one) => one.load === load && one.endpoint === endpoint);
+  return {
+    load,
+    endpoint,
+    ok: windows.reduce((sum, { ok }) => sum + ok, 0),
+    failed: failuresOf(windows),
+    unknown: windows.reduce((sum, { unknown }) => sum + unknown, 0),
+    ...requestsOverTime({ windows: inOrder, spacingMs: spacingOf(inOrder) }),
+    ...(shadow ? { copiedTo: to } : own.length > 0 ? { shadow: { to, ...summed(own) } } : {}),
+  };
+}
+
+function summed(all: readonly Compared[]): Compared {
+  const sum = (of: (one: Compared) => number): number => all.reduce((total, one) => total + of(one), 0);
+  return {
+    same: sum(({ same }) => same),
+    different: sum(({ different }) => different),
+    unanswered: sum(({ unanswered }) => unanswered),
+    told: all.flatMap(({ told }) => told),
+  };
 }

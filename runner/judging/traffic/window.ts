@@ -1,5 +1,16 @@
-import type { GoodEdges, Hole, Outcome, RequestWindow } from "../../platform/index.ts";
-import type { LatencyEncoder } from "./latencies.ts";
+import type { Bar, Value } from "../../core/index.ts";
+import type { RawHole, RawRequests } from "../../journal/index.ts";
+import {
+  failuresOf,
+  mostFailed,
+  type GoodEdges,
+  type Hole,
+  type Outcome,
+  type RequestWindow,
+} from "../../platform/index.ts";
+import type { Outage } from "../judged-run.ts";
+import { shortestIntervals, type Outages, type Silence } from "../outages.ts";
+import { latenciesIn, type LatencyEncoder } from "./latencies.ts";
 
 /** An answer that waited for less is just late. */
 const shortestWaitMs = 10;
@@ -107,4 +118,246 @@ export class OpenWindow {
     const [answeredMs, sentMs] = [this.#endMs[first]!, this.#sentMs[first]!];
     return { answeredMs, ...(sentMs - this.#dueMs[from]! >= shortestWaitMs ? { sentMs } : {}) };
   }
+}
+
+/**
+ * A window as the journal has it: all that it says, so that every figure can be worked out again.
+ *
+ * @param at turns a time of the clock into the journal's
+ */
+export function rawWindow(window: RequestWindow, at: (ms: number) => number): RawRequests {
+  const { toMs, ok, failed, unknown, lateMs, latencies, good, bad, unsure } = window;
+  return {
+    to: at(toMs),
+    ok,
+    ...(bad && { failed, bad: rawHole(bad, at) }),
+    ...(unsure && { unknown, unsure: rawHole(unsure, at) }),
+    ...(lateMs > 0 ? { late: Math.round(lateMs * 100) / 100 } : {}),
+    ...(latencies === undefined ? {} : { hdr: latencies }),
+    ...(good && { good: [at(good.firstMs), at(good.lastMs), at(good.answeredMs), ...rawSent(good, at)] }),
+  };
+}
+
+/** @param at turns a time of the journal into the reader's */
+export function readWindow(start: number, end: number, raw: RawRequests, at: (ms: number) => number): RequestWindow {
+  const { to, ok, failed = {}, unknown = 0, late = 0, hdr, good, bad, unsure } = raw;
+  return {
+    fromMs: at(start),
+    toMs: at(to),
+    endMs: at(end),
+    ok,
+    failed,
+    unknown,
+    lateMs: late,
+    ...(hdr === undefined ? {} : { latencies: hdr }),
+    ...(good && {
+      good: { firstMs: at(good[0]), lastMs: at(good[1]), answeredMs: at(good[2]), ...readSent(good[3], at) },
+    }),
+    ...(bad && { bad: readHole(bad, at) }),
+    ...(unsure && { unsure: readHole(unsure, at) }),
+  };
+}
+
+function rawHole(
+  { firstMs, lastMs, settledMs, beforeMs, afterMs, answeredMs, sentMs }: Hole,
+  at: (ms: number) => number,
+): RawHole {
+  const orNull = (ms: number | null): number | null => (ms === null ? null : at(ms));
+  return [
+    at(firstMs),
+    at(lastMs),
+    at(settledMs),
+    orNull(beforeMs),
+    orNull(afterMs),
+    orNull(answeredMs),
+    ...rawSent({ sentMs }, at),
+  ];
+}
+
+function readHole([first, last, settled, before, after, answered, sent]: RawHole, at: (ms: number) => number): Hole {
+  const orNull = (ms: number | null): number | null => (ms === null ? null : at(ms));
+  return {
+    firstMs: at(first),
+    lastMs: at(last),
+    settledMs: at(settled),
+    beforeMs: orNull(before),
+    afterMs: orNull(after),
+    answeredMs: orNull(answered),
+    ...readSent(sent, at),
+  };
+}
+
+function rawSent({ sentMs }: { readonly sentMs?: number | undefined }, at: (ms: number) => number): [sent?: number] {
+  return sentMs === undefined ? [] : [at(sentMs)];
+}
+
+function readSent(sent: number | undefined, at: (ms: number) => number): { readonly sentMs?: number } {
+  return sent === undefined ? {} : { sentMs: at(sent) };
+}
+
+/** A window, and what it says as one answer. */
+export interface ValuedWindow {
+  readonly window: RequestWindow;
+  readonly value: Value;
+}
+
+/** How many windows before an outage tell what answers usually take. */
+const usualFrom = 10;
+/** Timers and reads are late by about as much at the best of times. */
+const slackMs = 1.5;
+
+/**
+ * Finds the outages in windows of requests. An outage is a run of bad windows whose failures are not further apart than
+ * one window is long; it is measured between requests, from the last good one that was due before the first failed one
+ * to the first good one after the last.
+ *
+ * Its bounds. It began after the last good request was due. It began before it was settled that the first failed one
+ * had failed, and before that one should have been answered at the latest. It ended after the last failed one was due,
+ * and before the first good answer came.
+ *
+ * @param windows by time
+ * @param spacingMs how far apart requests are due
+ */
+export function findRequestOutages(windows: readonly ValuedWindow[], spacingMs: number): Outages {
+  const outages: Outage[] = [];
+  for (let index = 0; index < windows.length; index++) {
+    if (windows[index]!.value !== "bad") continue;
+    const last = lastOfRun(windows, index);
+    const outage = outageOf(windows, index, last, spacingMs);
+    if (outage) outages.push(outage);
+    index = last;
+  }
+  return { outages, silences: silencesOf(windows, spacingMs) };
+}
+
+/** Where a run of bad windows ends. Windows of which nothing is known don't end it. */
+function lastOfRun(windows: readonly ValuedWindow[], first: number): number {
+  let last = first;
+  for (let next = first + 1; next < windows.length; next++) {
+    const { window, value } = windows[next]!;
+    if (value === "good") break;
+    if (value === "unknown") continue;
+    const before = windows[last]!.window;
+    if (window.bad!.firstMs - before.bad!.lastMs > window.toMs - window.fromMs && window.bad!.beforeMs !== null) break;
+    last = next;
+  }
+  return last;
+}
+
+function outageOf(
+  windows: readonly ValuedWindow[],
+  first: number,
+  last: number,
+  spacingMs: number,
+): Outage | undefined {
+  const begins = windows[first]!.window.bad!;
+  const ends = windows[last]!.window.bad!;
+  const goodBefore = windows.slice(0, first).findLast(({ window }) => window.good)?.window.good?.lastMs;
+  const beforeMs = begins.beforeMs ?? goodBefore;
+  const next = windows.slice(last + 1).find(({ window }) => window.good)?.window.good;
+  const due =
+    ends.afterMs !== null
+      ? { dueMs: ends.afterMs, answeredMs: ends.answeredMs!, sentMs: ends.sentMs }
+      : next && { ...next, dueMs: next.firstMs };
+
+  const usual = usualBefore(windows, first);
+  const silence =
+    due?.sentMs === undefined ? undefined : silenceBefore(due, windows.slice(last), usual.sureMs + spacingMs);
+  const after = silence?.first ?? due;
+  // It may have been sent late, and only then have run into the failure.
+  const answeredByMs = begins.firstMs + windows[first]!.window.lateMs + usual.sureMs;
+  const from = beforeMs ?? begins.firstMs;
+  const start: Bar = {
+    min: from,
+    max: Math.max(from, Math.min(begins.settledMs, answeredByMs, after?.answeredMs ?? Infinity)),
+  };
+  const end: Bar | null = after
+    ? { min: Math.max(ends.lastMs, start.min, silence?.untilMs ?? -Infinity), max: after.answeredMs }
+    : null;
+  const bestStart = beforeMs === undefined ? begins.firstMs : (beforeMs + begins.firstMs) / 2;
+  // What waited was answered as the service came back; else it came back between the last failure and the request
+  // after.
+  const waited = after !== undefined && after.answeredMs - after.dueMs > usual.sureMs;
+  const back = after && (waited ? after.answeredMs - usual.medianMs / 2 : (ends.lastMs + after.dueMs) / 2);
+  const bestEnd = back === undefined ? ends.lastMs : Math.max(bestStart, back);
+  if (bestEnd - bestStart < shortestIntervals * spacingMs) return undefined;
+  return {
+    start,
+    end,
+    length: {
+      min: Math.max(0, (end?.min ?? ends.lastMs) - start.max),
+      max: end ? end.max - start.min : Number.POSITIVE_INFINITY,
+    },
+    lengthMs: bestEnd - bestStart,
+    why: mostFailed(failuresOf(windows.slice(first, last + 1).map(({ window }) => window))) ?? "",
+  };
+}
+
+interface Answered {
+  readonly dueMs: number;
+  readonly answeredMs: number;
+  readonly sentMs?: number | undefined;
+}
+
+/**
+ * What a service has kept waiting tells when it was back: with the first answer to all that were due after the last
+ * failure. Until when it was surely silent, too, as others were sent all the while.
+ *
+ * @param due the first of them
+ * @param windows from that of the last failure on
+ * @param sureMs a service that is back has answered the next request by then
+ */
+function silenceBefore(
+  due: Answered,
+  windows: readonly ValuedWindow[],
+  sureMs: number,
+): { readonly first: Answered; readonly untilMs: number } {
+  let first = due;
+  let lateMs = 0;
+  for (const [index, { window }] of windows.entries()) {
+    if (window.fromMs >= first.answeredMs) break;
+    if (index > 0 && window.good && window.good.answeredMs < first.answeredMs)
+      first = { ...window.good, dueMs: window.good.firstMs };
+    // What was not sent can't have been answered.
+    lateMs = window.unsure ? Infinity : Math.max(lateMs, window.lateMs);
+  }
+  return { first, untilMs: (first.sentMs ?? first.dueMs) - sureMs - lateMs };
+}
+
+/**
+ * What good answers took in the windows before; a request that is unanswered for longer than `sureMs` is not being
+ * answered.
+ */
+function usualBefore(windows: readonly ValuedWindow[], index: number): { medianMs: number; sureMs: number } {
+  const goods = windows
+    .slice(0, index)
+    .filter(({ value, window }) => value === "good" && window.latencies !== undefined);
+  const latencies = latenciesIn(goods.slice(-usualFrom).map(({ window }) => window));
+  if (latencies.count === 0) return { medianMs: 0, sureMs: Number.POSITIVE_INFINITY };
+  return { medianMs: latencies.quantile(0.5).max, sureMs: 2 * latencies.maxMs + slackMs };
+}
+
+/** Stretches between good requests in which others were not sent or not heard, or that no window tells of. */
+function silencesOf(windows: readonly ValuedWindow[], spacingMs: number): Silence[] {
+  const silences: Silence[] = [];
+  let lastGoodMs: number | undefined;
+  let reachedMs: number | undefined;
+  let openFromMs: number | undefined;
+  const close = (toMs: number): void => {
+    if (openFromMs !== undefined && toMs - openFromMs > 2 * spacingMs) silences.push({ from: openFromMs, to: toMs });
+    openFromMs = undefined;
+  };
+  for (const { window } of windows) {
+    const { good, unsure, fromMs, toMs } = window;
+    if (reachedMs !== undefined && fromMs - reachedMs > spacingMs) openFromMs ??= lastGoodMs ?? reachedMs;
+    if (openFromMs !== undefined && good) close(good.answeredMs);
+    if (unsure) {
+      openFromMs ??= unsure.beforeMs ?? lastGoodMs ?? fromMs;
+      if (unsure.answeredMs !== null) close(unsure.answeredMs);
+    }
+    lastGoodMs = good?.lastMs ?? lastGoodMs;
+    reachedMs = toMs;
+  }
+  if (openFromMs !== undefined && reachedMs !== undefined) close(reachedMs);
+  return silences;
 }

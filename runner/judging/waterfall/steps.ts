@@ -1,6 +1,7 @@
 import { shortName, type Bar, type Target } from "../../core/index.ts";
 import type { Milestone } from "../../journal/index.ts";
 import type { Remark } from "../facts/run.ts";
+import { hitBar } from "../history.ts";
 import type { RecoveryFacts, StepFacts } from "../judged-run.ts";
 import type { History } from "../run-history.ts";
 
@@ -46,7 +47,7 @@ export function isOfDaemonSet({ workload }: Target): boolean {
  * Whether it is about that target, or about what came in its place: machines of its group, whatever they are called,
  * and what else has its name. Older journals tell of no group, and are taken by the name.
  */
-export function isNamesake({ facet, subject, detail }: Milestone, target: Target): boolean {
+function isNamesake({ facet, subject, detail }: Milestone, target: Target): boolean {
   const group = detail?.["group"];
   if ((facet === "instance" || facet === "group") && group !== undefined) return group === target.group;
   if (!isOf(subject, target)) return false;
@@ -77,4 +78,87 @@ export function stepOf(
 ): Step {
   if (!milestone) return { step, at: null, source, remark: notSeen };
   return { step, at: barOf(milestone, begun), source: milestone.source, ...(remark && { remark }) };
+}
+
+/** Something that was lost and is to be replaced. */
+export interface Lost {
+  readonly key: string;
+  readonly atMs: number;
+  /** Whether this could be what replaced it. */
+  fits(newcomer: Milestone): boolean;
+}
+
+/**
+ * Gives each that was lost the first newcomer that fits and came after it, in the order in which they were lost.
+ * Nothing records which replaced which; this is the order in which the waits ended.
+ *
+ * @param newcomers by time
+ * @returns by the key of what was lost
+ */
+export function inTurn(
+  lost: readonly Lost[],
+  newcomers: readonly Milestone[],
+  idOf: (newcomer: Milestone) => string,
+): Map<string, string> {
+  const found = new Map<string, string>();
+  const taken = new Set<string>();
+  for (const one of lost.toSorted((a, b) => a.atMs - b.atMs)) {
+    const newcomer = newcomers.find(
+      (candidate) => candidate.seen >= one.atMs && !taken.has(idOf(candidate)) && one.fits(candidate),
+    );
+    if (!newcomer) continue;
+    taken.add(idOf(newcomer));
+    found.set(one.key, idOf(newcomer));
+  }
+  return found;
+}
+
+/**
+ * The machine that came for each that was lost: one of its name, or else any of its group. Many may have one name, so
+ * it is told by turns. One that ended before it had ever run replaced nobody.
+ *
+ * @returns instance ids, by {@link lossKey}
+ */
+export function newcomersOf({ faults, milestones }: WaterfallInput): ReadonlyMap<string, string> {
+  const lives = Map.groupBy(
+    milestones.filter(({ facet }) => facet === "instance"),
+    ({ detail }) => detail?.["id"],
+  );
+  const arrivals = [...lives.values()].filter((life) => !hasFailed(life)).map(([first]) => first!);
+  const lost: (Lost & { readonly target: Target })[] = faults.flatMap((fault) => {
+    const machines = fault.targets.filter(({ kind, survives }) => kind === "instance" && !survives);
+    return machines.map((target) => {
+      const begun = hitBar(fault, target);
+      const fits = (one: Milestone): boolean => one.detail?.["id"] !== target.id && isNamesake(one, target);
+      return { key: lossKey(target, begun), atMs: begun.min, fits, target };
+    });
+  });
+  const named = inTurn(
+    lost.map(({ target, fits, ...one }) => ({
+      ...one,
+      fits: (newcomer) => isOf(newcomer.subject, target) && fits(newcomer),
+    })),
+    arrivals,
+    idOf,
+  );
+  const taken = new Set(named.values());
+  const others = inTurn(
+    lost.filter(({ key }) => !named.has(key)),
+    arrivals.filter((one) => !taken.has(idOf(one))),
+    idOf,
+  );
+  return new Map([...named, ...others]);
+}
+
+function idOf({ detail }: Milestone): string {
+  return String(detail?.["id"]);
+}
+
+/** Something may be lost more than once, by several faults. */
+export function lossKey({ id }: Target, { min }: Bar): string {
+  return `${id} ${min}`;
+}
+
+function hasFailed(life: readonly Milestone[]): boolean {
+  return life.at(-1)?.state === "terminated" && life.every(({ state }) => state !== "running");
 }

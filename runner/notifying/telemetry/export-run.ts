@@ -40,10 +40,9 @@ export async function exportTelemetry(
   if (!wanted || variables["OTEL_SDK_DISABLED"] === "true") return undefined;
   try {
     hideHeaders(variables, mask);
-    const [{ sendOtlp }, { traceOf }, { figuresOf }] = await Promise.all([
+    const [{ sendOtlp }, { traceOf, figuresOf }] = await Promise.all([
       import("./otlp.ts"),
-      import("./trace.ts"),
-      import("./figures.ts"),
+      import("./telemetry-data.ts"),
     ]);
     const safe = mask.data(run);
     await sendOtlp({

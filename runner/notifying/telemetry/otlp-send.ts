@@ -1,3 +1,4 @@
+import { Client, credentials, Metadata, type ChannelCredentials } from "@grpc/grpc-js";
 import { OTLPMetricExporter } from "@opentelemetry/exporter-metrics-otlp-proto";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-proto";
 import { OTLPExporterBase } from "@opentelemetry/otlp-exporter-base";
@@ -12,8 +13,9 @@ import {
 } from "@opentelemetry/otlp-transformer";
 import type { ResourceMetrics } from "@opentelemetry/sdk-metrics";
 import type { ReadableSpan } from "@opentelemetry/sdk-trace";
+import { FileRefused, readWhole } from "../../../scenarios/read-file.ts";
+import { ExpectedError, realClock } from "../../core/index.ts";
 import type { TelemetrySettings } from "../../environment/index.ts";
-import { exportByGrpc, type OtlpSignal } from "./otlp-grpc.ts";
 
 export interface OtlpReceiver {
   /** Of the environment file; left out, the standard variables say where to, and by which protocol. */
@@ -111,4 +113,79 @@ async function taken<T>(exporter: OTLPExporterBase<T>, data: T): Promise<void> {
   } finally {
     await exporter.shutdown();
   }
+}
+
+type Variables = Readonly<Record<string, string | undefined>>;
+type OtlpSignal = "traces" | "metrics";
+
+const methods: Readonly<Record<OtlpSignal, string>> = {
+  traces: "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
+  metrics: "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export",
+};
+const usualEndpoint = "http://localhost:4317";
+const fileLimitBytes = 1024 * 1024;
+const asItIs = (message: Buffer): Buffer => message;
+
+/**
+ * Sends one message of OTLP over gRPC, to where the standard variables say.
+ *
+ * @param body the export request, as protobuf
+ * @throws what the receiver or the connection said
+ */
+async function exportByGrpc(
+  signal: OtlpSignal,
+  body: Uint8Array,
+  variables: Variables,
+  timeoutMs: number,
+): Promise<void> {
+  const variable = (name: string): string | undefined =>
+    variables[`OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_${name}`] ||
+    variables[`OTEL_EXPORTER_OTLP_${name}`] ||
+    undefined;
+  const endpoint = variable("ENDPOINT") ?? usualEndpoint;
+  const [, scheme, address] = /^(?:(https?):\/\/)?([^/]+)/.exec(endpoint) ?? [];
+  if (address === undefined) throw new ExpectedError(`the endpoint of OTLP is ${endpoint}; give scheme, host and port`);
+  const isPlain = scheme === "http" || (scheme === undefined && variable("INSECURE") === "true");
+  const client = new Client(address, isPlain ? credentials.createInsecure() : await secured(variable));
+  try {
+    const metadata = new Metadata();
+    for (const [name, value] of headersIn(variable("HEADERS") ?? "")) metadata.set(name, value);
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const options = { deadline: realClock.wall() + timeoutMs };
+    client.makeUnaryRequest(methods[signal], asItIs, asItIs, Buffer.from(body), metadata, options, (error) =>
+      error ? reject(error) : resolve(),
+    );
+    await promise;
+  } finally {
+    client.close();
+  }
+}
+
+async function secured(variable: (name: string) => string | undefined): Promise<ChannelCredentials> {
+  const [ca, key, cert] = await Promise.all(
+    ["CERTIFICATE", "CLIENT_KEY", "CLIENT_CERTIFICATE"].map((name) => fileOf(name, variable(name))),
+  );
+  return credentials.createSsl(ca, key, cert);
+}
+
+async function fileOf(name: string, path: string | undefined): Promise<Buffer | null> {
+  if (path === undefined) return null;
+  try {
+    return await readWhole(path, fileLimitBytes);
+  } catch (error) {
+    if (!(error instanceof FileRefused)) throw error;
+    throw new ExpectedError(`the variable OTEL_EXPORTER_OTLP_${name} is ${path}, which ${error.message}`, undefined, {
+      cause: error,
+    });
+  }
+}
+
+/** `name=value,name=value`, percent-encoded. */
+function headersIn(text: string): [name: string, value: string][] {
+  return text.split(",").flatMap((pair) => {
+    const at = pair.indexOf("=");
+    return at < 1
+      ? []
+      : [[pair.slice(0, at).trim().toLowerCase(), decodeURIComponent(pair.slice(at + 1).trim())] as [string, string]];
+  });
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readDay } from "../../../runner/campaigns/gameday/day-file.ts";
+import { readDay } from "../../../runner/campaigns/gameday/day.ts";
 import { brokenAs, ranAs, ScriptedDay } from "./scripted-day.ts";
 
 const two = "drills: [{ drill: one }, { drill: two }]\n";

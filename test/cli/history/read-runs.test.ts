@@ -18,8 +18,8 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { reportOf } from "../../../cli/report/judged-run.ts";
 import { readRuns } from "../../../cli/history/read-runs.ts";
-import { backAfter } from "../../../reports/words/trends.ts";
-import { readOnce } from "../../../runner/journal/read-once.ts";
+import { backAfter } from "../../../reports/words/differences.ts";
+import { readOnce } from "../../../runner/journal/read-journal.ts";
 
 const stored = join(import.meta.dirname, "../..");
 

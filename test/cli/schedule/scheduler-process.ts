@@ -4,7 +4,7 @@ import { realClock, type Clock } from "../../../runner/core/clock.ts";
 import { Refused } from "../../../runner/core/errors.ts";
 import { platformKey } from "../../../runner/environment/platform-key.ts";
 import { openStateFile } from "../../../runner/campaigns/schedule/state-file.ts";
-import { drillsOf } from "../../../runner/campaigns/schedule/slot-drills.ts";
+import { drillsOf } from "../../../runner/campaigns/schedule/slots.ts";
 import { runSchedule } from "../../../runner/campaigns/schedule/scheduler.ts";
 import { whatItLeft } from "../../../cli/schedule/interrupted.ts";
 import { runSlotDrills } from "../../../cli/schedule/slot-run.ts";

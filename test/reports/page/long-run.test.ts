@@ -2,11 +2,10 @@ import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
 import { readingsOf } from "../../../reports/page/readings.ts";
 import { time } from "../../../runner/core/durations.ts";
-import type { RawObservation } from "../../../runner/journal/journal.ts";
+import type { RawObservation } from "../../../runner/journal/entries.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { latencyEncoder } from "../../../runner/judging/traffic/latencies.ts";
-import { rawWindow } from "../../../runner/judging/traffic/raw-window.ts";
-import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
+import { OpenWindow, rawWindow } from "../../../runner/judging/traffic/window.ts";
 import { judge } from "../../judged.ts";
 import { drill, faultAtMs, instance, JournalBuilder } from "../../runner/journal-builder.ts";
 

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
 import text from "../../../reports/text.ts";
-import { requestRows } from "../../../reports/words/requests.ts";
-import { totalRequests } from "../../../reports/words/total-requests.ts";
+import { requestRows, totalRequests } from "../../../reports/words/requests.ts";
 import { outageLength } from "../../../reports/words/times.ts";
 import { nodes, nodesRun } from "../sample/requests.ts";
 import { requestsRun } from "../sample-runs.ts";

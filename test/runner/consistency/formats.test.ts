@@ -10,7 +10,7 @@ import {
   type HistoryRecord,
 } from "../../../runner/consistency/records.ts";
 import { judgePlain } from "../../../runner/consistency/search/judge.ts";
-import { noLimit } from "../../../runner/consistency/verdict.ts";
+import { noLimit } from "../../../runner/consistency/facts.ts";
 import { jepsenLog, registerHistory } from "./register-log.ts";
 import { storeLog } from "./store-log.ts";
 

@@ -4,7 +4,7 @@ import type { Kv, Row } from "../../../runner/platform/etcd/data.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { judgeEtcd } from "../../../runner/consistency/etcd/linearizability.ts";
 import { BadRecord, type GetRecord, type OperationRecord } from "../../../runner/consistency/records.ts";
-import { noLimit, type Budget, type Verdict } from "../../../runner/consistency/verdict.ts";
+import { noLimit, type Budget, type Verdict } from "../../../runner/consistency/facts.ts";
 import { seeded, type Rng } from "../../../runner/core/rng.ts";
 import { bruteForce } from "./brute-force.ts";
 import { simulate, type Workload } from "./simulated-etcd.ts";

@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { findContradiction } from "../../../runner/consistency/search/contradiction.ts";
 import type { PlainOperation, Value } from "../../../runner/consistency/search/history.ts";
-import { answersOf, findFirstWrong, judgePlain } from "../../../runner/consistency/search/judge.ts";
+import { answersOf, findFirstWrong, judgePlain, smallest, until } from "../../../runner/consistency/search/judge.ts";
 import { linearize } from "../../../runner/consistency/search/linearize.ts";
-import { smallest, until } from "../../../runner/consistency/search/smallest.ts";
-import { noLimit } from "../../../runner/consistency/verdict.ts";
+import { noLimit } from "../../../runner/consistency/facts.ts";
 import { registerHistory } from "./register-log.ts";
 import { isLinearizable, smallHistory, smallKinds } from "./small-histories.ts";
 

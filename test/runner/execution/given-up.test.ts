@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { journalWords } from "../../../reports/words/journal.ts";
+import { journalWords } from "../../../reports/words/endings.ts";
 import type { Cluster, Pod, Target } from "../../../runner/core/index.ts";
 import { failedJobs, failedRefreshes } from "../../../runner/execution/given-up.ts";
 import { refusal } from "../../../runner/platform/kubernetes/failure.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { journalWords } from "../../../reports/words/journal.ts";
+import { journalWords } from "../../../reports/words/endings.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import type { Target } from "../../../runner/core/plan.ts";

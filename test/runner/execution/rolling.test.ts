@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
-import { journalWords } from "../../../reports/words/journal.ts";
+import { journalWords } from "../../../reports/words/endings.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { Target } from "../../../runner/core/plan.ts";
 import { run } from "../../../runner/execution/run.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { takenByOthers } from "../../../runner/execution/taken-by-others.ts";
-import type { Milestone } from "../../../runner/journal/journal.ts";
+import type { Milestone } from "../../../runner/journal/entries.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, JournalBuilder } from "../journal-builder.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";

@@ -3,7 +3,7 @@ import { appendFile, mkdtemp, rename, rm, truncate, writeFile } from "node:fs/pr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock } from "../../../runner/core/clock.ts";
-import { followJournal, type Followed } from "../../../runner/journal/follow-journal.ts";
+import { followJournal, type Followed } from "../../../runner/journal/read-journal.ts";
 
 const line = (seq: number, text = ""): string =>
   `${JSON.stringify({ seq, at: "2026-01-02T00:00:00.000Z", t: seq, type: "note", text })}\n`;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { reportOf } from "../../../cli/report/judged-run.ts";
 import { loadFormats } from "../../../reports/format.ts";
-import { journalVersion, type Entry } from "../../../runner/journal/journal.ts";
+import { journalVersion, type Entry } from "../../../runner/journal/entries.ts";
 import { answers, JournalBuilder } from "../journal-builder.ts";
 
 const formats = Object.values(await loadFormats());

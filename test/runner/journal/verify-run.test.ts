@@ -8,7 +8,7 @@ import { realClock } from "../../../runner/core/clock.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { openJournal } from "../../../runner/journal/journal-file.ts";
 import { parseJournal } from "../../../runner/journal/read-journal.ts";
-import { signEnd, signJournal } from "../../../runner/journal/signatures.ts";
+import { signEnd, signJournal } from "../../../runner/journal/receipts.ts";
 import { verifyRun } from "../../../runner/journal/verify-run.ts";
 import { journalText } from "../../../runner/recovery/watchdog/record.ts";
 import { JournalBuilder } from "../journal-builder.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Milestone } from "../../../runner/journal/journal.ts";
+import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Target } from "../../../runner/core/plan.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";

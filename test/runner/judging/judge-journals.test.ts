@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import fc from "fast-check";
-import type { Entry } from "../../../runner/journal/journal.ts";
+import type { Entry } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 

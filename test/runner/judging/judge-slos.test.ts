@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { RawObservation } from "../../../runner/journal/journal.ts";
+import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, JournalBuilder } from "../journal-builder.ts";

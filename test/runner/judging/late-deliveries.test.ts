@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { RawObservation } from "../../../runner/journal/journal.ts";
+import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";

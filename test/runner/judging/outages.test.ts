@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Observation } from "../../../runner/judging/observation-columns.ts";
+import type { Observation } from "../../../runner/judging/observations.ts";
 import { findOutages } from "../../../runner/judging/outages.ts";
 import { probeSimulated, type OutageKind, type SimulatedRun, type TrueOutage } from "../simulated-service.ts";
 

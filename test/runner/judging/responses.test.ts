@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { RawObservation } from "../../../runner/journal/journal.ts";
+import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { Counterpart } from "../../../runner/core/counterpart.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { scoreInWords } from "../../../reports/words/scores.ts";
+import { scoreInWords } from "../../../reports/words/verdicts.ts";
 import { areaScores, scoreOf, type ScoredRun } from "../../../runner/judging/score.ts";
 import type { JudgedSlo, VerdictValue } from "../../../runner/judging/judged-run.ts";
 

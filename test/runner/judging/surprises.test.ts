@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Expectation } from "../../../runner/core/expectation.ts";
-import type { Entry } from "../../../runner/journal/journal.ts";
+import type { Entry } from "../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { recoveryTime, unseenWay } from "../../../reports/words/recoveries.ts";
-import type { Milestone } from "../../../runner/journal/journal.ts";
+import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Target } from "../../../runner/core/plan.ts";
 import type { Recovery } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Target } from "../../../runner/core/plan.ts";
 import type { FaultHistory } from "../../../runner/judging/run-history.ts";
 import type { Outage } from "../../../runner/judging/judged-run.ts";
-import { servedSteps } from "../../../runner/judging/waterfall/served.ts";
+import { servedSteps } from "../../../runner/judging/waterfall/kubernetes.ts";
 import type { WaterfallInput } from "../../../runner/judging/waterfall/steps.ts";
 
 const daemon = {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { recoveryTime } from "../../../reports/words/recoveries.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { samplePlatform } from "../sample-platform.ts";
-import type { Milestone } from "../../../runner/journal/journal.ts";
+import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Target } from "../../../runner/core/plan.ts";
 import type { Recovery } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import type { Message } from "../../../runner/notifying/post.ts";
-import type { Entry, EntryBodies } from "../../../runner/journal/journal.ts";
+import type { Entry, EntryBodies } from "../../../runner/journal/entries.ts";
 import type { PlannedFault } from "../../../runner/core/plan.ts";
 import { judge as factsOf } from "../../../runner/judging/judge.ts";
-import { withNotifications } from "../../../runner/judging/notifications.ts";
+import { withNotifications } from "../../../runner/judging/history.ts";
 import { createMask } from "../../../runner/core/mask.ts";
-import { noticeWords } from "../../../reports/words/notices.ts";
+import { noticeWords } from "../../../reports/words/live.ts";
 import { createNotifier } from "../../../runner/notifying/notifier.ts";
 import { notifySchema } from "../../../runner/environment/notify-settings.ts";
 import { judge } from "../../judged.ts";

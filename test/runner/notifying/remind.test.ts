@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { noticeWords } from "../../../reports/words/notices.ts";
+import { noticeWords } from "../../../reports/words/live.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { notifySchema } from "../../../runner/environment/notify-settings.ts";
-import { dueNotices, remind } from "../../../runner/notifying/remind.ts";
+import { dueNotices, remind } from "../../../runner/notifying/notifier.ts";
 import type { LeftRun } from "../../../runner/recovery/recover.ts";
 import { JournalBuilder } from "../journal-builder.ts";
 import { simulatedClock } from "../simulated-clock.ts";

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { createMask } from "../../../runner/core/mask.ts";
-import { openJournal } from "../../../runner/journal/journal-file.ts";
+import { openJournal, recordChanges } from "../../../runner/journal/journal-file.ts";
 import { parseJournal } from "../../../runner/journal/read-journal.ts";
-import { recordChanges } from "../../../runner/journal/record-changes.ts";
 import { actFor, changeFeed, done, presentAct, type Change } from "../../../runner/platform/changes.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { judge } from "../../judged.ts";

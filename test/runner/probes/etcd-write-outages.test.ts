@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { ascending, quantile } from "../../../runner/core/latency.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { startStream } from "../../../runner/execution/ask-repeatedly.ts";
-import { letterOf } from "../../../runner/journal/journal.ts";
+import { letterOf } from "../../../runner/journal/entries.ts";
 import type { Outages } from "../../../runner/judging/outages.ts";
 import { emptyStream, probesOf, readObservation } from "../../../runner/judging/stream-history.ts";
 import etcdWrite from "../../../runner/probes/etcd-write.ts";

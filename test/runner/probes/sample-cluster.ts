@@ -1,4 +1,4 @@
-import { journalWords } from "../../../reports/words/journal.ts";
+import { journalWords } from "../../../reports/words/endings.ts";
 import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";

@@ -7,7 +7,7 @@ import type { EtcdFleet, EtcdListed, EtcdMemberClient } from "../../../runner/pl
 import type { ClusterWatch } from "../../../runner/core/cluster-watch.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { openFile } from "../../../runner/journal/journal-file.ts";
-import type { Milestone } from "../../../runner/journal/journal.ts";
+import type { Milestone } from "../../../runner/journal/entries.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { UndoRecord } from "../../../runner/core/plan.ts";
 import type { HitTarget } from "../../../runner/kinds/strikes.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { journalWords } from "../../../reports/words/journal.ts";
+import { journalWords } from "../../../reports/words/endings.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";
 import type { HitTarget } from "../../../runner/kinds/strikes.ts";
 import type { RegisteredTarget } from "../../../runner/platform/aws/load-balancing.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { weaknessLines } from "../../../../reports/words/differences.ts";
-import { evidenceOf, type Evidence } from "../../../../runner/campaigns/evidence/evidence.ts";
-import type { TestedRun } from "../../../../runner/campaigns/evidence/tested.ts";
+import { evidenceOf, type Evidence, type TestedRun } from "../../../../runner/campaigns/evidence.ts";
 import { tested } from "./tested-runs.ts";
 
 const period = { fromMs: Date.UTC(2026, 10, 1), untilMs: Date.UTC(2026, 11, 1) };

@@ -1,4 +1,4 @@
-import type { TestedRun } from "../../../../runner/campaigns/evidence/tested.ts";
+import type { TestedRun } from "../../../../runner/campaigns/evidence.ts";
 import type { VerdictValue } from "../../../../runner/judging/judged-run.ts";
 
 /** A run of a day of November 2026, as an auditor is told of it. */

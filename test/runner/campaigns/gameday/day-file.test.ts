@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openDay, readDay } from "../../../../runner/campaigns/gameday/day-file.ts";
+import { openDay, readDay } from "../../../../runner/campaigns/gameday/day.ts";
 import { isAnythingLeft, pauseLeftMs, progressOf } from "../../../../runner/campaigns/gameday/progress.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { verifyRun } from "../../../../runner/journal/verify-run.ts";

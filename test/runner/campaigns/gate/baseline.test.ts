@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { gateInWords, notComparedInWords } from "../../../../reports/words/gate.ts";
 import {
   drillBaseline,
+  measureOf,
   parseBaseline,
   printBaseline,
   rounded,
@@ -10,12 +11,9 @@ import {
   stepOf,
   type Baseline,
 } from "../../../../runner/campaigns/gate/baseline.ts";
-import { compareWith, requireEnoughRuns } from "../../../../runner/campaigns/gate/compare.ts";
-import { conclude } from "../../../../runner/campaigns/gate/conclude.ts";
-import type { Driven } from "../../../../runner/campaigns/gate/drive.ts";
-import { measureOf } from "../../../../runner/campaigns/gate/measure.ts";
-import { objectionsTo } from "../../../../runner/campaigns/gate/renewal.ts";
-import type { Entry } from "../../../../runner/journal/journal.ts";
+import { compareWith, objectionsTo, requireEnoughRuns } from "../../../../runner/campaigns/gate/compare.ts";
+import { conclude, type Driven } from "../../../../runner/campaigns/gate/drive.ts";
+import type { Entry } from "../../../../runner/journal/entries.ts";
 import { judge } from "../../../judged.ts";
 import { heldRun } from "../../../reports/sample-runs.ts";
 import { endedRun, gateDrill, judgedRun } from "./sample-gate.ts";

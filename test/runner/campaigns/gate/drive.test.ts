@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { gateInWords, stopInWords, unhealthyInWords } from "../../../../reports/words/gate.ts";
-import { conclude } from "../../../../runner/campaigns/gate/conclude.ts";
-import { drive, type DriveInput, type GateEvent, type GateRunner } from "../../../../runner/campaigns/gate/drive.ts";
+import {
+  conclude,
+  drive,
+  type DriveInput,
+  type GateEvent,
+  type GateRunner,
+} from "../../../../runner/campaigns/gate/drive.ts";
 import type { EndedRun, GateDrill, PlannedRun } from "../../../../runner/campaigns/gate/result.ts";
 import type { Lack } from "../../../../runner/campaigns/health.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { comparisonText } from "../../../../reports/past/comparison.ts";
 import junit from "../../../../reports/junit.ts";
-import { drillBaseline } from "../../../../runner/campaigns/gate/baseline.ts";
+import { drillBaseline, measureOf } from "../../../../runner/campaigns/gate/baseline.ts";
 import { compareWith } from "../../../../runner/campaigns/gate/compare.ts";
-import { measureOf } from "../../../../runner/campaigns/gate/measure.ts";
 import { compareRuns } from "../../../../runner/campaigns/past/compare.ts";
-import { summaryOf } from "../../../../runner/campaigns/past/summary.ts";
-import { trendOf } from "../../../../runner/campaigns/past/trend.ts";
+import { summaryOf, trendOf } from "../../../../runner/campaigns/past/summary.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { endedRun, gateDrill } from "../gate/sample-gate.ts";
 import { upgrade, upgradeDrill } from "../../upgrade-run.ts";

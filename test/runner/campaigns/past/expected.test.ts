@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { expectationInWords } from "../../../../reports/words/slos.ts";
-import { measureOf } from "../../../../runner/campaigns/gate/measure.ts";
+import { measureOf } from "../../../../runner/campaigns/gate/baseline.ts";
 import { expectedOf } from "../../../../runner/campaigns/past/expected.ts";
 import type { RunSummary } from "../../../../runner/campaigns/past/summary.ts";
 import type { Expectation } from "../../../../runner/core/index.ts";

@@ -6,10 +6,14 @@ import {
   type RunsComparison,
   type Side,
 } from "../../../../runner/campaigns/past/compare.ts";
-import { listingOf, type ListedRun } from "../../../../runner/campaigns/past/listing.ts";
-import { summaryOf, type RunSummary } from "../../../../runner/campaigns/past/summary.ts";
-import { trendOf } from "../../../../runner/campaigns/past/trend.ts";
-import { ownLengths } from "../../../../runner/judging/waterfall/own-lengths.ts";
+import {
+  listingOf,
+  summaryOf,
+  trendOf,
+  type ListedRun,
+  type RunSummary,
+} from "../../../../runner/campaigns/past/summary.ts";
+import { ownLengths } from "../../../../runner/judging/waterfall.ts";
 import type { RecoveryStep } from "../../../../runner/judging/judged-run.ts";
 import { abortedRun, heldRun, noBaselineRun, unfinishedRun } from "../../../reports/sample-runs.ts";
 import { repeats, summed } from "./many-runs.ts";
@@ -124,7 +128,10 @@ describe("runs side by side", () => {
       { name: "b", runs: [odd] },
     ]);
     assert.deepEqual(rows[0]!.figures[1], null);
-    assert.match(notes.map(comparisonNote).join("\n"), /not all break.*\n.*different environments: lab, staging\n.*0009 ended early/);
+    assert.match(
+      notes.map(comparisonNote).join("\n"),
+      /not all break.*\n.*different environments: lab, staging\n.*0009 ended early/,
+    );
   });
 
   it("may be of many sides, each compared with the first", () => {

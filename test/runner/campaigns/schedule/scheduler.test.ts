@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Calendar } from "../../../../runner/planning/calendar.ts";
 import type { NewRecord, StateFile } from "../../../../runner/campaigns/schedule/state-file.ts";
-import { recordSchema, type ScheduleRecord } from "../../../../runner/campaigns/schedule/record.ts";
+import { recordSchema, type ScheduleRecord } from "../../../../runner/campaigns/schedule/state.ts";
 import { runSchedule, type SlotEnd } from "../../../../runner/campaigns/schedule/scheduler.ts";
 import type { Recurring, Slot } from "../../../../runner/campaigns/schedule/slots.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import {
   differences,
   fewestRuns,
+  median,
   promisedErrorRate,
+  shiftOf,
   type Difference,
   type Sample,
-} from "../../../../runner/campaigns/statistics/differences.ts";
-import { median } from "../../../../runner/campaigns/statistics/median.ts";
-import { shiftOf } from "../../../../runner/campaigns/statistics/shift.ts";
+} from "../../../../runner/campaigns/statistics.ts";
 import { seeded } from "../../../../runner/core/rng.ts";
 import { noiseOf, simulate } from "./noisy-runs.ts";
 

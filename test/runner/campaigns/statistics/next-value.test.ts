@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fewestValues, mostValues, nextValue } from "../../../../runner/campaigns/statistics/next-value.ts";
+import { fewestValues, mostValues, nextValue } from "../../../../runner/campaigns/past/expected.ts";
 import { seeded, type Rng } from "../../../../runner/core/rng.ts";
 
 /** Box and Muller's way to a number of the standard normal distribution. */

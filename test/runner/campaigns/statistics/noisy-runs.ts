@@ -1,5 +1,5 @@
 import { seeded, type Rng } from "../../../../runner/core/rng.ts";
-import { differences, type Sample } from "../../../../runner/campaigns/statistics/differences.ts";
+import { differences, type Sample } from "../../../../runner/campaigns/statistics.ts";
 
 /** A gate as the simulation has it: so many objectives are compared, each with so many runs now and before. */
 export interface SimulatedGate {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { holm } from "../../../../runner/campaigns/statistics/holm.ts";
-import { leastP, rankTest } from "../../../../runner/campaigns/statistics/rank-test.ts";
+import { holm, leastP, rankTest } from "../../../../runner/campaigns/statistics.ts";
 
 /** The same by trying every choice. */
 function byTryingAll(now: readonly number[], before: readonly number[]): number {

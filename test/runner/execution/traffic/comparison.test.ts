@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { journalWords as words } from "../../../../reports/words/journal.ts";
+import { journalWords as words } from "../../../../reports/words/endings.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { Comparison } from "../../../../runner/execution/traffic/comparison.ts";
 import { ownPatterns } from "../../platform/own-patterns.ts";

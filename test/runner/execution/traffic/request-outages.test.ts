@@ -4,7 +4,7 @@ import { arrivalsAt } from "../../../../runner/execution/traffic/arrivals.ts";
 import { startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
 import type { RequestWindow, Sender } from "../../../../runner/platform/http/outcome.ts";
 import type { Outage } from "../../../../runner/judging/judged-run.ts";
-import { findRequestOutages } from "../../../../runner/judging/traffic/request-outages.ts";
+import { findRequestOutages } from "../../../../runner/judging/traffic/window.ts";
 import { valueOfWindow } from "../../../../runner/platform/http/windows.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { connect } from "../../../../runner/platform/clients.ts";
-import { journalWords as words } from "../../../../reports/words/journal.ts";
+import { journalWords as words } from "../../../../reports/words/endings.ts";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
-import type { Entry, EntryBodies } from "../../../../runner/journal/journal.ts";
+import type { Entry, EntryBodies } from "../../../../runner/journal/entries.ts";
 import type { Journal } from "../../../../runner/journal/journal-file.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { startLoads } from "../../../../runner/execution/traffic/load.ts";

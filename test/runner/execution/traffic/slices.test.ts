@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { latencyEncoder } from "../../../../runner/judging/traffic/latencies.ts";
+import { latencyEncoder, requestsOverTime } from "../../../../runner/judging/traffic/latencies.ts";
 import type { Outcome, RequestWindow } from "../../../../runner/platform/http/outcome.ts";
-import { requestsOverTime } from "../../../../runner/judging/traffic/slices.ts";
 import { OpenWindow } from "../../../../runner/judging/traffic/window.ts";
 
 const encoder = latencyEncoder();

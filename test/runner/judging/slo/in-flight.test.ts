@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { RawObservation, RawRequests } from "../../../../runner/journal/journal.ts";
+import type { RawObservation, RawRequests } from "../../../../runner/journal/entries.ts";
 import { latencyEncoder } from "../../../../runner/judging/traffic/latencies.ts";
 import { judge } from "../../../judged.ts";
 import { answers, drill, faultAtMs, instance, JournalBuilder } from "../../journal-builder.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
-import type { RawObservation } from "../../../../runner/journal/journal.ts";
-import type { Stall } from "../../../../runner/judging/presence.ts";
+import type { RawObservation } from "../../../../runner/journal/entries.ts";
+import type { Stall } from "../../../../runner/judging/observations.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { sloForms, type SloForm } from "../../../../scenarios/schema.ts";
 import { judge } from "../../../judged.ts";

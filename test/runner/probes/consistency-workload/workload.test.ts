@@ -5,7 +5,7 @@ import { Workload } from "../../../../runner/probes/consistency-workload/workloa
 import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
 import { checkEtcd } from "../../../../runner/consistency/etcd/check.ts";
 import type { HistoryHead, HistoryRecord, OperationRecord } from "../../../../runner/consistency/records.ts";
-import { noLimit, type Finding } from "../../../../runner/consistency/verdict.ts";
+import { noLimit, type Finding } from "../../../../runner/consistency/facts.ts";
 import { seeded } from "../../../../runner/core/rng.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 import { SampleEtcd } from "./sample-etcd.ts";

@@ -1,0 +1,191 @@
+import { clockTime, roughTime, time } from "../../runner/core/durations.ts";
+import { listed } from "../../runner/core/lists.ts";
+import type { Entry, Milestone, PhaseName } from "../../runner/journal/index.ts";
+import type { NoticeWords } from "../../runner/notifying/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { noteInWords } from "./endings.ts";
+import { signed } from "./lengths.ts";
+import { because } from "./sentences.ts";
+import { visible } from "./untrusted.ts";
+
+/** Shorter stalls are left to the report, which counts them; here they would drown out the rest. */
+const worthALineMs = 500;
+
+/**
+ * An entry as a plain line; undefined for those that would only flood it. `zeroMs`: the first fault on the run's clock.
+ */
+type LineTeller = (entry: Entry, zeroMs: number | undefined) => string | undefined;
+
+/** Prints a run as plain lines, for a pipe or a log file. What a fault does to many targets alike is one line. */
+export function lineTeller(stamp: "date and time" | "time" = "date and time"): LineTeller {
+  let lastEffect = "";
+  const names = new ActNames();
+  return (entry, zeroMs) => {
+    names.hear(entry);
+    const said = sayingOf(entry, (fault) => names.called(fault));
+    if (said === undefined || (entry.type === "fault.effect" && said === lastEffect)) return undefined;
+    if (entry.type === "fault.effect") lastEffect = said;
+    const since = zeroMs === undefined ? "" : ` t+${signed((entry.t - zeroMs) / 1_000, 1)}s`;
+    return `${stamp === "time" ? entry.at.slice(11, 19) : entry.at}${since}  ${visible(said)}`;
+  };
+}
+
+/** @param called a fault or a response, by its id */
+function sayingOf(entry: Entry, called: (fault: string) => string): string | undefined {
+  switch (entry.type) {
+    case "run.started":
+      return `run ${entry.run}: ${entry.scenario.title} (seed ${entry.seed}, environment ${entry.environment.name})`;
+    case "phase":
+      return `phase: ${entry.phase}`;
+    case "fault.intent":
+      return `${called(entry.fault)}${entry.respondsTo === undefined ? "" : ` to ${entry.respondsTo}`}: ${entry.says}${entry.sum ? ` [${entry.sum}]` : ""}`;
+    case "fault.injected":
+      return `${called(entry.fault)}: injected`;
+    case "fault.effect":
+      return `${called(entry.fault)}: ${entry.took ? "" : "NO EFFECT SEEN: "}${entry.says}`;
+    case "fault.over":
+      return `${called(entry.fault)}: ENDED BY SOMEBODY ELSE: ${entry.says}`;
+    case "fault.failed":
+      return `${called(entry.fault)}: FAILED: ${entry.error}`;
+    case "fault.undone":
+      return `${called(entry.fault)}: ${entry.verified ? "undone" : "NOT UNDONE"}: ${entry.said}`;
+    case "milestone":
+      return entry.notYet === null
+        ? undefined
+        : `${entry.subject}: ${entry.facet} ${entry.state}${instanceOf(entry)}${entry.detail?.["why"] === undefined ? "" : `: ${entry.detail["why"]}`}`;
+    case "abort":
+      return `stop condition: ${entry.reason}`;
+    case "note":
+      return `note: ${entry.text}`;
+    case "blind":
+      return entry.to - entry.from < worthALineMs
+        ? undefined
+        : `note: firedrill itself stalled for ${time(entry.to - entry.from)} and saw nothing`;
+    case "notification":
+      return entry.outcome === "delivered"
+        ? undefined
+        : `note: ${noteInWords({ code: "undelivered", to: entry.to, about: entry.about, why: entry.outcome })}`;
+    case "run.ended":
+      return `ended (${entry.outcome}): ${entry.reason}`;
+    default:
+      return undefined;
+  }
+}
+
+/** A machine, its replacement and the others of its group may all have one name. */
+function instanceOf({
+  facet,
+  detail,
+}: {
+  readonly facet: string;
+  readonly detail?: Readonly<Record<string, unknown>>;
+}): string {
+  const id = detail?.["id"];
+  return (facet === "instance" || facet === "group") && typeof id === "string" && id.startsWith("i-") ? ` (${id})` : "";
+}
+
+/** A stream has gone down, or is back after so long. */
+export type Turn =
+  | { readonly stream: string; readonly why: string }
+  | { readonly stream: string; readonly downMs: number };
+
+export function turnLine(turn: Turn): string {
+  return "why" in turn
+    ? `DOWN: ${turn.stream}${because(turn.why)}`
+    : `back: ${turn.stream}, after about ${roughTime(turn.downMs)}`;
+}
+
+// How a run stands while it goes on.
+
+/** The last change of state of something that was hit; null while none was seen. */
+export type LastSeen = Pick<Milestone, "facet" | "state"> | null;
+
+export const allBack = "everything that was hit is back";
+
+export function lastSeenInWords(last: LastSeen): string {
+  if (last === null) return "hit";
+  return `${last.facet === "dns" ? "DNS" : last.facet === "door" ? "port" : last.facet} ${last.state}`;
+}
+
+/** @param measures the run breaks nothing itself */
+export function phaseInWords(phase: PhaseName | undefined, measures: boolean): string {
+  return phase
+    ? {
+        baseline: "baseline",
+        inject: measures ? "measuring" : "breaking",
+        recover: "recovering",
+        undo: "restoring",
+        done: "done",
+      }[phase]
+    : "connecting";
+}
+
+/** Both times are on the run's clock. */
+export function elapsedInWords(nowMs: number, firstFaultMs: number | undefined, measures: boolean): string {
+  const elapsed = `${signed(nowMs / 1_000, 1)} s`;
+  return firstFaultMs === undefined
+    ? elapsed
+    : `${elapsed}   t+${signed(Math.max(0, nowMs - firstFaultMs) / 1_000, 1)} s since ${measures ? "it began" : "the first fault"}`;
+}
+
+/**
+ * In a few words, for a status line.
+ *
+ * @param sinceMs since the first fault; null before it
+ * @param inPlace the faults that aren't undone yet
+ * @param missing the targets that aren't back yet
+ */
+export function stateInWords(sinceMs: number | null, inPlace: readonly string[], missing: readonly string[]): string {
+  if (sinceMs === null) return "nothing is broken yet";
+  if (inPlace.length > 0)
+    return `BROKEN for ${clockTime(sinceMs)}: ${listed(missing.length > 0 ? missing : inPlace, 3)}`;
+  return missing.length > 0 ? `still missing after ${clockTime(sinceMs)}: ${listed(missing, 3)}` : allBack;
+}
+
+/** Names a run's actions, such as `fault zone` or `response shift`, from the journal entries it has been given. */
+export class ActNames {
+  readonly #responses = new Set<string>();
+
+  hear(entry: Entry): void {
+    if (entry.type === "fault.intent" && entry.respondsTo !== undefined) this.#responses.add(entry.fault);
+  }
+
+  called(fault: string): string {
+    return `${this.#responses.has(fault) ? "response" : "fault"} ${fault}`;
+  }
+}
+
+/** What webhooks and Slack are told of a run. */
+export const noticeWords: NoticeWords = {
+  start({ scenario, environment, run }, plan) {
+    const first = time(scenario.baseline.for);
+    const hits = plan?.faults.map(
+      ({ says, when }) => `${says}${when === "0s" ? "" : ` (${/^\d/.test(when) ? `${when} later` : when})`}`,
+    );
+    const what =
+      hits === undefined
+        ? `Nothing will be broken until all has been steady for ${first}.`
+        : hits.length === 0
+          ? "It breaks nothing."
+          : `Once all has been steady for ${first}: ${hits.join("; ")}.`;
+    return `A drill is starting in ${environment.name}: ${scenario.title}. ${what} To stop it: firedrill stop --run ${quoted(run)}`;
+  },
+  abort(entry) {
+    const why =
+      entry.type === "fault.failed"
+        ? `fault ${entry.fault} could not be injected: ${entry.error}`
+        : entry.type === "phase"
+          ? "it was interrupted, or could not go on"
+          : entry.reason;
+    return `The drill is ending early, and what it broke is being restored: ${why}`;
+  },
+  broken({ environment, run }, broken) {
+    if (broken.length === 0) return `Undone in ${environment.name}: everything that the run had left broken.`;
+    const each = broken.map(
+      ({ fault, says, since, tried }) =>
+        `fault ${fault} (${says}), since ${since}${tried === null ? "" : `: ${tried}`}`,
+    );
+    return `Not undone in ${environment.name}: ${each.join("; ")}. Unless its watchdog gets there first, undo it with: firedrill recover ${quoted(run)}`;
+  },
+  verdict: ({ run, verdict }) => `${verdict.headline}${run.reportUrl === undefined ? "" : ` Report: ${run.reportUrl}`}`,
+};

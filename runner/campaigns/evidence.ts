@@ -1,0 +1,271 @@
+import { asTracked } from "../../scenarios/schema.ts";
+import { platformKey, type Environment } from "../environment/index.ts";
+import type { Approval, DrillOrigin, RunBy, VerifiedRun } from "../journal/index.ts";
+import type { JudgedRun, VerdictValue } from "../judging/index.ts";
+import type { DayFacts } from "./gameday/judge-day.ts";
+import { environmentNameOf, fingerprintOf } from "./gate/baseline.ts";
+
+/** A weakness that a drill has shown, from the run that showed it first to the one that no longer did. */
+export interface WeaknessFound {
+  readonly drill: string;
+  readonly title: string;
+  readonly environment: string;
+  /** The SLOs that were broken, each as it was last measured. */
+  readonly broken: TestedRun["objectives"];
+  /** Of the last run that showed it. */
+  readonly headline: string;
+  readonly found: When;
+  /** How many runs have shown it. */
+  readonly times: number;
+  /** The last of them. */
+  readonly last: When;
+  /**
+   * `addressed`: the same drill held later, on the same platform. `drill changed`: a drill of this name held, but its
+   * faults, probes or SLOs were different.
+   */
+  readonly state: "open" | "addressed" | "drill changed";
+  /** The run that held; null while it is open. */
+  readonly retest: When | null;
+}
+
+interface When {
+  readonly run: string;
+  readonly at: string;
+}
+
+/** All runs of one drill on one platform. */
+interface DrillCoverage {
+  readonly drill: string;
+  readonly title: string;
+  readonly environment: string;
+  readonly runs: number;
+  readonly last: When & { readonly verdict: TestedRun["verdict"] };
+  /** When it last gave an answer, held or broken; null when it never did. */
+  readonly answered: When | null;
+}
+
+/** What an auditor gets to read. Plain data. */
+export interface Evidence {
+  /** UTC: covers the runs that began in this period. */
+  readonly from: string;
+  readonly until: string;
+  /** Newest first. */
+  readonly runs: readonly TestedRun[];
+  /** Game days, newest first. */
+  readonly days: readonly HeldDay[];
+  readonly coverage: readonly DrillCoverage[];
+  /** Those that are open first. */
+  readonly findings: readonly WeaknessFound[];
+  /** Faults without a verified undo, by run. */
+  readonly leftBroken: readonly { readonly run: string; readonly says: string }[];
+  /** Folders that can't be read, each with the reason. */
+  readonly odd: readonly { readonly folder: string; readonly why: string }[];
+}
+
+/**
+ * Puts runs together as an auditor asks for them. A run whose journal was changed proves nothing: it addresses no
+ * finding. Pure.
+ *
+ * @param period milliseconds since 1970
+ */
+export function evidenceOf(
+  runs: readonly TestedRun[],
+  odd: Evidence["odd"],
+  period: { readonly fromMs: number; readonly untilMs: number },
+  days: readonly HeldDay[] = [],
+): Evidence {
+  const inOrder = runs.toSorted((a, b) => (a.startedAt < b.startedAt ? -1 : 1));
+  const drills = [...Map.groupBy(inOrder, ({ drill, platform }) => JSON.stringify([drill, platform])).values()];
+  const findings = drills
+    .flatMap(findingsOf)
+    .sort(
+      (a, b) => Number(a.state === "addressed") - Number(b.state === "addressed") || (a.found.at < b.found.at ? 1 : -1),
+    );
+  return {
+    from: new Date(period.fromMs).toISOString(),
+    until: new Date(period.untilMs).toISOString(),
+    runs: inOrder.toReversed(),
+    days: days.toSorted((a, b) => (a.startedAt < b.startedAt ? 1 : -1)),
+    coverage: drills.map(coverageOf).sort((a, b) => (a.drill < b.drill ? -1 : 1)),
+    findings,
+    leftBroken: inOrder.flatMap(({ run, leftBroken }) => leftBroken.map((says) => ({ run, says }))),
+    odd,
+  };
+}
+
+/** @param runs of one drill on one platform, oldest first */
+function findingsOf(runs: readonly TestedRun[]): WeaknessFound[] {
+  const found: {
+    first: TestedRun;
+    last: TestedRun;
+    times: number;
+    what: Map<string, TestedRun["objectives"][number]>;
+    held: TestedRun | null;
+    same: boolean;
+  }[] = [];
+  for (const run of runs) {
+    const open = found.findLast(({ same }) => !same);
+    if (run.verdict === "broken") {
+      const finding = open ?? { first: run, last: run, times: 0, what: new Map(), held: null, same: false };
+      if (!open) found.push(finding);
+      for (const slo of run.objectives) if (slo.verdict === "broken") finding.what.set(slo.name, slo);
+      Object.assign(finding, { last: run, times: finding.times + 1, held: null });
+    } else if (open && run.verdict === "held" && run.record.changes.length === 0) {
+      open.held = run;
+      open.same = run.asked === open.last.asked;
+    }
+  }
+  return found.map(({ first, last, times, what, held, same }) => ({
+    drill: last.drill,
+    title: last.title,
+    environment: last.environment,
+    broken: [...what.values()],
+    headline: last.headline,
+    found: whenOf(first),
+    times,
+    last: whenOf(last),
+    state: held === null ? "open" : same ? "addressed" : "drill changed",
+    retest: held && whenOf(held),
+  }));
+}
+
+function coverageOf(runs: readonly TestedRun[]): DrillCoverage {
+  const last = runs.at(-1)!;
+  const answered = runs.findLast(({ verdict, record }) => verdict !== "inconclusive" && record.changes.length === 0);
+  const { drill, title, environment, verdict } = last;
+  return {
+    drill,
+    title,
+    environment,
+    runs: runs.length,
+    last: { ...whenOf(last), verdict },
+    answered: answered ? whenOf(answered) : null,
+  };
+}
+
+function whenOf({ run, startedAt }: TestedRun): When {
+  return { run, at: startedAt };
+}
+
+/** One run, summarised for an auditor. Plain data. */
+export interface TestedRun {
+  readonly run: string;
+  readonly drill: string;
+  readonly title: string;
+  /** What it is meant to show. */
+  readonly why: string;
+  readonly tags: readonly string[];
+  readonly environment: string;
+  /** Identifies the platform, whatever its file is called. */
+  readonly platform: string;
+  /** What the platform is, in words: `AWS account 123456789012, eu-west-1`. */
+  readonly scope: readonly string[];
+  /** UTC, ISO 8601. */
+  readonly startedAt: string;
+  readonly endedAt: string;
+  readonly verdict: VerdictValue;
+  readonly headline: string;
+  /** Who ran it, which file of which commit, who approved it; null where the journal doesn't say. */
+  readonly by: RunBy | null;
+  readonly drillFile: DrillOrigin | null;
+  readonly planHash: string | null;
+  readonly approval: Approval | null;
+  /** What was broken. */
+  readonly faults: readonly { readonly id: string; readonly says: string; readonly targets: readonly string[] }[];
+  readonly objectives: readonly {
+    readonly name: string;
+    readonly objective: string;
+    readonly verdict: VerdictValue;
+    readonly measured: string;
+    readonly why: string;
+  }[];
+  /** Faults that were never seen to be undone. */
+  readonly leftBroken: readonly string[];
+  /** A fingerprint of faults, probes and SLOs: of two runs with the same one, the later is a retest of the earlier. */
+  readonly asked: string;
+  /** Whether its journal is unmodified. */
+  readonly record: VerifiedRun;
+}
+
+/** Pure. */
+export function testedRun(judged: JudgedRun, record: VerifiedRun): TestedRun {
+  const { run, verdict, environment, scenario, faults, slos } = judged;
+  return {
+    run: run.id,
+    drill: run.drill,
+    title: run.title,
+    why: run.why,
+    tags: run.tags,
+    environment: environmentNameOf(judged),
+    // Each lab is a separate platform, but all are alike.
+    platform: environment.enter ? "lab" : platformKey(environment),
+    scope: scopeOf(environment),
+    startedAt: run.startedAt,
+    endedAt: run.endedAt,
+    verdict: verdict.value,
+    headline: verdict.headline,
+    by: run.by ?? null,
+    drillFile: run.drillFile ?? null,
+    planHash: run.planHash ?? null,
+    approval: run.approval ?? null,
+    faults: faults.flatMap(({ id, says, targets, injectedMs }) =>
+      injectedMs === null ? [] : [{ id, says, targets: targets.map(({ name }) => name) }],
+    ),
+    objectives: slos.map(({ name, objective, verdict: value, measured, reason, cause }) => ({
+      name,
+      objective,
+      verdict: value,
+      measured,
+      why: cause ?? reason,
+    })),
+    leftBroken: faults.flatMap(({ open, says }) => (open ? [says] : [])),
+    asked: fingerprintOf([scenario.faults, scenario.probes, scenario.load, scenario.slos.map(asTracked)]),
+    record,
+  };
+}
+
+function scopeOf({ aws, kubernetes, etcd, enter }: Environment): string[] {
+  if (enter) return ["an emulated platform on one machine"];
+  return [
+    ...(aws ? [`AWS account ${aws.accountId}, ${aws.region}`] : []),
+    ...(kubernetes
+      ? [
+          `Kubernetes ${kubernetes.context}${kubernetes.clusterUid === undefined ? "" : `, cluster ${kubernetes.clusterUid}`}`,
+        ]
+      : []),
+    ...(etcd ? [`etcd ${etcd.clusterId}`] : []),
+  ];
+}
+
+/** A game day, summarised for an auditor. Plain data. */
+export interface HeldDay {
+  readonly day: string;
+  readonly title: string;
+  readonly environment: string;
+  /** UTC, ISO 8601. */
+  readonly startedAt: string;
+  readonly endedAt: string;
+  readonly ledBy: readonly string[];
+  /** All who led or answered. */
+  readonly people: readonly string[];
+  /** The runs of its drills. */
+  readonly runs: readonly string[];
+  /** Whether its journal is unmodified. */
+  readonly record: VerifiedRun;
+}
+
+/** Pure. */
+export function heldDay({ day, drills }: DayFacts, record: VerifiedRun): HeldDay {
+  const { id, title, environment, startedAt, endedAt, ledBy, people } = day;
+  return {
+    day: id,
+    title,
+    environment,
+    startedAt,
+    endedAt,
+    ledBy,
+    people,
+    runs: drills.flatMap(({ runId }) => runId ?? []),
+    record,
+  };
+}

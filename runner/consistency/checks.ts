@@ -1,0 +1,100 @@
+import { ascending, quantile, type LatencySummary } from "../core/index.ts";
+import { kindOf, outcomes, type EtcdHistory } from "./etcd-history.ts";
+import { checkEtcd } from "./etcd/check.ts";
+import type { Budget, Finding } from "./facts.ts";
+
+export { checkEtcd };
+export { readHistory } from "./read-history.ts";
+export { judgePlain } from "./search/judge.ts";
+
+/** Checks the history that a probe recorded. @param firstFaultAt UTC; null if there was no fault */
+export type HistoryCheck = (firstFaultAt: string | null) => Omit<JudgedConsistency, "probe">;
+
+/** What became of a probe's history. */
+export interface JudgedConsistency {
+  readonly probe: string;
+  /** Each check with its own verdict; that of linearizability alone, unknown, where there is no history. */
+  readonly findings: readonly Finding[];
+  /** Null where there is no history. */
+  readonly cost: WorkloadCost | null;
+}
+
+/**
+ * How often a search may look at its budget, and the memory that it may take: enough for a run that went well many
+ * times over.
+ */
+const mostLooks = 20_000;
+const memoryBytes = 256e6;
+
+/** Bounded by steps rather than time, so that a history gets the same verdict on any machine. */
+export function checkOf(history: EtcdHistory): HistoryCheck {
+  return (firstFaultAt) => ({ findings: checkEtcd(history, stepsBudget()), cost: costOf(history, firstFaultAt) });
+}
+
+function stepsBudget(): Budget {
+  let looks = 0;
+  return { over: () => (looks += 1) > mostLooks, memoryBytes };
+}
+
+/** What the recorded clients asked of the cluster. */
+interface WorkloadCost {
+  readonly operations: number;
+  readonly ok: number;
+  readonly failed: number;
+  readonly ambiguous: number;
+  /** From the first call to the last. */
+  readonly forMs: number;
+  readonly operationsPerSecond: number;
+  /** Everything but reads, whatever came of it. */
+  readonly writesPerSecond: number;
+  /** Of those that were answered; null when none was. */
+  readonly latency: LatencySummary | null;
+  /**
+   * What a write took before the workload began, and beside it until the first fault, each the median; null where
+   * either isn't known.
+   */
+  readonly writes: { readonly aloneMs: number; readonly besideMs: number } | null;
+}
+
+/** @param firstFaultAt UTC; null when there was none */
+export function costOf(history: EtcdHistory, firstFaultAt: string | null): WorkloadCost {
+  const counts = { ok: 0, failed: 0, ambiguous: 0 };
+  const took: number[] = [];
+  const calmMs = firstFaultAt === null ? Infinity : Date.parse(firstFaultAt) - Date.parse(history.head.startedAt ?? "");
+  const tookWhileCalm: number[] = [];
+  let writes = 0;
+  let fromMs = Infinity;
+  let toMs = -Infinity;
+  for (let item = 0; item < history.length; item += 1) {
+    const outcome = history.outcome.data[item];
+    const callMs = history.call.data[item]!;
+    fromMs = Math.min(fromMs, callMs);
+    toMs = Math.max(toMs, callMs);
+    const kind = history.kind.data[item];
+    if (kind !== kindOf.get && kind !== kindOf.range) writes += 1;
+    if (outcome === outcomes.ok) {
+      counts.ok += 1;
+      const returnMs = history.ret.data[item]!;
+      took.push(returnMs - callMs);
+      if ((kind === kindOf.put || kind === kindOf.delete) && returnMs < calmMs) tookWhileCalm.push(returnMs - callMs);
+    } else if (outcome === outcomes.failed) counts.failed += 1;
+    else counts.ambiguous += 1;
+  }
+  const forMs = history.length === 0 ? 0 : toMs - fromMs;
+  const perSecond = (count: number): number => (forMs > 0 ? Math.round((count * 10_000) / forMs) / 10 : 0);
+  took.sort(ascending);
+  const [aloneMs, besideMs] = [[...(history.head.alone ?? [])], tookWhileCalm].map((all) =>
+    quantile(all.sort(ascending), 0.5),
+  );
+  const latency =
+    took.length === 0 ? null : { p50: quantile(took, 0.5)!, p99: quantile(took, 0.99)!, max: took.at(-1)! };
+  return {
+    operations: history.length,
+    ...counts,
+    forMs,
+    operationsPerSecond: perSecond(history.length),
+    writesPerSecond: perSecond(writes),
+    latency,
+    writes: aloneMs === undefined || besideMs === undefined ? null : { aloneMs, besideMs },
+  };
+}

@@ -1,0 +1,213 @@
+import type { EntryBodies } from "../journal/index.ts";
+import type { Outage } from "./judged-run.ts";
+import type { Silence } from "./outages.ts";
+import type { EventHistory, ProbeHistory, StreamHistory } from "./run-history.ts";
+import type { Window } from "./slo/finding.ts";
+
+/**
+ * What became of the events that were on their way in a stretch of time: also of those that were sent before it and had
+ * not arrived.
+ */
+export interface Fates {
+  readonly acked: number;
+  /** Of those, the ones that were read back. */
+  readonly arrived: number;
+  /** Acknowledged, and never arrived, though later ones of the same key did: by their numbers. */
+  readonly lost: readonly number[];
+  /** Acknowledged and not seen, and it can't be told whether they would still have come. */
+  readonly missing: readonly number[];
+  /** How many times an event has arrived in that time after it had before. */
+  readonly again: number;
+  /**
+   * How many arrivals had an earlier event of their key to follow, and those that came before one: by their numbers.
+   */
+  readonly followed: number;
+  readonly overtaken: readonly number[];
+}
+
+/** When each event first arrived, by its number; undefined where it did not. */
+export function firstArrivals({ arrivals }: EventHistory): (number | undefined)[] {
+  const first: (number | undefined)[] = [];
+  for (let at = 0; at < arrivals.length; at += 2) first[arrivals[at]!] ??= arrivals[at + 1]!;
+  return first;
+}
+
+/** Whether an event was sent before a stretch of time was over, and had not arrived when it began. */
+export function isOnItsWay(
+  { sentMs }: EventHistory,
+  first: readonly (number | undefined)[],
+  n: number,
+  { fromMs, toMs }: Window,
+): boolean {
+  const sent = sentMs[n];
+  return sent !== undefined && sent <= toMs && (first[n] ?? Infinity) >= fromMs;
+}
+
+export function fatesIn(events: EventHistory, { fromMs, toMs }: Window): Fates {
+  const { keys, sentMs, ackedMs, arrivals, ended } = events;
+  const first = firstArrivals(events);
+  const isInside = (n: number): boolean => isOnItsWay(events, first, n, { fromMs, toMs });
+  const newest = newestArrived(events);
+  const lost: number[] = [];
+  const missing: number[] = [];
+  let acked = 0;
+  for (const [n, at] of ackedMs.entries()) {
+    if (at === undefined || at === Infinity || !isInside(n)) continue;
+    acked += 1;
+    if (first[n] !== undefined) continue;
+    const isOverdue = ended !== null && at + ended.lostMs <= ended.readUntilMs;
+    if (isOverdue && newest[n % keys]! > at) lost.push(n);
+    else missing.push(n);
+  }
+  // A consumer that is stuck on one event may have taken others before it, and gives them back once that one is gone.
+  if (lost.length <= (ended?.inHand ?? 0)) missing.push(...lost.splice(0));
+  let again = 0;
+  const seen = new Set<number>();
+  for (let at = 0; at < arrivals.length; at += 2) {
+    const n = arrivals[at]!;
+    // What a fault makes come again may have arrived before it.
+    if (seen.has(n) && arrivals[at + 1]! >= fromMs && sentMs[n]! <= toMs) again += 1;
+    seen.add(n);
+  }
+  return { acked, arrived: acked - lost.length - missing.length, lost, missing, again, ...orderOf(events, isInside) };
+}
+
+/** For each key, when the latest event that has arrived was sent. */
+function newestArrived({ keys, sentMs, arrivals }: EventHistory): number[] {
+  const newest = Array.from({ length: keys }, () => -Infinity);
+  for (let at = 0; at < arrivals.length; at += 2) {
+    const n = arrivals[at]!;
+    newest[n % keys] = Math.max(newest[n % keys]!, sentMs[n] ?? -Infinity);
+  }
+  return newest;
+}
+
+/**
+ * Only what was sent after an earlier event was acknowledged has to follow it: of two that were on their way together,
+ * either may be the first. Counts when each arrives for the first time.
+ */
+function orderOf(
+  { keys, sentMs, ackedMs, arrivals }: EventHistory,
+  isInside: (n: number) => boolean,
+): Pick<Fates, "followed" | "overtaken"> {
+  const newest = Array.from({ length: keys }, () => -Infinity);
+  const oldestAck = Array.from({ length: keys }, () => Infinity);
+  const overtaken: number[] = [];
+  const seen = new Set<number>();
+  let followed = 0;
+  for (let at = 0; at < arrivals.length; at += 2) {
+    const n = arrivals[at]!;
+    const key = n % keys;
+    if (seen.has(n) || sentMs[n] === undefined) continue;
+    seen.add(n);
+    if (isInside(n)) {
+      if (newest[key]! > ackedMs[n]!) overtaken.push(n);
+      if (oldestAck[key]! < sentMs[n]) followed += 1;
+    }
+    newest[key] = Math.max(newest[key]!, sentMs[n]);
+    oldestAck[key] = Math.min(oldestAck[key]!, ackedMs[n]!);
+  }
+  return { followed, overtaken };
+}
+
+/** Adds what an entry says of a probe's events. */
+export function addEvents(
+  all: Map<string, EventHistory>,
+  { probe, keys, published, arrived, ended }: EntryBodies["events"],
+  zeroMs: number,
+): void {
+  const events = all.get(probe) ?? { keys, sentMs: [], ackedMs: [], arrivals: [], ended: null };
+  all.set(probe, events);
+  for (let at = 0; at < published.length; at += 3) {
+    const [n, sent, tookMs] = [published[at]!, published[at + 1]!, published[at + 2]!];
+    events.sentMs[n] = sent - zeroMs;
+    events.ackedMs[n] = tookMs < 0 ? Infinity : sent - zeroMs + tookMs;
+  }
+  for (let at = 0; at < arrived.length; at += 2) events.arrivals.push(arrived[at]!, arrived[at + 1]! - zeroMs);
+  if (ended)
+    events.ended = {
+      readUntilMs: ended.readUntil - zeroMs,
+      lostMs: ended.lostMs,
+      ...(ended.inHand === undefined ? {} : { inHand: ended.inHand }),
+    };
+}
+
+/** An acknowledged event that was not read back at once. */
+interface Wait extends Silence {
+  /** When the one before it was sent, which had arrived. */
+  readonly after: number;
+}
+
+/**
+ * Delivery is reported bad once an event is overdue, but the outage began when that event should have come. A wait that
+ * was not overdue is no outage, but hides one that may have been as long.
+ */
+export function withLateDeliveries(probe: ProbeHistory, events: EventHistory | undefined): ProbeHistory {
+  if (!events) return probe;
+  const waits = waitsIn(events, 2 * probe.everyMs);
+  return {
+    ...probe,
+    streams: probe.streams.map((stream) =>
+      stream.name === `${probe.name}/delivery` ? sinceAcknowledged(stream, waits) : stream,
+    ),
+  };
+}
+
+/** By when they began: when an event should have come, as soon after its acknowledgement as the one before it. */
+function waitsIn(events: EventHistory, shortestMs: number): Wait[] {
+  const { sentMs, ackedMs } = events;
+  const first = firstArrivals(events);
+  const afterAck = (n: number): number => (first[n] ?? Infinity) - (ackedMs[n] ?? Infinity);
+  return ackedMs
+    .flatMap((acked, n): Wait[] => {
+      if (acked === undefined || acked === Infinity || afterAck(n) <= shortestMs) return [];
+      const usualMs = afterAck(n - 1);
+      return [
+        {
+          from: acked + (usualMs > 0 && usualMs <= shortestMs ? usualMs : 0),
+          to: first[n] ?? Infinity,
+          after: sentMs[n - 1] ?? sentMs[n]!,
+        },
+      ];
+    })
+    .sort((a, b) => a.from - b.from);
+}
+
+function sinceAcknowledged(stream: StreamHistory, waits: readonly Wait[]): StreamHistory {
+  const outages: Outage[] = [];
+  for (const outage of stream.outages) {
+    // What never came, though others did, is lost, and delivery went on.
+    const due = waits.find(
+      ({ from, to }) => from < outage.start.max && to >= outage.start.max && (to < Infinity || outage.end === null),
+    );
+    const before = outages.at(-1);
+    const since = due ? begunWith(due, outage) : outage;
+    if (before?.end && before.end.max >= since.start.max)
+      outages[outages.length - 1] = begunWith({ from: before.start.max, to: 0, after: before.start.min }, since);
+    else outages.push(since);
+  }
+  const isApart = ({ from, to }: Wait): boolean =>
+    outages.every(({ start, end }) => to < start.min || from > (end?.max ?? Infinity));
+  const hidden = waits
+    .filter((wait) => wait.to < Infinity && isApart(wait))
+    .reduce<Silence | undefined>((a, b) => (a && a.to - a.from >= b.to - b.from ? a : b), undefined);
+  return {
+    ...stream,
+    outages,
+    silences: hidden
+      ? [...stream.silences, { from: hidden.from, to: hidden.to }].sort((a, b) => a.from - b.from)
+      : stream.silences,
+  };
+}
+
+function begunWith({ from, after }: Wait, { start, length, lengthMs, ...outage }: Outage): Outage {
+  const begun = { min: Math.min(after, start.min), max: Math.min(from, start.max) };
+  // What it was longer at its best is as much as it was at least.
+  const longerMs = start.max - begun.max;
+  return {
+    ...outage,
+    start: begun,
+    length: { min: length.min + longerMs, max: length.max + start.min - begun.min },
+    lengthMs: lengthMs + longerMs,
+  };
+}

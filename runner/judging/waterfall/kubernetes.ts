@@ -1,0 +1,248 @@
+import { shortName, type Bar, type Target } from "../../core/index.ts";
+import type { Milestone } from "../../journal/index.ts";
+import { hitBar, recoveryEndMs } from "../history.ts";
+import { outagesBetween } from "../outages.ts";
+import type { FaultHistory } from "../run-history.ts";
+import {
+  detailOf,
+  inTurn,
+  isOfDaemonSet,
+  lossKey,
+  newcomersOf,
+  notSeen,
+  stepOf,
+  type Lost,
+  type Step,
+  type WaterfallInput,
+  type WayBack,
+} from "./steps.ts";
+
+const source = "kubernetes";
+
+/**
+ * How a pod that was killed is replaced: gone, replacement created, scheduled, started, ready, and an address of its
+ * Service where it was one. One that lives through its fault becomes ready again, or never was otherwise. A DaemonSet's
+ * pod of a node that was lost comes up on the node that takes its place, if one does.
+ */
+export function podSteps(target: Target, begun: Bar, input: WaterfallInput): WayBack {
+  const { milestones } = input;
+  const hadAddress = milestones.some(({ facet, detail }) => facet === "endpoint" && detail?.["uid"] === target.id);
+  if (target.survives) return survivorSteps(target, begun, milestones);
+  const gone = find(milestones, target.id, "pod", "gone", begun.min);
+  const steps = [stepOf("gone", gone, begun, source)];
+  if (target.workload === undefined) return { steps, last: "gone", notReplaced: "no-workload" };
+  const lost = lostNodes(input);
+  const home = isOfDaemonSet(target) ? lost.get(target.node ?? "") : undefined;
+  if (home && !home.replaced && home.atMs <= begun.min)
+    return { steps, last: "gone", notReplaced: "node-without-group" };
+
+  const uid = replacementsOf(input, lost).get(lossKey(target, begun));
+  const of = (facet: Milestone["facet"], state: string): Milestone | undefined =>
+    uid === undefined ? undefined : find(milestones, uid, facet, state, begun.min);
+  const created = of("pod", "created");
+  const scheduled = of("pod", "scheduled");
+  const node = scheduled?.detail?.["node"];
+  const address = of("endpoint", "ready");
+  return {
+    steps: [
+      ...steps,
+      stepOf("replacement created", created, begun, source, detailOf(created?.subject)),
+      stepOf("scheduled", scheduled, begun, source, typeof node === "string" ? detailOf(shortName(node)) : undefined),
+      stepOf("started", of("pod", "started"), begun, source),
+      stepOf("ready", of("pod", "ready"), begun, source),
+      ...(hadAddress || address
+        ? [stepOf(addressStep, address, begun, source, detailOf(address?.detail?.["service"]))]
+        : []),
+    ],
+    last: hadAddress ? addressStep : "ready",
+  };
+}
+
+const addressStep = "address of its Service";
+
+function survivorSteps(target: Target, begun: Bar, milestones: readonly Milestone[]): WayBack {
+  const lost = find(milestones, target.id, "pod", "not ready", begun.min);
+  const back = lost && find(milestones, target.id, "pod", "ready", lost.seen);
+  const off = find(milestones, target.id, "endpoint", "not ready", begun.min);
+  const on = off && find(milestones, target.id, "endpoint", "ready", off.seen);
+  return {
+    steps: [
+      ...(lost ? [stepOf("not ready", lost, begun, source), stepOf("ready", back, begun, source)] : []),
+      ...(off ? [stepOf(addressStep, on, begun, source, detailOf(on?.detail?.["service"]))] : []),
+    ],
+    last: off ? addressStep : "ready",
+  };
+}
+
+function find(
+  milestones: readonly Milestone[],
+  uid: string,
+  facet: Milestone["facet"],
+  state: string,
+  fromMs: number,
+): Milestone | undefined {
+  return milestones.find(
+    (one) => one.facet === facet && one.state === state && one.detail?.["uid"] === uid && one.seen >= fromMs,
+  );
+}
+
+/**
+ * Who replaced whom: of the pods of the same workload that were created after the kill, the first that is not taken
+ * yet. A DaemonSet's is on the same node or on the one that took its place, a StatefulSet's has the same name. Those
+ * that never became ready and went away again replaced nobody, unless a fault hit them.
+ *
+ * @returns the replacement's uid, by target and fault
+ */
+function replacementsOf(
+  { faults, milestones }: WaterfallInput,
+  lostByNode: ReadonlyMap<string, LostNode>,
+): ReadonlyMap<string, string> {
+  const hit = new Set(faults.flatMap(({ targets }) => targets.map(({ id }) => id)));
+  const pods = milestones.filter(({ facet }) => facet === "pod");
+  const uidsWith = (state: string): Set<unknown> =>
+    new Set(pods.flatMap((one) => (one.state === state ? [one.detail?.["uid"]] : [])));
+  const [ready, gone] = [uidsWith("ready"), uidsWith("gone")];
+  const nodes = new Map(
+    pods.flatMap(({ detail }) => (detail?.["node"] === undefined ? [] : [[detail["uid"], detail["node"]]])),
+  );
+  const created = pods.filter(({ state, detail }) => {
+    const uid = detail?.["uid"];
+    return state === "created" && (!gone.has(uid) || ready.has(uid) || hit.has(String(uid)));
+  });
+  const lost: Lost[] = faults.flatMap((fault) => {
+    const killed = fault.targets.filter(
+      ({ kind, survives, workload }) => kind === "pod" && !survives && workload !== undefined,
+    );
+    return killed.map((target) => {
+      const begun = hitBar(fault, target);
+      return {
+        key: lossKey(target, begun),
+        atMs: begun.min,
+        fits: (one: Milestone) => fits(one, target, nodes, lostByNode),
+      };
+    });
+  });
+  return inTurn(lost, created, ({ detail }) => String(detail?.["uid"]));
+}
+
+function fits(
+  { subject, detail }: Milestone,
+  target: Target,
+  nodes: ReadonlyMap<unknown, unknown>,
+  lost: ReadonlyMap<string, LostNode>,
+): boolean {
+  if (
+    detail?.["workload"] !== target.workload ||
+    detail?.["namespace"] !== target.namespace ||
+    detail?.["uid"] === target.id
+  )
+    return false;
+  const node = nodes.get(detail?.["uid"]);
+  if (isOfDaemonSet(target))
+    return node !== undefined && (node === target.node || node === lost.get(target.node ?? "")?.heir);
+  return !target.workload?.startsWith("statefulset/") || subject === target.name;
+}
+
+/**
+ * How a node whose machine was lost is replaced: the machine gone, the cluster aware of it, another machine running,
+ * its node registered, ready.
+ */
+export function nodeSteps(target: Target, begun: Bar, input: WaterfallInput): WayBack {
+  const after = input.milestones.filter(({ seen }) => seen >= begun.min);
+  const gone = after.find(
+    ({ facet, state, detail }) => facet === "instance" && state === "terminated" && detail?.["id"] === target.id,
+  );
+  const noticed = after.find(
+    ({ facet, subject, state }) =>
+      facet === "node" && subject === target.node && (state === "not ready" || state === "gone"),
+  );
+  const steps = [stepOf("instance gone", gone, begun, "ec2"), stepOf("node lost", noticed, begun, "kubernetes")];
+  if (target.group === undefined) return { steps, last: "node lost", notReplaced: "no-group" };
+
+  const instance = newcomersOf(input).get(lossKey(target, begun));
+  const running = after.find(
+    ({ facet, state, detail }) => facet === "instance" && state === "running" && detail?.["id"] === instance,
+  );
+  const ofNode = (state: string): Milestone | undefined =>
+    instance === undefined
+      ? undefined
+      : after.find((one) => one.facet === "node" && one.state === state && one.detail?.["instance"] === instance);
+  const registered = ofNode("registered");
+  return {
+    steps: [
+      ...steps,
+      stepOf(
+        "new instance running",
+        running,
+        begun,
+        "ec2",
+        instance === undefined ? undefined : { code: "instance", id: instance },
+      ),
+      stepOf("node registered", registered, begun, "kubernetes", detailOf(shortName(registered?.subject ?? ""))),
+      stepOf("node ready", ofNode("ready"), begun, "kubernetes"),
+    ],
+    last: "node ready",
+  };
+}
+
+/** A node that was lost with its machine. */
+interface LostNode {
+  readonly atMs: number;
+  /** Whether a group brings another machine. */
+  readonly replaced: boolean;
+  /** The name of the node that came in its place; undefined where none was seen to. */
+  readonly heir: string | undefined;
+}
+
+/** The nodes that faults took, by their names. A pod that belongs to one node finds there where it comes up again. */
+function lostNodes(input: WaterfallInput): ReadonlyMap<string, LostNode> {
+  const newcomers = newcomersOf(input);
+  const registered = input.milestones.filter(({ facet, state }) => facet === "node" && state === "registered");
+  return new Map(
+    input.faults.flatMap((fault) =>
+      fault.targets.filter(isLost).map((target): [string, LostNode] => {
+        const begun = hitBar(fault, target);
+        const instance = newcomers.get(lossKey(target, begun));
+        const heir =
+          instance === undefined
+            ? undefined
+            : registered.find(({ detail }) => detail?.["instance"] === instance)?.subject;
+        return [target.node!, { atMs: begun.min, replaced: target.group !== undefined, heir }];
+      }),
+    ),
+  );
+}
+
+/** Whether a target is a machine that is a node of the cluster. */
+export function isNode({ kind, node }: Target): boolean {
+  return kind === "instance" && node !== undefined;
+}
+
+function isLost(target: Target): boolean {
+  return isNode(target) && !target.survives;
+}
+
+const step = "first request served";
+
+/**
+ * When requests through the daemon of a node got through again, by the probes that send theirs through each node's own
+ * (`via: node-local`). Nothing where none of those ever failed, or nobody asks there.
+ */
+export function servedSteps(target: Target, fault: FaultHistory, { probes, faults, endMs }: WaterfallInput): Step[] {
+  const { node } = target;
+  if (node === undefined || !isOfDaemonSet(target)) return [];
+  const [fromMs, toMs] = [hitBar(fault, target).min, recoveryEndMs(fault, faults, endMs)];
+  const names = [node, shortName(node)];
+  const outages = probes.flatMap(({ name: probe, kind, streams }) => {
+    const through =
+      kind === "http" ? streams.filter(({ name }) => names.some((one) => name === `${probe}/${one}`)) : [];
+    return through.flatMap((stream) => outagesBetween(stream.outages, fromMs, toMs).map(({ end }) => ({ probe, end })));
+  });
+  const open = outages.find(({ end }) => end === null);
+  if (open) return [{ step, at: null, source: `probe ${open.probe}`, remark: notSeen }];
+  const last = outages.reduce<(typeof outages)[number] | undefined>(
+    (a, b) => (a && a.end!.max >= b.end!.max ? a : b),
+    undefined,
+  );
+  return last ? [{ step, at: last.end, source: `probe ${last.probe}` }] : [];
+}

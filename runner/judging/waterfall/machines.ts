@@ -1,0 +1,284 @@
+import type { Bar, Target } from "../../core/index.ts";
+import type { Milestone } from "../../journal/index.ts";
+import type { Remark } from "../facts/run.ts";
+import { faultBar } from "../history.ts";
+import type { Outage } from "../judged-run.ts";
+import type { FaultHistory, StreamHistory } from "../run-history.ts";
+import {
+  barOf,
+  detailOf,
+  isOf,
+  lossKey,
+  newcomersOf,
+  notSeen,
+  stepOf,
+  type Step,
+  type WaterfallInput,
+} from "./steps.ts";
+
+/**
+ * How a machine that was killed is replaced. A killed instance that no group replaces has steps that can't come.
+ *
+ * @param own the target's milestones from the fault on
+ */
+export function replacementSteps(target: Target, own: readonly Milestone[], begun: Bar, input: WaterfallInput): Step[] {
+  const find = (facet: Milestone["facet"], matches: (milestone: Milestone) => boolean) =>
+    own.find((milestone) => milestone.facet === facet && matches(milestone));
+  const noticed = find(
+    "group",
+    ({ state, detail }) => state.startsWith("activity: ") || (detail?.["id"] === target.id && state !== "InService"),
+  );
+  const gone = find("instance", ({ state, detail }) => state === "terminated" && detail?.["id"] === target.id);
+  const newcomer = newcomersOf(input).get(lossKey(target, begun));
+  const running = find("instance", ({ state, detail }) => state === "running" && detail?.["id"] === newcomer);
+  const attached = find("volume", ({ state, detail }) => state === "attached" && detail?.["instance"] !== target.id);
+  const oldAddress = own.find(({ facet }) => facet === "dns")?.state;
+  const renamed =
+    find("dns", ({ state, notYet }) => state !== "none" && notYet !== null && state !== oldAddress) ??
+    find("dns", ({ state, notYet }) => state !== "none" && notYet !== null && notYet >= begun.min);
+  const steps = [
+    ...(target.group === undefined
+      ? []
+      : [stepOf("group noticed", noticed, begun, "autoscaling", detailOf(noticed?.detail?.["description"]))]),
+    stepOf("old instance gone", gone, begun, "ec2"),
+  ];
+  if (target.group === undefined) return steps;
+  return [
+    ...steps,
+    stepOf("new instance running", running, begun, "ec2", { code: "instance", id: String(newcomer) }),
+    stepOf("volume attached", attached, begun, "ec2"),
+    stepOf("DNS changed", renamed, begun, "dns", detailOf(renamed?.state)),
+  ];
+}
+
+/** The last steps of a machine that is there after its fault as it was before; each that is listed has to be seen. */
+export const survivorEnds: readonly string[] = ["volume attached", "machine running again", "node ready", "restored"];
+
+/**
+ * Whether the very machine that was stopped runs again: where its group was told to leave it alone, nothing replaces
+ * it.
+ */
+export function runsAgain(target: Target, own: readonly Milestone[]): boolean {
+  const { back } = stopOf(target, own);
+  return back !== undefined;
+}
+
+/**
+ * How a machine came back that nothing replaces: stopped, and running again; gone for Kubernetes, and ready again;
+ * where neither of them saw anything, when the undo had looked that all was as before.
+ *
+ * @param own the target's milestones from the fault on
+ */
+export function survivorSteps(
+  target: Target,
+  fault: FaultHistory,
+  own: readonly Milestone[],
+  begun: Bar,
+  { changes, milestones }: WaterfallInput,
+): Step[] {
+  const { stopped, back } = stopOf(target, own);
+  const node = milestones.filter(
+    ({ facet, subject, seen }) => facet === "node" && subject === target.node && seen >= begun.min,
+  );
+  const lost = node.find(({ state }) => state === "not ready" || state === "gone");
+  const ready = lost && node.find(({ state, seen }) => state === "ready" && seen >= lost.seen);
+  const seen = [
+    ...(stopped
+      ? [stepOf("machine stopped", stopped, begun, "ec2"), stepOf("machine running again", back, begun, "ec2")]
+      : []),
+    ...(lost ? [stepOf("node lost", lost, begun, "kubernetes"), stepOf("node ready", ready, begun, "kubernetes")] : []),
+  ];
+  if (seen.length > 0 || fault.undone?.verified !== true) return seen;
+  const { atMs, said } = fault.undone;
+  const firstMs = changes.find((change) => change.fault === fault.id && change.during === "undo")?.atMs ?? begun.max;
+  return [
+    {
+      step: "restored",
+      at: { min: Math.min(firstMs, atMs), max: atMs },
+      source: "journal",
+      remark: { code: "detail", detail: said },
+    },
+  ];
+}
+
+function stopOf(
+  { id }: Target,
+  own: readonly Milestone[],
+): { stopped?: Milestone | undefined; back?: Milestone | undefined } {
+  const states = own.filter(({ facet, detail }) => facet === "instance" && detail?.["id"] === id);
+  const stopped = states.findIndex(({ state }) => state === "stopping" || state === "stopped");
+  return stopped < 0
+    ? {}
+    : { stopped: states[stopped], back: states.slice(stopped).find(({ state }) => state === "running") };
+}
+
+/**
+ * How an etcd member came back whose process had died.
+ *
+ * @param own the member's milestones from the fault on
+ */
+export function restartSteps(own: readonly Milestone[], begun: Bar): Step[] {
+  const states = own.filter(({ facet }) => facet === "member");
+  const down = states.findIndex(({ state }) => state === "down");
+  const since = down < 0 ? [] : states.slice(down + 1);
+  const back = since.findIndex(({ state }) => state === "up");
+  const caughtUp = since[back];
+  // A process may restart a few times: the start that counts is the one after which it stayed up.
+  const after = since.slice(0, back < 0 ? undefined : back + 1);
+  const stays = after.slice(after.findLastIndex(({ state }) => state === "down") + 1);
+  const started = stays[0];
+  const answers = stays.find(({ state }) => state !== "starting");
+  const steps = [
+    stepOf("member started", started, begun, "etcd"),
+    caughtUp ? stepOf("member caught up", caughtUp, begun, "etcd", lagOf(answers, caughtUp)) : notBack(states),
+  ];
+  if (states.length === 0) return steps.map((step) => ({ ...step, remark: { code: "unwatched" } }));
+  return down < 0 ? steps.map((step) => ({ ...step, remark: { code: "never-down" } })) : steps;
+}
+
+/**
+ * How an etcd member came back that was alive but cut off: unreachable for its clients, or closed to new connections.
+ *
+ * @param own the member's milestones from the fault on
+ */
+export function reunionSteps(own: readonly Milestone[], begun: Bar): Step[] {
+  const member = stretch(own, "member", ["down", "behind"], "up");
+  const door = stretch(own, "door", ["closed"], "open");
+  const lost = earlier(member.lost, door.lost);
+  if (!lost) return [{ step: "member unreachable", at: null, source: "etcd", remark: { code: "never-unreachable" } }];
+  // A member that answers again is reachable, even while it is still catching up.
+  const answers =
+    member.lost?.state === "down"
+      ? own.find(
+          ({ facet, state, seen }) =>
+            facet === "member" && (state === "up" || state === "behind") && seen >= member.lost!.seen,
+        )
+      : member.back;
+  const open = [...(member.lost ? [answers] : []), ...(door.lost ? [door.back] : [])];
+  const back = open.includes(undefined) ? undefined : open.reduce((a, b) => (b!.seen > a!.seen ? b : a));
+  const how: Remark | undefined = !member.lost
+    ? { code: "new-connections" }
+    : member.lost.state === "behind"
+      ? { code: "lost-peers" }
+      : undefined;
+  const steps = [
+    stepOf("member unreachable", lost, begun, "etcd", how),
+    stepOf("member reachable", back, begun, "etcd"),
+  ];
+  if (member.lost)
+    return [
+      ...steps,
+      member.back ? stepOf("member caught up", member.back, begun, "etcd", lagOf(answers, member.back)) : notBack(own),
+    ];
+  const at = back ? barOf(back, begun) : null;
+  return [...steps, { step: "member caught up", at, source: "etcd", remark: back ? { code: "kept-peers" } : notSeen }];
+}
+
+/** With the reason it gave, if any. */
+function notBack(own: readonly Milestone[]): Step {
+  const last = own.findLast(({ facet }) => facet === "member");
+  const why = last?.state === "down" ? last.detail?.["why"] : undefined;
+  return {
+    step: "member caught up",
+    at: null,
+    source: "etcd",
+    remark: why === undefined ? notSeen : { code: "not-seen", detail: String(why) },
+  };
+}
+
+/** The first change of a facet to one of the bad states, and the first to the good one after it. */
+function stretch(own: readonly Milestone[], wanted: Milestone["facet"], bad: readonly string[], good: string) {
+  const changes = own.filter(({ facet }) => facet === wanted);
+  const index = changes.findIndex(({ state }) => bad.includes(state));
+  return index < 0 ? {} : { lost: changes[index], back: changes.slice(index + 1).find(({ state }) => state === good) };
+}
+
+function earlier(a: Milestone | undefined, b: Milestone | undefined): Milestone | undefined {
+  if (!a || !b) return a ?? b;
+  return b.seen < a.seen ? b : a;
+}
+
+function lagOf(started: Milestone | undefined, caughtUp: Milestone | undefined): Remark | undefined {
+  const lag = started?.detail?.["lag"];
+  return caughtUp && started !== caughtUp && typeof lag === "number" && lag > 0
+    ? { code: "behind", entries: lag }
+    : undefined;
+}
+
+/** Who led, and when writes were acknowledged again. That needs a leader, so each of the two bounds the other. */
+export function electionSteps(target: Target, fault: FaultHistory, begun: Bar, input: WaterfallInput): Step[] {
+  const steps = [...leaderSteps(target, fault, input), ...firstWrite(begun, input)];
+  const elected = steps.find(({ step }) => step === "leader elected")?.at;
+  const written = writesDown(begun, input)?.end;
+  if (!elected || !written || elected.min > written.max) return steps;
+  const bounded: Readonly<Record<string, Bar>> = {
+    "leader elected": { min: elected.min, max: Math.min(elected.max, written.max) },
+    "first write": { min: Math.max(elected.min, written.min), max: written.max },
+  };
+  return steps.map((one) => ({ ...one, at: bounded[one.step] ?? one.at }));
+}
+
+/** Where the cluster's leader was among the fault's targets, or went away after it for no other fault's sake. */
+function leaderSteps(target: Target, fault: FaultHistory, { milestones, faults }: WaterfallInput): Step[] {
+  const begun = faultBar(fault);
+  const changes = milestones.filter(({ facet }) => facet === "leader");
+  const before = changes.findLast(({ seen }) => seen < begun.min);
+  const lost = changes.find(({ seen, state }) => seen >= begun.min && state !== before?.state);
+  if (!lost) return [];
+  const next = faults.find(({ intentMs }) => intentMs > fault.intentMs);
+  const led = before !== undefined && isOf(before.state, target);
+  const ledHere = before !== undefined && fault.targets.some((one) => isOf(before.state, one));
+  const ledElsewhere =
+    before !== undefined && !ledHere && faults.some((other) => other.targets.some((one) => isOf(before.state, one)));
+  if (!ledHere && (ledElsewhere || (next && lost.seen > next.intentMs))) return [];
+
+  const elected = changes.find(({ seen, state }) => seen >= lost.seen && state !== "none");
+  const term = elected?.detail?.["term"];
+  return [
+    stepOf(
+      "leader lost",
+      lost,
+      begun,
+      "etcd",
+      led ? { code: "was-leader" } : lost.state === "none" ? undefined : { code: "always-a-leader" },
+    ),
+    stepOf(
+      "leader elected",
+      elected,
+      begun,
+      "etcd",
+      elected && { code: "elected", leader: elected.state, ...(typeof term === "number" && { term }) },
+    ),
+  ];
+}
+
+/** When writes were acknowledged again, by the first probe that writes. */
+function firstWrite(begun: Bar, input: WaterfallInput): Step[] {
+  const writes = writesOf(input);
+  if (!writes) return [];
+  const outage = writesDown(begun, input);
+  if (outage) {
+    return [{ step: "first write", at: outage.end, source: "etcd", ...(!outage.end && { remark: notSeen }) }];
+  }
+  const first = writes.observations.toArray().find(({ start, value }) => start >= begun.max && value === "good");
+  if (!first) return [{ step: "first write", at: null, source: "etcd", remark: notSeen }];
+  return [
+    {
+      step: "first write",
+      at: { min: first.start, max: first.end },
+      source: "etcd",
+      remark: { code: "writes-went-on" },
+    },
+  ];
+}
+
+function writesOf({ probes }: WaterfallInput): StreamHistory | undefined {
+  return probes.find(({ kind }) => kind === "etcd-write")?.streams[0];
+}
+
+/** An outage belongs to the fault when it was under way once that had taken effect, or began within a second after. */
+function writesDown(begun: Bar, input: WaterfallInput): Outage | undefined {
+  return writesOf(input)?.outages.find(
+    ({ start, end }) => (end?.max ?? Infinity) > begun.max && start.min <= begun.max + 1_000,
+  );
+}
