@@ -5,8 +5,8 @@ import type { JudgedRun } from "../runner/judging/index.ts";
 /**
  * A way to write a judged run down. **One file right in `reports/` is one format**: its default export is made with
  * {@link defineFormat}, and the file's name is the format's name (`reports/html.ts` is `html`). This file is the only
- * other one there: what formats share lives in the folders (`words/` for figures and texts, `page/` for the HTML page,
- * `xml/` for JUnit, `openmetrics/`), and what is told of many runs in `gate/` and `past/`.
+ * other one there: what formats share lives in the folders (`words/` for figures and texts, `page/` for the HTML
+ * page), and what is told of many runs in `gate/` and `past/`.
  *
  * To add a format, add its file; `test/contracts/formats.test.ts` runs over it without a change, and the command line
  * writes it as `report.<extension>`.

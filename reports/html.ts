@@ -1,20 +1,24 @@
 import type { JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
-import { changeTable } from "./page/changes.ts";
-import { chartTables } from "./page/chart-tables.ts";
-import { consistencySection, counterexampleSection } from "./page/consistency.ts";
-import { document, section } from "./page/document.ts";
-import { eventTable } from "./page/events.ts";
-import { keysDialog, readout, tools } from "./page/explore.ts";
-import { faultCards, notes, probeTable, responseCards, runFacts, settings } from "./page/facts.ts";
-import { patterns } from "./page/hatchings.ts";
-import { loadTable } from "./page/loads.ts";
+import {
+  changeTable,
+  consistencySection,
+  counterexampleSection,
+  eventTable,
+  faultCards,
+  loadTable,
+  notes,
+  probeTable,
+  responseCards,
+  runFacts,
+  settings,
+  workSection,
+} from "./page/facts.ts";
+import { chartTables, keysDialog, readingsElement, readout, scriptElement, scriptHash, tools } from "./page/explore.ts";
+import { document, patterns, section } from "./page/document.ts";
 import { html, name, type Markup } from "./page/markup.ts";
-import { workSection } from "./page/measured-work.ts";
-import { readingsElement } from "./page/readings.ts";
-import { scriptElement, scriptHash } from "./page/script.ts";
 import { alarm, hero, objectives, surprises } from "./page/verdict.ts";
-import { timelines } from "./page/views.ts";
+import { timelines } from "./page/timeline.ts";
 import { waterfalls } from "./page/waterfall.ts";
 import { notesBesides } from "./words/events.ts";
 import { utcOf, zeroOf } from "./words/times.ts";

@@ -1,5 +1,5 @@
 import type { Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
-import { junitDocument, type TestCase } from "../xml/junit.ts";
+import { junitDocument, type TestCase } from "../junit.ts";
 import { drillCommand, headline } from "./words.ts";
 
 /**

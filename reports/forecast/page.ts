@@ -1,7 +1,6 @@
 import type { Comparison, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
 import { document, section } from "../page/document.ts";
-import { figures, html, name, type Content, type Markup } from "../page/markup.ts";
-import { rowHead, tableHead } from "../page/tables.ts";
+import { figures, html, name, rowHead, tableHead, type Content, type Markup } from "../page/markup.ts";
 import { cut } from "../words/sentences.ts";
 import { utcOf } from "../words/times.ts";
 import { failuresOf, type Failure, type Told } from "./failures.ts";

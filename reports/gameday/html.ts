@@ -1,8 +1,7 @@
 import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { document, section } from "../page/document.ts";
-import { figures, html, name, type Markup } from "../page/markup.ts";
-import { cell, rowHead, tableHead } from "../page/tables.ts";
+import { cell, figures, html, name, rowHead, tableHead, type Markup } from "../page/markup.ts";
 import { sign } from "../page/verdict.ts";
 import {
   answersText,

@@ -1,5 +1,5 @@
 import type { EndedRun, GateResult, NotRun } from "../../runner/campaigns/index.ts";
-import { junitDocument, runSuite, type TestCase, type TestSuite } from "../xml/junit.ts";
+import { junitDocument, runSuite, type TestCase, type TestSuite } from "../junit.ts";
 import { comparedInWords, slowerTimes, whyOf, wordOf } from "./words.ts";
 
 /**

@@ -2,17 +2,59 @@ import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Target } from "../../runner/core/index.ts";
 import { listed } from "../../runner/core/lists.ts";
-import type { JudgedFault, JudgedProbe, JudgedResponses, JudgedRun, JudgedStream } from "../../runner/judging/index.ts";
-import { calledOf, cut, firstLabel, flattened } from "../words/sentences.ts";
-import { notesBesides } from "../words/events.ts";
-import { percentiles, percentilesOfTotal, rateOf, totalRequests } from "../words/requests.ts";
+import type {
+  JudgedChange,
+  JudgedFault,
+  JudgedProbe,
+  JudgedResponses,
+  JudgedRun,
+  JudgedStream,
+  MeasuredWork,
+} from "../../runner/judging/index.ts";
+import {
+  callOf,
+  cutEvents,
+  endOfWork,
+  eventKinds,
+  eventsOf,
+  notesBesides,
+  outagesByStep,
+  outputOf,
+  purposeOf,
+  type RunEvent,
+} from "../words/events.ts";
+import { consistencyInWords, counterexamples } from "../words/findings.ts";
 import { inForceInWords, worthInWords } from "../words/recoveries.ts";
+import {
+  loadCells,
+  loadHeads,
+  percentiles,
+  percentilesOfTotal,
+  rateOf,
+  shadowsInWords,
+  totalRequests,
+} from "../words/requests.ts";
+import { calledOf, cut, firstLabel, flattened } from "../words/sentences.ts";
+import { clock, moment, momentWithError, nothing, outageLength, utcOf } from "../words/times.ts";
 import { certainOutages, effectInWords, longestOutage, outagesInWords, responsibility } from "../words/verdicts.ts";
-import { moment, momentWithError, nothing, outageLength, utcOf } from "../words/times.ts";
-import { html, joined, name, type Content, type Markup } from "./markup.ts";
-import { cell, rowHead, tableHead } from "./tables.ts";
+import { timeLink } from "./browser/time.ts";
+import { counterexampleDrawing } from "./counterexample.ts";
+import { section } from "./document.ts";
+import { andMore, cell, html, joined, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
 
-const most = { targets: 40, streams: 60, outages: 60, reasons: 6, notes: 200, settings: 120, values: 40 };
+const most = {
+  targets: 40,
+  streams: 60,
+  outages: 60,
+  reasons: 6,
+  notes: 200,
+  settings: 120,
+  values: 40,
+  changes: 100,
+  loads: 60,
+  events: 1_500,
+  lines: 300,
+};
 
 /** Each fault with its targets, the quorum sum just before it, and how it was undone. */
 export function faultCards(run: JudgedRun): Markup {
@@ -122,7 +164,7 @@ ${tableHead([["stream"], ["good", "num"], ["bad", "num"], ["unknown", "num"], ["
 ${[of.good, of.bad, of.unknown, outageCount(of)].map((count) => cell(count, "num"))}
 ${cell(longest ? outageLength(longest) : nothing, "num left")}${cell(reasons(of))}</tr>`;
   })}</tbody></table></div>
-${more > 0 && html`<p class="more">and ${count(more, "more stream")}, in report.json</p>`}
+${andMore(more, "stream")}
 ${outageTable(run)}`;
 }
 
@@ -166,7 +208,7 @@ ${tableHead([["stream"], ["began"], ["ended"], ["lasted"], ["most frequent reaso
     ({ stream, outage }) => html`<tr>${rowHead(name(stream))}${cell(momentWithError(outage.start), "num left")}
 ${cell(outage.end ? momentWithError(outage.end) : "not seen", "num left")}
 ${cell(outageLength(outage), "num left")}${cell(name(outage.why))}</tr>`,
-  )}</tbody></table></div>${more > 0 && html`<p class="more">and ${count(more, "more outage")}, in report.json</p>`}</details>`;
+  )}</tbody></table></div>${andMore(more, "outage")}</details>`;
 }
 
 export function notes(run: JudgedRun): Markup {
@@ -175,7 +217,7 @@ export function notes(run: JudgedRun): Markup {
     (note) => html`<li><span class="num">${moment(note.atMs)}</span> <span>${name(note.text)}</span></li>`,
   );
   return html`<ol class="notes">${items}</ol>
-${more > 0 && html`<p class="more">and ${count(more, "more note")}, in report.json</p>`}`;
+${andMore(more, "note")}`;
 }
 
 /** What an auditor needs to place this run and to repeat it. */
@@ -219,4 +261,114 @@ function breakable(path: string): Content {
 
 function pair(term: Content, value: Content): Markup {
   return html`<div><dt>${term}</dt><dd>${value}</dd></div>`;
+}
+
+/** What happened, in the order of time, each with a link to its instant. The page's script searches in it. */
+export function eventTable(run: JudgedRun): Markup {
+  const all = eventsOf(run);
+  const { shown, more } = cutEvents(all, most.events);
+  const kinds = eventKinds.filter((kind) => shown.some((event) => event.kind === kind));
+  return html`<div class="search scripted-only" role="search">
+<label for="search">search</label><input id="search" type="search" autocomplete="off" spellcheck="false" aria-describedby="found"/>
+<label for="event-kind">kind</label><select id="event-kind"><option value="">all</option>${kinds.map((kind) => html`<option value="${kind}">${kind}</option>`)}</select>
+<output id="found"></output></div>
+<details id="event-list"><summary>${count(all.length, "event")}${shown.length > 0 && html`, the first on ${utcOf(run.run.startedAt).slice(0, 10)}`}</summary>
+${eventRows(run, shown, "events")}
+${andMore(more, "event")}</details>`;
+}
+
+/** Events as a table, each with both names of its instant. */
+export function eventRows(run: JudgedRun, events: readonly RunEvent[], called: string): Markup {
+  return html`<div class="scroll" tabindex="0" role="region" aria-label="${called}"><table class="plain events" role="table">
+${tableHead([["at"], ["UTC"], ["kind"], ["what happened"]])}
+<tbody role="rowgroup">${events.map(
+    ({
+      atMs,
+      kind,
+      what,
+    }) => html`<tr role="row" data-kind="${kind}">${rowHead(html`<a href="${timeLink(atMs)}">${moment(atMs)}</a>`)}${cell(clock(run, atMs), "num left")}${cell(kind)}${cell(name(what))}</tr>
+`,
+  )}</tbody></table></div>`;
+}
+
+/** Each call that changed something, by the id that the platform's own audit log has it under. */
+export function changeTable(changes: readonly JudgedChange[]): Markup {
+  const { shown, more } = cut(changes, most.changes);
+  return html`<details><summary>${count(changes.length, "call")}, each with the request id by which CloudTrail or the Kubernetes audit log knows it</summary>
+<div class="scroll" tabindex="0" role="region" aria-label="calls that changed something"><table class="plain">
+${tableHead([["call"], ["when"], ["on"], ["for"], ["request id"], ["outcome"]])}
+<tbody>${shown.map(
+    (change) => html`<tr>${rowHead(html`<code>${callOf(change)}</code>`)}${cell(moment(change.atMs), "num left")}
+${cell(name(change.target))}${cell(name(purposeOf(change)))}
+${cell(change.requestId === null ? nothing : html`<code>${change.requestId}</code>`)}${cell(name(change.outcome))}</tr>`,
+  )}</tbody></table></div>${andMore(more, "call")}</details>`;
+}
+
+/** What came of the requests of each background load, and how the answers to those that were copied compared. */
+export function loadTable(run: JudgedRun): Markup {
+  const { shown, more } = cut(run.loads ?? [], most.loads);
+  return html`<div class="scroll" tabindex="0" role="region" aria-label="loads"><table class="plain">
+${tableHead(loadHeads.map((head) => [head] as const))}
+<tbody>${shown.map((load) => {
+    const [first, ...rest] = loadCells(load);
+    return html`<tr>${rowHead(name(first))}${rest.map((text) => cell(name(text), "num left"))}</tr>`;
+  })}</tbody></table></div>
+${andMore(more, "endpoint")}
+${shadowsInWords(run).map(
+  ({ sentence, differences }) => html`<p class="more">${name(sentence)}</p>
+${differences.length > 0 && html`<ul class="differences">${differences.map((one) => html`<li>${name(one)}</li>`)}</ul>`}`,
+)}`;
+}
+
+/** What was down in which step, and all that the command said. */
+export function workSection(run: JudgedRun, work: MeasuredWork): Markup {
+  const outages = cut(outagesByStep(run), most.outages);
+  const output = cut(outputOf(run), most.lines);
+  const at = (atMs: number): Markup => html`<a href="${timeLink(atMs)}">${moment(atMs)}</a>`;
+  return html`<p>${work.of === "command" ? html`<code>${work.says}</code> ${endOfWork(work)}.` : `${work.says}; it ${endOfWork(work)}.`}
+firedrill itself broke nothing.</p>
+${
+  outages.shown.length === 0
+    ? html`<p>No outage was seen.</p>`
+    : html`<div class="scroll" tabindex="0" role="region" aria-label="what was down"><table class="plain">
+${tableHead([["from"], ["what was down"], ["for"], ["reason"], ...(output.shown.length > 0 ? [["after this line"] as const] : [])])}
+<tbody>${outages.shown.map(
+        ({ atMs, stream, lasted, why, after }) =>
+          html`<tr>${rowHead(at(atMs))}${cell(name(stream))}${cell(lasted, "num left")}${cell(name(why))}${output.shown.length > 0 && cell(name(after ?? "none yet"))}</tr>`,
+      )}</tbody></table></div>${andMore(outages.more, "time")}`
+}
+${
+  output.shown.length > 0 &&
+  html`<details><summary>${count(output.shown.length + output.more, "line")} of output</summary>
+<ol class="notes">${output.shown.map(({ atMs, text }) => html`<li><span class="num">${at(atMs)}</span> <span>${name(text)}</span></li>`)}</ol>
+${andMore(output.more, "line")}</details>`
+}`;
+}
+
+/** What can't all have happened, drawn; null when nothing was found. */
+export function counterexampleSection(run: JudgedRun): Markup | null {
+  const found = counterexamples(run);
+  if (found.length === 0) return null;
+  return section(
+    "counterexample",
+    "Consistency violations",
+    found.map(
+      ({ probe, check, shown }) => html`<h3>${name(probe)}: ${check}</h3>
+<p>${name(shown.says)}</p>
+${counterexampleDrawing(shown)}`,
+    ),
+  );
+}
+
+/** What was found of each history, and what recording it has cost the cluster. */
+export function consistencySection(run: JudgedRun): Markup | null {
+  if (!run.consistency?.length) return null;
+  return section(
+    "consistency",
+    "Consistency",
+    html`<ul>${run.consistency.map((one) => {
+      const { verdict, cost } = consistencyInWords(one);
+      return html`<li><b>${name(one.probe)}</b>: ${name(verdict)}${cost !== null && html`<br/>${cost}`}</li>`;
+    })}</ul>`,
+  );
 }

@@ -1,9 +1,131 @@
+import { scaleLinear, scaleUtc } from "d3-scale";
+import { line as pathThrough } from "d3-shape";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedStream, Outage } from "../../runner/judging/index.ts";
 import { cut } from "../words/sentences.ts";
 import { moment, momentWithError, outageLength } from "../words/times.ts";
-import { percent, type Axis } from "./axis.ts";
 import { html, type Content, type Markup } from "./markup.ts";
+
+/** A drawing's own units from left to right; it is stretched to the room there is, its lines are not. */
+const drawingWidth = 1_000;
+
+/** A drawing whose units are pixels from top to bottom, and that is as wide as there is room. */
+export function stretched(look: string, heightPx: number, drawing: Content): Markup {
+  return html`<svg class="${look}" width="100%" height="${heightPx}" viewBox="0 0 ${drawingWidth} ${heightPx}" preserveAspectRatio="none">${drawing}</svg>`;
+}
+
+/** Where a moment is in a stretched drawing. Not clamped as the axis is: a step may begin before the chart does. */
+export function across(axis: Axis): (atMs: number) => number {
+  return scaleLinear([axis.fromMs, axis.toMs], [0, drawingWidth]);
+}
+
+/** A place in a drawing: a tenth of a pixel is as exact as anybody sees. */
+export function rounded(value: number): number {
+  return Math.round(value * 10) / 10;
+}
+
+export interface Step {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** In pixels from the top. */
+  readonly y: number;
+}
+
+/** A path of stairs, broken where steps don't follow each other. */
+export function stairs(steps: readonly Step[], axis: Axis): string {
+  const x = across(axis);
+  const corners = steps.flatMap((step, index): (readonly [number, number] | null)[] => {
+    const stair = [
+      [x(step.fromMs), step.y],
+      [x(step.toMs), step.y],
+    ] as const;
+    return follows(steps[index - 1], step) ? [...stair] : [null, ...stair];
+  });
+  return (
+    pathThrough<readonly [number, number] | null>()
+      .defined((corner) => corner !== null)
+      .x((corner) => corner![0])
+      .y((corner) => corner![1])
+      .digits(1)(corners) ?? ""
+  );
+}
+
+/** Whether nothing that matters is missing between two stretches of time. */
+export function follows(before: Omit<Step, "y"> | undefined, after: Omit<Step, "y">): boolean {
+  return before !== undefined && after.fromMs - before.toMs < (after.toMs - after.fromMs) / 2;
+}
+
+/** Time from left to right, in percent of the width: charts that are as wide as there is room need no script. */
+export interface Axis {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** Where a moment is, from 0 to 100; moments beyond the ends (infinity too) are at the ends. */
+  at(atMs: number): number;
+  /** Round moments, in milliseconds. */
+  readonly ticks: readonly number[];
+}
+
+/**
+ * @param count how many ticks at most; what is round decides
+ */
+export function timeAxis(fromMs: number, toMs: number, count = 10): Axis {
+  const from = Number.isFinite(fromMs) ? fromMs : 0;
+  const to = Number.isFinite(toMs) && toMs - from >= 1 ? toMs : from + 1;
+  const scale = scaleLinear([from, to], [0, 100]).clamp(true);
+  return {
+    fromMs: from,
+    toMs: to,
+    at: (atMs) => (Number.isNaN(atMs) ? 0 : scale(Math.min(Math.max(atMs, from), to))),
+    ticks: ticksOf(from, to, count),
+  };
+}
+
+/**
+ * Round seconds for a minute or two, round minutes for what is longer. No more than asked for, so that their texts
+ * don't run into each other.
+ */
+function ticksOf(fromMs: number, toMs: number, most: number): number[] {
+  const round =
+    toMs - fromMs < 120_000
+      ? (count: number) => scaleLinear([fromMs, toMs], [0, 1]).ticks(count)
+      : (count: number) =>
+          scaleUtc([new Date(fromMs), new Date(toMs)], [0, 1])
+            .ticks(count)
+            .map((tick) => tick.getTime());
+  for (let count = most; count > 1; count -= 1) {
+    const ticks = round(count);
+    if (ticks.length <= most) return ticks;
+  }
+  return [];
+}
+
+/** The axis of a whole run: wide enough for all that is drawn on it. */
+export function axisOf(run: JudgedRun): Axis {
+  const ends = [
+    run.run.startMs,
+    run.run.endMs,
+    ...run.phases.flatMap((phase) => [phase.fromMs, phase.toMs]),
+    ...run.lives.flatMap((life) => life.segments.flatMap((segment) => [segment.fromMs, segment.toMs])),
+  ].filter(Number.isFinite);
+  return timeAxis(Math.min(...ends), Math.max(...ends));
+}
+
+/** A coordinate for SVG attributes. */
+export function percent(value: number): string {
+  return `${Number(value.toFixed(3))}%`;
+}
+
+/** A tick's label: `t+5 s`; fractions of a second only where the ticks are that close. */
+export function tickName(atMs: number): string {
+  const text = `${Number(Math.abs(atMs / 1_000).toFixed(3))} s`;
+  return atMs < 0 ? `−${text}` : atMs === 0 ? "0" : text;
+}
+
+/** How text beside a point is anchored so that it doesn't leave the chart. */
+export function anchorAt(position: number, edge = 3): "start" | "middle" | "end" {
+  if (position < edge) return "start";
+  return position > 100 - edge ? "end" : "middle";
+}
 
 /** A chart's time axis, and the id of the grid that all its lanes show behind them. */
 export interface View {

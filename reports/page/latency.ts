@@ -2,9 +2,8 @@ import { scaleLog } from "d3-scale";
 import { time } from "../../runner/core/durations.ts";
 import type { LatencySummary } from "../../runner/core/index.ts";
 import type { JudgedProbe, JudgedStream, LatencySlice } from "../../runner/judging/index.ts";
-import { laneRow, type View } from "./lanes.ts";
+import { block, laneRow, rounded, stairs, stretched, type View } from "./lanes.ts";
 import { html, type Markup } from "./markup.ts";
-import { stairs, stretched } from "./stairs.ts";
 
 const box = { heightPx: 112, padPx: 10 } as const;
 const curves = ["max", "p99", "p50"] as const;
@@ -45,13 +44,15 @@ export function latencyLane(view: View, probe: JudgedProbe, stream: JudgedStream
     label: `${stream.name} latency: ${inWords(slices)}`,
     heightPx: box.heightPx,
     drawing: [
-      decades.map((tick) => html`<line class="tick" x1="0" x2="100%" y1="${round(y(tick))}" y2="${round(y(tick))}"/>`),
+      decades.map(
+        (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/>`,
+      ),
       stretched(
         "curves",
         box.heightPx,
         curves.map((curve) => html`<path class="${curve}" d="${percentileStairs(slices, curve, view, y)}"/>`),
       ),
-      decades.map((tick) => html`<text class="scale" x="4" y="${round(y(tick))}" dy="-0.3em">${time(tick)}</text>`),
+      decades.map((tick) => html`<text class="scale" x="4" y="${rounded(y(tick))}" dy="-0.3em">${time(tick)}</text>`),
     ],
   });
 }
@@ -97,6 +98,75 @@ function inWords(slices: readonly LatencySlice[]): string {
   return `p50 usually ${time(p50s[Math.floor(p50s.length / 2)]!)}, the slowest good answer ${time(worst.max)}`;
 }
 
-function round(value: number): number {
-  return Math.round(value * 10) / 10;
+/** Below this a slice is as quick as before: it is only a few answers. */
+const slower = 1.5;
+/** If no second was this much slower, there is nothing to show. */
+const worthShowing = 3;
+/** The factor at which each shade begins. */
+const shades = [slower, 3, 10, 30] as const;
+/** Times below this say more about this machine than about the platform. */
+const leastMs = 1;
+/** With more there is no room for figures. */
+const mostFigures = 60;
+const slowdownPx = 18;
+
+interface Slowdown {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly p50: number;
+  /** How many times as long as before the first fault. */
+  readonly factor: number;
+}
+
+/** Each slice beside the median before the first fault, at which times begin; none where too little was seen before. */
+export function slowdowns(
+  latencies: readonly LatencySlice[],
+): { readonly usualMs: number; readonly slices: readonly Slowdown[] } | undefined {
+  const known = latencies.filter(({ atMs, p50 }) => Number.isFinite(atMs) && p50 > 0);
+  const halfMs = usualGapMs(known) / 2;
+  const before = known
+    .filter(({ atMs }) => atMs + halfMs <= 0)
+    .map(({ p50 }) => p50)
+    .sort((a, b) => a - b);
+  if (before.length < 2) return undefined;
+  const usualMs = Math.max(leastMs, before[Math.floor(before.length / 2)]!);
+  return {
+    usualMs,
+    slices: known.map(({ atMs, p50 }) => ({ fromMs: atMs - halfMs, toMs: atMs + halfMs, p50, factor: p50 / usualMs })),
+  };
+}
+
+export const inTimes = (factor: number): string =>
+  `${factor < 10 ? Math.round(factor * 10) / 10 : Math.round(factor)} ×`;
+
+/** How much worse each second was than before, as where nothing is down and everything slow. Null where nothing was. */
+export function slowdownLane(view: View, called: string, latencies: readonly LatencySlice[]): Markup | null {
+  const found = slowdowns(latencies);
+  const shown = found?.slices.filter(({ fromMs, factor }) => fromMs >= 0 && factor >= slower) ?? [];
+  const worst = shown.reduce<Slowdown | undefined>(
+    (most, one) => (one.factor > (most?.factor ?? 0) ? one : most),
+    undefined,
+  );
+  if (!found || !worst || worst.factor < worthShowing) return null;
+  return laneRow(view, {
+    name: "slower",
+    detail: `than ${time(found.usualMs)} before`,
+    compact: true,
+    label: `${called}: the median answer took up to ${inTimes(worst.factor)} as long as before the fault, ${time(worst.p50)} instead of ${time(found.usualMs)}`,
+    heightPx: slowdownPx,
+    drawing: shown.map(({ fromMs, toMs, factor, p50 }) =>
+      block(
+        view.axis,
+        {
+          fromMs,
+          toMs,
+          look: `slower-${shades.findLastIndex((from) => factor >= from)}`,
+          hint: `${inTimes(factor)} as long as before: p50 ${time(p50)}`,
+          ...(shown.length <= mostFigures ? { text: inTimes(factor) } : {}),
+        },
+        0,
+        slowdownPx,
+      ),
+    ),
+  });
 }

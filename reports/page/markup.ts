@@ -1,3 +1,4 @@
+import { count } from "../../runner/core/counts.ts";
 import { visible } from "../words/untrusted.ts";
 
 /** HTML or SVG that is safe to put in a page as it is. Made only by {@link html}, so that nothing unescaped gets in. */
@@ -51,4 +52,35 @@ function escaped(text: string): string {
     .replaceAll(">", "&gt;")
     .replaceAll('"', "&quot;")
     .replaceAll("'", "&#39;");
+}
+
+/** A column's title and, where it has one, its look: `num` for figures, `chart` for drawings. */
+type Column = readonly [title: Content, look?: string];
+
+/**
+ * The head of a table. Roles are written out in all tables, as a table that the style sheet turns into blocks on a
+ * narrow page is no table any more to a screen reader.
+ */
+export function tableHead(columns: readonly Column[]): Markup {
+  const cells = columns.map(
+    ([title, look]) => html`<th scope="col" role="columnheader"${look && html` class="${look}"`}>${title}</th>`,
+  );
+  return html`<thead role="rowgroup"><tr role="row">${cells}</tr></thead>`;
+}
+
+/** A cell, and a row header. */
+export function cell(content: Content, look = ""): Markup {
+  return html`<td role="cell"${look !== "" && html` class="${look}"`}>${content}</td>`;
+}
+
+export function rowHead(content: Content): Markup {
+  return html`<th scope="row" role="rowheader">${content}</th>`;
+}
+
+/** Says how many items a list leaves out; nothing when it is complete. */
+export function andMore(more: number, item: string, of?: string): Content {
+  return (
+    more > 0 &&
+    html`<p class="more">and ${count(more, `more ${item}`)}${of !== undefined && ` of ${of}`}, in report.json</p>`
+  );
 }

@@ -1,13 +1,31 @@
-import { count } from "../../runner/core/counts.ts";
-import type { JudgedLoad, JudgedRun, JudgedSlo, JudgedStream } from "../../runner/judging/index.ts";
-import { cut } from "../words/sentences.ts";
+import { scaleLinear, scaleLog } from "d3-scale";
+import { area } from "d3-shape";
+import { time } from "../../runner/core/durations.ts";
+import type {
+  JudgedLoad,
+  JudgedRun,
+  JudgedSlo,
+  JudgedStream,
+  LatencySlice,
+  RequestSlice,
+} from "../../runner/judging/index.ts";
 import type { TotalRequests } from "../words/requests.ts";
-import { failureLane } from "./failures.ts";
-import { heatLane } from "./heat-map.ts";
-import type { View } from "./lanes.ts";
-import { html, name, type Markup } from "./markup.ts";
-import { rateLane } from "./request-rate.ts";
-import { spanOf, type DrawnRequests } from "./request-slices.ts";
+import { cut } from "../words/sentences.ts";
+import { moment } from "../words/times.ts";
+import {
+  across,
+  follows,
+  laneRow,
+  percent,
+  rounded,
+  stairs,
+  stretched,
+  type Axis,
+  type Step,
+  type View,
+} from "./lanes.ts";
+import { percentileStairs } from "./latency.ts";
+import { andMore, html, joined, name, type Content, type Markup } from "./markup.ts";
 
 /** Each has three lanes. */
 const mostLoads = 6;
@@ -34,7 +52,7 @@ export function totalLanes(view: View, total: TotalRequests, slos: readonly Judg
 export function loadRequests(view: View, run: JudgedRun): Markup {
   const { shown, more } = cut(run.loads ?? [], mostLoads);
   return html`${shown.map((load) => ofLoad(view, load))}
-${more > 0 && html`<p class="more">and ${count(more, "more endpoint")} of loads, in report.json</p>`}`;
+${andMore(more, "endpoint", "loads")}`;
 }
 
 function ofLoad(view: View, { load, endpoint, copiedTo, slices, latencies }: JudgedLoad): Markup {
@@ -53,4 +71,382 @@ function requestLanes(view: View, requests: DrawnRequests): Markup {
   return html`${rateLane(view, shown)}
 ${failureLane(view, shown)}
 ${heatLane(view, shown)}`;
+}
+
+const rateBox = { heightPx: 52, padPx: 6 } as const;
+
+/** How many requests a second were due, and how many of them were answered. Null where there are none. */
+function rateLane(view: View, { name, slices }: DrawnRequests): Markup | null {
+  if (slices.length === 0) return null;
+  const most = Math.max(1e-3, ...slices.map((slice) => perSecond(slice, dueIn(slice))));
+  const y = scaleLinear([0, most], [rateBox.heightPx - rateBox.padPx, rateBox.padPx]);
+  const due = slices.map((slice) => ({ ...spanOf(slice), y: y(perSecond(slice, dueIn(slice))) }));
+  const answered = slices.map((slice) => ({ ...spanOf(slice), y: y(perSecond(slice, answeredIn(slice))) }));
+  return laneRow(view, {
+    name: html`${name} requests`,
+    detail: html`<span class="key due">due</span> <span class="key answered">answered</span>, per second`,
+    label: `${name} requests: ${rateInWords(slices, most)}`,
+    heightPx: rateBox.heightPx,
+    drawing: [
+      stretched("rates", rateBox.heightPx, [
+        html`<path class="answered" d="${filled(answered, view.axis, y(0))}"/>`,
+        html`<path class="due" d="${stairs(due, view.axis)}"/>`,
+      ]),
+      html`<text class="scale" x="4" y="${rateBox.padPx + 3}" dy="0.8em">${threeDigits(most)} a second</text>`,
+    ],
+  });
+}
+
+function perSecond({ forMs }: RequestSlice, count: number): number {
+  return (count / forMs) * 1_000;
+}
+
+function filled(steps: readonly Step[], axis: Axis, floor: number): string {
+  const x = across(axis);
+  const corners = steps.flatMap(
+    (step) =>
+      [
+        [x(step.fromMs), step.y],
+        [x(step.toMs), step.y],
+      ] as const,
+  );
+  return (
+    area<readonly [number, number]>()
+      .x(([at]) => at)
+      .y0(floor)
+      .y1(([, top]) => top)
+      .digits(1)(corners) ?? ""
+  );
+}
+
+function rateInWords(slices: readonly RequestSlice[], most: number): string {
+  const due = slices.reduce((sum, slice) => sum + dueIn(slice), 0);
+  const answered = slices.reduce((sum, slice) => sum + answeredIn(slice), 0);
+  const failed = slices.reduce((sum, slice) => sum + failedIn(slice), 0);
+  const fewest = slices.reduce((left, right) =>
+    answeredIn(right) / dueIn(right) < answeredIn(left) / dueIn(left) ? right : left,
+  );
+  const worst = `the fewest ${answeredIn(fewest)} of ${dueIn(fewest)} around ${moment(fewest.atMs)}`;
+  return `${due} due, ${threeDigits(most)} a second at most; ${answered} answered, ${failed} failed; ${worst}`;
+}
+
+function threeDigits(value: number): string {
+  return String(Number(value.toPrecision(3)));
+}
+
+const failureBox = { heightPx: 60, padPx: 6 } as const;
+
+/** The kinds from the bottom of the stack to its top, each with a colour and a hatching of its own. */
+const looks: ReadonlyMap<string, string> = new Map(
+  ["refused", "reset", "timeout", "unreachable", "dns", "tls", "5xx", "wrong answer"].map((kind, index) => [
+    kind,
+    `fail-${index}`,
+  ]),
+);
+/** Of an unexpected status, and of a kind that this version doesn't know. */
+const other = "fail-8";
+const notSent = "not sent, or not heard";
+
+/** What the upper end of the scale may be, as a share. */
+const scaleEnds = [0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1];
+/** So that no failure is lost. */
+const leastPx = 1.5;
+
+/** Which share of the requests failed, stacked by how. Null where none did. */
+function failureLane(view: View, { name, slices, slos }: DrawnRequests): Markup | null {
+  const kinds = kindsOf(slices);
+  if (kinds.length === 0) return null;
+  const most = Math.max(...slices.map((slice) => (failedIn(slice) + slice.unknown) / Math.max(1, dueIn(slice))));
+  const end = scaleEnds.find((one) => one >= most) ?? 1;
+  const y = scaleLinear([0, end], [failureBox.heightPx - failureBox.padPx, failureBox.padPx]);
+  const stacks = stacked(slices, kinds, (share) => (share === 0 ? 0 : Math.max(leastPx, y(0) - y(share))), y(0));
+  const limits = slos.flatMap(({ slo, part }): Limit[] => {
+    if (slo.availability === undefined || 1 - slo.availability > end) return [];
+    return [{ y: y(1 - slo.availability), text: `at most ${share(1 - slo.availability)}`, part, during: slo.during }];
+  });
+  return laneRow(view, {
+    name: html`${name} failures`,
+    detail: joined(
+      kinds.map(({ kind, look, count }) => html`<span class="state-key">${swatch(look)}${kind} × ${count}</span>`),
+      " ",
+    ),
+    label: `${name} failures: ${kinds.map(({ kind, count }) => `${count} × ${kind}`).join(", ")}; up to ${share(most)} of the requests`,
+    heightPx: failureBox.heightPx,
+    drawing: [
+      kinds.map(
+        ({ kind, look }) =>
+          html`<g class="failure ${look}"><title>${kind}</title>${(stacks.get(kind) ?? []).map((block) => drawn(block, view.axis))}</g>`,
+      ),
+      html`<line class="tick" x1="0" x2="100%" y1="${y(0)}" y2="${y(0)}"/>`,
+      html`<text class="scale" x="4" y="${failureBox.padPx}" dy="0.8em">${share(end)}</text>`,
+      limitLines(view, limits),
+    ],
+  });
+}
+
+interface Kind {
+  readonly kind: string;
+  readonly look: string;
+  readonly count: number;
+}
+
+function kindsOf(slices: readonly RequestSlice[]): Kind[] {
+  const counts = new Map<string, number>();
+  for (const slice of slices)
+    for (const [kind, count] of partsOf(slice)) counts.set(kind, (counts.get(kind) ?? 0) + count);
+  const place = (kind: string): number => (kind === notSent ? looks.size + 1 : [...looks.keys(), kind].indexOf(kind));
+  return [...counts]
+    .filter(([, count]) => count > 0)
+    .sort(([left], [right]) => place(left) - place(right))
+    .map(([kind, count]) => ({ kind, count, look: kind === notSent ? "unknown" : (looks.get(kind) ?? other) }));
+}
+
+function partsOf({ failed, unknown }: RequestSlice): (readonly [kind: string, count: number])[] {
+  return [...Object.entries(failed), [notSent, unknown]];
+}
+
+interface Block {
+  readonly fromMs: number;
+  toMs: number;
+  /** In pixels from the top. */
+  readonly top: number;
+  readonly heightPx: number;
+}
+
+/** The blocks of each kind, one on the other; neighbours that look alike are one. */
+function stacked(
+  slices: readonly RequestSlice[],
+  kinds: readonly Kind[],
+  heightOf: (share: number) => number,
+  floor: number,
+): Map<string, Block[]> {
+  const blocks = new Map<string, Block[]>(kinds.map(({ kind }) => [kind, []]));
+  for (const slice of slices) {
+    const parts = new Map(partsOf(slice));
+    let bottom = floor;
+    for (const { kind } of kinds) {
+      const heightPx = Math.round(heightOf((parts.get(kind) ?? 0) / Math.max(1, dueIn(slice))) * 2) / 2;
+      if (heightPx === 0) continue;
+      bottom = Math.max(0, bottom - heightPx);
+      const block = { ...spanOf(slice), top: bottom, heightPx };
+      const before = blocks.get(kind)!.at(-1);
+      if (before && before.top === block.top && before.heightPx === heightPx && follows(before, block))
+        before.toMs = block.toMs;
+      else blocks.get(kind)!.push(block);
+    }
+  }
+  return blocks;
+}
+
+function drawn({ fromMs, toMs, top, heightPx }: Block, axis: Axis): Content {
+  const x = axis.at(fromMs);
+  return html`<rect x="${percent(x)}" width="${percent(axis.at(toMs) - x)}" y="${top}" height="${heightPx}"/>`;
+}
+
+function swatch(look: string): Markup {
+  return html`<svg class="swatch" width="18" height="11" aria-hidden="true"><g class="failure ${look}"><rect width="18" height="11"/></g></svg>`;
+}
+
+function share(value: number): string {
+  return `${Number((value * 100).toPrecision(3))}%`;
+}
+
+const heatBox = { heightPx: 132, padPx: 8 } as const;
+/** The last is on top: of few requests the 99.9th percentile is the 99th. */
+const curves = ["p99", "p99.9", "p50"] as const;
+const limitParts = ["p50", "p99", "p99.9", "max"] as const;
+
+/** Buckets per decade, as in the judge. */
+const perDecade = 10;
+/** The share of a slice's requests at which each shade begins. */
+const shades = [0, 0.05, 0.15, 0.3, 0.5] as const;
+
+/**
+ * How long requests took that succeeded: the darker, the larger the share of all that were due. The percentiles and
+ * what the objectives allow are lines above it. Null where none succeeded.
+ */
+function heatLane(view: View, { name, slices, latencies, slos }: DrawnRequests): Markup | null {
+  const cells = cellsOf(slices);
+  const shown = latencies.filter(({ atMs, p50, p99, max }) => [atMs, p50, p99, max].every(Number.isFinite));
+  if (cells.length === 0 || shown.length === 0) return null;
+  const asked = limitsOf(slos);
+  const y = heightScale(
+    cells,
+    asked.map(({ ms }) => ms),
+  );
+  const decades = y.ticks().filter((tick) => Number.isInteger(Math.log10(tick)));
+  const limits = asked.map(({ ms, text, part, during }): Limit => ({ y: y(ms), text, part, during }));
+  return laneRow(view, {
+    name: html`${name} latency`,
+    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key p999">p99.9</span>, shade: share`,
+    label: `${name} latency: ${latenciesInWords(view, shown)}${asked.map(({ text }) => `; limit ${text}`).join("")}`,
+    heightPx: heatBox.heightPx,
+    drawing: [
+      stretched(
+        "heat",
+        heatBox.heightPx,
+        shades.map(
+          (_, shade) =>
+            html`<path class="heat-${shade}" d="${cellPath(
+              cells.filter((cell) => cell.shade === shade),
+              view.axis,
+              y,
+            )}"/>`,
+        ),
+      ),
+      decades.map(
+        (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/>`,
+      ),
+      stretched(
+        "curves over",
+        heatBox.heightPx,
+        curves.map((curve) => {
+          const path = percentileStairs(shown, curve, view, y);
+          return html`${curve !== "p99.9" && html`<path class="casing" d="${path}"/>`}<path class="${curve.replace(".", "")}" d="${path}"/>`;
+        }),
+      ),
+      decades.map((tick) => html`<text class="scale" x="4" y="${rounded(y(tick))}" dy="-0.3em">${time(tick)}</text>`),
+      limitLines(view, limits),
+    ],
+  });
+}
+
+/** A bucket over some slices in which it has about the same share. */
+interface Cell {
+  readonly fromMs: number;
+  toMs: number;
+  /** The upper end: so many tenths of a decade above a millisecond. */
+  readonly row: number;
+  readonly shade: number;
+}
+
+/** Neighbours of one shade are one cell, so that a steady service is a few of them. */
+function cellsOf(slices: readonly RequestSlice[]): Cell[] {
+  const cells: Cell[] = [];
+  const open = new Map<number, Cell>();
+  for (const slice of slices) {
+    const span = spanOf(slice);
+    for (const [bound, count] of Object.entries(slice.buckets)) {
+      const row = Math.round(perDecade * Math.log10(Number(bound)));
+      if (!Number.isFinite(row) || count <= 0) continue;
+      const shade = shades.findLastIndex((from) => count / dueIn(slice) > from);
+      const before = open.get(row);
+      if (before && before.shade === shade && follows(before, span)) {
+        before.toMs = span.toMs;
+        continue;
+      }
+      const cell = { ...span, row, shade };
+      open.set(row, cell);
+      cells.push(cell);
+    }
+  }
+  return cells;
+}
+
+function cellPath(cells: readonly Cell[], axis: Axis, y: (ms: number) => number): string {
+  const x = across(axis);
+  const edge = (row: number): number => rounded(y(10 ** (row / perDecade)));
+  return cells
+    .map(
+      ({ fromMs, toMs, row }) =>
+        `M${rounded(x(fromMs))},${edge(row)}H${rounded(x(toMs))}V${edge(row - 1)}H${rounded(x(fromMs))}Z`,
+    )
+    .join("");
+}
+
+function limitsOf(
+  slos: readonly JudgedSlo[],
+): { ms: number; text: string; part: JudgedSlo["part"]; during: JudgedSlo["slo"]["during"] }[] {
+  return slos.flatMap(({ slo, part }) =>
+    limitParts.flatMap((which) => {
+      const ms = slo.latency?.[which];
+      return ms === undefined || !(ms > 0) ? [] : [{ ms, text: `${which} ≤ ${time(ms)}`, part, during: slo.during }];
+    }),
+  );
+}
+
+function heightScale(cells: readonly Cell[], limits: readonly number[]) {
+  const rows = cells.map(({ row }) => row);
+  const ends = [...limits, 10 ** ((Math.min(...rows) - 1) / perDecade), 10 ** (Math.max(...rows) / perDecade)];
+  return scaleLog([Math.min(...ends), Math.max(...ends)], [heatBox.heightPx - heatBox.padPx, heatBox.padPx + 6]);
+}
+
+function latenciesInWords({ axis }: View, latencies: DrawnRequests["latencies"]): string {
+  const near = latencies.filter(({ atMs }) => atMs >= axis.fromMs - 1_000 && atMs <= axis.toMs + 1_000);
+  const p50s = (near.length > 0 ? near : latencies).map(({ p50 }) => p50).sort((left, right) => left - right);
+  return `p50 usually ${time(p50s[Math.floor(p50s.length / 2)]!)}, the slowest that succeeded ${time(Math.max(...latencies.map(({ max }) => max)))}`;
+}
+
+/** What an objective allows, as a line across the part of the run that it is about. */
+interface Limit {
+  /** In pixels from the top. */
+  readonly y: number;
+  readonly text: string;
+  readonly part: JudgedSlo["part"];
+  readonly during: JudgedSlo["slo"]["during"];
+}
+
+const duringInWords = { fault: ", during the fault", recovery: ", during recovery", all: "" } as const;
+/** Labels of lines closer than this would overlap, so every second one goes at the other end. */
+const textPx = 13;
+/** A line that ends before this, in percent, has room for its text behind its end. */
+const roomyAt = 55;
+
+/** The limits that are in view, each with its text. */
+function limitLines({ axis }: View, limits: readonly Limit[]): readonly Markup[] {
+  const shown = limits
+    .map((limit) => ({
+      ...limit,
+      from: axis.at(limit.part?.fromMs ?? -Infinity),
+      to: axis.at(limit.part?.toMs ?? Infinity),
+    }))
+    .filter(({ from, to }) => to > from)
+    .sort((left, right) => left.y - right.y);
+  let lastY = -Infinity;
+  let atEnd = true;
+  return shown.map(({ y, text, during = "all", from, to }) => {
+    atEnd = y - lastY >= textPx || !atEnd;
+    lastY = y;
+    const place =
+      to < roomyAt
+        ? html`x="${percent(to)}" dx="4"`
+        : atEnd
+          ? html`x="${percent(to)}" dx="-3" text-anchor="end"`
+          : html`x="${percent(from)}" dx="3"`;
+    const below = to < roomyAt ? "0.35em" : "-0.3em";
+    return html`<g class="limit-line"><line x1="${percent(from)}" x2="${percent(to)}" y1="${rounded(y)}" y2="${rounded(y)}"/>
+<text class="scale" ${place} y="${rounded(Math.max(y, textPx - 2))}" dy="${below}">${text}${duringInWords[during]}</text></g>`;
+  });
+}
+
+/** Requests of one stream or endpoint, as they are drawn. */
+interface DrawnRequests {
+  readonly name: string;
+  /** Those in view. */
+  readonly slices: readonly RequestSlice[];
+  readonly latencies: readonly LatencySlice[];
+  /** The objectives that are about them. */
+  readonly slos: readonly JudgedSlo[];
+}
+
+/** From when to when a slice is, in milliseconds. */
+export function spanOf({ atMs, forMs }: RequestSlice): { readonly fromMs: number; readonly toMs: number } {
+  return { fromMs: atMs - forMs / 2, toMs: atMs + forMs / 2 };
+}
+
+function failedIn({ failed }: RequestSlice): number {
+  return Object.values(failed).reduce((sum, count) => sum + count, 0);
+}
+
+/** How many were to be sent. */
+export function dueIn(slice: RequestSlice): number {
+  return slice.ok + failedIn(slice) + slice.unknown;
+}
+
+/** Failures that are still answers; those with an unexpected status begin with that status. */
+const isAnswer = (kind: string): boolean => kind === "wrong answer" || /^\dxx$|^\d{3}, /.test(kind);
+
+/** How many were answered, well or not. */
+export function answeredIn({ ok, failed }: RequestSlice): number {
+  return Object.entries(failed).reduce((sum, [kind, count]) => sum + (isAnswer(kind) ? count : 0), ok);
 }

@@ -1,24 +1,106 @@
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { listed } from "../../runner/core/lists.ts";
-import type { JudgedFault, JudgedProbe, JudgedRun } from "../../runner/judging/index.ts";
-import { cut, firstLabel, targetsByZone } from "../words/sentences.ts";
-import { phaseCalled } from "../words/events.ts";
-import { clock, moment, zeroOf } from "../words/times.ts";
+import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
+import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";
 import { totalRequests } from "../words/requests.ts";
-import { streamInWords } from "../words/verdicts.ts";
-import { anchorAt, percent, tickName } from "./axis.ts";
-import { drawnStreams, withoutPrefix } from "./drawn-streams.ts";
-import { block, grid, laneRow, streamLane, upright, type View } from "./lanes.ts";
-import { latencyLane } from "./latency.ts";
-import { html, name, type Content, type Markup } from "./markup.ts";
-import { workLane } from "./measured-work.ts";
+import { cut, firstLabel, targetsByZone } from "../words/sentences.ts";
+import { clock, moment, zeroOf } from "../words/times.ts";
+import { longestOutage, streamInWords } from "../words/verdicts.ts";
+import {
+  anchorAt,
+  axisOf,
+  block,
+  grid,
+  laneRow,
+  percent,
+  rounded,
+  streamLane,
+  tickName,
+  timeAxis,
+  upright,
+  type Axis,
+  type View,
+} from "./lanes.ts";
+import { latencyLane, slowdownLane } from "./latency.ts";
+import { andMore, html, name, type Content, type Markup } from "./markup.ts";
 import { loadRequests, streamRequests, totalLanes } from "./requests.ts";
-import { slowdownLane } from "./slowdown.ts";
-import { rounded } from "./stairs.ts";
+
+interface Choice {
+  readonly name: string;
+  readonly axis: Axis;
+}
+
+/**
+ * The time axis of the whole run, and close-ups where what matters is a small part of it: an election takes a second, a
+ * recovery minutes. Radio buttons and the style sheet switch between them, so it takes no script; the page's script
+ * magnifies whichever of them shows best what is looked at.
+ */
+export function timelines(run: JudgedRun): Markup {
+  const choices = choicesOf(run);
+  if (choices.length === 1) return timeline(run, { axis: choices[0]!.axis, gridId: "grid-0" });
+  return html`<div class="views">
+${choices.map(
+  (choice, index) =>
+    html`<input type="radio" name="view" id="view-${index}"${index === 0 && html` checked=""`}/>
+<label for="view-${index}">${choice.name} <span class="faint">${time(choice.axis.toMs - choice.axis.fromMs)}</span></label>`,
+)}
+${choices.map(
+  ({ axis }, index) => html`<div class="view view-${index}">${timeline(run, { axis, gridId: `grid-${index}` })}</div>`,
+)}
+</div>`;
+}
+
+/** A close-up is offered when it is less than this part of the view before it. */
+const worthIt = 0.6;
+
+function choicesOf(run: JudgedRun): Choice[] {
+  const whole = { name: "whole run", axis: axisOf(run) };
+  const closeUps = [
+    { name: "recovery", untilMs: lastChangeMs(run) },
+    { name: "first moments", untilMs: firstRepairMs(run) },
+  ];
+  return closeUps.reduce<Choice[]>(
+    (choices, { name, untilMs }) => {
+      const before = choices.at(-1)!.axis;
+      const axis = timeAxis(Math.max(before.fromMs, -0.1 * untilMs), Math.min(before.toMs, 1.1 * untilMs));
+      const fits = untilMs > 0 && axis.toMs - axis.fromMs < worthIt * (before.toMs - before.fromMs);
+      return fits ? [...choices, { name, axis }] : choices;
+    },
+    [whole],
+  );
+}
+
+/** When the last thing changed that a fault had changed; 0 when nothing did. */
+function lastChangeMs(run: JudgedRun): number {
+  return latest([
+    ...run.faults.flatMap((fault) => [fault.injectedMs, fault.undone?.atMs]),
+    ...run.probes.flatMap((probe) =>
+      probe.streams.flatMap((stream) => stream.outages.map((outage) => outage.end?.max)),
+    ),
+    ...run.leader.slice(1).map((one) => one.fromMs),
+    ...run.lives.flatMap((life) => life.segments.slice(1).map((segment) => segment.fromMs)),
+    ...run.waterfall.flatMap((recovery) => recovery.steps.map((step) => step.at?.max)),
+  ]);
+}
+
+/** When the first leader was there again and the first outage over, with some time to see what came after. */
+function firstRepairMs(run: JudgedRun): number {
+  const ends = run.probes
+    .flatMap((probe) => probe.streams.flatMap((stream) => stream.outages.map((outage) => outage.end?.max)))
+    .filter((end) => end !== undefined && end > 0);
+  const leaderBack = run.leader.find(
+    (one, index) => one.fromMs > 0 && one.leader !== null && run.leader[index - 1]?.leader === null,
+  );
+  return 1.4 * latest([leaderBack?.fromMs, ends.length > 0 ? Math.min(...(ends as number[])) : undefined]);
+}
+
+function latest(moments: readonly (number | null | undefined)[]): number {
+  return moments.reduce<number>((last, one) => (Number.isFinite(one ?? Number.NaN) ? Math.max(last, one!) : last), 0);
+}
 
 /** How many lanes a page can hold and stay readable; the rest are counted, and are in the JSON. */
-const most = { faults: 12, lives: 40, segments: 400 };
+const most = { faults: 12, lives: 40, segments: 400, streams: 18, requests: 6, marks: 200 };
 
 /** All that happened on one time axis, lane under lane. */
 export function timeline(run: JudgedRun, view: View): Markup {
@@ -159,7 +241,7 @@ ${[
     html`<details class="single"${single.length <= mostOpen && html` open=""`}><summary>requests of ${single.length < probe.streams.length ? `the ${single.length} that were down longest` : `each of the ${single.length}`}</summary>
 ${single.map((stream) => streamRequests(view, stream, []))}</details>`,
 ]}
-${left > 0 && html`<p class="more">and ${count(left, "more stream")} of ${probe.name}, in report.json</p>`}`;
+${andMore(left, "stream", probe.name)}`;
 }
 
 function leaderLane(run: JudgedRun, view: View): Markup {
@@ -262,9 +344,73 @@ ${shown.map((life) => {
     ),
   });
 })}
-${more > 0 && html`<p class="more">and ${count(more, `more ${noun}`)}, in report.json</p>`}`;
+${andMore(more, noun)}`;
 }
 
 function lookOf(state: string): string {
   return looks.get(state) ?? "stopped";
+}
+
+/** How many letters fit into a percent of the width, on a page that is neither wide nor narrow. */
+const lettersInPercent = 0.9;
+const fewestLetters = 8;
+
+/** The work that was measured, as a block with each line of its output at its instant. */
+function workLane(run: JudgedRun, view: View, work: MeasuredWork): Markup {
+  const { shown, more } = cut(outputOf(run), most.marks);
+  const toMs = work.toMs ?? run.run.endMs;
+  const failed = work.exitCode !== undefined && work.exitCode !== 0;
+  return laneRow(view, {
+    name: work.of === "command" ? "the command" : "others at work",
+    detail: `${work.exitCode === undefined ? "" : `exit ${work.exitCode}, `}${time(toMs - work.fromMs)}${more > 0 ? `, and ${count(more, "more line")}` : ""}`,
+    label: `${work.says}: from ${moment(work.fromMs)} to ${moment(toMs)}; ${endOfWork(work)}`,
+    heightPx: shown.length > 0 ? 46 : 28,
+    drawing: [
+      block(
+        view.axis,
+        {
+          fromMs: work.fromMs,
+          toMs,
+          look: failed ? "work failed" : "work",
+          hint: `${work.says}\n${endOfWork(work)}`,
+          text: work.of === "command" ? work.says : "",
+        },
+        4,
+        18,
+      ),
+      shown.map((line, index) => mark(view.axis, line, shown[index + 1]?.atMs ?? view.axis.toMs)),
+    ],
+  });
+}
+
+/** With as much of its text as there is room for before the next one. */
+function mark(axis: Axis, { atMs, text }: OutputLine, nextMs: number): Markup {
+  const letters = Math.floor((axis.at(Math.min(nextMs, axis.toMs)) - axis.at(atMs)) * lettersInPercent);
+  const shortened = text.length > letters ? `${text.slice(0, Math.max(0, letters - 1))}…` : text;
+  return html`<g class="output"><title>${moment(atMs)}: ${text}</title>${upright(axis, atMs, 24, 42, "line")}${
+    letters >= fewestLetters &&
+    html`<text class="faint" x="${percent(axis.at(atMs))}" dx="4" y="37">${shortened}</text>`
+  }</g>`;
+}
+
+/**
+ * The streams that have a lane, in their own order, and those of them whose requests are drawn: those that say
+ * something first.
+ */
+export function drawnStreams({ streams }: JudgedProbe): {
+  readonly shown: readonly JudgedStream[];
+  readonly withRequests: ReadonlySet<JudgedStream>;
+} {
+  const downMs = ({ outages }: JudgedStream): number => longestOutage(outages)?.lengthMs ?? 0;
+  const worstFirst = [...streams].sort((left, right) => downMs(right) - downMs(left));
+  const chosen = new Set(cut(worstFirst, most.streams).shown);
+  return {
+    shown: streams.filter((stream) => chosen.has(stream)),
+    withRequests: new Set(cut(worstFirst, most.requests).shown),
+  };
+}
+
+/** What a stream is called among those of its probe: `peer-1` of `members/peer-1`. */
+export function withoutPrefix(stream: string, probe: string): string {
+  return stream.startsWith(`${probe}/`) ? stream.slice(probe.length + 1) : stream;
 }

@@ -1,16 +1,15 @@
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
+import { measuredParts } from "../../runner/core/figures.ts";
 import { listed } from "../../runner/core/lists.ts";
 import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/index.ts";
 import { outcomeOfWork } from "../words/events.ts";
-import { measuredParts } from "../../runner/core/figures.ts";
 import { notBack, recoveryName } from "../words/recoveries.ts";
-import { exitMeaning, openFaults, reasonOf, recoverCommand, scoreText, tally } from "../words/verdicts.ts";
 import { middle, moment, nothing, utcOf } from "../words/times.ts";
-import { percent } from "./axis.ts";
+import { exitMeaning, openFaults, reasonOf, recoverCommand, scoreText, tally } from "../words/verdicts.ts";
 import { section } from "./document.ts";
-import { figures, html, name, type Content, type Markup } from "./markup.ts";
-import { cell, rowHead, tableHead } from "./tables.ts";
+import { percent } from "./lanes.ts";
+import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
 
 /** What must be read before anything else: that something may still be broken, and what to do. */
 export function alarm(run: JudgedRun): Markup | null {

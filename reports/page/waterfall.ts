@@ -1,18 +1,16 @@
-import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedRun, Recovery, RecoveryStep } from "../../runner/judging/index.ts";
-import { eventsOf } from "../words/events.ts";
+import { eventsOf, type RunEvent } from "../words/events.ts";
+import { criticalPath, recoveryName, recoveryTime, unseenWay } from "../words/recoveries.ts";
 import { because, cut } from "../words/sentences.ts";
-import { recoveryTime, criticalPath, recoveryName, unseenWay } from "../words/recoveries.ts";
-import { middle, moment, momentWithError, nothing, utc } from "../words/times.ts";
-import { anchorAt, percent, tickName, timeAxis, type Axis } from "./axis.ts";
-import { errorBar, upright } from "./lanes.ts";
-import { html, name, type Markup } from "./markup.ts";
-import { cell, rowHead, tableHead } from "./tables.ts";
-import { targetDetails, targetIds } from "./target-details.ts";
+import { clock, middle, moment, momentWithError, nothing, utc } from "../words/times.ts";
+import { timeLink } from "./browser/time.ts";
+import { eventRows } from "./facts.ts";
+import { anchorAt, errorBar, percent, tickName, timeAxis, upright, type Axis } from "./lanes.ts";
+import { andMore, cell, html, name, rowHead, tableHead, type Markup } from "./markup.ts";
 
-const most = { targets: 24, steps: 30 };
+const most = { targets: 24, steps: 30, events: 60 };
 
 /** One Gantt chart for each lost target, all on one scale, so that they can be compared by eye. */
 export function waterfalls(run: JudgedRun): Markup {
@@ -24,7 +22,7 @@ export function waterfalls(run: JudgedRun): Markup {
     (recovery, index) => html`<article id="${ids[index]}">${recoveryTable(run, recovery, ids[index]!, axis)}
 ${targetDetails(run, recovery, events)}</article>`,
   )}</div>
-${more > 0 && html`<p class="more">and ${count(more, "more target")}, in report.json</p>`}`;
+${andMore(more, "target")}`;
 }
 
 function sharedAxis(run: JudgedRun): Axis {
@@ -47,7 +45,7 @@ function recoveryTable(run: JudgedRun, recovery: Recovery, id: string, axis: Axi
 ${slowest !== null && html`<span class="critical">most of it: ${name(slowest)}</span>`}</caption>
 ${tableHead([["step"], [scale(axis), "chart"], ["at", "num"], ["took", "num"]])}
 <tbody role="rowgroup">${rows}</tbody>
-</table>${more > 0 && html`<p class="more">and ${count(more, "more step")}, in report.json</p>`}`;
+</table>${andMore(more, "step")}`;
 }
 
 function scale(axis: Axis): Markup {
@@ -96,4 +94,47 @@ function gantt(step: RecoveryStep, at: Bar, beforeMs: number | null, axis: Axis,
   )}
 <rect class="step${slowest && " slowest"}" x="${percent(Math.min(from, to))}" y="5" width="${percent(Math.abs(to - from))}" height="10"/>
 <g class="seen">${errorBar(axis, at, 10, 5)}</g></svg>`;
+}
+
+/** The part of an address that leads to a target: `target-peer-1`. The same name a second time gets a number. */
+export function targetIds(recoveries: readonly Recovery[]): string[] {
+  const taken = new Map<string, number>();
+  return recoveries.map(({ target }) => {
+    const id = `target-${target
+      .toLowerCase()
+      .replaceAll(/[^a-z0-9]+/g, "-")
+      .replaceAll(/^-|-$/g, "")
+      .slice(0, 60)}`;
+    const count = (taken.get(id) ?? 0) + 1;
+    taken.set(id, count);
+    return count === 1 ? id : `${id}-${count}`;
+  });
+}
+
+/**
+ * All that is known of how one target came back: both ends of each error bar, and what was seen of it.
+ *
+ * @param all the run's events
+ */
+function targetDetails(run: JudgedRun, recovery: Recovery, all: readonly RunEvent[]): Markup {
+  const { shown, more } = cut(recovery.steps, most.steps);
+  const called = recoveryName(recovery);
+  const own = all.filter(({ subjects }) =>
+    subjects.some((subject) => subject === recovery.target || subject === called || subject === recovery.node),
+  );
+  const events = cut(own, most.events);
+  return html`<details><summary>details of ${name(called)}</summary>
+<div class="scroll" tabindex="0" role="region" aria-label="steps of ${called}"><table class="plain" role="table">
+${tableHead([["step"], ["not before"], ["not after"], ["UTC, about"], ["took", "num"], ["seen by"]])}
+<tbody role="rowgroup">${shown.map(({ step, at, tookMs, source, note }) => {
+    const head =
+      at === null || !Number.isFinite(middle(at))
+        ? name(step)
+        : html`<a href="${timeLink(middle(at))}">${name(step)}</a>`;
+    return html`<tr role="row">${rowHead(head)}${cell(at === null ? nothing : moment(at.min), "num left")}${cell(at === null ? nothing : moment(at.max), "num left")}
+${cell(at === null ? nothing : clock(run, middle(at)), "num left")}${cell(tookMs === null ? nothing : time(tookMs), "num")}${cell(name([source, note].filter(Boolean).join(", ")))}</tr>`;
+  })}</tbody></table></div>
+${andMore(more, "step")}
+${events.shown.length > 0 && eventRows(run, events.shown, `events of ${called}`)}
+${andMore(events.more, "event")}</details>`;
 }

@@ -2,8 +2,7 @@ import type { ListedCampaign, ListedRun, Listing } from "../../runner/campaigns/
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";
-import { figures, html, name, type Markup } from "../page/markup.ts";
-import { cell, rowHead, tableHead } from "../page/tables.ts";
+import { cell, figures, html, name, rowHead, tableHead, type Markup } from "../page/markup.ts";
 import { sign } from "../page/verdict.ts";
 import { scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";

@@ -4,8 +4,7 @@ import type { Trend, TrendPoint, TrendSeries } from "../../runner/campaigns/inde
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";
-import { figures, html, name, type Markup } from "../page/markup.ts";
-import { cell, rowHead, tableHead } from "../page/tables.ts";
+import { cell, figures, html, name, rowHead, tableHead, type Markup } from "../page/markup.ts";
 import { sign } from "../page/verdict.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { trendChange, summedTime } from "../words/differences.ts";

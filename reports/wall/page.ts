@@ -1,4 +1,4 @@
-import { patterns } from "../page/hatchings.ts";
+import { patterns } from "../page/document.ts";
 import { html } from "../page/markup.ts";
 
 /** Nothing but the page's own script, style sheet and events; never within another page. */

@@ -1,4 +1,4 @@
-import { style as reportStyle } from "../page/style.ts";
+import { style as reportStyle } from "../page/document.ts";
 
 /** That of the report, and on it what a screen on a wall needs: read from three metres away. */
 export const wallStyle = `${reportStyle}

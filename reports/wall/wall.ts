@@ -1,7 +1,7 @@
 import { count } from "../../runner/core/counts.ts";
 import type { PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedRun, JudgedSlo } from "../../runner/judging/index.ts";
-import { axisOf } from "../page/axis.ts";
+import { axisOf } from "../page/lanes.ts";
 import { html, name, type Markup } from "../page/markup.ts";
 import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";

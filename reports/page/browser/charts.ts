@@ -1,8 +1,65 @@
 import { rounded } from "../../../runner/core/durations.ts";
-import type { Chart, Explorer } from "./explorer.ts";
-import { timeOfDay } from "./instants.ts";
-import { roundTicks } from "./ticks.ts";
-import { finest, spanMs, type Window } from "./window.ts";
+import {
+  finest,
+  holds,
+  instantNames,
+  readAll,
+  roundTicks,
+  spanMs,
+  timeOfDay,
+  type GroupReading,
+  type Readings,
+  type Window,
+} from "./time.ts";
+
+/** What the page shows of the run. All that people do changes this and then has it shown again. */
+export interface Explorer {
+  readonly charts: readonly Chart[];
+  readonly waterfalls: readonly Waterfall[];
+  readonly whole: Window;
+  readonly readings: Readings;
+  window: Window;
+  /** Where the crosshair is; null while there is none. */
+  atMs: number | null;
+}
+
+/** An element that the page is known to have. @throws Error when it hasn't */
+export function need<T extends Element = HTMLElement>(selector: string, within: ParentNode = document): T {
+  const found = within.querySelector<T>(selector);
+  if (!found) throw new Error(`the page has no ${selector}`);
+  return found;
+}
+
+/** An element with a class and a text, which is never read as HTML. */
+export function made(tag: string, look: string, text = ""): HTMLElement {
+  const element = document.createElement(tag);
+  element.className = look;
+  element.textContent = text;
+  return element;
+}
+
+/** One drawing of the time axis with all of its lanes, and what of it moves when it is magnified. */
+export interface Chart extends Window {
+  readonly element: HTMLElement;
+  /** The radio button that shows it; null when there is only one. */
+  readonly choice: HTMLInputElement | null;
+  /** The drawings of the lanes, each in a frame of its own that is moved and widened. */
+  readonly frames: readonly SVGElement[];
+  /** Its axes, with the ticks that came with the page. */
+  readonly axes: readonly { readonly drawing: SVGElement; readonly ticks: readonly Node[] }[];
+  readonly grid: SVGElement;
+  readonly gridTicks: readonly Node[];
+  readonly line: HTMLElement;
+  readonly selection: HTMLElement;
+}
+
+/** The way back of one target. Its time is the run's, so the crosshair of the charts stands in it, too. */
+export interface Waterfall extends Window {
+  readonly table: HTMLElement;
+  /** Above its steps, as wide as they are drawn. */
+  readonly scale: Element;
+  readonly line: HTMLElement;
+}
 
 export function svg(tag: string, attributes: Readonly<Record<string, string>>, text = ""): SVGElement {
   const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
@@ -142,4 +199,112 @@ export function keepLengthsInView({ frames }: Chart, window: Window, magnified: 
       text.setAttribute("transform", `translate(${begins - left})`);
     }
   }
+}
+
+/** Draws the crosshair, and names its instant and what every lane says there. */
+export function showCrosshair(explorer: Explorer): void {
+  const { atMs, charts, window, readings } = explorer;
+  for (const { line } of charts) line.hidden = true;
+  showInWaterfalls(explorer);
+  need("#readout").hidden = atMs === null;
+  if (atMs === null) return;
+  const [offset, utc] = instantNames(atMs, readings.zeroMs);
+  need("#readout-instant").textContent = offset;
+  need("#readout-utc").textContent = utc;
+  need("#readout-values").replaceChildren(...readAll(readings, atMs).map(readingRow));
+  if (holds(window, atMs)) placeLine(explorer, atMs, offset);
+}
+
+export function placeLine(explorer: Explorer, atMs: number, named: string): void {
+  const chart = shownChart(explorer);
+  const { left, width } = chartBox(chart);
+  const share = (atMs - explorer.window.fromMs) / spanMs(explorer.window);
+  chart.line.style.left = `${left - chart.element.getBoundingClientRect().left + share * width}px`;
+  chart.line.dataset["at"] = named;
+  chart.line.classList.toggle("late", share > 0.85);
+  chart.line.hidden = false;
+}
+
+export function readingRow({ group, said }: GroupReading): HTMLElement {
+  const row = made("div", "");
+  const values = made("dd", "");
+  for (const { text, lanes } of said) {
+    const value = made("span", /^(bad|unknown|none)\b/.test(text) ? "odd" : "");
+    if (lanes.length > 1 || lanes[0] !== group)
+      lanes.forEach((lane, index) => value.append(index === 0 ? "" : ", ", made("span", "lane-said", lane)));
+    value.append(value.hasChildNodes() ? ": " : "", made("b", "", text));
+    values.append(values.hasChildNodes() ? " · " : "", value);
+  }
+  row.append(made("dt", "", group), values);
+  return row;
+}
+
+/** The same for those who hear the page. Only when the crosshair is moved by keys: a pointer moves too often. */
+export function sayInstant({ atMs, readings }: Explorer): void {
+  if (atMs === null) return;
+  const said = readAll(readings, atMs).map(
+    ({ group, said: values }) => `${group} ${values.map(({ text }) => text).join(", ")}`,
+  );
+  need("#spoken").textContent = [instantNames(atMs, readings.zeroMs).filter(Boolean).join(", "), ...said].join(". ");
+}
+
+export function waterfallOf(table: HTMLElement): Waterfall {
+  const line = document.createElement("div");
+  line.className = "crosshair";
+  line.hidden = true;
+  table.after(line);
+  return {
+    table,
+    line,
+    scale: table.querySelector("thead svg")!,
+    fromMs: Number(table.dataset["from"]),
+    toMs: Number(table.dataset["to"]),
+  };
+}
+
+/**
+ * Draws the crosshair in those whose time holds its instant. All is measured before a line moves: the page is laid out
+ * once.
+ */
+export function showInWaterfalls({ waterfalls, atMs, readings }: Explorer): void {
+  const places = waterfalls.map((waterfall) =>
+    atMs === null || !holds(waterfall, atMs) ? null : placeIn(waterfall, atMs),
+  );
+  waterfalls.forEach(({ line }, index) => {
+    const place = places[index] ?? null;
+    line.hidden = place === null;
+    if (atMs === null || place === null) return;
+    line.style.left = `${place.left}px`;
+    line.style.top = `${place.top}px`;
+    line.style.height = `${place.height}px`;
+    line.dataset["at"] = instantNames(atMs, readings.zeroMs)[0];
+    line.classList.toggle("late", place.share > 0.6);
+  });
+}
+
+/** Where an instant is within the article around a waterfall, in pixels, and how far along the scale. */
+export function placeIn(
+  waterfall: Waterfall,
+  atMs: number,
+): { readonly left: number; readonly top: number; readonly height: number; readonly share: number } {
+  const { scale, table } = waterfall;
+  const [drawn, around, steps] = [scale, table.parentElement!, table.querySelector("tbody")!].map((element) =>
+    element.getBoundingClientRect(),
+  ) as [DOMRect, DOMRect, DOMRect];
+  const share = (atMs - waterfall.fromMs) / spanMs(waterfall);
+  return {
+    left: drawn.left - around.left + share * drawn.width,
+    top: steps.top - around.top,
+    height: steps.height,
+    share,
+  };
+}
+
+/** @param point puts the crosshair at an instant */
+export function listenToWaterfall({ table, scale, fromMs, toMs }: Waterfall, point: (atMs: number) => void): void {
+  table.addEventListener("pointermove", ({ clientX, pointerType }) => {
+    const { left, width } = scale.getBoundingClientRect();
+    const share = (clientX - left) / width;
+    if (pointerType === "mouse" && share >= 0 && share <= 1) point(fromMs + share * (toMs - fromMs));
+  });
 }

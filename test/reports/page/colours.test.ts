@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { style } from "../../../reports/page/style.ts";
+import { style } from "../../../reports/page/document.ts";
 
 /** What dichromats see, in linear light, after Machado, Oliveira and Fernandes (2009), for the severity of 1. */
 const visions = {

@@ -3,14 +3,23 @@ import { createHash } from "node:crypto";
 import { Script } from "node:vm";
 import fc from "fast-check";
 import html from "../../../reports/html.ts";
-import { instantNames, linkedTime, timeLink } from "../../../reports/page/browser/instants.ts";
-import { readAll, readAt } from "../../../reports/page/browser/readings.ts";
-import { isFound } from "../../../reports/page/browser/search.ts";
-import { roundTicks } from "../../../reports/page/browser/ticks.ts";
-import { closeUp, finest, fitted, following, spanMs, zoomed } from "../../../reports/page/browser/window.ts";
-import { readingsOf } from "../../../reports/page/readings.ts";
-import { script, scriptHash } from "../../../reports/page/script.ts";
-import { targetIds } from "../../../reports/page/target-details.ts";
+import {
+  closeUp,
+  finest,
+  fitted,
+  following,
+  instantNames,
+  isFound,
+  linkedTime,
+  readAll,
+  readAt,
+  roundTicks,
+  spanMs,
+  timeLink,
+  zoomed,
+} from "../../../reports/page/browser/time.ts";
+import { readingsOf, script, scriptHash } from "../../../reports/page/explore.ts";
+import { targetIds } from "../../../reports/page/waterfall.ts";
 import { cutEvents, eventKinds, eventsOf } from "../../../reports/words/events.ts";
 import { anyRun } from "../any-run.ts";
 import { abortedRun, heldRun, requestsRun, sampleRuns } from "../sample-runs.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
-import { readingsOf } from "../../../reports/page/readings.ts";
+import { readingsOf } from "../../../reports/page/explore.ts";
 import { time } from "../../../runner/core/durations.ts";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
 import { seeded } from "../../../runner/core/rng.ts";

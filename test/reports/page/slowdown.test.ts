@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { slowdowns } from "../../../reports/page/slowdown.ts";
+import { slowdowns } from "../../../reports/page/latency.ts";
 
 describe("how much slower each second was", () => {
   const second = (atMs: number, p50: number) => ({ atMs, p50, p99: 2 * p50, max: 3 * p50 });
