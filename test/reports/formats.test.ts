@@ -9,15 +9,8 @@ import { abortedRun, brokenRun, heldRun, requestsRun, sampleRuns, unfinishedRun 
 const formats = await loadFormats();
 const render = (format: string, run: JudgedRun, style?: Style): string => formats[format]!.render(run, style);
 
-/**
- * Large formats have a golden file only for the samples that show the most; for the others, the facts below are enough.
- */
-const goldenOnlyFor: Readonly<Record<string, readonly string[]>> = {
-  html: ["node-loss", "requests"],
-  openmetrics: ["node-loss", "requests"],
-  csv: ["node-loss"],
-  json: [],
-};
+/** A small report of each format for people and CI, to read whole. The others are checked by their facts. */
+const golden = { text: ["held", "aborted", "requests"], markdown: ["aborted", "requests"], junit: ["aborted"] };
 
 describe("reports of the sample runs", () => {
   for (const [name, run] of Object.entries(sampleRuns)) {
@@ -39,13 +32,39 @@ describe("reports of the sample runs", () => {
     });
   }
 
-  for (const [format, { extension }] of Object.entries(formats)) {
-    for (const [name, run] of Object.entries(sampleRuns).filter(
-      ([one]) => goldenOnlyFor[format]?.includes(one) ?? true,
-    )) {
+  for (const [name, run] of Object.entries(sampleRuns)) {
+    it(`have the verdict and a row for each SLO, fault and recovery, as text and Markdown: ${name}`, () => {
+      for (const format of ["text", "markdown"]) {
+        const lines = render(format, run).replaceAll("\\", "").split("\n");
+        const rows = [
+          [run.verdict.value.toUpperCase()],
+          ...run.slos.map((slo) => [` ${slo.verdict} `, slo.name, slo.measured, slo.margin]),
+          ...run.faults.map(({ id, kind }) => [id, kind]),
+          ...run.waterfall.map(({ target }) => [target]),
+        ];
+        assert.deepEqual(
+          rows.filter((facts) => !lines.some((line) => facts.every((fact) => line.includes(fact)))),
+          [],
+          format,
+        );
+      }
+    });
+
+    it(`pass in JUnit only what held: ${name}`, () => {
+      const cases = [...render("junit", run).matchAll(/<testcase [^>]*>(?:\s*<(failure|error) )?/g)].map(
+        ([, kind]) => kind,
+      );
+      const kinds = { held: undefined, broken: "failure", inconclusive: "error" };
+      const endedEarly = run.run.outcome === "finished" ? [] : ["error"];
+      assert.deepEqual(cases, [...run.slos.map(({ verdict }) => kinds[verdict]), ...endedEarly]);
+    });
+  }
+
+  for (const [format, names] of Object.entries(golden)) {
+    for (const name of names) {
       it(`are as before: ${name} as ${format} (UPDATE_GOLDEN=1 writes them anew)`, async () => {
-        const file = new URL(`./golden/${name}.${extension ?? "txt"}`, import.meta.url);
-        const text = render(format, run);
+        const file = new URL(`./golden/${name}.${formats[format]!.extension ?? "txt"}`, import.meta.url);
+        const text = render(format, sampleRuns[name]!);
         if (process.env["UPDATE_GOLDEN"] === "1") await writeFile(file, text);
         assert.equal(text, await readFile(file, "utf8"));
       });

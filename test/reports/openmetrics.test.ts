@@ -66,6 +66,63 @@ describe("the OpenMetrics report", () => {
     );
   });
 
+  it("keeps the names and labels that dashboards are built on", () => {
+    const series = read(openmetrics.render(sampleRuns["node-loss"]!)).map(({ name, labels }) =>
+      `${name.replace("firedrill_", "")} ${Object.keys(labels)
+        .filter((key) => key !== "nth")
+        .slice(2)
+        .join()}`.trim(),
+    );
+    assert.deepEqual(
+      [...new Set(series)],
+      [
+        "run_info run,seed,version,outcome",
+        "run_verdict verdict",
+        "run_exit_code",
+        "run_score_ratio",
+        "run_start_timestamp_seconds",
+        "run_end_timestamp_seconds",
+        "run_duration_seconds",
+        "slo_verdict slo,probe,form,verdict",
+        "slo_margin_ratio slo,probe,form",
+        "slo_time_seconds slo,probe,form,of",
+        "slo_time_min_seconds slo,probe,form,of",
+        "slo_time_max_seconds slo,probe,form,of",
+        "fault_targets fault,kind",
+        "fault_open fault,kind",
+        "recovery_complete target,zone,fault",
+        "recovery_min_seconds target,zone,fault",
+        "recovery_max_seconds target,zone,fault",
+        "recovery_step_seconds target,zone,fault,step",
+        "probe_answers probe,stream,kind,value",
+        "probe_outages probe,stream,kind",
+        "probe_longest_outage_seconds probe,stream,kind",
+      ],
+    );
+  });
+
+  it("has the figures of the run, its probes and its recoveries", () => {
+    const samples = read(openmetrics.render(sampleRuns["node-loss"]!));
+    const figures: [name: string, labels: Record<string, string>, value: number][] = [
+      ["run_score_ratio", {}, 0.7],
+      ["run_start_timestamp_seconds", {}, 1795763408.172],
+      ["run_end_timestamp_seconds", {}, 1795763427.755],
+      ["run_duration_seconds", {}, 19.583173],
+      ["fault_targets", { fault: "node", kind: "node-loss" }, 3],
+      ["recovery_min_seconds", { target: "worker", zone: "eu-west-1a", fault: "node" }, 3.686876],
+      ["recovery_max_seconds", { target: "worker", zone: "eu-west-1a", fault: "node" }, 7.66004],
+      [
+        "recovery_step_seconds",
+        { target: "worker", zone: "eu-west-1a", fault: "node", step: "instance gone" },
+        0.6300535,
+      ],
+      ["probe_answers", { probe: "api", stream: "api/read", kind: "kube-api", value: "good" }, 57],
+      ["probe_outages", { probe: "pods", stream: "pods", kind: "pods-ready" }, 1],
+      ["probe_longest_outage_seconds", { probe: "pods", stream: "pods", kind: "pods-ready" }, 10.10107625],
+    ];
+    for (const [name, labels, value] of figures) assert.deepEqual(valuesOf(samples, name, labels), [value], name);
+  });
+
   it("has the verdict as a state: one for what it is, nought for the others", () => {
     const samples = read(openmetrics.render(brokenRun));
     assert.deepEqual(valuesOf(samples, "run_verdict", { verdict: "broken" }), [1]);

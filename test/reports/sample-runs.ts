@@ -18,7 +18,6 @@ const nodeLossRun = judge(
   { observations: true },
 );
 
-/** By the name of their golden files. */
 export const sampleRuns: Readonly<Record<string, JudgedRun>> = {
   held: heldRun,
   broken: brokenRun,
