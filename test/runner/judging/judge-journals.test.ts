@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import fc from "fast-check";
+import { parse, stringify } from "yaml";
 import type { Entry } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 
+/** Journals of real runs. Some keep only the probes that their case is about; no recorded value was changed. */
 const folder = new URL("../../journals/", import.meta.url);
 const names = readdirSync(folder)
   .filter((file) => file.endsWith(".ndjson"))
@@ -17,37 +19,69 @@ function entriesOf(name: string): Entry[] {
   return lines.map((line) => JSON.parse(line) as Entry);
 }
 
-/** What the judge makes of a journal, without what it only passes on. */
-function findings(run: JudgedRun): string {
-  const { verdict, slos, faults, waterfall, leader, phases, notes, probes, lives } = run;
-  const streams = probes
-    .flatMap((probe) => probe.streams)
-    .map(({ name, good, bad, unknown, outages, reasons }) => ({ name, good, bad, unknown, outages, reasons }));
-  const shown = {
-    verdict,
-    slos: slos.map(({ slo: _, ...rest }) => rest),
-    faults: faults.map(({ targets, ...rest }) => ({ ...rest, targets: targets.map(({ name }) => name) })),
-    waterfall,
-    leader,
-    phases,
-    lives: lives.map(({ name, zone, segments }) => ({ name, zone, states: segments.map(({ state }) => state) })),
-    streams,
-    notes,
-  };
-  const rounded = (_: string, value: unknown): unknown => {
-    if (value === Number.POSITIVE_INFINITY) return "infinite";
-    return typeof value === "number" ? Math.round(value * 1_000) / 1_000 : value;
-  };
-  return `${JSON.stringify(shown, rounded, 2)}\n`;
+/** The verdicts and figures of a run, key by key. Times are in whole milliseconds; `1..2` is an error bar. */
+function figures({
+  verdict,
+  slos,
+  faults,
+  waterfall,
+  leader,
+  phases,
+  probes,
+  lives,
+  notes,
+}: JudgedRun): Record<string, string> {
+  const bar = (one: { min: number; max: number } | null): string =>
+    one ? `${Math.round(one.min)}..${Math.round(one.max)}` : "not seen";
+  const rows: unknown[][] = [
+    ["verdict", verdict.value, `exit ${verdict.exitCode}`, verdict.basis.code],
+    ["summary", verdict.summary],
+    ["phases", ...phases.map(({ phase, fromMs }) => `${phase} ${Math.round(fromMs)}`)],
+    ["leader", ...leader.map((one) => `${one.leader} in term ${one.term} from ${Math.round(one.fromMs)}`)],
+    ["notes", ...notes.map(({ text }) => text)],
+    ...slos.map((slo) => [
+      `SLO ${slo.name}`,
+      slo.verdict,
+      slo.basis.code,
+      slo.measured,
+      `used ${slo.used?.toFixed(3) ?? "unknown"}`,
+      ...(slo.times ?? []).map(({ length }) => bar(length)),
+    ]),
+    ...faults.map(({ id, injectedMs, open, targets }) => [
+      `fault ${id}`,
+      injectedMs?.toFixed(),
+      open ? "open" : "closed",
+      ...targets.map(({ name }) => name),
+    ]),
+    ...waterfall.map(({ target, steps, whole, slowest }) => [
+      `recovery ${target}`,
+      bar(whole),
+      `slowest ${slowest}`,
+      ...steps.map(({ step, at }) => `${step} ${bar(at)}`),
+    ]),
+    ...probes
+      .flatMap(({ streams }) => streams)
+      .map(({ name, good, bad, unknown, outages }) => [
+        `stream ${name}`,
+        `${good} good`,
+        `${bad} bad`,
+        `${unknown} unknown`,
+        ...outages.map(({ start, end }) => `outage ${bar(start)} to ${bar(end)}`),
+      ]),
+    ...lives
+      .filter(({ segments }) => segments.length > 1)
+      .map(({ name, zone, segments }) => [`life ${name} ${zone}`, ...segments.map(({ state }) => state)]),
+  ];
+  return Object.fromEntries(rows.map(([key, ...values]) => [String(key), values.join(", ")]));
 }
 
 describe("a saved journal", () => {
   for (const name of names) {
     it(`is judged as before: ${name} (UPDATE_GOLDEN=1 writes it anew)`, () => {
-      const file = new URL(`${name}.judged.json`, folder);
-      const found = findings(judge(entriesOf(name)));
-      if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, found);
-      assert.equal(found, readFileSync(file, "utf8"));
+      const file = new URL(`${name}.judged.yaml`, folder);
+      const found = figures(judge(entriesOf(name)));
+      if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, stringify(found, { lineWidth: 120 }));
+      assert.deepEqual(found, parse(readFileSync(file, "utf8")));
     });
 
     it(`is judged the same when some of its lines stand there twice: ${name}`, () => {
@@ -62,7 +96,7 @@ describe("a saved journal", () => {
             const notes = twice.notes.filter(
               ({ text }) => !/^the journal has \d+ entr(y|ies) twice: each counts once$/.test(text),
             );
-            assert.equal(findings({ ...twice, notes }), findings(once));
+            assert.deepEqual(figures({ ...twice, notes }), figures(once));
             assert.equal(notes.length, twice.notes.length - (from < entries.length ? 1 : 0));
           },
         ),

@@ -1,0 +1,8 @@
+verdict: inconclusive, exit 4, ended-early
+summary: "The run failed: fault member: select { follower: true, pick: 1 } matches no etcd member on a running instance;
+  see what is there with: firedrill plan."
+phases: baseline 1331, inject 5872, done 8757
+leader: ""
+notes: "firedrill itself stalled and could not observe: 27 times, 3.07 s at the longest, 6.44 s in all"
+SLO quorum is never lost: inconclusive, no-fault, nothing, used unknown
+stream quorum: 28 good, 1 bad, 0 unknown, outage 6503..8579 to 6503..8665
