@@ -6,14 +6,12 @@
 //   npm run simulate -- --seed 4711 --keep 'what it shows'    keeps that as a test
 //   npm run simulate -- --mutants    which seed and which kept life show each mistake of test/simulation/mutants.ts, for docs/simulation.md
 //   npm run simulate -- --mutants watchdog    only those with this in their name
-import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 import { loadKinds } from "../runner/kinds/kinds.ts";
 import { drawLife } from "../test/simulation/draw-life.ts";
-import { foundFolder, foundLives } from "../test/simulation/found.ts";
+import { foundLives, keepLife } from "../test/simulation/found.ts";
 import { violationsOf, type Violation } from "../test/simulation/invariants.ts";
 import type { DrawnLife } from "../test/simulation/life.ts";
 import { live } from "../test/simulation/live.ts";
@@ -104,8 +102,8 @@ async function tellOne(one: number): Promise<boolean> {
     ].join("\n"),
   );
   if (keep !== undefined) {
-    writeFileSync(join(foundFolder, `${one}.json`), `${JSON.stringify({ shows: keep, life }, null, 2)}\n`);
-    console.log(`kept as test/simulation/found/${one}.json`);
+    keepLife({ shows: keep, life });
+    console.log("kept in test/simulation/found.yaml");
   }
   return !first;
 }
