@@ -10,7 +10,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
-import { build, type BuildOptions, type Plugin } from "esbuild";
+import { build, transform, type BuildOptions, type Plugin } from "esbuild";
 import { declarations } from "./build/declarations.ts";
 import { licences, packagesIn } from "./build/made-of.ts";
 import { oneFile } from "./build/one-file.ts";
@@ -78,8 +78,9 @@ const joining = {
   metafile: true,
 } satisfies BuildOptions;
 
+const withoutSpace = { minifyWhitespace: true, lineLimit: 200 };
 /** The quick commands are second copies of code that the package already has in readable form. */
-const compact = { ...joining, minifyWhitespace: true, lineLimit: 200 } satisfies BuildOptions;
+const compact = { ...joining, ...withoutSpace } satisfies BuildOptions;
 
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
 const plugins = [onlyWhatIsUsed, ownPlaces(root), packages(root)];
@@ -95,8 +96,14 @@ const write = (place: string, text: string): void => {
   mkdirSync(dirname(join(dist, place)), { recursive: true });
   writeFileSync(join(dist, place), text);
 };
-for (const { path, text } of [check, validate, together].flatMap(({ outputFiles }) => outputFiles))
-  write(relative(dist, path), placed(text, relative(dist, path)));
+for (const { outputFiles, metafile } of [check, validate, together])
+  for (const { path, text } of outputFiles) {
+    // Our own code stays readable; files of nothing but other packages are a quarter smaller without white space.
+    const inputs = Object.keys(metafile.outputs[relative(root, path)]!.inputs);
+    const isOurs = inputs.length === 0 || inputs.some((input) => /^(cli|lab|reports|runner|scenarios)\//.test(input));
+    const { code } = isOurs ? { code: text } : await transform(text, withoutSpace);
+    write(relative(dist, path), placed(code, relative(dist, path)));
+  }
 for (const { path, text } of pages.outputFiles)
   write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
 // npm makes the command executable when it links it, not when an existing link gets a new build.
@@ -121,12 +128,7 @@ try {
   // The compiler writes declarations for the whole library: unnameable types only matter if they are visible to users.
   const wrong = stdout.split("\n").filter((line) => seen.has(line.replace(/\.ts\(.*/, ".d.ts")));
   if (wrong.length > 0) throw new Error(`types that the package would lack:\n${wrong.join("\n")}`);
-  // The types of schemas are nested so deeply that half of their text is indentation.
-  for (const [place, text] of seen)
-    write(
-      place,
-      text.replaceAll(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)),
-    );
+  for (const [place, text] of seen) write(place, text);
 } finally {
   rmSync(types, { recursive: true });
 }

@@ -5,6 +5,9 @@ import type { Plugin } from "esbuild";
 /** A placeholder for the path from a bundled file up to the bundle's root. */
 const up = "<up>/";
 
+/** Code for the URL of a file below the bundle's root, wherever that code ends up. */
+export const urlOf = (place: string): string => `new URL(${JSON.stringify(up + place)}, import.meta.url).href`;
+
 /** A bundled source that asks for its own location gets the one that it would have unbundled. */
 export const ownPlaces = (root: string): Plugin => ({
   name: "own-places",
@@ -14,10 +17,11 @@ export const ownPlaces = (root: string): Plugin => ({
       if (/^\.\.|^node_modules\//.test(place)) return null;
       const text = readFileSync(path, "utf8");
       if (!text.includes("import.meta.")) return null;
-      const url = `new URL(${JSON.stringify(up + place)}, import.meta.url).href`;
       const folder = `(import.meta.dirname + ${JSON.stringify(`/${up}${dirname(place)}`)})`;
       return {
-        contents: joinedRequire(text).replaceAll("import.meta.url", url).replaceAll("import.meta.dirname", folder),
+        contents: joinedRequire(text)
+          .replaceAll("import.meta.url", urlOf(place))
+          .replaceAll("import.meta.dirname", folder),
         loader: path.endsWith(".ts") ? "ts" : "js",
       };
     });

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import type { OnLoadResult, Plugin } from "esbuild";
 import protobuf from "protobufjs";
 import { led } from "../../runner/platform/kubernetes/library.ts";
+import { patch } from "./patch.ts";
 
 const clients = "runner/platform";
 const isBuiltIn = new Set(builtinModules);
@@ -73,12 +74,12 @@ export const packages = (root: string): Plugin => ({
       const names = new Map(
         [...text.matchAll(/^const (\w+) = (".*");$/gm)].map(([, name = "", value = ""]) => [name, value]),
       );
-      const contents = text.replaceAll(/\[(\w+)\](?=:)/g, (key, name: string) => names.get(name) ?? key);
+      const contents = patch(path, text, /\[(\w+)\](?=:)/g, (key, name) => names.get(name) ?? key);
       // Load balancers have a class for each of their errors, which are most of that client. Without one, an error has
       // the code as its name.
       return {
         contents: path.includes("/client-elastic-load-balancing-v2/")
-          ? contents.replaceAll(/^n0_registry\.registerError\(.+\);$/gm, "")
+          ? patch(path, contents, /^n0_registry\.registerError\(.+\);$/gm, "")
           : contents,
       };
     });
@@ -103,7 +104,8 @@ export const packages = (root: string): Plugin => ({
     onLoad({ filter: /\/etcd3\/lib\/connection-pool\.js$/ }, ({ path }) => {
       const messages = etcdMessages(join(dirname(path), "../proto/rpc.proto"));
       return {
-        contents: replaced(
+        contents: patch(
+          path,
           readFileSync(path, "utf8"),
           "loadSync)(`${__dirname}/../proto/rpc.proto`",
           `fromJSON)(${JSON.stringify(messages)}`,
@@ -116,10 +118,4 @@ export const packages = (root: string): Plugin => ({
 /** The messages of etcd as `@grpc/proto-loader` would read them, in a form that it takes without parsing. */
 export function etcdMessages(file: string): protobuf.INamespace {
   return new protobuf.Root().loadSync(file, { keepCase: true }).toJSON();
-}
-
-/** @throws when a new version of the patched package no longer contains the text */
-function replaced(text: string, from: string, to: string): string {
-  if (!text.includes(from)) throw new Error(`the text ${from} was not found: check what replaced it`);
-  return text.replace(from, () => to);
 }
