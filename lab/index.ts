@@ -3,6 +3,7 @@
  * etcd on machines made of Linux namespaces under an emulated AWS, in a world of its own.
  */
 import { join } from "node:path";
+import type { LabDescription } from "./description.ts";
 import { askLab, streamLab } from "./host/control-client.ts";
 import { writeEnvironmentFile } from "./host/environment-file.ts";
 import { entrance, type Entrance } from "./host/exec.ts";
@@ -11,6 +12,7 @@ import type { LabEntry } from "./host/lab-entry.ts";
 import { findLab, labFolder, listLabs, requireLab } from "./host/registry.ts";
 import { endLab, makeLab, type LabUpOptions, type RunningLab } from "./host/up.ts";
 import type { SabotageState } from "./sabotage.ts";
+import type { WorldConfig } from "./world/config.ts";
 import type { Healing } from "./world/heal.ts";
 import type { LabStatus } from "./world/status.ts";
 
@@ -28,6 +30,11 @@ export type { Entrance, Footprint, Healing, LabEntry, LabStatus, LabUpOptions, R
 export function labForCaller(options: Partial<LabUpOptions>): Promise<RunningLab> {
   const name = options.name ?? `own-${process.pid}`;
   return makeLab({ name, environmentFile: join(labFolder(name), "environment.yaml"), ...options });
+}
+
+/** What a new lab would contain, without starting one. */
+export async function describeLab(parts: Pick<WorldConfig, "kubernetes" | "specimen" | "events">): Promise<LabDescription> {
+  return (await import("./description.ts")).describe(parts);
 }
 
 /**

@@ -35,7 +35,6 @@ import { canRun } from "../drills/drills-for.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { expectationsFor } from "../run/expected.ts";
 import { howToGrant, orSayHowToGrant } from "../permissions/granting.ts";
-import { inOwnLab, labFor } from "../platform/own-lab.ts";
 import { ownPlace } from "../platform/own-place.ts";
 import { mask } from "../terminal/secrets.ts";
 import { terminalColumns } from "../terminal/terminal-columns.ts";
@@ -64,7 +63,7 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
   const kinds = await loadKinds();
   const { scenario } = await chooseDrill(name, kinds, options);
   const chosen = await chooseEnvironment(options);
-  if (!chosen) return inOwnLab({ quiet: options.json === true, ...labFor(scenario, kinds) });
+  if (!chosen) return planForLab(scenario, kinds, options);
   const { environment, file } = chosen;
 
   const seed = options.seed ?? randomSeed();
@@ -90,7 +89,7 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
     environment,
     rights,
   );
-  const { plan, planHash: hash } = prepared;
+  const hash = prepared.planHash;
   const leftHere = (await leftRuns(options.out, environment)).map(howToRecover);
   const refusals = [
     ...(lock.onHold === undefined ? [] : [lock.onHold]),
@@ -118,7 +117,7 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
   const next = `plan           ${hash}: to run this and nothing else, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
   process.stdout.write(
     options.json
-      ? `${JSON.stringify({ drill: scenario.name, environment: environment.name, seed, hash, plan, expects: prepared.expects, untried: prepared.untried, refusals, warnings: warningsOf({ ...prepared, warnings }), powers, ...(bounds && { bounds }) }, null, 2)}\n`
+      ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)
       : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}${bounds ? boundsText(bounds, file) : ""}`,
   );
   for (const reason of refusals) process.stderr.write(`refused: ${visibleLines(reason)}\n`);
@@ -129,6 +128,34 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
     : await whatFitsInstead(scenario, environment, kinds, here.platform);
   if (instead !== undefined) process.stderr.write(`${visibleLines(instead)}\n`);
   return refusals.length === 0 ? exitCodes.held : exitCodes.refused;
+}
+
+/** Without an environment, the plan is made for the description of the lab that `firedrill run` would start. */
+async function planForLab(scenario: Scenario, kinds: Kinds, options: PlanOptions): Promise<number> {
+  const seed = options.seed ?? randomSeed();
+  const { environment, prepared: seen } = await (await import("./described-lab.ts")).prepareForLab(scenario, kinds, seed);
+  const expects = await expectationsFor({ scenario, environment, kinds, out: options.out })(seen);
+  const prepared = { ...seen, expects, powers: powersFor(scenario, kinds, environment), asks: askedServices(scenario, kinds, seen) };
+  const columns = terminalColumns(process.stdout);
+  const next = factLines("next", "nothing was started; firedrill run starts a lab, and --env plans for your own platform", columns);
+  process.stdout.write(
+    options.json
+      ? planJson(scenario, environment, prepared, seed)
+      : `${planText(scenario, environment, prepared, { seed, columns })}${next.join("\n")}\n`,
+  );
+  for (const reason of prepared.refusals) process.stderr.write(`refused: ${visibleLines(reason)}\n`);
+  return prepared.refusals.length === 0 ? exitCodes.held : exitCodes.refused;
+}
+
+function planJson(
+  { name: drill }: Scenario,
+  environment: Environment,
+  prepared: Prepared & { readonly powers: readonly string[]; readonly bounds?: object | undefined },
+  seed: number,
+): string {
+  const { planHash: hash, plan, expects, untried, refusals, powers, bounds } = prepared;
+  const warnings = warningsOf(prepared);
+  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, expects, untried, refusals, warnings, powers, bounds }, null, 2)}\n`;
 }
 
 /** What else the rights that a drill needs would allow. */

@@ -7,6 +7,7 @@ import { createCallLog, type Call } from "./calls.ts";
 import type { Cloud } from "./cloud.ts";
 import { createTrail } from "./cloudtrail/trail.ts";
 import { machineExited } from "./ec2/lifecycle.ts";
+import { beginAttach } from "./ec2/attachments.ts";
 import { networkFollows } from "./ec2/enforcement.ts";
 import type { PolicyDocument } from "./iam/policy.ts";
 import { createNetwork, type PeerVpc } from "./ec2/vpc.ts";
@@ -101,6 +102,8 @@ export interface Aws {
   handle(request: IncomingMessage, response: ServerResponse): void;
   /** Makes a volume; resolves with its id when it is available. */
   createVolume(volume: PlatformVolume): Promise<string>;
+  /** Attaches a volume, as a machine does when it boots. */
+  attachVolume(volumeId: string, instanceId: string, device: string): void;
   /** Makes a security group; resolves with its id. */
   createSecurityGroup(group: PlatformSecurityGroup): Promise<string>;
   /** Makes a group and its launch template. */
@@ -191,6 +194,8 @@ export function createAws(options: AwsOptions): Aws {
   return {
     handle: createHandler(cloud, calls, createTrail(cloud, options.trailFile), replica),
     createVolume: (volume) => createPlatformVolume(cloud, volume),
+    attachVolume: (volumeId, instanceId, device) =>
+      void beginAttach(cloud, cloud.state.volumes.get(volumeId)!, cloud.state.instances.get(instanceId)!, device, false),
     createSecurityGroup: (group) => createPlatformSecurityGroup(cloud, group),
     createGroup: (group) => createPlatformGroup(cloud, group),
     createBalancer: (balancer) => createPlatformBalancer(cloud, balancer),

@@ -19,7 +19,31 @@ import type { LabEntry } from "./lab-entry.ts";
 export function writeEnvironmentFile(path: string, status: LabStatus, lab: ProcessRef): string {
   // While the platform can't report its identity, keep the previous one.
   const before = beforeOf(path, lab);
-  const environment = {
+  const environment = environmentOf(status, lab, before);
+  const text = `# The platform of a firedrill lab. "firedrill lab up" overwrites this file each time: to change something, copy it, and pass the copy with --env.\n${stringify(environment)}`;
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(`${path}.new`, text);
+    renameSync(`${path}.new`, path);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new LabError(
+      "taken",
+      `the environment file can't be written: ${reason}; change to a folder that you can write to`,
+    );
+  }
+  return path;
+}
+
+/** The parts of a lab's status that go into its environment file. */
+interface Reached extends Pick<LabStatus, "name" | "clusterId" | "sshConfig"> {
+  readonly etcd: { readonly auth: boolean };
+  readonly kubernetes: Pick<NonNullable<LabStatus["kubernetes"]>, "kubeconfig" | "context" | "clusterUid" | "auditLog" | "specimen" | "events"> | null;
+}
+
+/** The content of a lab's environment file. */
+export function environmentOf(status: Reached, lab: ProcessRef, before?: Written): object {
+  return {
     name: status.name === "lab" ? "lab" : `lab-${status.name}`,
     aws: { region, accountId, endpoint: awsEndpoint, credentials },
     etcd: {
@@ -41,23 +65,10 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
     ...(status.kubernetes?.events ? { events: eventsPart } : {}),
     enter: { pid: lab.pid, startTime: lab.startTime },
   };
-  const text = `# The platform of a firedrill lab. "firedrill lab up" overwrites this file each time: to change something, copy it, and pass the copy with --env.\n${stringify(environment)}`;
-  try {
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(`${path}.new`, text);
-    renameSync(`${path}.new`, path);
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new LabError(
-      "taken",
-      `the environment file can't be written: ${reason}; change to a folder that you can write to`,
-    );
-  }
-  return path;
 }
 
 const kubernetesPart = (
-  { kubeconfig, context, clusterUid, auditLog }: NonNullable<LabStatus["kubernetes"]>,
+  { kubeconfig, context, clusterUid, auditLog }: NonNullable<Reached["kubernetes"]>,
   before: string | undefined,
 ) => {
   const known = clusterUid ?? before;

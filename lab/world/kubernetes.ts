@@ -55,6 +55,28 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
     isReady: (address) => isReady(address, secrets),
     relay: createApiProxy(secrets, lab.sabotage),
   });
+  await buildNodes(aws, lab.config.specimen, {
+    master: kubernetesMasterUserData(lab.timing, assets),
+    worker: kubernetesWorkerUserData(lab.timing, cgroupName(lab.config.name, ownProcess(lab.config))),
+  });
+  const connection = { server: apiUrl, token: secrets.tokens.admin, ca: secrets.ca, userAgent: "firedrill-lab" };
+  const client = createClient(connection);
+  if (lab.config.specimen) await buildEdge(aws, client, lab.log);
+  if (lab.config.events) followBrokers(client, lab.zone);
+  return {
+    client,
+    impatientClient: createClient({ ...connection, timeoutMs: impatientMs }),
+    specimens: lab.config.specimen ? [...specimens, ...specimenWith(lab.config.events)] : specimens,
+    specimenSabotage: lab.config.specimen
+      ? followSpecimenSabotage(lab.sabotage, client, lab.log, lab.config.events)
+      : undefined,
+    areFinalizersApplied: followStuckTerminating(lab.sabotage, client, lab.log),
+    masters: () => balancer.healthy(),
+  };
+}
+
+/** Makes the groups of masters and workers, and the specimen's vault. */
+export async function buildNodes(aws: Aws, hasSpecimen: boolean, userData: { master: string; worker: string }): Promise<void> {
   const tcp = { from: 0, to: 65_535 };
   const masters = await aws.createSecurityGroup({
     name: masterGroup,
@@ -73,7 +95,7 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
     name: masterGroup,
     zones: everywhere,
     size: masterCount,
-    userData: kubernetesMasterUserData(lab.timing, assets),
+    userData: userData.master,
     tags: { environment: environmentTag, role: "master.k8s" },
     instanceType: masterType,
     securityGroupIds: [masters],
@@ -82,26 +104,12 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
     name: workerGroup,
     zones: everywhere,
     size: workerCount,
-    userData: kubernetesWorkerUserData(lab.timing, cgroupName(lab.config.name, ownProcess(lab.config))),
+    userData: userData.worker,
     tags: { environment: environmentTag, role: "worker.k8s" },
     instanceType: workerType,
     securityGroupIds: [workers],
   });
-  if (lab.config.specimen) await buildVault(aws, masters);
-  const connection = { server: apiUrl, token: secrets.tokens.admin, ca: secrets.ca, userAgent: "firedrill-lab" };
-  const client = createClient(connection);
-  if (lab.config.specimen) await buildEdge(aws, client, lab.log);
-  if (lab.config.events) followBrokers(client, lab.zone);
-  return {
-    client,
-    impatientClient: createClient({ ...connection, timeoutMs: impatientMs }),
-    specimens: lab.config.specimen ? [...specimens, ...specimenWith(lab.config.events)] : specimens,
-    specimenSabotage: lab.config.specimen
-      ? followSpecimenSabotage(lab.sabotage, client, lab.log, lab.config.events)
-      : undefined,
-    areFinalizersApplied: followStuckTerminating(lab.sabotage, client, lab.log),
-    masters: () => balancer.healthy(),
-  };
+  if (hasSpecimen) await buildVault(aws, masters);
 }
 
 function isReady(address: string, { ca, tokens }: ClusterSecrets): Promise<boolean> {

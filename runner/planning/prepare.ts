@@ -101,6 +101,8 @@ export async function prepare(input: {
   unverified?: readonly UnverifiedLink[];
   /** `later` where the plan is only shown. */
   approval?: GivenApproval | "later" | undefined;
+  /** For a platform that is only described: it is not discovered, and neither probes nor etcd are tried. */
+  described?: Pick<Prepared, "identity" | "inventory">;
 }): Promise<Prepared> {
   const { scenario, world, kinds, seed, clock, allowProtected, approval, unverified = [] } = input;
   requireWalls(scenario, world.environment);
@@ -108,7 +110,7 @@ export async function prepare(input: {
     kubernetes: needsOf(scenario, kinds).kubernetes || mayStandIn(world.ownPlace, world.environment),
     namespaces: namespacesHit(scenario, kinds, world.environment),
   };
-  const { identity, inventory } = await discoverPatiently(world, clock, needs);
+  const { identity, inventory } = input.described ?? (await discoverPatiently(world, clock, needs));
   const plan = await patiently(world, clock, () => makePlan({ ...input, inventory }), { deadlineMs: planDeadlineMs });
   const planHash = fingerprint({ scenario, environment: world.environment, identity, plan, seed });
   const absent = absentFrom(world.environment, rightsOf([scenario], kinds, { environment: world.environment })).map(
@@ -120,8 +122,8 @@ export async function prepare(input: {
     async () => (await input.shortcomings?.(instancesByAction(plan, inventory, kinds))) ?? { says: [], deniedBy: [] },
   );
   // Until that is fixed, probes have nothing to look at, or no permission to.
-  if (absent.length + lacks.says.length === 0) await patiently(world, clock, () => suitAll(input, plan, inventory));
-  const atEtcd = await lacksAtEtcd([scenario], world);
+  if (!input.described && absent.length + lacks.says.length === 0) await patiently(world, clock, () => suitAll(input, plan, inventory));
+  const atEtcd = await lacksAtEtcd(input.described ? [] : [scenario], world);
   const span = { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, plan.faults) };
   const ofCredentials = await endOfCredentials(world, span, inventory);
   const ofResponses = responseRefusals({

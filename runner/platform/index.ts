@@ -123,6 +123,7 @@ export {
   withRoles,
   type Needs,
 } from "./discovery.ts";
+export { connectDescribed } from "./described.ts";
 export { askMembership, isEndpointOf, type Asked, type Membership } from "./etcd-discovery.ts";
 export { alarmsOf, alarmTexts, isOwnAlarm, noAlarmId, ownAlarmId } from "./etcd/alarms.ts";
 export { inPod, membersByPod, type PodMember } from "./etcd/pods.ts";

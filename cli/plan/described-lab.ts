@@ -1,0 +1,64 @@
+import { describeLab } from "../../lab/index.ts";
+import { realClock } from "../../runner/core/index.ts";
+import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
+import type { Kinds } from "../../runner/kinds/index.ts";
+import { prepare, type Prepared } from "../../runner/planning/index.ts";
+import { askAws, connectDescribed, withGroups } from "../../runner/platform/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { labFor } from "../platform/own-lab.ts";
+import { mask } from "../terminal/secrets.ts";
+import { version } from "../version.js";
+
+const always =
+  "no lab is running, so probes and permissions were not checked; ids, addresses, the etcd leader and where pods run will differ in a real one";
+
+/**
+ * Plans a drill for the lab that it needs, and asks the guard, without starting that lab.
+ *
+ * @throws ExpectedError when no lab can run the drill, or a selection matches nothing
+ */
+export async function prepareForLab(scenario: Scenario, kinds: Kinds, seed: number): Promise<{ environment: Environment; prepared: Prepared }> {
+  const lab = await describeLab(labFor(scenario, kinds));
+  try {
+    const environment = environmentSchema.parse(lab.environment);
+    const skipped: string[] = [];
+    const options = { version: version(), clock: realClock, mask };
+    const { world, inventory } = await connectDescribed(environment, lab, options, (check) => skipped.push(check));
+    const aws = withGroups(await askAws(world), inventory);
+    const identity = { ...aws, etcdClusterId: inventory.etcd?.clusterId, clusterUid: inventory.kubernetes?.uid };
+    const untried = new Set([always]);
+    const prepared = await prepare({
+      scenario,
+      world,
+      kinds: withoutSkippedChecks(scenario, kinds, skipped, untried),
+      seed,
+      clock: realClock,
+      approval: "later",
+      described: { identity, inventory },
+    }).finally(() => world.close());
+    return { environment, prepared: { ...prepared, untried: [...untried, ...(prepared.untried ?? [])] } };
+  } finally {
+    lab.close();
+  }
+}
+
+/**
+ * The drill's faults, drawing no conclusions from checks that were skipped: those are added to `untried` instead.
+ *
+ * @param skipped fills up while a fault is being planned
+ */
+function withoutSkippedChecks({ faults, respond = [] }: Scenario, kinds: Kinds, skipped: string[], untried: Set<string>): Kinds {
+  const wrapped = [...faults, ...respond].map(({ kind: name }): [string, Kinds["faults"][string]] => {
+    const kind = kinds.faults[name]!;
+    const plan: typeof kind.plan = async (spec, context) => {
+      const planned = await kind.plan(spec, context);
+      const checks = [...new Set(skipped.splice(0))];
+      if (checks.length === 0) return planned;
+      untried.add(`for ${spec.id} (${name}): ${checks.join("; ")}`);
+      const { unobservable: _, objections, ...rest } = planned;
+      return { ...rest, objections: objections.filter((one) => !checks.some((check) => one.includes(check))) };
+    };
+    return [name, { ...kind, plan }];
+  });
+  return { ...kinds, faults: Object.create(kinds.faults, Object.getOwnPropertyDescriptors(Object.fromEntries(wrapped))) as Kinds["faults"] };
+}

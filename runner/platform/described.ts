@@ -1,0 +1,88 @@
+import { Agent } from "node:http";
+import type { Duplex } from "node:stream";
+import { exitCodes, type Inventory } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { connect } from "./clients.ts";
+import type { EtcdFleet } from "./etcd/client.ts";
+import type { KubernetesConnection, KubernetesRequest } from "./kubernetes/connection.ts";
+import { KubernetesFailure } from "./kubernetes/failure.ts";
+import type { MachinesClient } from "./machines/client.ts";
+import { takeInventory, withInstances } from "./discovery.ts";
+import type { World } from "./world.ts";
+
+/** A healthy platform that doesn't run. */
+export interface Description {
+  /** Opens an HTTP connection to its AWS, in memory. */
+  dialAws(): Duplex;
+  /** Of etcd. The first one leads. */
+  readonly members: readonly { readonly name: string; readonly clientUrl: string }[];
+  /** Its Kubernetes objects by resource, such as `pods`. */
+  readonly objects: Readonly<Partial<Record<string, readonly Listed[]>>>;
+}
+
+interface Listed {
+  readonly metadata: { readonly name: string; readonly namespace?: string | undefined };
+  readonly spec?: unknown;
+}
+
+/**
+ * A platform that answers from its description, for planning. It opens no socket and starts no program.
+ *
+ * @param skipped hears of each check that needs a running platform. A command in a container fails with these words.
+ */
+export async function connectDescribed(
+  environment: Environment,
+  { dialAws, members, objects }: Description,
+  options: Parameters<typeof connect>[1],
+  skipped: (check: string) => void,
+): Promise<{ world: World; inventory: Inventory }> {
+  const { kubernetes, etcd, reach: _, traffic: _traffic, events: _events, ...rest } = environment;
+  const httpAgent = Object.assign(new Agent(), { createConnection: dialAws });
+  const requestHandler = { connectionTimeout: 0, requestTimeout: 0, throwOnRequestTimeout: true as const, httpAgent };
+  const link = { requestHandler, credentials: { accessKeyId: "described", secretAccessKey: "described" } };
+  // Any other client refuses to connect, as its part of the environment is missing.
+  const onlyAws = connect(rest, { ...options, links: { aws: async () => link } });
+  const hosts = members.map(({ clientUrl }) => new URL(clientUrl)).map(({ hostname, port }) => ({ host: hostname, port: Number(port) }));
+  const world: World = {
+    ...onlyAws,
+    environment,
+    written: { kubernetes: async () => undefined, etcd: async () => undefined },
+    etcd: async () => ({ members: hosts, statuses: async () => [] }) as unknown as EtcdFleet,
+    machines: async () =>
+      ({
+        async run() {
+          skipped("looking at the processes, disks and tools of its machines");
+          return { exitCode: 0, output: "" };
+        },
+      }) as unknown as MachinesClient,
+    kubernetes: async () => (await import("./kubernetes/client.ts")).clientOn(apiOf(objects, skipped)),
+  };
+  const found = await takeInventory({ ...world, environment: { ...environment, etcd: undefined } }, { kubernetes: kubernetes !== undefined });
+  const status = { leader: "1", term: 1, raftIndex: 0, dbSizeBytes: 0, version: "" };
+  const listed = members.map(({ name, clientUrl }, index) => ({ id: String(index + 1), name, clientUrls: [clientUrl], learner: false, status, silence: undefined, instanceId: undefined }));
+  return { world, inventory: { ...found, etcd: etcd && { clusterId: etcd.clusterId, members: withInstances(listed, found.instances) } } };
+}
+
+function apiOf(objects: Description["objects"], skipped: (check: string) => void): KubernetesConnection {
+  function answer({ verb, resource, namespace, name, query }: KubernetesRequest): object {
+    if (verb !== "get" && verb !== "list") {
+      skipped(`asking Kubernetes for a dry run on ${resource}`);
+      return {};
+    }
+    const node = /^spec\.nodeName=(.+)$/.exec(String(query?.["fieldSelector"]))?.[1];
+    const items = (objects[resource] ?? [])
+      .filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace)
+      .filter(({ spec }) => node === undefined || (spec as { nodeName?: string }).nodeName === node);
+    const found = verb === "list" ? { items } : items.find(({ metadata }) => metadata.name === name);
+    if (found) return found;
+    throw new KubernetesFailure(`${resource} ${name} not found`, { status: 404, reason: "NotFound", exitCode: exitCodes.badInput });
+  }
+  return {
+    request: async (request: KubernetesRequest) => answer(request),
+    async exec() {
+      const output = "running a command in its containers";
+      skipped(output);
+      return { exitCode: 127, output };
+    },
+  } as unknown as KubernetesConnection;
+}

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { createHook } from "node:async_hooks";
+import { readdirSync } from "node:fs";
+import { prepareForLab } from "../../cli/plan/described-lab.ts";
+import { chooseDrill } from "../../cli/drills/drill.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+
+const drills = readdirSync(new URL("../../scenarios/catalogue", import.meta.url)).map((file) => file.replace(/\.yaml$/, ""));
+
+async function plan(drill: string, change: object = {}) {
+  const kinds = await loadKinds();
+  const { scenario } = await chooseDrill(drill, kinds, {});
+  return (await prepareForLab({ ...scenario, ...change }, kinds, 1)).prepared;
+}
+
+describe("a plan without an environment", function () {
+  this.timeout(120_000);
+
+  for (const drill of drills)
+    it(`starts no program and opens no socket for ${drill}`, async () => {
+      const started: string[] = [];
+      const hook = createHook({ init: (_id, type) => void (/^(PROCESS|TCP|UDP|GETADDRINFO)/.test(type) && started.push(type)) });
+      const { scenario } = await chooseDrill(drill, await loadKinds(), {});
+      if (scenario.lab === "none") return assert.rejects(plan(drill), /no lab can run/);
+      hook.enable();
+      const { refusals, plan: planned, untried = [] } = await plan(drill).finally(() => hook.disable());
+      assert.deepEqual([started, refusals], [[], []]);
+      assert.equal(planned.faults.length, scenario.faults.length);
+      assert.match(untried[0]!, /^no lab is running/);
+    });
+
+  it("counts the quorum and the zones", async () => {
+    const { quorum, blastRadius } = (await plan("etcd-zone-plus-one")).plan;
+    assert.deepEqual(quorum, { voters: 9, down: 0, taken: 4, needed: 5, holds: true });
+    assert.equal(blastRadius.zonesLost.length, 1);
+  });
+
+  it("is refused where the guard would refuse the run", async () => {
+    const faults = [{ id: "all", kind: "instance-terminate", select: { role: "etcd", pick: 5 } }];
+    assert.match((await plan("etcd-member-loss", { faults })).refusals.join("\n"), /quorum/);
+  });
+
+  it("names the checks that need a running lab", async () => {
+    const { untried = [] } = await plan("etcd-leader-paused");
+    assert.match(untried[1]!, /\(process-pause\): looking at the processes/);
+  });
+});
