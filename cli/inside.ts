@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { entering } from "../lab/enter.ts";
 import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
 import type { Environment } from "../runner/environment/index.ts";
 import { FileRefused, readText } from "../scenarios/read-file.ts";
@@ -66,30 +67,19 @@ export function stepInside(environment: Environment, file: string): void {
   }
   const nsenter = findProgram("nsenter");
   if (nsenter === undefined) throw new ExpectedError("nsenter is not installed; on Debian: apt-get install util-linux");
-  const arguments_ = [
-    "nsenter",
-    "--preserve-credentials",
-    "-t",
-    String(enter.pid),
-    "-U",
-    "-n",
-    "-m",
-    `--wd=${process.cwd()}`,
-    "--",
-  ];
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
   if (!process.execve) throw new ExpectedError(`Node ${process.version} can't enter namespaces; use 22.19 or newer`);
   // Inside, this user has another uid, and the folder of its locks would have another name.
   const ownPlace = ownFolder("runtime", process.env);
-  // No outside proxy is reachable there. And this process can't find itself in that /proc, which a dynamically linked
-  // Node needs to find its libraries: the loader uses this folder instead.
+  const { args, variables: ofLab } = entering(enter.pid, again, { seesProcesses: false });
+  // This process can't find itself in that /proc, which a dynamically linked Node needs to find its libraries: the
+  // loader uses this folder instead.
   const variables = {
-    NO_PROXY: "*",
-    no_proxy: "*",
+    ...ofLab,
     LD_ORIGIN_PATH: dirname(process.execPath),
     [marker]: resolve(file),
     [userMarker]: userName(),
     ...(ownPlace === undefined ? {} : { FIREDRILL_RUNTIME_DIR: ownPlace }),
   };
-  process.execve(nsenter, [...arguments_, ...again], { ...process.env, ...variables });
+  process.execve(nsenter, ["nsenter", ...args], { ...process.env, ...variables });
 }

@@ -168,6 +168,8 @@ function judge(path: string, found: Import, dependencies: string[]): string | un
 }
 
 function judgeLab(target: string, { typeOnly, dynamic }: Import): string | undefined {
+  // Needed before anything else is loaded, and imports nothing itself.
+  if (target === "lab/enter.ts") return undefined;
   if (target !== "lab/index.ts")
     return `cli/ may import lab/index.ts, not ${target}: the inside of the lab may change without the command line noticing`;
   return typeOnly || dynamic

@@ -1,4 +1,5 @@
 import { basename, join } from "node:path";
+import { entering } from "../enter.ts";
 import { LabError } from "../errors.ts";
 import { accountId, awsEndpoint, credentials, etcdRoot, members, region } from "../names.ts";
 import { childrenOf } from "../procfs.ts";
@@ -16,20 +17,14 @@ export interface Entrance {
 }
 
 /**
- * A program inside a lab: its network, its files and its processes, so that a process id from `ps` works with `kill`.
- * `env -C` goes to the working folder once it is inside; `setpriv` ends the program with its nsenter.
+ * A program inside a lab: its network, its files and its processes.
  *
  * @param machine the id in the world of a machine's first process, for a program on that machine
  */
 export function entrance(lab: LabEntry, argv: readonly string[], machine?: number): Entrance {
-  return {
-    program: findProgram("nsenter") ?? "nsenter",
-    // prettier-ignore
-    args: ['--preserve-credentials', '-t', String(worldProcess(lab)), '-U', '-n', '-m', '-p', '--',
-      'setpriv', '--pdeathsig', 'TERM', 'env', '-C', process.cwd(),
-      ...(machine === undefined ? [] : onMachine(machine)), ...pointed(argv)],
-    env: { ...inherited(), ...labVariables(lab, argv) },
-  };
+  const command = [...(machine === undefined ? [] : onMachine(machine)), ...pointed(argv)];
+  const { args, variables } = entering(worldProcess(lab), command, { seesProcesses: true });
+  return { program: findProgram("nsenter") ?? "nsenter", args, env: { ...inherited(), ...variables, ...labVariables(lab, argv) } };
 }
 
 /**
@@ -101,9 +96,6 @@ function labVariables(lab: LabEntry, argv: readonly string[]): Record<string, st
     AWS_ACCOUNT_ID: accountId,
     AWS_EC2_METADATA_DISABLED: "true",
     ...(lab.kubernetes ? kubernetesVariables(lab.name) : {}),
-    // No outside proxy is reachable there.
-    NO_PROXY: "*",
-    no_proxy: "*",
     FIREDRILL_LAB: lab.name,
     FIREDRILL_RUNTIME_DIR: runtimeFolder(),
   };
