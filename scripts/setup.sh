@@ -1,7 +1,8 @@
 #!/bin/sh
 # Sets up whatever is missing to run firedrill from a checkout, and says nothing when nothing is.
 #
-#   sh scripts/setup.sh         what `npm start` needs: npm packages, and the lab's system packages
+#   sh scripts/setup.sh node    what `npm run firedrill` needs: npm packages, and a Node that is new enough
+#   sh scripts/setup.sh         what `npm start` needs besides: the lab's system packages
 #   sh scripts/setup.sh test    what `npm test` needs besides: a browser, the real command line tools, and Kubernetes
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
@@ -27,8 +28,10 @@ attempt() {
 # npm writes node_modules/.package-lock.json last, so it is older than the lock, or absent, when an
 # install is due or was cut short.
 npm_packages_are_current() {
-  [ -f node_modules/.package-lock.json ] &&
-    [ -z "$(find package-lock.json -newer node_modules/.package-lock.json)" ] &&
+  [ -f node_modules/.package-lock.json ] || return 1
+  # `firedrill stop` must not replace the packages under a drill that is running.
+  if [ "$purpose" = node ]; then return 0; fi
+  [ -z "$(find package-lock.json -newer node_modules/.package-lock.json)" ] &&
     { [ "$purpose" = start ] || [ -e node_modules/.bin/mocha ]; }
 }
 
@@ -36,7 +39,7 @@ if ! npm_packages_are_current; then
   echo 'setup: installing npm packages (half a minute)' >&2
   # What scripts/package.json names is for development: compilers, linters and a browser's driver.
   workspaces=--workspaces=false
-  if [ "$purpose" != start ]; then workspaces=; fi
+  if [ "$purpose" = test ]; then workspaces=; fi
   # The engine warnings are about the Node that runs npm, which may be older than the one that runs firedrill.
   attempt 'npm ci' npm ci $workspaces --loglevel=error --no-progress
 fi
@@ -54,6 +57,7 @@ if ! node_is_new_enough; then
   ln -sf ../.node/bin/node node_modules/.bin/node
   attempt 'Node 24 of conda-forge' node_is_new_enough
 fi
+if [ "$purpose" = node ]; then exit 0; fi
 
 # One line per system command: command, Debian package, Fedora package.
 needs='etcd etcd-server etcd

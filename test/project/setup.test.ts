@@ -207,6 +207,7 @@ describe("the set-up script", () => {
   });
 
   describe("where the system's Node is too old", () => {
+    const fetchesNode = `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; printf '#!/bin/sh\\n' >"$2/bin/node"; chmod +x "$2/bin/node"`;
     const tooOld = "firedrill needs a newer Node than 20.20.2; use 22.19 or newer";
     beforeEach(() => {
       labCommands.forEach((command) => machine.has(command));
@@ -214,10 +215,7 @@ describe("the set-up script", () => {
     });
 
     it("fetches one that npm finds first, and does so once", () => {
-      machine.has(
-        "micromamba",
-        `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; printf '#!/bin/sh\\n' >"$2/bin/node"; chmod +x "$2/bin/node"`,
-      );
+      machine.has("micromamba", fetchesNode);
       assert.deepEqual(machine.setUp(), {
         status: 0,
         said: "setup: fetching Node 24 from conda-forge for this checkout\n",
@@ -228,6 +226,16 @@ describe("the set-up script", () => {
       );
       assert.ok(existsSync(join(machine.checkout, "node_modules/.bin/node")));
       assert.deepEqual(machine.setUp(), { status: 0, said: "" });
+    });
+
+    it("fetches one before npm run firedrill, too, which installs nothing else", () => {
+      const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { scripts: Record<string, string> };
+      assert.equal(scripts["prefiredrill"], "sh scripts/setup.sh node");
+      machine.has("micromamba", fetchesNode);
+      machine.makePackagesOlder();
+      assert.equal(machine.setUp("node").status, 0);
+      assert.match(machine.calls().join("\n"), /^micromamba create [^\n]*$/);
+      assert.deepEqual(machine.setUp("node"), { status: 0, said: "" });
     });
 
     it("says what to install where there is no micromamba", () => {
