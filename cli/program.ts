@@ -67,6 +67,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--without-responses", "skip the drill's responses to its faults (respond), to see what they are worth")
     .option("--out <folder>", "where runs are kept", "runs")
     .option("--json", "print the journal's lines instead of the progress")
+    .option("--verbose", "in a terminal, print every step, not just the main events")
     .option(
       "--plan <hash>",
       "run only the plan with this hash, as printed by firedrill plan; refused if anything has changed since",
@@ -119,6 +120,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .description(
       "watch the platform while others work: report outages as they happen, and write a report after this time, such as 2h, or on Ctrl-C; breaks nothing",
     )
+    .option("--verbose", "in a terminal, print every step, not just the main events")
     .option("--env <file>", "the platform: an environment file")
     .option("--lab <name>", "a running lab")
     .option(
@@ -392,6 +394,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     )
     .option("--lab <name>", "a running lab")
     .option("--json", "print the journal's lines")
+    .option("--verbose", "in a terminal, print every step, not just the main events")
     .action(async (run: string | undefined, options) => {
       const { watchCommand } = await import("./watch/command.ts");
       ends(await watchCommand(run, options));

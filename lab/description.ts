@@ -43,7 +43,13 @@ export async function describe(parts: Parts): Promise<LabDescription> {
   const cluster = { kubeconfig: "none", context: "lab", auditLog: "none", clusterUid: "kube-system", specimen, events };
   return {
     environment: environmentOf(
-      { name: "lab", clusterId: "1", etcd: { auth: false }, sshConfig: "none", kubernetes: kubernetes ? cluster : null },
+      {
+        name: "lab",
+        clusterId: "1",
+        etcd: { auth: false },
+        sshConfig: "none",
+        kubernetes: kubernetes ? cluster : null,
+      },
       // Without /proc, as on macOS, no lab runs, but one can still be described.
       processRef(process.pid) ?? { pid: process.pid, startTime: 1 },
     ),
@@ -89,7 +95,8 @@ async function awsInMemory({ kubernetes, specimen }: Parts): Promise<Aws> {
 /** In an order that alternates between the zones. */
 function nodesOf(aws: Aws): Node[] {
   const workers = aws.status().instances.filter(({ group }) => group === workerGroup);
-  const rank = (worker: (typeof workers)[number]): number => workers.filter(({ zone }) => zone === worker.zone).indexOf(worker);
+  const rank = (worker: (typeof workers)[number]): number =>
+    workers.filter(({ zone }) => zone === worker.zone).indexOf(worker);
   return workers
     .toSorted((one, other) => rank(one) - rank(other) || one.zone.localeCompare(other.zone))
     .map(({ id, zone, address }) => {
@@ -117,9 +124,14 @@ function objectsOn(nodes: readonly Node[], manifests: readonly Specimen[]): LabD
       continue;
     }
     const { namespace, name, pods } = workload;
-    add(resource.plural, { ...object, status: { readyReplicas: pods, desiredNumberScheduled: pods, numberReady: pods } });
+    add(resource.plural, {
+      ...object,
+      status: { readyReplicas: pods, desiredNumberScheduled: pods, numberReady: pods },
+    });
     const { template } = object["spec"] as { template: Pod };
-    const ownerReferences = [{ apiVersion: resource.apiVersion, kind: resource.kind, name, uid: `${namespace}/${name}`, controller: true }];
+    const ownerReferences = [
+      { apiVersion: resource.apiVersion, kind: resource.kind, name, uid: `${namespace}/${name}`, controller: true },
+    ];
     for (let index = 0; index < pods; index += 1)
       add("pods", {
         metadata: { ...template.metadata, namespace, name: `${name}-${index}`, ownerReferences },

@@ -8,7 +8,11 @@
  * @param seesProcesses whether it also joins the lab's processes, so that an id from `ps` works with `kill`. nsenter
  *   then forks, and `setpriv` ends the command with it; otherwise the command replaces nsenter.
  */
-export function entering(pid: number, command: readonly string[], { seesProcesses }: { readonly seesProcesses: boolean }): { args: string[]; variables: Record<string, string> } {
+export function entering(
+  pid: number,
+  command: readonly string[],
+  { seesProcesses }: { readonly seesProcesses: boolean },
+): { args: string[]; variables: Record<string, string> } {
   const start = seesProcesses
     ? ["-p", "--", "setpriv", "--pdeathsig", "TERM", "env", "-C", process.cwd()]
     : [`--wd=${process.cwd()}`, "--"];

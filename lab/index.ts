@@ -33,7 +33,9 @@ export function labForCaller(options: Partial<LabUpOptions>): Promise<RunningLab
 }
 
 /** What a new lab would contain, without starting one. */
-export async function describeLab(parts: Pick<WorldConfig, "kubernetes" | "specimen" | "events">): Promise<LabDescription> {
+export async function describeLab(
+  parts: Pick<WorldConfig, "kubernetes" | "specimen" | "events">,
+): Promise<LabDescription> {
   return (await import("./description.ts")).describe(parts);
 }
 

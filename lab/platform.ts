@@ -26,7 +26,10 @@ const longestHeadStartMs = 5_000;
  * Makes the platform: a security group, and for each member of etcd a volume, and a group of one with its launch
  * template. Without a DNS zone, as in the lab's description, no machine runs, so none is waited for.
  */
-export async function buildPlatform(aws: Aws, lab: Pick<Lab, "clusterToken" | "timing"> & Partial<Pick<Lab, "zone">>): Promise<void> {
+export async function buildPlatform(
+  aws: Aws,
+  lab: Pick<Lab, "clusterToken" | "timing"> & Partial<Pick<Lab, "zone">>,
+): Promise<void> {
   await Promise.all(
     members.map(({ volumeName, zone, role }) =>
       aws.createVolume({
@@ -58,7 +61,8 @@ export async function buildPlatform(aws: Aws, lab: Pick<Lab, "clusterToken" | "t
   }));
   first!.create();
   const deadline = performance.now() + longestHeadStartMs;
-  while (lab.zone && performance.now() < deadline && !(await answersPeers(lab.zone.addressOf(first!.member.name)))) await wait(10);
+  while (lab.zone && performance.now() < deadline && !(await answersPeers(lab.zone.addressOf(first!.member.name))))
+    await wait(10);
   for (const other of others) other.create();
 }
 

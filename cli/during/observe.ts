@@ -15,7 +15,10 @@ import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from ".
  *
  * @returns the exit code
  */
-export async function observeCommand(time: string, options: WatchOptions): Promise<number> {
+export async function observeCommand(
+  time: string,
+  options: WatchOptions & { readonly verbose?: boolean },
+): Promise<number> {
   const forMs = givenDuration("the time", time);
   if (forMs === 0) throw new ExpectedError(`the time is "${time}"; give more than zero, such as 2h`);
   const environment = await watchedEnvironment(options);
@@ -30,7 +33,7 @@ export async function observeCommand(time: string, options: WatchOptions): Promi
     command: shellWords(["firedrill", "observe", time, ...watchWords(options)]),
     interrupt: interruptSignal("the reports are being written; firedrill will then exit"),
     async confirm() {
-      live = await liveOutput(process.stdout, false);
+      live = await liveOutput(process.stdout, { verbose: options.verbose });
     },
     onEntry(entry) {
       live?.onEntry(entry);

@@ -1,35 +1,61 @@
 import { stripVTControlCharacters } from "node:util";
 import type { ChalkInstance } from "chalk";
-import { allBack, elapsedInWords, lastSeenInWords, phaseInWords } from "../../reports/words/live.ts";
+import {
+  allBack,
+  boardLabels,
+  elapsedInWords,
+  lastSeenInWords,
+  nextInWords,
+  phaseInWords,
+  probeValues,
+  timeLeftInWords,
+} from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import { recentMs, type Progress, type StreamProgress } from "./progress.ts";
+import { outlookOf, recentMs, type Progress, type StreamProgress } from "./progress.ts";
 
-const stripCells = 40;
+const rank = { g: 1, u: 2, b: 3 };
 
 /**
- * The view of a run that updates in place: phase, time, a strip of each probe's last seconds, what was hit and what is
- * still missing.
+ * The view of a run that updates in place: phase and time left, a strip of each probe's last minute, what was hit, what
+ * is still missing, and what comes next.
  *
  * @param nowMs on the run's clock
- * @param columns of the terminal: no line is longer
+ * @param size of the room that it has: no line is longer, and long lists are shortened to fit
  */
-export function drawBoard(progress: Progress, nowMs: number, columns: number, style: ChalkInstance): string {
-  const lines = [
-    `${style.bold(visible(progress.title) || "starting")}  ${style.dim(`${progress.drill} · seed ${progress.seed}`)}`,
-    `${phaseWord(progress, style)}  ${elapsedInWords(nowMs, progress.firstFaultMs, progress.measures)}`,
-    "",
-    ...streamLines(progress, nowMs, style),
+export function drawBoard(
+  progress: Progress,
+  nowMs: number,
+  { columns, rows }: { readonly columns: number; readonly rows: number },
+  style: ChalkInstance,
+): string {
+  const outlook = outlookOf(progress, nowMs);
+  const times = [timeLeftInWords(outlook), elapsedInWords(nowMs, progress.firstFaultMs, progress.measures)];
+  const head = [
+    `${style.bold(visible(progress.title) || boardLabels.starting)}  ${style.dim(`${progress.drill} · seed ${progress.seed}`)}`,
+    ...flowed([phaseWord(progress, style), ...times.flatMap((one) => one ?? [])], columns, "  "),
   ];
-  const faults = [...progress.faults].map(
-    ([id, { says, state }]) => `  ${mark(state, style)} ${style.bold(id)}  ${visible(says)}`,
+  const foot = [
+    ...missingLines(progress, columns, style),
+    ...(outlook.next
+      ? flowed([`${style.dim(boardLabels.next)} `, ...nextInWords(outlook.next).split(" ")], columns, " ")
+      : []),
+  ];
+  // Two rows go to the labels of the lists.
+  const room = rows - head.length - foot.length - 2;
+  const faults = atMost(
+    [...progress.faults].map(([id, { says, state }]) => `  ${mark(state, style)} ${style.bold(id)}  ${visible(says)}`),
+    Math.max(room - progress.streams.size, Math.floor(room / 3)),
   );
-  if (faults.length > 0) lines.push("", progress.measures ? "measured" : "hit", ...faults);
-  const missing = [...progress.missing].map(
-    ([name, last]) => `${visible(name)} ${style.dim(`(${visible(lastSeenInWords(last))})`)}`,
-  );
-  if (missing.length > 0) lines.push("", `not back yet  ${missing.join("  ")}`);
-  else if (progress.hit.size > 0) lines.push("", style.green(allBack));
-  return lines.map((line) => cut(line, columns)).join("\n");
+  const probes = streamLines(progress, nowMs, { columns, rows: room - faults.length }, style);
+  const under = (label: string, list: string[]): string[] => (list.length > 0 ? [style.dim(label), ...list] : []);
+  return [
+    ...head,
+    ...under(boardLabels.probes, probes),
+    ...under(progress.measures ? boardLabels.measured : boardLabels.hit, faults),
+    ...foot,
+  ]
+    .map((line) => cut(line, columns))
+    .join("\n");
 }
 
 function phaseWord({ phase, measures }: Progress, style: ChalkInstance): string {
@@ -43,24 +69,55 @@ function phaseWord({ phase, measures }: Progress, style: ChalkInstance): string 
   return (phase ? colours[phase] : style.dim)(phaseInWords(phase, measures));
 }
 
-function streamLines({ streams }: Progress, nowMs: number, style: ChalkInstance): string[] {
-  const width = Math.max(0, ...[...streams.keys()].map((name) => name.length));
-  return [...streams].map(([name, stream]) => {
-    const said =
-      stream.value === "g" ? style.green("good") : stream.value === "b" ? style.red("bad") : style.yellow("unknown");
-    const why = stream.value === "g" ? "" : style.dim(`  ${visible(stream.why)}`);
-    return `  ${name.padEnd(width)}  ${strip(stream, nowMs, style)}  ${said}${why}`;
-  });
+function missingLines({ missing, hit }: Progress, columns: number, style: ChalkInstance): string[] {
+  if (missing.size === 0) return hit.size > 0 ? [style.green(allBack)] : [];
+  const all = [...missing].map(
+    ([name, last]) => `${visible(name)} ${style.dim(`(${visible(lastSeenInWords(last))})`)}`,
+  );
+  const showing = (count: number): string[] =>
+    flowed(
+      [
+        style.dim(boardLabels.missing),
+        ...all.slice(0, count),
+        ...(count < all.length ? [boardLabels.more(all.length - count)] : []),
+      ],
+      columns,
+      "  ",
+    );
+  let count = 1;
+  while (count < all.length && showing(count + 1).length <= 3) count += 1;
+  return showing(count);
 }
 
-/** The last seconds, the newest on the right: a cell is as bad as the worst in it. Shapes differ, not just colours. */
-function strip({ recent }: StreamProgress, nowMs: number, style: ChalkInstance): string {
-  const cellMs = recentMs / stripCells;
-  const cells = new Array<"g" | "b" | "u" | undefined>(stripCells).fill(undefined);
-  const rank = { g: 1, u: 2, b: 3 };
+function streamLines(
+  { streams }: Progress,
+  nowMs: number,
+  { columns, rows }: { columns: number; rows: number },
+  style: ChalkInstance,
+): string[] {
+  const all = [...streams].map(([name, stream]) => ({ name: visible(name), ...stream }));
+  // If some have to be left out, the good ones are.
+  if (all.length > rows) all.sort((one, other) => rank[other.value] - rank[one.value]);
+  const width = Math.min(Math.floor(columns * 0.4), Math.max(0, ...all.map(({ name }) => name.length)));
+  // The longest strip that leaves room for the value, and if possible for its reason.
+  const cells = [60, 30, 20].find((count) => width + count + 30 <= columns) ?? 12;
+  const colours = { g: style.green, b: style.red, u: style.yellow };
+  const lines = all.map(({ name, value, why, recent }) => {
+    // Names of one probe's streams differ at their ends.
+    const label = name.length > width ? `…${name.slice(1 - width)}` : name.padEnd(width);
+    const reason = value === "g" ? "" : style.dim(`  ${visible(why)}`);
+    return `  ${label} ${strip(recent, nowMs, cells, style)} ${colours[value](probeValues[value])}${reason}`;
+  });
+  return atMost(lines, rows);
+}
+
+/** The last minute, the newest on the right: a cell is as bad as the worst in it. Shapes differ, not just colours. */
+function strip(recent: StreamProgress["recent"], nowMs: number, count: number, style: ChalkInstance): string {
+  const cellMs = recentMs / count;
+  const cells = new Array<"g" | "b" | "u" | undefined>(count).fill(undefined);
   for (const { atMs, value } of recent) {
-    const index = stripCells - 1 - Math.floor((nowMs - atMs) / cellMs);
-    if (index < 0 || index >= stripCells) continue;
+    const index = count - 1 - (Math.floor(nowMs / cellMs) - Math.floor(atMs / cellMs));
+    if (index < 0 || index >= count) continue;
     const known = cells[index];
     if (!known || rank[value] > rank[known]) cells[index] = value;
   }
@@ -73,10 +130,32 @@ function mark(state: string, style: ChalkInstance): string {
   return state === "under way" ? style.yellow("…") : state === "undone" ? style.green("✓") : style.red("●");
 }
 
-/** Cuts a line to the terminal's width, so that it never wraps and the view stays in its place. */
+function atMost(lines: string[], rows: number): string[] {
+  const shown = Math.max(1, rows - 1);
+  return lines.length <= shown + 1 ? lines : [...lines.slice(0, shown), `  ${boardLabels.more(lines.length - shown)}`];
+}
+
+/** Puts as many parts on each line as fit. */
+function flowed([first = "", ...parts]: readonly string[], columns: number, gap: string): string[] {
+  const lines = [first];
+  for (const part of parts) {
+    const longer = `${lines.at(-1)!}${gap}${part}`;
+    if (stripVTControlCharacters(longer).length <= columns) lines[lines.length - 1] = longer;
+    else lines.push(`  ${part}`);
+  }
+  return lines;
+}
+
+/** Cuts a line to the terminal's width, so that it never wraps and the view stays in its place. Colours are kept. */
 export function cut(line: string, columns: number): string {
-  const excess = stripVTControlCharacters(line).length - columns;
-  if (excess <= 0) return line;
-  const plain = stripVTControlCharacters(line);
-  return `${plain.slice(0, Math.max(0, columns - 1))}…`;
+  if (stripVTControlCharacters(line).length <= columns) return line;
+  let room = Math.max(0, columns - 1);
+  // oxlint-disable-next-line no-control-regex -- the codes for colours
+  const parts = line.split(/(\u001b\[[\d;]*m)/).map((part, index) => {
+    if (index % 2 === 1) return part;
+    const kept = part.slice(0, room);
+    room -= kept.length;
+    return kept;
+  });
+  return `${parts.join("")}…`;
 }

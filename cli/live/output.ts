@@ -1,9 +1,9 @@
-import { lineTeller, turnLine } from "../../reports/words/live.ts";
+import { lineTeller, phaseLine, stamped, turnLine } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { hashedLines, type Entry } from "../../runner/journal/index.ts";
-import { outageTeller } from "./outages.ts";
 import { drawBoard } from "./board.ts";
-import { follow, newProgress } from "./progress.ts";
+import { outageTeller } from "./outages.ts";
+import { follow, newProgress, outlookOf, type Progress } from "./progress.ts";
 
 /** Shows a run as it happens. */
 export interface LiveOutput {
@@ -12,17 +12,33 @@ export interface LiveOutput {
   end(): void;
 }
 
-const redrawEveryMs = 100;
+export interface LiveOptions {
+  /** Prints the entries as they were read from a journal. */
+  readonly json?: boolean | undefined;
+  /** Prints every log line in a terminal too. */
+  readonly verbose?: boolean | undefined;
+}
+
+const redrawEveryMs = 250;
 
 /**
- * A view that updates in place on a terminal, plain lines on a pipe, with `json` entries as they were read from a
- * journal.
+ * In a terminal, the main events as lines, and below them a board that updates in place. Where nothing may be redrawn,
+ * as for a screen reader, the lines alone. On a pipe, every line.
  *
  * @param out where it goes: standard output
  */
-export async function liveOutput(out: NodeJS.WriteStream, json: boolean): Promise<LiveOutput> {
+export async function liveOutput(
+  out: NodeJS.WriteStream,
+  { json, verbose = false }: LiveOptions,
+  variables = process.env,
+): Promise<LiveOutput> {
   if (json) return { onEntry: (entry) => void out.write(`${JSON.stringify(entry)}\n`), end() {} };
-  return out.isTTY ? board(out) : lines(out);
+  if (!out.isTTY) return lines(out);
+  const progress = newProgress();
+  const isPlain = variables["TERM"] === "dumb" || Boolean(variables["FIREDRILL_PLAIN"]);
+  const linesOf = terminalLog(progress, { verbose, isPlain });
+  if (!isPlain) return board(out, progress, linesOf);
+  return { onEntry: (entry) => linesOf(entry).forEach((line) => out.write(`${line}\n`)), end() {} };
 }
 
 /** Prints a journal's lines exactly as they are in its file: it must be given every entry, from the first on. */
@@ -48,26 +64,75 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
   };
 }
 
-async function board(out: NodeJS.WriteStream): Promise<LiveOutput> {
+/** Follows a run, and returns each entry's lines for a terminal. */
+function terminalLog(
+  progress: Progress,
+  { verbose, isPlain }: { verbose: boolean; isPlain: boolean },
+): (entry: Entry) => string[] {
+  const tellLine = lineTeller("time");
+  const tellOutages = outageTeller();
+  const tookEffect = new Set<string>();
+  const isMainEvent = (entry: Entry): boolean => {
+    // Of a fault's many targets, the first that shows its effect is news, and any that doesn't.
+    if (entry.type === "fault.effect" && entry.took)
+      return !tookEffect.has(entry.fault) && Boolean(tookEffect.add(entry.fault));
+    return !["milestone", "phase", "fault.injected", "blind"].includes(entry.type);
+  };
+  return (entry) => {
+    follow(progress, entry);
+    const stamp = (said: string): string => stamped(said, entry, progress.firstFaultMs, "time");
+    if (isPlain && entry.type === "phase")
+      return [stamp(phaseLine(entry.phase, progress.measures, outlookOf(progress, entry.t)))];
+    const line = tellLine(entry, progress.firstFaultMs);
+    const turns = tellOutages(entry).map((turn) => stamp(turnLine(turn)));
+    return line !== undefined && (verbose || isMainEvent(entry)) ? [line] : turns;
+  };
+}
+
+async function board(
+  out: NodeJS.WriteStream,
+  progress: Progress,
+  linesOf: (entry: Entry) => string[],
+): Promise<LiveOutput> {
   const [{ createLogUpdate }, { default: chalk }] = await Promise.all([import("log-update"), import("chalk")]);
   const update = createLogUpdate(out);
-  const progress = newProgress();
-  const originMs = performance.now();
-  let lastEntry = { runMs: 0, heardMs: originMs };
+  let lastEntry = { runMs: 0, heardMs: performance.now() };
+  const log: string[] = [];
   const draw = (): void => {
-    const nowMs = lastEntry.runMs + (performance.now() - lastEntry.heardMs);
-    update(drawBoard(progress, nowMs, out.columns || 80, chalk));
+    const nowMs = lastEntry.runMs + (progress.ended === undefined ? performance.now() - lastEntry.heardMs : 0);
+    if (log.length > 0) {
+      update.clear();
+      out.write(`${log.splice(0).join("\n")}\n`);
+    }
+    update(`\n${drawBoard(progress, nowMs, { columns: out.columns || 80, rows: (out.rows || 24) - 2 }, chalk)}`);
   };
   const timer = setInterval(draw, redrawEveryMs);
+  const restoreErrors = process.stderr.isTTY ? beforeWrites(process.stderr, () => update.clear()) : undefined;
   return {
     onEntry(entry) {
-      follow(progress, entry);
+      log.push(...linesOf(entry));
       lastEntry = { runMs: entry.t, heardMs: performance.now() };
     },
     end() {
       clearInterval(timer);
+      restoreErrors?.();
       draw();
       update.done();
     },
   };
+}
+
+/**
+ * Text on standard error goes above the board, or the next redraw would erase it.
+ *
+ * @returns what ends this
+ */
+function beforeWrites(stream: NodeJS.WriteStream, clear: () => void): () => void {
+  const write = stream.write.bind(stream) as (...args: unknown[]) => boolean;
+  stream.write = (...args: unknown[]) => {
+    // log-update hides the cursor through this stream, at every redraw.
+    if (String(args[0]).includes("\n")) clear();
+    return write(...args);
+  };
+  return () => void (stream.write = write);
 }

@@ -1,7 +1,9 @@
-import type { LastSeen } from "../../reports/words/live.ts";
+import type { LastSeen, Outlook, Step } from "../../reports/words/live.ts";
 import type { Target } from "../../runner/core/index.ts";
 import type { Entry, Milestone, PhaseName, RawObservation } from "../../runner/journal/index.ts";
 import { breaksNothing } from "../../runner/judging/index.ts";
+import { actsOf } from "../../scenarios/acts.ts";
+import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 
 /** A run's current state, folded from its journal entry by entry. Times are on the run's clock, in milliseconds. */
 export interface Progress {
@@ -10,7 +12,9 @@ export interface Progress {
   drill: string;
   title: string;
   seed: number;
+  scenario: Scenario | undefined;
   phase: PhaseName | undefined;
+  phaseSinceMs: number;
   /** It breaks nothing itself, but measures a command, or the work of others. */
   measures: boolean;
   /** When the first fault began; undefined before. */
@@ -29,6 +33,8 @@ export interface Progress {
       targets: readonly string[];
     }
   >;
+  /** When each fault was in place, by its id: its `for`, and the faults after it, count from then. */
+  readonly injectedMs: Map<string, number>;
   /** What was hit and isn't back yet, by name, with its last seen state. */
   readonly missing: Map<string, LastSeen>;
   /** What was hit, by name. */
@@ -44,7 +50,7 @@ export interface StreamProgress {
 }
 
 /** How far back {@link StreamProgress.recent} goes, in milliseconds. */
-export const recentMs = 20_000;
+export const recentMs = 60_000;
 
 export function newProgress(): Progress {
   return {
@@ -53,12 +59,15 @@ export function newProgress(): Progress {
     drill: "",
     title: "",
     seed: 0,
+    scenario: undefined,
     phase: undefined,
+    phaseSinceMs: 0,
     measures: false,
     firstFaultMs: undefined,
     lastMs: 0,
     streams: new Map(),
     faults: new Map(),
+    injectedMs: new Map(),
     missing: new Map(),
     hit: new Map(),
     ended: undefined,
@@ -75,13 +84,17 @@ export function follow(progress: Progress, entry: Entry): void {
       progress.drill = entry.scenario.name;
       progress.title = entry.scenario.title;
       progress.seed = entry.seed;
+      progress.scenario = entry.scenario;
       progress.measures = breaksNothing(entry.scenario);
       return;
     case "phase":
       progress.phase = entry.phase;
+      progress.phaseSinceMs = entry.t;
       return;
     case "fault.intent":
       progress.firstFaultMs ??= entry.t;
+      // A rolling fault has an intent for each target.
+      progress.injectedMs.delete(entry.fault);
       progress.faults.set(entry.fault, {
         says: entry.says,
         stays: entry.undo !== null,
@@ -97,6 +110,7 @@ export function follow(progress: Progress, entry: Entry): void {
       return;
     case "fault.injected":
       setState(progress, entry.fault, "injected");
+      progress.injectedMs.set(entry.fault, entry.t);
       return;
     case "fault.failed":
       setState(progress, entry.fault, "failed");
@@ -106,7 +120,12 @@ export function follow(progress: Progress, entry: Entry): void {
       if (entry.verified) isRestored(progress, entry.fault, (last) => last === null);
       return;
     case "observations":
-      observe(progress, entry.stream, entry.raw);
+      // Questions that the end of the run cut off say nothing about the service.
+      observe(
+        progress,
+        entry.stream,
+        progress.phase === "done" ? entry.raw.filter(([, , value]) => value !== "u") : entry.raw,
+      );
       return;
     case "milestone": {
       if (entry.seen < (progress.firstFaultMs ?? Infinity)) return;
@@ -131,6 +150,45 @@ export function follow(progress: Progress, entry: Entry): void {
       return;
     default:
   }
+}
+
+/** How long the phase may still take, and what comes next, going by the drill. */
+export function outlookOf(progress: Progress, nowMs: number): Outlook {
+  const { scenario, phase, phaseSinceMs } = progress;
+  if (!scenario || phase === undefined || phase === "undo" || phase === "done") return {};
+  const { baseline, recovery, observe, faults } = scenario;
+  const spentMs = nowMs - phaseSinceMs;
+  if (phase === "recover")
+    return { atMostMs: recovery.timeout - spentMs, next: { does: "judge", goodForMs: recovery.stableFor } };
+  if (phase === "baseline") {
+    const first = faults
+      .filter(({ after }) => after === undefined)
+      .toSorted((one, other) => (one.at ?? 0) - (other.at ?? 0))[0];
+    return { atMostMs: baseline.within - spentMs, next: { does: "begin", fault: first?.id, goodForMs: baseline.for } };
+  }
+  if (observe !== undefined) return { leftMs: observe - spentMs, next: { does: "recover" } };
+  const steps = stepsAhead(actsOf(scenario), progress, nowMs);
+  // Each target of a rolling fault waits for the platform, so nobody knows how long that takes.
+  const isTimed = steps.length > 0 && !faults.some(({ rolling }) => rolling);
+  return { ...(isTimed && { leftMs: steps.at(-1)!.inMs }), next: steps[0] ?? { does: "recover" } };
+}
+
+/** The injections and undos to come, in order. An injection that isn't finished is assumed to finish now. */
+function stepsAhead(acts: readonly FaultSpec[], { faults, injectedMs, phaseSinceMs }: Progress, nowMs: number): Step[] {
+  const inPlaceMs = ({ id, after, at = 0 }: FaultSpec): number => {
+    const before = acts.find((other) => other.id === after);
+    return injectedMs.get(id) ?? Math.max(nowMs, (before ? inPlaceMs(before) : phaseSinceMs) + at);
+  };
+  const steps = acts.flatMap((act): Step[] => {
+    const state = faults.get(act.id)?.state;
+    const inMs = inPlaceMs(act) - nowMs;
+    const lasts = act.for !== undefined && state !== "undone" && state !== "failed" && inMs + act.for > 0;
+    return [
+      ...(state === undefined ? [{ does: "inject" as const, fault: act.id, inMs }] : []),
+      ...(lasts ? [{ does: "undo" as const, fault: act.id, inMs: inMs + act.for! }] : []),
+    ];
+  });
+  return steps.sort((one, other) => one.inMs - other.inMs);
 }
 
 /** @param isSo a test of a target's last seen state */

@@ -17,7 +17,11 @@ const always =
  *
  * @throws ExpectedError when no lab can run the drill, or a selection matches nothing
  */
-export async function prepareForLab(scenario: Scenario, kinds: Kinds, seed: number): Promise<{ environment: Environment; prepared: Prepared }> {
+export async function prepareForLab(
+  scenario: Scenario,
+  kinds: Kinds,
+  seed: number,
+): Promise<{ environment: Environment; prepared: Prepared }> {
   const lab = await describeLab(labFor(scenario, kinds));
   try {
     const environment = environmentSchema.parse(lab.environment);
@@ -35,7 +39,8 @@ export async function prepareForLab(scenario: Scenario, kinds: Kinds, seed: numb
       clock: realClock,
       approval: "later",
       described: { identity, inventory },
-    }).finally(() => world.close());
+    });
+    await world.close();
     return { environment, prepared: { ...prepared, untried: [...untried, ...(prepared.untried ?? [])] } };
   } finally {
     lab.close();
@@ -47,7 +52,12 @@ export async function prepareForLab(scenario: Scenario, kinds: Kinds, seed: numb
  *
  * @param skipped fills up while a fault is being planned
  */
-function withoutSkippedChecks({ faults, respond = [] }: Scenario, kinds: Kinds, skipped: string[], untried: Set<string>): Kinds {
+function withoutSkippedChecks(
+  { faults, respond = [] }: Scenario,
+  kinds: Kinds,
+  skipped: string[],
+  untried: Set<string>,
+): Kinds {
   const wrapped = [...faults, ...respond].map(({ kind: name }): [string, Kinds["faults"][string]] => {
     const kind = kinds.faults[name]!;
     const plan: typeof kind.plan = async (spec, context) => {
@@ -60,5 +70,11 @@ function withoutSkippedChecks({ faults, respond = [] }: Scenario, kinds: Kinds, 
     };
     return [name, { ...kind, plan }];
   });
-  return { ...kinds, faults: Object.create(kinds.faults, Object.getOwnPropertyDescriptors(Object.fromEntries(wrapped))) as Kinds["faults"] };
+  return {
+    ...kinds,
+    faults: Object.create(
+      kinds.faults,
+      Object.getOwnPropertyDescriptors(Object.fromEntries(wrapped)),
+    ) as Kinds["faults"],
+  };
 }

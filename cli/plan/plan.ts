@@ -133,11 +133,22 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
 /** Without an environment, the plan is made for the description of the lab that `firedrill run` would start. */
 async function planForLab(scenario: Scenario, kinds: Kinds, options: PlanOptions): Promise<number> {
   const seed = options.seed ?? randomSeed();
-  const { environment, prepared: seen } = await (await import("./described-lab.ts")).prepareForLab(scenario, kinds, seed);
+  const { environment, prepared: seen } = await (
+    await import("./described-lab.ts")
+  ).prepareForLab(scenario, kinds, seed);
   const expects = await expectationsFor({ scenario, environment, kinds, out: options.out })(seen);
-  const prepared = { ...seen, expects, powers: powersFor(scenario, kinds, environment), asks: askedServices(scenario, kinds, seen) };
+  const prepared = {
+    ...seen,
+    expects,
+    powers: powersFor(scenario, kinds, environment),
+    asks: askedServices(scenario, kinds, seen),
+  };
   const columns = terminalColumns(process.stdout);
-  const next = factLines("next", "nothing was started; firedrill run starts a lab, and --env plans for your own platform", columns);
+  const next = factLines(
+    "next",
+    "nothing was started; firedrill run starts a lab, and --env plans for your own platform",
+    columns,
+  );
   process.stdout.write(
     options.json
       ? planJson(scenario, environment, prepared, seed)

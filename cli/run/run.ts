@@ -38,6 +38,7 @@ export interface RunOptions {
   readonly withoutResponses?: boolean;
   readonly out: string;
   readonly json?: boolean;
+  readonly verbose?: boolean;
   readonly yes?: boolean;
   /** The hash of an approved plan, as `firedrill plan` prints it. */
   readonly plan?: string;
@@ -103,7 +104,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
                   planText(drill.scenario, environment, prepared, { columns: terminalColumns(process.stdout) }),
                   stop,
                 );
-              live = options.json ? journalLines(process.stdout) : await liveOutput(process.stdout, false);
+              live = options.json ? journalLines(process.stdout) : await liveOutput(process.stdout, options);
             },
             onEntry(entry) {
               live?.onEntry(entry);

@@ -24,6 +24,7 @@ export interface WatchOptions {
   readonly env?: string;
   readonly lab?: string;
   readonly json?: boolean;
+  readonly verbose?: boolean;
 }
 
 /** How often the page's viewers get an update, and how often the run is judged at most, in milliseconds. */
@@ -50,8 +51,12 @@ export async function watchCommand(run: string | undefined, options: WatchOption
   return exitCodes.held;
 }
 
-async function onTerminal(folder: string, { json = false }: WatchOptions, stop: AbortController): Promise<void> {
-  const live = await liveOutput(process.stdout, json);
+async function onTerminal(
+  folder: string,
+  { json = false, verbose }: WatchOptions,
+  stop: AbortController,
+): Promise<void> {
+  const live = await liveOutput(process.stdout, { json, verbose });
   let entries: Entry[] = [];
   for await (const followed of followJournal(join(folder, journalFileName), {
     clock: realClock,

@@ -38,7 +38,10 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
 /** The parts of a lab's status that go into its environment file. */
 interface Reached extends Pick<LabStatus, "name" | "clusterId" | "sshConfig"> {
   readonly etcd: { readonly auth: boolean };
-  readonly kubernetes: Pick<NonNullable<LabStatus["kubernetes"]>, "kubeconfig" | "context" | "clusterUid" | "auditLog" | "specimen" | "events"> | null;
+  readonly kubernetes: Pick<
+    NonNullable<LabStatus["kubernetes"]>,
+    "kubeconfig" | "context" | "clusterUid" | "auditLog" | "specimen" | "events"
+  > | null;
 }
 
 /** The content of a lab's environment file. */

@@ -24,7 +24,11 @@ export interface Entrance {
 export function entrance(lab: LabEntry, argv: readonly string[], machine?: number): Entrance {
   const command = [...(machine === undefined ? [] : onMachine(machine)), ...pointed(argv)];
   const { args, variables } = entering(worldProcess(lab), command, { seesProcesses: true });
-  return { program: findProgram("nsenter") ?? "nsenter", args, env: { ...inherited(), ...variables, ...labVariables(lab, argv) } };
+  return {
+    program: findProgram("nsenter") ?? "nsenter",
+    args,
+    env: { ...inherited(), ...variables, ...labVariables(lab, argv) },
+  };
 }
 
 /**

@@ -76,7 +76,11 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
 }
 
 /** Makes the groups of masters and workers, and the specimen's vault. */
-export async function buildNodes(aws: Aws, hasSpecimen: boolean, userData: { master: string; worker: string }): Promise<void> {
+export async function buildNodes(
+  aws: Aws,
+  hasSpecimen: boolean,
+  userData: { master: string; worker: string },
+): Promise<void> {
   const tcp = { from: 0, to: 65_535 };
   const masters = await aws.createSecurityGroup({
     name: masterGroup,

@@ -25,9 +25,19 @@ export function lineTeller(stamp: "date and time" | "time" = "date and time"): L
     const said = sayingOf(entry, (fault) => names.called(fault));
     if (said === undefined || (entry.type === "fault.effect" && said === lastEffect)) return undefined;
     if (entry.type === "fault.effect") lastEffect = said;
-    const since = zeroMs === undefined ? "" : ` t+${signed((entry.t - zeroMs) / 1_000, 1)}s`;
-    return `${stamp === "time" ? entry.at.slice(11, 19) : entry.at}${since}  ${visible(said)}`;
+    return stamped(said, entry, zeroMs, stamp);
   };
+}
+
+/** A line with the time of an entry in front. */
+export function stamped(
+  said: string,
+  entry: Entry,
+  zeroMs: number | undefined,
+  stamp: "date and time" | "time",
+): string {
+  const since = zeroMs === undefined ? "" : ` t+${signed((entry.t - zeroMs) / 1_000, 1)}s`;
+  return `${stamp === "time" ? entry.at.slice(11, 19) : entry.at}${since}  ${visible(said)}`;
 }
 
 /** @param called a fault or a response, by its id */
@@ -120,12 +130,61 @@ export function phaseInWords(phase: PhaseName | undefined, measures: boolean): s
     : "connecting";
 }
 
+/** An injection or an undo that is still to come. */
+export interface Step {
+  readonly does: "inject" | "undo";
+  readonly fault: string;
+  readonly inMs: number;
+}
+
+/** What is ahead of a run. Whatever isn't known is left out. */
+export interface Outlook {
+  /** Until the phase ends as planned. */
+  readonly leftMs?: number;
+  /** Until a phase that waits for the platform times out. */
+  readonly atMostMs?: number;
+  readonly next?:
+    | Step
+    | { readonly does: "recover" }
+    | { readonly does: "begin" | "judge"; readonly fault?: string | undefined; readonly goodForMs: number };
+}
+
+/** Undefined if that isn't known, or the time is up. */
+export function timeLeftInWords({ leftMs = 0, atMostMs = 0 }: Outlook): string | undefined {
+  if (leftMs > 0) return `${clockTime(leftMs)} left`;
+  return atMostMs > 0 ? `at most ${clockTime(atMostMs)} left` : undefined;
+}
+
+export function nextInWords(next: NonNullable<Outlook["next"]>): string {
+  if (next.does === "recover") return "wait for recovery";
+  if ("inMs" in next) return `${next.does} ${next.fault}${next.inMs > 0 ? ` in ${clockTime(next.inMs)}` : ""}`;
+  const good = `every probe has been good for ${roughTime(next.goodForMs)}`;
+  if (next.does === "judge") return `the verdict, once everything is back and ${good}`;
+  return `${next.fault === undefined ? "start measuring" : `inject ${next.fault}`}, once ${good}`;
+}
+
 /** Both times are on the run's clock. */
 export function elapsedInWords(nowMs: number, firstFaultMs: number | undefined, measures: boolean): string {
-  const elapsed = `${signed(nowMs / 1_000, 1)} s`;
-  return firstFaultMs === undefined
-    ? elapsed
-    : `${elapsed}   t+${signed(Math.max(0, nowMs - firstFaultMs) / 1_000, 1)} s since ${measures ? "it began" : "the first fault"}`;
+  if (firstFaultMs === undefined) return `${clockTime(nowMs)} since the start`;
+  return `${clockTime(Math.max(0, nowMs - firstFaultMs))} since ${measures ? "it began" : "the first fault"}`;
+}
+
+export const probeValues = { g: "good", b: "bad", u: "unknown" } as const;
+
+export const boardLabels = {
+  starting: "starting",
+  probes: "probes, last minute",
+  hit: "hit",
+  measured: "measured",
+  missing: "not back yet",
+  next: "next",
+  more: (count: number): string => `and ${count} more`,
+} as const;
+
+/** A new phase in one line, for those who don't see the board. */
+export function phaseLine(phase: PhaseName, measures: boolean, outlook: Outlook): string {
+  const now = [phaseInWords(phase, measures), timeLeftInWords(outlook)].filter(Boolean).join(", ");
+  return outlook.next ? `${now}; next: ${nextInWords(outlook.next)}` : now;
 }
 
 /**

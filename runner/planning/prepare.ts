@@ -122,7 +122,8 @@ export async function prepare(input: {
     async () => (await input.shortcomings?.(instancesByAction(plan, inventory, kinds))) ?? { says: [], deniedBy: [] },
   );
   // Until that is fixed, probes have nothing to look at, or no permission to.
-  if (!input.described && absent.length + lacks.says.length === 0) await patiently(world, clock, () => suitAll(input, plan, inventory));
+  if (!input.described && absent.length + lacks.says.length === 0)
+    await patiently(world, clock, () => suitAll(input, plan, inventory));
   const atEtcd = await lacksAtEtcd(input.described ? [] : [scenario], world);
   const span = { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, plan.faults) };
   const ofCredentials = await endOfCredentials(world, span, inventory);

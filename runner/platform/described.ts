@@ -42,7 +42,9 @@ export async function connectDescribed(
   const link = { requestHandler, credentials: { accessKeyId: "described", secretAccessKey: "described" } };
   // Any other client refuses to connect, as its part of the environment is missing.
   const onlyAws = connect(rest, { ...options, links: { aws: async () => link } });
-  const hosts = members.map(({ clientUrl }) => new URL(clientUrl)).map(({ hostname, port }) => ({ host: hostname, port: Number(port) }));
+  const hosts = members
+    .map(({ clientUrl }) => new URL(clientUrl))
+    .map(({ hostname, port }) => ({ host: hostname, port: Number(port) }));
   const world: World = {
     ...onlyAws,
     environment,
@@ -57,10 +59,27 @@ export async function connectDescribed(
       }) as unknown as MachinesClient,
     kubernetes: async () => (await import("./kubernetes/client.ts")).clientOn(apiOf(objects, skipped)),
   };
-  const found = await takeInventory({ ...world, environment: { ...environment, etcd: undefined } }, { kubernetes: kubernetes !== undefined });
+  const found = await takeInventory(
+    { ...world, environment: { ...environment, etcd: undefined } },
+    { kubernetes: kubernetes !== undefined },
+  );
   const status = { leader: "1", term: 1, raftIndex: 0, dbSizeBytes: 0, version: "" };
-  const listed = members.map(({ name, clientUrl }, index) => ({ id: String(index + 1), name, clientUrls: [clientUrl], learner: false, status, silence: undefined, instanceId: undefined }));
-  return { world, inventory: { ...found, etcd: etcd && { clusterId: etcd.clusterId, members: withInstances(listed, found.instances) } } };
+  const listed = members.map(({ name, clientUrl }, index) => ({
+    id: String(index + 1),
+    name,
+    clientUrls: [clientUrl],
+    learner: false,
+    status,
+    silence: undefined,
+    instanceId: undefined,
+  }));
+  return {
+    world,
+    inventory: {
+      ...found,
+      etcd: etcd && { clusterId: etcd.clusterId, members: withInstances(listed, found.instances) },
+    },
+  };
 }
 
 function apiOf(objects: Description["objects"], skipped: (check: string) => void): KubernetesConnection {
@@ -75,7 +94,11 @@ function apiOf(objects: Description["objects"], skipped: (check: string) => void
       .filter(({ spec }) => node === undefined || (spec as { nodeName?: string }).nodeName === node);
     const found = verb === "list" ? { items } : items.find(({ metadata }) => metadata.name === name);
     if (found) return found;
-    throw new KubernetesFailure(`${resource} ${name} not found`, { status: 404, reason: "NotFound", exitCode: exitCodes.badInput });
+    throw new KubernetesFailure(`${resource} ${name} not found`, {
+      status: 404,
+      reason: "NotFound",
+      exitCode: exitCodes.badInput,
+    });
   }
   return {
     request: async (request: KubernetesRequest) => answer(request),

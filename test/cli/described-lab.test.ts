@@ -5,7 +5,9 @@ import { prepareForLab } from "../../cli/plan/described-lab.ts";
 import { chooseDrill } from "../../cli/drills/drill.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 
-const drills = readdirSync(new URL("../../scenarios/catalogue", import.meta.url)).map((file) => file.replace(/\.yaml$/, ""));
+const drills = readdirSync(new URL("../../scenarios/catalogue", import.meta.url)).map((file) =>
+  file.replace(/\.yaml$/, ""),
+);
 
 async function plan(drill: string, change: object = {}) {
   const kinds = await loadKinds();
@@ -19,7 +21,9 @@ describe("a plan without an environment", function () {
   for (const drill of drills)
     it(`starts no program and opens no socket for ${drill}`, async () => {
       const started: string[] = [];
-      const hook = createHook({ init: (_id, type) => void (/^(PROCESS|TCP|UDP|GETADDRINFO)/.test(type) && started.push(type)) });
+      const hook = createHook({
+        init: (_id, type) => void (/^(PROCESS|TCP|UDP|GETADDRINFO)/.test(type) && started.push(type)),
+      });
       const { scenario } = await chooseDrill(drill, await loadKinds(), {});
       if (scenario.lab === "none") return assert.rejects(plan(drill), /no lab can run/);
       hook.enable();

@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from "node:util";
 import { Chalk } from "chalk";
 import { outageTeller } from "../../cli/live/outages.ts";
 import { drawBoard } from "../../cli/live/board.ts";
+import { liveOutput } from "../../cli/live/output.ts";
 import { follow, newProgress } from "../../cli/live/progress.ts";
 import { lineTeller, turnLine } from "../../reports/words/live.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
@@ -68,15 +69,15 @@ const story = [
 ];
 
 describe("the live view", () => {
-  const board = (entries: readonly Entry[], columns = 100) => {
+  const board = (entries: readonly Entry[], columns = 100, rows = 40) => {
     const progress = newProgress();
     for (const item of entries) follow(progress, item);
-    return drawBoard(progress, entries.at(-1)!.t, columns, new Chalk({ level: 0 }));
+    return drawBoard(progress, entries.at(-1)!.t, { columns, rows }, new Chalk({ level: 0 }));
   };
 
   it("shows phase, time since the first fault, what each probe says, what was hit and what is missing", () => {
     const view = board(story);
-    assert.match(view, /^A drill {2}drill · seed 7\nbreaking {2}3\.0 s {3}t\+1\.0 s since the first fault/);
+    assert.match(view, /^A drill {2}drill · seed 7\nbreaking {2}0:01 since the first fault/);
     assert.match(view, /writes .*▁.*█.* bad {2}no leader/);
     assert.match(view, /● member {2}kill peer-3/);
     assert.match(view, /not back yet {2}peer-3 \(instance terminated\)/);
@@ -134,10 +135,7 @@ describe("the live view", () => {
   });
 
   it("knows what has come for pods and machines that were lost, whatever it is called", () => {
-    const entries = parseJournal(
-      readFileSync(new URL("../journals/node-loss.ndjson", import.meta.url), "utf8"),
-      "node-loss",
-    );
+    const entries = saved("node-loss");
     assert.match(board(entries), /everything that was hit is back/);
     const before = entries.slice(
       0,
@@ -148,14 +146,84 @@ describe("the live view", () => {
     assert.match(board(before, 200), /not back yet {2}agent-4wdls .* web-69bc4ccb7c-9vjfx/);
   });
 
-  it("never wraps a line", () => {
-    for (const columns of [20, 40, 60]) {
-      assert.ok(
-        board(story, columns)
-          .split("\n")
-          .every((line) => stripVTControlCharacters(line).length <= columns),
-      );
-    }
+  const saved = (name: string) =>
+    parseJournal(readFileSync(new URL(`../journals/${name}.ndjson`, import.meta.url), "utf8"), name);
+
+  it("fits the terminal at every moment of a run, and keeps the phase in view", () => {
+    const entries = saved("node-loss");
+    for (const [columns, rows] of [
+      [20, 22],
+      [40, 14],
+      [80, 22],
+      [200, 50],
+    ] as const)
+      for (let count = 5; count < entries.length; count += 20) {
+        const lines = board(entries.slice(0, count), columns, rows).split("\n");
+        assert.ok(
+          lines.length <= rows && lines.every((line) => stripVTControlCharacters(line).length <= columns),
+          lines.join("\n"),
+        );
+        assert.match(lines[1]!, /^(connecting|baseline|breaking|recovering|restoring|done)/);
+      }
+  });
+
+  it("ends with the last answers, not with the questions that the end of the run cut off", () =>
+    assert.doesNotMatch(board(saved("etcd-zone-plus-one")), /unknown/));
+
+  const usual = sampleScenario();
+  const timed = {
+    ...usual,
+    baseline: { ...usual.baseline, for: 3_000, within: 30_000 },
+    recovery: { ...usual.recovery, stableFor: 5_000, timeout: 120_000 },
+    faults: [
+      { id: "member", kind: "process-pause", for: 20_000 },
+      { id: "second", kind: "process-pause", after: "member", at: 5_000, for: 30_000 },
+    ],
+  };
+  const started = [{ ...story[0], scenario: timed } as Entry, ...story.slice(1)];
+  const second = { fault: "second", kind: "process-pause", says: "pause", sum: "", targets: [], undo: {} };
+  const outlooks: [string, Entry[], string, string][] = [
+    ["the baseline", started.slice(0, 3), "at most 0:30 left", "inject member, once every probe has been good for 3 s"],
+    ["a wait for the next fault", started, "0:35 left", "inject second in 0:05"],
+    [
+      "a fault that lasts",
+      [...started, entry(7_100, "fault.intent", second), entry(9_100, "fault.injected", { fault: "second" })],
+      "0:30 left",
+      "undo member in 0:13",
+    ],
+    [
+      "the recovery",
+      [...started, entry(40_000, "phase", { phase: "recover" })],
+      "at most 2:00 left",
+      "the verdict, once",
+    ],
+  ];
+  for (const [during, entries, left, next] of outlooks)
+    it(`shows the time left and what comes next during ${during}`, () => {
+      const view = board(entries);
+      assert.ok(view.includes(`  ${left}  `) && view.includes(`\nnext  ${next}`), view);
+    });
+
+  async function printed(isTTY: boolean, verbose: boolean): Promise<string> {
+    let text = "";
+    const out = { isTTY, write: (chunk: string) => void (text += chunk) } as unknown as NodeJS.WriteStream;
+    const live = await liveOutput(out, { verbose }, { FIREDRILL_PLAIN: "1" });
+    for (const one of saved("etcd-zone-plus-one")) live.onEntry(one);
+    live.end();
+    return text;
+  }
+
+  it("logs only the main events in a terminal, and redraws nothing for a screen reader", async () => {
+    const text = await printed(true, false);
+    assert.equal(text, stripVTControlCharacters(text));
+    assert.match(text, /baseline, at most .* left; next: inject .*fault .*DOWN: .*back: .*ended \(finished\)/s);
+    assert.doesNotMatch(text, /instance terminated/);
+    assert.ok(text.split("\n").length < 40, text);
+  });
+
+  it("logs every step with --verbose, and on a pipe", async () => {
+    for (const text of [await printed(true, true), await printed(false, false)])
+      assert.match(text, /instance terminated/);
   });
 
   it("is a line for each thing worth one on a pipe", () => {

@@ -169,6 +169,7 @@ describe("the import-direction check", () => {
       "reports/a.ts",
       `import type {\n  B, // the judged run\n  C,\n} from '../runner/judging/index.ts';`,
     ],
+    ["cli to the way into a lab", "cli/a.ts", `import { b } from '../lab/enter.ts';`],
     ["cli to the front of the lab", "cli/a.ts", `const lab = await import('../lab/index.ts');`],
     ["an SDK in its place", "runner/platform/aws/ec2.ts", `import { EC2 } from '@aws-sdk/client-ec2';`],
     ["anything to test", "test/a.test.ts", `import { b } from '../lab/net/b.ts';`],

@@ -229,7 +229,9 @@ describe("the set-up script", () => {
     });
 
     it("fetches one before npm run firedrill, too, which installs nothing else", () => {
-      const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { scripts: Record<string, string> };
+      const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+        scripts: Record<string, string>;
+      };
       assert.equal(scripts["prefiredrill"], "sh scripts/setup.sh node");
       machine.has("micromamba", fetchesNode);
       machine.makePackagesOlder();
