@@ -1,4 +1,3 @@
-import { describeLab } from "../../lab/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
@@ -22,6 +21,7 @@ export async function prepareForLab(
   kinds: Kinds,
   seed: number,
 ): Promise<{ environment: Environment; prepared: Prepared }> {
+  const { describeLab } = await import("../../lab/index.ts");
   const lab = await describeLab(labFor(scenario, kinds));
   try {
     const environment = environmentSchema.parse(lab.environment);
