@@ -46,7 +46,9 @@
       code=0
       $FIREDRILL gate "$@" || code=$?
       # Receipts go to the job log, and to the store if one is named: they show later whether a run was cut or deleted.
-      if [ -d runs ] && receipts=$($FIREDRILL verify --receipts) && [ -n "$receipts" ]; then
+      receipts=
+      [ ! -d runs ] || receipts=$($FIREDRILL verify --receipts) || [ -z "$FIREDRILL_RECEIPTS" ] || [ "$code" != 0 ] || code=2
+      if [ -n "$receipts" ]; then
         echo "$receipts"
         [ -z "$FIREDRILL_RECEIPTS" ] || echo "$receipts" | aws s3 cp - "${FIREDRILL_RECEIPTS%/}/$(echo "$receipts" | tail -n 1).txt" || [ "$code" != 0 ] || code=2
       fi

@@ -212,23 +212,24 @@ describe("the templates for CI systems", () => {
     "the GitLab template": "FIREDRILL_RECEIPTS",
     "the Jenkins stage": "RECEIPTS",
   })) {
-    it(`${name} logs and uploads receipts whatever the verdict, and doesn't pass if the upload fails`, () => {
+    it(`${name} logs and uploads receipts whatever the verdict, and doesn't pass if they can't be listed or uploaded`, () => {
       const { script, variables } = templates[name]!();
       mkdirSync(join(folder, "runs"));
       writeFileSync(
         join(folder, "firedrill"),
-        '#!/bin/sh\n[ "$1" = verify ] || exit "$GATE"\necho a.1.x; echo b.2.y\n',
+        '#!/bin/sh\n[ "$1" = verify ] || exit "$GATE"\necho a.1.x; echo b.2.y; exit "$VERIFY"\n',
         { mode: 0o755 },
       );
       writeFileSync(join(folder, "aws"), '#!/bin/sh\n{ echo "$*"; cat; } > uploaded\nexit "$UPLOAD"\n', {
         mode: 0o755,
       });
-      const end = (GATE: string, UPLOAD: string): unknown[] => {
+      const end = (GATE: string, UPLOAD: string, VERIFY = "0", bucket = "s3://receipts/"): unknown[] => {
         const env = {
           ...variables,
           PATH: `${folder}:${process.env["PATH"]}`,
           GITHUB_OUTPUT: join(folder, "output"),
-          [variable]: "s3://receipts/",
+          [variable]: bucket,
+          VERIFY,
           GATE,
           UPLOAD,
         };
@@ -237,6 +238,7 @@ describe("the templates for CI systems", () => {
       };
       assert.deepEqual(end("1", "0"), [1, "a.1.x\nb.2.y\n", "s3 cp - s3://receipts/b.2.y.txt\na.1.x\nb.2.y\n"]);
       assert.deepEqual([end("0", "0")[0], end("0", "1")[0], end("4", "1")[0]], [0, 2, 4]);
+      assert.deepEqual([end("0", "0", "2")[0], end("1", "0", "2")[0], end("0", "0", "2", "")[0]], [2, 1, 0]);
     });
   }
 
