@@ -160,7 +160,7 @@ function keep(
   const done = new AbortController();
   let failure: string | undefined;
   const isOurs = (held: LockRecord): boolean => held.run === run && held.pid === own.pid && held.host === own.host;
-  const look = async (): Promise<void> => {
+  const renew = async (): Promise<void> => {
     const held = await store.read();
     if (!held || !isOurs(held))
       return ended.abort(
@@ -173,8 +173,15 @@ function keep(
       await store.change((current) =>
         current && isOurs(current) ? { ...current, renewed: new Date(clock.wall()).toISOString() } : current,
       );
-    const hold = restoring || ended.signal.aborted ? undefined : await store.readHold();
-    if (hold) ended.abort(new Error(`the environment was put on hold: ${holdText(hold)}`));
+  };
+  const look = async (): Promise<void> => {
+    try {
+      await renew();
+    } finally {
+      // A hold may well be readable while the lock is damaged, or its store refuses writes.
+      const hold = restoring || ended.signal.aborted ? undefined : await store.readHold();
+      if (hold) ended.abort(new Error(`the environment was put on hold: ${holdText(hold)}`));
+    }
   };
   const looking = (async () => {
     while (!done.signal.aborted) {

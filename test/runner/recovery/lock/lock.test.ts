@@ -55,6 +55,34 @@ describe("the lock of an environment", () => {
     assert.equal(record, undefined);
   });
 
+  for (const broken of ["read", "change"] as const) {
+    it(`ends its run on a hold, even while every ${broken} of the lock fails`, async () => {
+      let record: LockRecord | undefined;
+      const store: LockStore = {
+        where: "lock x",
+        lookEveryMs: 5,
+        readHold: async () => undefined,
+        setHold: async () => {},
+        read: async () => record,
+        change: async (decide) => (record = decide(record)),
+      };
+      const lock = await takeLock({
+        environment,
+        store,
+        run: "run-1",
+        folder: "/x",
+        clock: realClock,
+        renewEveryMs: 0,
+      });
+      Object.assign(store, {
+        [broken]: () => Promise.reject(new Error("gone")),
+        readHold: async () => ({ reason: "incident 42", by: "ada" }),
+      });
+      await until(() => lock.ended.aborted).finally(() => lock.release());
+      assert.match(String(lock.ended.reason), /on hold: incident 42/);
+    });
+  }
+
   it("that a crash left half-written is taken over; a change that never ended, too", async () => {
     const folder = await mkdtemp(join(tmpdir(), "firedrill-lock-"));
     const path = join(folder, "lock");
