@@ -2,7 +2,10 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
 import { findDrill, type DrillFile } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
+import { isMapping } from "../../scenarios/parameters.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { readYaml } from "../../scenarios/yaml-tree.ts";
 import { givenDuration } from "../terminal/given-duration.ts";
 
 /** A drill as the user asked for it. */
@@ -30,6 +33,23 @@ export interface DrillOptions {
  */
 export async function chooseDrill(source: string, kinds: Kinds, options: DrillOptions): Promise<ChosenDrill> {
   return drillIn(await findDrill(source), source, kinds, options);
+}
+
+/**
+ * The same for a drill that a suite or a game day names. They come with pull requests and can name any file on the
+ * runner, and the loader quotes what it refuses: so it is only given a file that has the keys of a drill.
+ *
+ * @throws ExpectedError, ScenarioError
+ */
+export async function chooseListedDrill(source: string, kinds: Kinds, options: DrillOptions): Promise<ChosenDrill> {
+  const read = await findDrill(source);
+  const { value } = readYaml(read.text, { quiet: true });
+  const has = (key: string): boolean =>
+    new RegExp(`^${key}:`, "m").test(read.text) || (isMapping(value) && key in value);
+  if (has("why") && ["faults", "probes", "slos"].some(has)) return drillIn(read, source, kinds, options);
+  throw new ExpectedError(
+    `${read.file} is not a drill; to see what it lacks, run: firedrill validate ${quoted(source)}`,
+  );
 }
 
 /**

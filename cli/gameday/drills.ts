@@ -5,7 +5,7 @@ import { catalogue } from "../../scenarios/find.ts";
 import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/settings.ts";
-import { chooseDrill } from "../drills/drill.ts";
+import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
 import { canRun } from "../drills/drills-for.ts";
 
 /**
@@ -27,7 +27,7 @@ export async function drillsOf(
     const named = [...(drill === undefined ? [] : [drill]), ...(draw && "drills" in draw.of ? draw.of.drills : [])];
     for (const name of named) {
       const path = namedIn(file, name);
-      const { scenario } = await chooseDrill(path, kinds, { set: settingTexts(set) });
+      const { scenario } = await chooseListedDrill(path, kinds, { set: settingTexts(set) });
       byName.set(name, { drill: path, title: scenario.title, tags: scenario.tags });
     }
   }
@@ -53,5 +53,5 @@ export async function candidates(kinds: Kinds, environment: Environment): Promis
  * more
  */
 export async function scenarioOf({ drill, set }: Pick<PlannedDrill, "drill" | "set">, kinds: Kinds): Promise<Scenario> {
-  return (await chooseDrill(drill, kinds, { set })).scenario;
+  return (await chooseListedDrill(drill, kinds, { set })).scenario;
 }

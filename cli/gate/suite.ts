@@ -11,7 +11,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/settings.ts";
 import type { Suite, SuiteDrill } from "../../scenarios/suite.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
-import { chooseDrill } from "../drills/drill.ts";
+import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
 import { repositoryTop } from "./git.ts";
 
 /** What the user has asked a gate to run. */
@@ -79,7 +79,7 @@ export async function loadDrills(
     suite.drills.map(async (listed) => {
       const source = sourceOf(listed, folder);
       const set = settingTexts(listed.set);
-      const { scenario } = await chooseDrill(source, kinds, { set });
+      const { scenario } = await (file === undefined ? chooseDrill : chooseListedDrill)(source, kinds, { set });
       return {
         drill: await gateDrill({ suite, listed, scenario, source, suiteFile: file, top, repeat }),
         scenario,

@@ -107,6 +107,22 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
     nothingHeard(named);
   });
 
+  it("can't get a file of the runner into the log by naming it as a drill", async () => {
+    file("values.yaml", `probes: on\nname: ${inFile} !\n${inFile}: x\n`);
+    for (const drill of [join(folder, "secret"), "../values.yaml"]) {
+      file("pr/suite.yaml", `name: s\ndrills: [{ drill: ${drill} }]\n`);
+      file("pr/gameday.yaml", `name: day\ntitle: A day\ndrills: [{ drill: ${drill} }]\n`);
+      for (const command of [
+        ["gate", "pr/suite.yaml"],
+        ["gameday", "run", "pr/gameday.yaml"],
+      ]) {
+        const ended = await firedrill(2, ...command, "--env", "staging.yaml", "--yes");
+        assert.match(ended.stderr, /is not a drill; to see what it lacks, run: firedrill validate /);
+        nothingHeard(ended);
+      }
+    }
+  });
+
   it("cannot take the name of an environment by that of a file", async () => {
     file("theirs=staging.yaml", readFileSync(join(folder, "pr/theirs.yaml"), "utf8"));
     const ended = await firedrill(2, "gate", "pr/suite.yaml", "--env", "theirs=staging.yaml", "--yes");
