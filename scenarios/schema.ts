@@ -186,7 +186,7 @@ export const limitsSchema = z.strictObject({
     .array(z.string().min(1))
     .optional()
     .describe(
-      "Extra namespaces whose pods may be hit even though the environment file does not list them, such as pods on a lost node",
+      "Extra namespaces whose pods may be hit, such as those on a lost node. The environment file has to permit each in `kubernetes.extraNamespaces`",
     ),
   quorumLoss: z
     .enum(["refuse", "expected"])

@@ -29,7 +29,7 @@ export const environmentSchema = z
       .describe("Refuses all drills unless you give its name: `--allow-protected <name>`"),
     requireApproval: approvalSchema
       .optional()
-      .describe("Refuses a drill unless a second person has approved it with `firedrill approve`"),
+      .describe("A drill needs a second person's `firedrill approve`, unless it only observes"),
     ...calendarShape,
     ...targetPolicyShape,
     aws: z
@@ -112,6 +112,12 @@ export const environmentSchema = z
             "The audit log of the API servers: a file, or a folder with one per server; for the `audit-trail` probe",
           ),
         namespaces: z.array(z.string().min(1)).optional().describe("Where drills may hit pods; by default everywhere"),
+        extraNamespaces: z
+          .array(z.string().min(1))
+          .optional()
+          .describe(
+            "The namespaces that a drill may add to those with its `limits.namespaces`; `*` matches any text. By default none",
+          ),
       })
       .optional()
       .describe("How Kubernetes is reached"),

@@ -26,6 +26,7 @@ import { etcdRateRefusal, type EtcdDemand } from "./etcd-rate-limit.ts";
 import { isSameFault } from "./fingerprint.ts";
 import { groupSums, passesShare } from "./group-sum.ts";
 import { missingTargets } from "./missing-targets.ts";
+import { namespaceRefusals } from "./namespaces.ts";
 import { onlyLooks } from "./only-looks.ts";
 import { hitsItself } from "./own-location.ts";
 import { passedLimits } from "./passed-limits.ts";
@@ -367,21 +368,7 @@ function clusterNotKnown({ inventory, faults }: GuardInput): string[] {
 }
 
 function namespaceNotAllowed({ scenario, environment, faults }: GuardInput): string[] {
-  const allowed = environment.kubernetes?.namespaces;
-  if (!allowed) return [];
-  const may = new Set([...allowed, ...(scenario.limits.namespaces ?? [])]);
-  return faults.flatMap(({ id, targets }) => {
-    const outside = targets.filter(({ namespace }) => namespace !== undefined && !may.has(namespace));
-    if (outside.length === 0) return [];
-    const which = [...new Set(outside.map(({ namespace }) => namespace))].join(", ");
-    return [
-      `fault ${id} would hit ${listed(
-        outside.map(({ name }) => name),
-        3,
-      )} in ${which}, but environment ${environment.name} allows ${allowed.join(", ") || "no namespace"}; ` +
-        "if that is intended, set limits.namespaces",
-    ];
-  });
+  return faults.flatMap((fault) => namespaceRefusals(fault, scenario, environment));
 }
 
 function namespaceTerminating({ inventory, faults }: GuardInput): string[] {

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import type { Cluster } from "../../../runner/core/cluster.ts";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
+import { allowedNamespaces } from "../../../runner/planning/namespaces.ts";
 import type { Target } from "../../../runner/core/plan.ts";
 import { nodeTarget, podTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
+import { limitsSchema, type Limits } from "../../../scenarios/schema.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
@@ -130,13 +132,50 @@ describe("guard, of Kubernetes", () => {
     assert.deepEqual(refusals([workloadTarget(deployment!, 4)]), []);
   });
 
-  it("refuses namespaces that the environment does not allow, unless the drill names them", () => {
-    const environment = { kubernetes: { ...kubernetes, namespaces: ["bank"] } };
-    assert.match(
-      refusals(web(1, 2), { environment })[0]!,
-      /^fault f would hit web-1, web-2 in shop, but environment staging allows bank; .*limits\.namespaces/,
-    );
-    assert.deepEqual(refusals(web(1, 2), { environment, limits: { namespaces: ["shop"] } }), []);
+  /** For each limit: the loosest value that a drill can give, an environment that forbids the hit, and the refusal. */
+  const loosened: { [Key in keyof Limits]-?: [Limits[Key], object, RegExp] } = {
+    zones: [99, { limits: { zones: 0 } }, /limits\.zones is 0 in environment/],
+    instances: [99, { limits: { instances: 0 } }, /limits\.instances is 0 in environment/],
+    groupPercent: ["100%", { limits: { groupPercent: "1%" } }, /limits\.groupPercent is 1% in environment/],
+    etcdMembersDown: [99, { limits: { etcdMembersDown: 0 } }, /limits\.etcdMembersDown is 0 in environment/],
+    pods: [99, { limits: { pods: 0 } }, /limits\.pods is 0 in environment/],
+    podsOfWorkload: ["all", { limits: { podsOfWorkload: 1 } }, /limits\.podsOfWorkload is 1 in environment/],
+    nodes: [99, { limits: { nodes: 0 } }, /limits\.nodes is 0 in environment/],
+    quorumLoss: ["expected", { limits: { quorumLoss: "never" } }, /says limits\.quorumLoss: never/],
+    namespaces: [["shop"], { kubernetes: { ...kubernetes, namespaces: ["bank"] } }, /environment staging allows bank/],
+    bystanders: [["etcd", "pods"], { deny: { names: ["*"] } }, /which environment staging denies/],
+  };
+  for (const key of limitsSchema.keyof().options) {
+    it(`doesn't let a drill's limits.${key} loosen the environment`, () => {
+      const [loosest, environment, refusal] = loosened[key];
+      const inventory = aws.inventory();
+      const everything = [
+        ...inventory.instances.map((instance) => targetOf(instance, inventory)),
+        ...inventory.kubernetes!.nodes.map(nodeTarget),
+        ...web(1, 2),
+      ];
+      assert.match(refusals(everything, { environment, limits: { [key]: loosest } }).join("\n"), refusal);
+    });
+  }
+
+  it("allows an extra namespace only if both files name it, and says which line is missing", () => {
+    const toEnvironment = "kubernetes.extraNamespaces: [shop] to the environment file";
+    const toDrill = "limits.namespaces: [shop] to the drill";
+    for (const [extraNamespaces, added, remedy] of [
+      [undefined, undefined, `${toEnvironment} and ${toDrill}`],
+      [undefined, ["shop"], toEnvironment],
+      [["kube-*"], ["shop", "*"], toEnvironment],
+      [["shop"], ["*"], toDrill],
+      [["shop"], ["shop"], undefined],
+      [["*"], ["shop"], undefined],
+    ] as const) {
+      const environment = { kubernetes: { ...kubernetes, namespaces: ["bank"], extraNamespaces } };
+      const limits = { namespaces: added && [...added] };
+      const refusal = `fault f would hit web-1, web-2 in shop, but environment staging allows bank; if that is intended, add ${remedy}`;
+      assert.deepEqual(refusals(web(1, 2), { environment, limits }), remedy ? [refusal] : []);
+      // The printed roles follow the same rule.
+      assert.deepEqual(allowedNamespaces(sampleEnvironment(environment), limits)!.includes("shop"), !remedy);
+    }
   });
 
   it("refuses a namespace that is terminating", () => {
