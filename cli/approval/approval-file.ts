@@ -10,7 +10,7 @@ const mostBytes = 64 * 1024;
 
 const wordsSchema = z.strictObject({
   /** What is approved, and its hash. */
-  approves: z.string().regex(/^(?:plan \d{1,10}|drill [a-z][a-z0-9-]*)-[0-9a-f]{16}$/),
+  approves: z.string().regex(/^(?:plan \d{1,10}|drill [a-z][a-z0-9-]*)-[0-9a-f]{64}$/),
   drill: z.string(),
   environment: z.string(),
   by: z.string().min(1),
@@ -69,6 +69,8 @@ function parseApproval(whole: string, path: string): ApprovalFile {
   const [first, ...lines] = text.trimEnd().split("\n");
   const pairs = lines.map((line) => /^([a-z]+): (.*)$/.exec(line)?.slice(1) ?? [line, ""]);
   const words = wordsSchema.safeParse(Object.fromEntries(pairs));
+  if (/^approves: .*-[0-9a-f]{16}$/m.test(text))
+    throw new ExpectedError(`${path} covers only a shortened hash, which another plan could share; approve it again`);
   if (first !== title || !words.success || pairs.length !== Object.keys(wordsSchema.shape).length) {
     throw new ExpectedError(`${path} is not an approval; give the file that firedrill approve wrote`);
   }

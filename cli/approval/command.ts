@@ -61,9 +61,7 @@ export async function approveCommand(
 ): Promise<number> {
   const seed = seedOf(what);
   if (ofPlan !== undefined && seed === undefined)
-    throw new ExpectedError(
-      `"${what}" is not a plan; give the hash that firedrill plan prints, such as 1712101709-5f0c2a9be1d43a77`,
-    );
+    throw new ExpectedError(`"${what}" is not a plan; give the hash that firedrill plan prints, in full`);
   if (ofPlan === undefined && seed !== undefined)
     throw new ExpectedError(`${what} is a plan; name its drill as well: firedrill approve ${what} <drill>`);
   const name = ofPlan ?? what;

@@ -128,9 +128,7 @@ function seedFor({ seed, plan }: RunOptions): number {
   if (plan === undefined) return seed ?? randomSeed();
   const own = seedOf(plan);
   if (own === undefined)
-    throw new ExpectedError(
-      `--plan is "${plan}"; give the hash that firedrill plan prints, such as 1712101709-5f0c2a9be1d43a77`,
-    );
+    throw new ExpectedError(`--plan is "${plan}"; give the hash that firedrill plan prints, in full`);
   if (seed !== undefined && seed !== own)
     throw new ExpectedError(`--seed ${seed} is not the plan's seed, ${own}; leave it out`);
   return own;

@@ -4,7 +4,6 @@ import { hashOf, ownFolder, privateFolder, realClock, replaceFile } from "../../
 import type { Environment } from "../../runner/environment/index.ts";
 import { mayHavePrograms, type Program } from "./programs.ts";
 
-const digits = 64;
 const keptMs = 30 * 24 * 3_600_000;
 
 /**
@@ -25,16 +24,16 @@ function mark(path: string | undefined): boolean {
 
 const isMarked = (path: string | undefined): boolean => path !== undefined && existsSync(path);
 const agreementsTo = (file: string, ...more: string[]): string | undefined =>
-  placeOf("agreed", hashOf(resolve(file), digits), ...more);
-const ownRecord = (folder: string): string | undefined => placeOf("records", hashOf(resolve(folder), digits));
+  placeOf("agreed", hashOf(resolve(file)), ...more);
+const ownRecord = (folder: string): string | undefined => placeOf("records", hashOf(resolve(folder)));
 
 /** Lets this environment file run these programs from now on. @returns false where that can't be kept */
 export function agree(file: string, programs: readonly Program[]): boolean {
-  return programs.every(({ is }) => mark(agreementsTo(file, hashOf(is, digits))));
+  return programs.every(({ is }) => mark(agreementsTo(file, hashOf(is))));
 }
 
 export function isAgreed(file: string, { is }: Program): boolean {
-  return isMarked(agreementsTo(file, hashOf(is, digits)));
+  return isMarked(agreementsTo(file, hashOf(is)));
 }
 
 export function revoke(file: string): void {

@@ -116,7 +116,7 @@ ${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice
 ${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">Its record was changed: this proves nothing</small>`}`)}
 ${cell(run.faults.length === 0 ? "nothing" : run.faults.map(({ says }) => html`<p>${name(says)}</p>`))}
 ${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
-${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash}</code></small>`])}
+${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash.replace(/(-[0-9a-f]{16})[0-9a-f]+$/, "$1…")}</code></small>`])}
 </tr>`,
     ),
   );

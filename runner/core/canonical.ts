@@ -11,10 +11,9 @@ export function inKeyOrder(value: unknown): unknown {
   );
 }
 
-/** A hash of plain data that ignores key order: the first `digits` hex digits of its SHA-256. */
-export function hashOf(value: unknown, digits: number): string {
+/** A hash of plain data that ignores key order: its SHA-256 in hexadecimal. */
+export function hashOf(value: unknown): string {
   return createHash("sha256")
     .update(JSON.stringify(inKeyOrder(value)))
-    .digest("hex")
-    .slice(0, digits);
+    .digest("hex");
 }

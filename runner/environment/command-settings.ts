@@ -80,7 +80,7 @@ const digests = new WeakMap<
 
 /** A digest of everything a command would run, including its scripts. The same in every checkout, wherever that is. */
 export function commandDigest(command: CommandSettings): string {
-  return digests.get(command)?.whenRead ?? hashOf(command, 64);
+  return digests.get(command)?.whenRead ?? hashOf(command);
 }
 
 /** One line for each script of a command that its digest can't cover. */
@@ -109,7 +109,7 @@ export async function inOwnFolder(commands: Commands, written: Commands, file: s
       Promise.all(
         [run, undo, inForce].map((one) => scriptDigests(one, { program: dirname(file), args: command.folder })),
       );
-    const digestWith = (all: ScriptDigest[][]): string => hashOf([written[name], all], 64);
+    const digestWith = (all: ScriptDigest[][]): string => hashOf([written[name], all]);
     const read = await scripts();
     digests.set(command, {
       whenRead: digestWith(read),

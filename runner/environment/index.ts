@@ -17,7 +17,7 @@ export { usualWayImage } from "./machine-settings.ts";
 export { maskHeaders, maskSecrets } from "./mask-environment.ts";
 export { maxFaultDurationMs } from "./max-fault-duration.ts";
 export { occasions, type NotifySettings, type Occasion } from "./notify-settings.ts";
-export { differenceOf, platformKey } from "./platform-key.ts";
+export { differenceOf, platformIdentity, platformKey } from "./platform-key.ts";
 export type { TelemetrySettings } from "./telemetry-settings.ts";
 export { reportUrl } from "./report-url.ts";
 export { scriptDigests, unhashedAmong } from "./scripts.ts";

@@ -14,9 +14,16 @@ function identityOf({ name, aws, etcd, kubernetes, enter }: Environment): [what:
 }
 
 /** The same for the same platform, whichever file describes it. */
+export function platformIdentity(environment: Environment): unknown[] {
+  return identityOf(environment).map(([, value]) => value);
+}
+
+/** A short name for that, for locks and stored runs. Too short to base a permission on. */
 export function platformKey(environment: Environment): string {
-  const platform = JSON.stringify(identityOf(environment).map(([, value]) => value));
-  return createHash("sha256").update(platform).digest("hex").slice(0, 16);
+  return createHash("sha256")
+    .update(JSON.stringify(platformIdentity(environment)))
+    .digest("hex")
+    .slice(0, 16);
 }
 
 /** How two platforms differ, in words: `etcd.clusterId is cafe, not beef`; undefined if they are the same. */

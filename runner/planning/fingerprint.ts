@@ -1,10 +1,7 @@
 import { asTracked, type Scenario } from "../../scenarios/schema.ts";
 import { hashOf, type Plan, type PlannedFault } from "../core/index.ts";
-import { commandDigest, platformKey, type Environment } from "../environment/index.ts";
+import { commandDigest, platformIdentity, type Environment } from "../environment/index.ts";
 import type { Identity } from "../platform/index.ts";
-
-/** The length of a printed hash. */
-const digits = 16;
 
 export interface Fingerprinted {
   readonly scenario: Scenario;
@@ -16,21 +13,22 @@ export interface Fingerprinted {
 
 /**
  * Identifies what a drill would hit and how: the resolved drill, the platform's identity, the environment file, and
- * each fault's targets and originals. It starts with the seed, so that the same targets can be drawn again.
+ * each fault's targets and originals. It starts with the seed, so that the same targets can be drawn again. Never
+ * shorten it: finding two drills with the same 64 bits takes only 2^32 tries.
  *
- * @returns `<seed>-<16 hexadecimal digits>`
+ * @returns `<seed>-<SHA-256>`
  */
 export function fingerprint({ scenario, environment, identity, plan, seed }: Fingerprinted): string {
-  return `${seed}-${hashOf([whatItDoes(scenario), platformKey(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(essence), ...(plan.responses ? [plan.responses.map(essence)] : [])], digits)}`;
+  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(essence), ...(plan.responses ? [plan.responses.map(essence)] : [])])}`;
 }
 
 /**
  * Identifies a resolved drill on one platform, whatever targets it draws. Its selections and limits are included.
  *
- * @returns `<name>-<16 hexadecimal digits>`
+ * @returns `<name>-<SHA-256>`
  */
 export function drillFingerprint(scenario: Scenario, environment: Environment): string {
-  return `${scenario.name}-${hashOf([whatItDoes(scenario), platformKey(environment), whatItSays(environment)], digits)}`;
+  return `${scenario.name}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment)])}`;
 }
 
 /** Without the descriptive text. */
@@ -74,13 +72,13 @@ function without<T extends object>(part: T | undefined, ...keys: readonly (keyof
 
 /** The seed of a fingerprint; undefined if the text isn't one. */
 export function seedOf(print: string): number | undefined {
-  const seed = Number(/^(\d{1,10})-[0-9a-f]{16}$/.exec(print)?.[1]);
+  const seed = Number(/^(\d{1,10})-[0-9a-f]{64}$/.exec(print)?.[1]);
   return Number.isInteger(seed) && seed < 2 ** 32 ? seed : undefined;
 }
 
 /** Whether a replanned fault is unchanged: the same targets, settings and originals. */
 export function isSameFault(one: PlannedFault, other: PlannedFault): boolean {
-  return hashOf(essence(one), digits) === hashOf(essence(other), digits);
+  return hashOf(essence(one)) === hashOf(essence(other));
 }
 
 /**

@@ -35,7 +35,7 @@ describe("a plan that was approved, in the lab", () => {
 
   it("is run as it was shown: the same target, whatever the seed would have drawn", async () => {
     const { hash, target } = await plan();
-    assert.match(hash, /^\d+-[0-9a-f]{16}$/);
+    assert.match(hash, /^\d+-[0-9a-f]{64}$/);
     const { stdout } = await expectExit(0, "plan", drill, "--lab", lab, "--seed", hash.split("-")[0]!);
     assert.ok(stdout.includes(`add --plan ${hash}\n`));
     await run(0, "--plan", hash);
@@ -199,7 +199,7 @@ describe("a plan that was approved, in the lab", () => {
     await firedrill(...unattended(env)[0]!);
     const { approval, planHash } = runs.report().run;
     assert.equal(approval?.by, `second@${hostname()}`);
-    assert.match(approval.hash, /^quick-[0-9a-f]{16}$/);
+    assert.match(approval.hash, /^quick-[0-9a-f]{64}$/);
     assert.notEqual(approval.hash, planHash);
   });
 });

@@ -193,5 +193,5 @@ export function fingerprintOf(parts: object): string {
   const text = JSON.stringify(parts, (key, value) =>
     key === "connection" && value === "mixed" ? "keep-alive" : value,
   );
-  return hashOf(JSON.parse(text), 12);
+  return hashOf(JSON.parse(text)).slice(0, 12);
 }

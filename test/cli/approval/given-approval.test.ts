@@ -14,7 +14,9 @@ import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
 import { allowSigners, makeKey, type SshKey } from "./ssh-keys.ts";
 
-const plan = "7-0123456789abcdef";
+const plan = `7-${"0123456789abcdef".repeat(4)}`;
+/** It differs only after the first 64 bits. */
+const otherPlan = `${plan.slice(0, -1)}0`;
 const at = "2026-12-01T09:00:00.000Z";
 const words = { approves: `plan ${plan}`, drill: "quick", environment: "staging", by: "second@ops-2", at };
 const hourMs = 3_600_000;
@@ -172,9 +174,9 @@ describe("an approval that a run is given", () => {
     ],
     [
       "of another plan",
-      async () => approvalText({ ...words, approves: "plan 8-0123456789abcdef" }),
+      async () => approvalText({ ...words, approves: `plan ${otherPlan}` }),
       () => true,
-      /^the approval by second@ops-2 is for 8-0123456789abcdef, but this is plan 7-0123456789abcdef/,
+      /^the approval by second@ops-2 is for 7-\w+e0, but this is plan 7-\w+ef/,
     ],
     ["that is older than a day", async () => approvalText(words), () => true, /is only valid for 24 h/, 24.1],
     [
@@ -302,11 +304,7 @@ describe("an approval that a run is given", () => {
       ["the key that signs journals", () => by("journals"), /signs this environment's journals/],
       ["a key that isn't listed", () => by("stranger"), /can't be trusted/],
       ["an unsigned approval", async () => approvalText(words), /is not signed/],
-      [
-        "a signature of another plan",
-        () => by("first", { approves: "plan 8-0123456789abcdef" }),
-        /is for 8-0123456789abcdef/,
-      ],
+      ["a signature of another plan", () => by("first", { approves: `plan ${otherPlan}` }), /is for 7-\w+e0/],
       ["an expired approval", () => by("first", { at: "2026-11-01T09:00:00.000Z" }), /valid for 24 h/],
     ];
     for (const [what, text, says] of others)
@@ -355,6 +353,11 @@ describe("an approval that a run is given", () => {
         /is not an approval; give the file that firedrill approve wrote/,
       );
     }
+    const shortened = approvalText({ ...words, approves: `plan ${plan.slice(0, 18)}` });
+    await assert.rejects(
+      givenApproval({ plan, approval: write(shortened), out: folder }, environment, scenario),
+      /covers only a shortened hash, .*; approve it again/,
+    );
     await assert.rejects(
       givenApproval({ approval: write(approvalText(words)), out: folder }, environment, scenario),
       /approves one plan; add --plan 7-0123456789abcdef/,

@@ -52,7 +52,7 @@ describe("a game day's drill is a process of its own", () => {
   it("that is looked at first: what would be hit, and how long it may take", async () => {
     const look = await drills.look(planned("fine"), never);
     const { baseline, recovery } = sampleScenario();
-    assert.deepEqual([look.code, look.said, look.hash], [0, [], `1-${"0".repeat(16)}`]);
+    assert.deepEqual([look.code, look.said, look.hash], [0, [], `1-${"0".repeat(64)}`]);
     assert.ok(look.takesMs >= baseline.within + recovery.timeout);
     assert.match(look.text, /blast radius {3}1 instance/);
   });

@@ -20,7 +20,7 @@ if (command === "plan") {
     quorum: null,
     zones: {},
   };
-  process.stdout.write(`${JSON.stringify({ hash: `1-${"0".repeat(16)}`, plan, refusals, warnings: [] }, null, 2)}\n`);
+  process.stdout.write(`${JSON.stringify({ hash: `1-${"0".repeat(64)}`, plan, refusals, warnings: [] }, null, 2)}\n`);
   process.exit(refusals.length > 0 ? 3 : 0);
 }
 

@@ -50,18 +50,12 @@ const withFault = (change: Partial<PlannedFault>): Fingerprinted => ({
 });
 
 describe("the hash of a plan", () => {
-  it("begins with its seed", () => {
-    assert.match(fingerprint(base), /^7-[0-9a-f]{16}$/);
+  it("is its seed and a whole SHA-256", () => {
+    assert.match(fingerprint(base), /^7-[0-9a-f]{64}$/);
     assert.equal(seedOf(fingerprint(base)), 7);
-    for (const text of [
-      "",
-      "7",
-      "7-",
-      "x-0123456789abcdef",
-      "4294967296-0123456789abcdef",
-      "7-0123456789ABCDEF",
-      "-1-0123456789abcdef",
-    ])
+    const sha256 = "0123456789abcdef".repeat(4);
+    const others = ["", "7", "7-", "7-0123456789abcdef", `7-${sha256.toUpperCase()}`];
+    for (const text of [...others, ...["x", "4294967296", "-1"].map((seed) => `${seed}-${sha256}`)])
       assert.equal(seedOf(text), undefined, text);
   });
 
