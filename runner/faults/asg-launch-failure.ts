@@ -232,7 +232,7 @@ export default defineFault({
           "--auto-scaling-group-name",
           name,
           "--launch-template",
-          `LaunchTemplateId=${original.id},Version='${original.version}'`,
+          `LaunchTemplateId=${original.id},Version=${original.version}`,
         ),
       ),
 });

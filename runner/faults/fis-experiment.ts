@@ -6,6 +6,7 @@ import { codeOf, type FisTemplate, type World } from "../platform/index.ts";
 import {
   alreadyTagged,
   awsCommand,
+  outputOf,
   inTags,
   isTaggedBy,
   noRoomFor,
@@ -246,8 +247,20 @@ export default defineFault<{ template: string }>({
 
   byHand(undoRecord, environment, run) {
     const { template, instances, own = [] } = record.parse(undoRecord);
-    const query = `'experiments[?tags."${ownershipTagKeys.run}"==\`"${run.id}"\`].id'`;
-    const found = `$(${awsCommand(environment, "fis", "list-experiments", "--experiment-template-id", template, "--query", query, "--output", "text")})`;
+    const query = `experiments[?tags."${ownershipTagKeys.run}"==\`"${run.id}"\`].id`;
+    const found = outputOf(
+      awsCommand(
+        environment,
+        "fis",
+        "list-experiments",
+        "--experiment-template-id",
+        template,
+        "--query",
+        query,
+        "--output",
+        "text",
+      ),
+    );
     return [
       awsCommand(environment, "fis", "stop-experiment", "--id", own[0] ?? found),
       awsCommand(environment, "ec2", "start-instances", "--instance-ids", ...instances.map(({ id }) => id)),

@@ -213,7 +213,7 @@ export default defineFault({
                 "--instance-id",
                 instance,
                 "--block-device-mappings",
-                `'${mapping}'`,
+                mapping,
               ),
             ]
           : []),

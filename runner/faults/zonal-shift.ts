@@ -4,6 +4,7 @@ import { defineFault, type FaultContext, type InjectContext } from "../kinds/ind
 import { codeOf, type ZonalShift, type ZonalShiftClient } from "../platform/index.ts";
 import {
   awsCommand,
+  outputOf,
   balancerName,
   cancelShiftByHand,
   isShiftOf,
@@ -204,10 +205,24 @@ export default defineFault({
     const { fault, balancers, own } = record.parse(undoRecord);
     if (own?.length === balancers.length) return own.map((id) => cancelShiftByHand(environment, id));
     return balancers.map((balancer) => {
-      const query = `"items[?starts_with(comment, 'firedrill ${run.id} ${fault} ')].zonalShiftId"`;
+      const query = `items[?starts_with(comment, 'firedrill ${run.id} ${fault} ')].zonalShiftId`;
       return cancelShiftByHand(
         environment,
-        `"$(${awsCommand(environment, "arc-zonal-shift", "list-zonal-shifts", "--status", "ACTIVE", "--resource-identifier", balancer, "--query", query, "--output", "text")})"`,
+        outputOf(
+          awsCommand(
+            environment,
+            "arc-zonal-shift",
+            "list-zonal-shifts",
+            "--status",
+            "ACTIVE",
+            "--resource-identifier",
+            balancer,
+            "--query",
+            query,
+            "--output",
+            "text",
+          ),
+        ),
       );
     });
   },

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { quoted } from "../../scenarios/shell.ts";
 import type { Environment } from "../environment/index.ts";
 import { anyMember, isOwnAlarm, type World } from "../platform/index.ts";
 
@@ -55,22 +54,4 @@ function tagsIn(value: string): SeenAlarm["tags"] {
     if (error instanceof SyntaxError) return {};
     throw error;
   }
-}
-
-/** An `etcdctl` command line to run by hand; it prompts for the password. */
-export function etcdctl({ etcd }: Pick<Environment, "etcd">, ...words: readonly string[]): string {
-  const { endpoints = [], tls = {}, username } = etcd ?? {};
-  const files = [
-    ["--cacert", tls.ca],
-    ["--cert", tls.cert],
-    ["--key", tls.key],
-    ["--user", username],
-  ] as const;
-  return [
-    "etcdctl",
-    "--endpoints",
-    endpoints.join(","),
-    ...files.flatMap(([flag, value]) => (value === undefined ? [] : [flag, quoted(value)])),
-    ...words,
-  ].join(" ");
 }

@@ -3,8 +3,8 @@
  * keeps a second run out.
  */
 export { deleteLeftLeases, environmentKey, type LeftLeases } from "./abandoned-leases.ts";
-export { awsCommand } from "./aws-command.ts";
-export { alarmKey, etcdAlarm, etcdctl } from "./etcd-ownership.ts";
+export { awsCommand, etcdctl, kubectl, outputOf } from "./by-hand.ts";
+export { alarmKey, etcdAlarm } from "./etcd-ownership.ts";
 export { findLeftKeys } from "./left-keys.ts";
 export { fileStore } from "./lock/file-store.ts";
 export { askToStop, breakLock, freeDeadLock } from "./lock/from-outside.ts";
@@ -22,7 +22,6 @@ export {
   forgetPods,
   hitLabelOf,
   isOwn,
-  kubectl,
   noAnnotations,
   noHitLabel,
   ownAmong,

@@ -1,5 +1,5 @@
 import { anyMember, type World } from "../platform/index.ts";
-import { etcdctl } from "./etcd-ownership.ts";
+import { etcdctl } from "./by-hand.ts";
 
 const answersWithinMs = 5_000;
 

@@ -1,8 +1,5 @@
 import { createHash } from "node:crypto";
-import { delimiter } from "node:path";
-import { quoted } from "../../scenarios/shell.ts";
 import { messageOf, type Labels, type Workload } from "../core/index.ts";
-import type { Environment } from "../environment/index.ts";
 import type { FaultContext, InjectContext } from "../kinds/index.ts";
 import {
   isPassing,
@@ -188,13 +185,4 @@ export async function patiently<T>(
       await clock.sleep(pauseAfter(error, again.everyMs), signal);
     }
   }
-}
-
-/** `kubectl` as a human types it for this environment. */
-export function kubectl({ kubernetes }: Environment, ...words: readonly string[]): string {
-  if (!kubernetes) return ["kubectl", ...words].map(quoted).join(" ");
-  // The option takes one file, the variable several.
-  const isList = kubernetes.kubeconfig.includes(delimiter);
-  const to = [...(isList ? [] : ["--kubeconfig", kubernetes.kubeconfig]), "--context", kubernetes.context];
-  return `${isList ? `KUBECONFIG=${quoted(kubernetes.kubeconfig)} ` : ""}${["kubectl", ...to, ...words].map(quoted).join(" ")}`;
 }

@@ -18,9 +18,9 @@ import {
   type Resource,
   type World,
 } from "../platform/index.ts";
-import { awsCommand } from "./aws-command.ts";
-import { alarmKey, alarmsLeft, etcdAlarm, etcdctl } from "./etcd-ownership.ts";
-import { annotationOf, cameBack, kubectl, tagsOf } from "./ownership-annotations.ts";
+import { awsCommand, etcdctl, kubectl } from "./by-hand.ts";
+import { alarmKey, alarmsLeft, etcdAlarm } from "./etcd-ownership.ts";
+import { annotationOf, cameBack, tagsOf } from "./ownership-annotations.ts";
 import { ownershipTagKeys, ownershipOf, ownershipTagsAmong, type Mark } from "./ownership-tags.ts";
 import { listReadable } from "./readable-namespaces.ts";
 import { removeRuleByHand, ruleAt, rulesOfWebAcls, webAclRule } from "./web-acl-rules.ts";

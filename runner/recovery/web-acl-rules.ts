@@ -1,6 +1,7 @@
+import { quoted } from "../../scenarios/shell.ts";
 import type { Environment } from "../environment/index.ts";
 import { isDenied, isNotServed, readOnlyInWebAcl, type WebAcl, type World } from "../platform/index.ts";
-import { awsCommand } from "./aws-command.ts";
+import { awsCommand, outputOf } from "./by-hand.ts";
 
 export const webAclRule = "web-acl-rule";
 
@@ -55,7 +56,7 @@ export function removeRuleByHand(environment: Environment, { name, id }: WebAcl,
     "json",
   );
   const without = readOnlyInWebAcl.map((key) => `.${key}`).join(", ");
-  const rest = `jq '{Scope: "REGIONAL", LockToken} + .WebACL | del(${without}) | del(.[] | select(. == "")) | .Rules |= map(select(.Name != "${rule}"))'`;
+  const rest = `{Scope: "REGIONAL", LockToken} + .WebACL | del(${without}) | del(.[] | select(. == "")) | .Rules |= map(select(.Name != ${JSON.stringify(rule)}))`;
   // Other rules' search strings must be sent back unchanged. Version 1 of the CLI would encode them twice; it doesn't
   // know this flag, so it refuses.
   return awsCommand(
@@ -65,6 +66,6 @@ export function removeRuleByHand(environment: Environment, { name, id }: WebAcl,
     "--cli-binary-format",
     "base64",
     "--cli-input-json",
-    `"$(${acl} | ${rest})"`,
+    outputOf(`${acl} | jq ${quoted(rest)}`),
   );
 }

@@ -1,7 +1,7 @@
 import type { Environment } from "../environment/index.ts";
 import type { FaultContext, InjectContext } from "../kinds/index.ts";
 import { codeOf, isDenied, isNotServed, type World, type ZonalShift } from "../platform/index.ts";
-import { awsCommand } from "./aws-command.ts";
+import { awsCommand, type Word } from "./by-hand.ts";
 import { ownershipTagKeys } from "./ownership-tags.ts";
 
 export const zonalShift = "zonal-shift";
@@ -81,6 +81,6 @@ export function balancerName(arn: string): string {
 }
 
 /** The command to move the traffic back by hand. */
-export function cancelShiftByHand(environment: Environment, id: string): string {
+export function cancelShiftByHand(environment: Environment, id: Word): string {
   return awsCommand(environment, "arc-zonal-shift", "cancel-zonal-shift", "--zonal-shift-id", id);
 }

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Environment } from "../../environment/index.ts";
 import type { FaultContext, TaggedResource } from "../../kinds/index.ts";
 import { codeOf, ruleText, type Ec2Client, type NetworkAcl } from "../../platform/index.ts";
-import { awsCommand, ownershipFilter, ownIds, readLeft, removeOnceFree } from "../../recovery/index.ts";
+import { awsCommand, outputOf, ownershipFilter, ownIds, readLeft, removeOnceFree } from "../../recovery/index.ts";
 
 /** Stored on our ACLs, which are created before any subnet is moved to them. */
 const left = z.strictObject({
@@ -102,7 +102,7 @@ export async function restoreSubnets(record: PartitionRecord, context: FaultCont
  */
 export function restoreByHand({ subnets }: PartitionRecord, environment: Environment): string[] {
   return subnets.map(({ id, original }) => {
-    const query = `"NetworkAcls[].Associations[?SubnetId=='${id}'].NetworkAclAssociationId"`;
+    const query = `NetworkAcls[].Associations[?SubnetId=='${id}'].NetworkAclAssociationId`;
     const lookUp = awsCommand(
       environment,
       "ec2",
@@ -119,7 +119,7 @@ export function restoreByHand({ subnets }: PartitionRecord, environment: Environ
       "ec2",
       "replace-network-acl-association",
       "--association-id",
-      `$(${lookUp})`,
+      outputOf(lookUp),
       "--network-acl-id",
       original,
     );

@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { awsCommand, etcdctl, kubectl, outputOf } from "../../../runner/recovery/by-hand.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+
+describe("a command to run by hand", () => {
+  const name = `it's a $(echo name); "really"`;
+  const environment = sampleEnvironment({
+    aws: { region: "eu-west-1", accountId: "123456789012", profile: name },
+    etcd: { endpoints: ["http://[::1]:2379"], clusterId: "cafe", username: name },
+    kubernetes: { kubeconfig: "/k", context: name },
+  });
+  /** The arguments that a shell would give to its program. */
+  const wordsOf = (command: string): string[] =>
+    execFileSync("sh", ["-c", `printf '%s\\n' ${command}`], { encoding: "utf8" }).split("\n");
+
+  for (const command of [awsCommand, etcdctl, kubectl]) {
+    it(`from ${command.name} keeps each name one word, whatever is in it`, () => {
+      assert.equal(wordsOf(command(environment, name)).filter((word) => word === name).length, 2);
+    });
+  }
+
+  it("takes the output of another as one word", () => {
+    assert.equal(wordsOf(awsCommand(environment, outputOf("echo a b")))[1], "a b");
+  });
+});
