@@ -3,8 +3,8 @@ import { count } from "../../runner/core/counts.ts";
 import { listed } from "../../runner/core/lists.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { document, section } from "../page/document.ts";
-import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "../page/markup.ts";
-import { sign } from "../page/verdict.ts";
+import { cell, figures, html, name, plainTable, rowHead, type Content, type Markup } from "../page/markup.ts";
+import { badge } from "../page/verdict.ts";
 import { weaknessLines } from "../words/differences.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "./words.ts";
@@ -69,12 +69,6 @@ function day(iso: string): string {
   return iso.slice(0, 10);
 }
 
-function table(columns: readonly string[], rows: readonly Markup[]): Markup {
-  return html`<div class="scroll"><table class="plain" role="table">
-${tableHead(columns.map((column) => [column]))}
-<tbody role="rowgroup">${rows}</tbody></table></div>`;
-}
-
 function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, { runs }: Evidence): Markup {
   const link = ({ run, at }: WeaknessFound["found"]): Content =>
     linked(
@@ -82,8 +76,8 @@ function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, {
       day(at),
       folderOf,
     );
-  return table(
-    ["drill", "what was found", "found", "tried again"],
+  return plainTable(
+    [["drill"], ["what was found"], ["found"], ["tried again"]],
     findings.map(
       ({ drill, title, environment, broken, headline, found, times, last, state, retest }) => html`<tr role="row">
 ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>`)}
@@ -96,8 +90,8 @@ ${cell([retest ? link(retest) : "not held since", html`<small>${stateWords[state
 }
 
 function coverageTable({ coverage }: Evidence): Markup {
-  return table(
-    ["drill", "environment", "runs", "last run", "last answer"],
+  return plainTable(
+    [["drill"], ["environment"], ["runs"], ["last run"], ["last answer"]],
     coverage.map(
       ({ drill, title, environment, runs, last, answered }) => html`<tr role="row">
 ${rowHead(html`<code>${drill}</code><small>${name(title)}</small>`)}${cell(name(environment))}${cell(runs, "num left")}
@@ -108,8 +102,8 @@ ${cell([badge(last.verdict), " ", day(last.at)])}${cell(answered ? day(answered.
 }
 
 function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
-  return table(
-    ["result", "test", "what was broken", "run by", "approved by"],
+  return plainTable(
+    [["result"], ["test"], ["what was broken"], ["run by"], ["approved by"]],
     runs.map(
       (run) => html`<tr role="row">
 ${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
@@ -123,8 +117,8 @@ ${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>$
 }
 
 function dayTable(days: readonly HeldDay[], folderOf: RunFolder): Markup {
-  return table(
-    ["game day", "led by", "others who answered", "tests"],
+  return plainTable(
+    [["game day"], ["led by"], ["others who answered"], ["tests"]],
     days.map(
       ({ day: called, title, environment, startedAt, ledBy, people, runs }) => html`<tr role="row">
 ${rowHead(html`${linkTo(called, utcOf(startedAt).slice(0, 16), folderOf)}<small>${name(title)}, in ${name(environment)}</small>`)}
@@ -135,8 +129,8 @@ ${cell(name(ledBy.join(", ") || nothing))}${cell(name(people.filter((who) => !le
 }
 
 function recordTable(runs: readonly Pick<TestedRun, "run" | "record">[]): Markup {
-  return table(
-    ["run", "record", "SHA-256"],
+  return plainTable(
+    [["run"], ["record"], ["SHA-256"]],
     runs.map(
       (run) =>
         html`<tr role="row">${rowHead(html`<code>${run.run}</code>`)}${cell(html`<span${run.record.changes.length > 0 && html` class="bad"`}>${name(recordOf(run))}</span>`)}${cell(html`<code>${run.record.sha256}</code>`)}</tr>`,
@@ -151,8 +145,4 @@ function linked(run: TestedRun | undefined, text: string, folderOf: RunFolder): 
 function linkTo(run: string, text: string, folderOf: RunFolder): Content {
   const folder = folderOf(run);
   return folder === null ? text : html`<a href="${folder}/report.html">${text}</a>`;
-}
-
-function badge(verdict: TestedRun["verdict"]): Markup {
-  return html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`;
 }

@@ -1,8 +1,8 @@
 import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { document, section } from "../page/document.ts";
-import { cell, figures, html, name, rowHead, tableHead, type Markup } from "../page/markup.ts";
-import { sign } from "../page/verdict.ts";
+import { cell, figures, html, name, plainTable, rowHead, tableHead, type Markup } from "../page/markup.ts";
+import { badge, sign } from "../page/verdict.ts";
 import {
   answersText,
   dayEnd,
@@ -71,23 +71,24 @@ function alarm(day: JudgedDay): Markup | null {
 }
 
 function drills(day: JudgedDay): Markup {
-  return html`<div class="scroll"><table class="plain keys slos" role="table">
-${tableHead([["verdict"], ["drill"], ["outcome"], ["go or no-go"], ["report"]])}
-<tbody role="rowgroup">${day.drills.map(
-    (drill) => html`<tr role="row">
-${cell(badge(drill))}
+  return plainTable(
+    [["verdict"], ["drill"], ["outcome"], ["go or no-go"], ["report"]],
+    day.drills.map(
+      (drill) => html`<tr role="row">
+${cell(drillBadge(drill))}
 ${rowHead(html`${drill.number}. ${name(drill.planned.title)}<small><code>${drill.planned.drill}</code>${drill.planned.drawnBy !== null && html` · drawn by <code>${drill.planned.drawnBy}</code>`} · seed ${drill.planned.seed}</small>`)}
 ${cell(figures(drillSays(drill)))}
 ${cell(name(answersText(drill) ?? nothing))}
 ${cell(link(drill))}
 </tr>`,
-  )}</tbody></table></div>`;
+    ),
+    "keys slos",
+  );
 }
 
-function badge(drill: DayDrill): Markup {
+function drillBadge(drill: DayDrill): Markup {
   if (drill.state !== "run") return html`<b>${drillState(drill)}</b>`;
-  const value = drillVerdict(drill);
-  return html`<span class="badge ${value}">${sign(value)}${value}</span>`;
+  return badge(drillVerdict(drill));
 }
 
 function link(drill: DayDrill): Markup | string {
@@ -100,17 +101,19 @@ function objectives(drill: DayDrill): Markup | null {
   const { slos } = drill.run;
   return section(`drill-${drill.number}`, `${drill.number}. ${drill.planned.title}`, [
     html`<p>${figures(drillSays(drill))} ${link(drill)}</p>`,
-    html`<div class="scroll"><table class="plain keys slos" role="table">
-${tableHead([["verdict"], ["objective"], ["measured"], ["margin"], ["why"]])}
-<tbody role="rowgroup">${slos.map(
-      ({ verdict, name: called, objective, measured, margin, reason }) => html`<tr role="row">
-${cell(html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
+    plainTable(
+      [["verdict"], ["objective"], ["measured"], ["margin"], ["why"]],
+      slos.map(
+        ({ verdict, name: called, objective, measured, margin, reason }) => html`<tr role="row">
+${cell(badge(verdict))}
 ${rowHead(html`${figures(called)}<small>${figures(objective)}</small>`)}
 ${cell(html`<b class="measured">${figures(measured)}</b>`)}
 ${cell(margin === "" ? nothing : figures(margin))}
 ${cell(figures(reason))}
 </tr>`,
-    )}</tbody></table></div>`,
+      ),
+      "keys slos",
+    ),
   ]);
 }
 

@@ -84,3 +84,10 @@ export function andMore(more: number, item: string, of?: string): Content {
     html`<p class="more">and ${count(more, `more ${item}`)}${of !== undefined && ` of ${of}`}, in report.json</p>`
   );
 }
+
+/** A table that scrolls sideways where the page is too narrow for it. */
+export function plainTable(columns: readonly Column[], rows: Content, look?: string): Markup {
+  return html`<div class="scroll"><table class="plain${look !== undefined && ` ${look}`}" role="table">
+${tableHead(columns)}
+<tbody role="rowgroup">${rows}</tbody></table></div>`;
+}

@@ -136,7 +136,7 @@ ${tableHead([["verdict"], ["objective"], ["measured"], ["used of what is allowed
 
 function sloRow(slo: JudgedSlo): Markup {
   return html`<tr role="row" class="${slo.verdict}">
-${cell(html`<span class="badge ${slo.verdict}">${sign(slo.verdict)}${slo.verdict}</span>`, "value")}
+${cell(badge(slo.verdict), "value")}
 ${rowHead(html`${figures(slo.name)}<small>${figures(slo.objective)} · probe ${name(slo.probe)}</small>`)}
 ${cell(html`<b class="measured">${figures(slo.measured)}</b>${reasonOf(slo) !== "" && html`<small>${figures(reasonOf(slo))}</small>`}${slo.expected !== undefined && html`<small>expected: ${figures(slo.expected)}</small>`}`)}
 ${cell(html`${usedBar(slo)}<small>${slo.margin === "" ? nothing : figures(slo.margin)}</small>`, "chart")}
@@ -172,4 +172,9 @@ export function sign(value: VerdictValue): Markup {
     inconclusive: html`<text x="12" y="20" text-anchor="middle">?</text>`,
   };
   return html`<svg class="sign" viewBox="0 0 24 24" aria-hidden="true">${drawings[value]}</svg>`;
+}
+
+/** A verdict as a small label. */
+export function badge(value: VerdictValue): Markup {
+  return html`<span class="badge ${value}">${sign(value)}${value}</span>`;
 }

@@ -2,8 +2,8 @@ import type { ListedCampaign, ListedRun, Listing } from "../../runner/campaigns/
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";
-import { cell, figures, html, name, rowHead, tableHead, type Markup } from "../page/markup.ts";
-import { sign } from "../page/verdict.ts";
+import { cell, figures, html, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
+import { badge } from "../page/verdict.ts";
 import { scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
@@ -34,12 +34,13 @@ ${odd.length > 0 && section("odd", "Not listed", html`<ul class="notes">${odd.ma
 }
 
 function areaTable({ areas }: Listing): Markup {
-  return html`<div class="scroll"><table class="plain" role="table">
-${tableHead([["area"], ["score"], ["decided by"], ["drills"]])}
-<tbody role="rowgroup">${areas.map(
-    ({ area, value, drill, drills }) =>
-      html`<tr role="row">${rowHead(name(area))}${cell(figures(scoreText(value)), "num left")}${cell(html`<code>${drill}</code>`)}${cell(drills, "num left")}</tr>`,
-  )}</tbody></table></div>`;
+  return plainTable(
+    [["area"], ["score"], ["decided by"], ["drills"]],
+    areas.map(
+      ({ area, value, drill, drills }) =>
+        html`<tr role="row">${rowHead(name(area))}${cell(figures(scoreText(value)), "num left")}${cell(html`<code>${drill}</code>`)}${cell(drills, "num left")}</tr>`,
+    ),
+  );
 }
 
 const shownStates = ["held", "broken", "inconclusive", "running"] as const;
@@ -61,18 +62,21 @@ function stateOf({ summary }: ListedRun): (typeof shownStates)[number] {
 }
 
 function campaignTable(campaigns: readonly ListedCampaign[]): Markup {
-  return html`<div class="scroll"><table class="plain" role="table">
-${tableHead([["what"], ["outcome"], ["report"]])}
-<tbody role="rowgroup">${campaigns.map(
-    ({ kind, folder, says, page }) =>
-      html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says))}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
-  )}</tbody></table></div>`;
+  return plainTable(
+    [["what"], ["outcome"], ["report"]],
+    campaigns.map(
+      ({ kind, folder, says, page }) =>
+        html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says))}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
+    ),
+  );
 }
 
 function runTable(runs: readonly ListedRun[], trends: ReadonlyMap<string, string>): Markup {
-  return html`<div class="scroll"><table class="plain runs" role="table">
-${tableHead([["verdict"], ["drill"], ["began"], ["took"], ["back after"], ["score"], ["outcome"], ["report"]])}
-<tbody role="rowgroup">${runs.map((run) => runRow(run, trends.get(run.summary.drill)))}</tbody></table></div>`;
+  return plainTable(
+    [["verdict"], ["drill"], ["began"], ["took"], ["back after"], ["score"], ["outcome"], ["report"]],
+    runs.map((run) => runRow(run, trends.get(run.summary.drill))),
+    "runs",
+  );
 }
 
 function runRow(run: ListedRun, trend: string | undefined): Markup {
@@ -80,7 +84,7 @@ function runRow(run: ListedRun, trend: string | undefined): Markup {
   const { verdict, drill, title, environment, startedAt, tookMs, score, headline } = summary;
   const isRunning = summary.running === true;
   return html`<tr role="row" class="run is-${stateOf(run)}">
-${cell(isRunning ? html`<b>running</b>` : html`<span class="badge ${verdict}">${sign(verdict)}${verdict}</span>`)}
+${cell(isRunning ? html`<b>running</b>` : badge(verdict))}
 ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small>${trend !== undefined && html`<small><a href="${encodeURIComponent(trend)}">over time</a></small>`}`)}
 ${cell(utcOf(startedAt).slice(0, 16), "num left")}
 ${cell(figures(time(tookMs)), "num left")}

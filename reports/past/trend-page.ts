@@ -4,8 +4,9 @@ import type { Trend, TrendPoint, TrendSeries } from "../../runner/campaigns/inde
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";
-import { cell, figures, html, name, rowHead, tableHead, type Markup } from "../page/markup.ts";
-import { sign } from "../page/verdict.ts";
+import { rounded } from "../page/lanes.ts";
+import { cell, figures, html, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
+import { badge } from "../page/verdict.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { trendChange, summedTime } from "../words/differences.ts";
 
@@ -69,18 +70,15 @@ function mark(point: TrendPoint, x: number, y: (ms: number) => number): Markup {
 }
 
 function tableOf({ points }: TrendSeries): Markup {
-  return html`<div class="scroll"><table class="plain" role="table">
-${tableHead([["verdict"], ["run"], ["began"], ["took", "num"], ["allowed", "num"]])}
-<tbody role="rowgroup">${points.map(
-    (point) =>
-      html`<tr role="row">${cell(html`<span class="badge ${point.verdict}">${sign(point.verdict)}${point.verdict}</span>`)}${rowHead(html`<code>${point.run}</code>`)}${cell(utcOf(point.startedAt).slice(0, 16))}${cell(figures(summedTime(point)), "num")}${cell(point.limitMs === null ? nothing : figures(time(point.limitMs)), "num")}</tr>`,
-  )}</tbody></table></div>`;
+  return plainTable(
+    [["verdict"], ["run"], ["began"], ["took", "num"], ["allowed", "num"]],
+    points.map(
+      (point) =>
+        html`<tr role="row">${cell(badge(point.verdict))}${rowHead(html`<code>${point.run}</code>`)}${cell(utcOf(point.startedAt).slice(0, 16))}${cell(figures(summedTime(point)), "num")}${cell(point.limitMs === null ? nothing : figures(time(point.limitMs)), "num")}</tr>`,
+    ),
+  );
 }
 
 function inWords(called: string, of: string, points: readonly TrendPoint[]): string {
   return `${called}, ${of}, over ${count(points.length, "run")}: ${summedTime(points[0]!)} at first, ${summedTime(points.at(-1)!)} in the newest`;
-}
-
-function rounded(value: number): number {
-  return Math.round(value * 10) / 10;
 }
