@@ -267,17 +267,14 @@ describe("firedrill gate, on the command line", () => {
   });
 
   describe("with a baseline", () => {
-    const journal = join(root, "test/journals/etcd-zone-plus-one.ndjson");
+    const stored = join(root, "test/released/stored/etcd-zone-plus-one");
     const taken = ["--accept-regression", "one run has to do here"];
 
     /** What a gate would have left, of one saved run that held and one that did not. */
     function aGate(): string {
       const gate = "20260101T000000Z-gate-cafe";
       const runs = ["a", "b"].map((digit) => `20260101T000000Z-etcd-zone-plus-one-000${digit}`);
-      for (const run of runs) {
-        mkdirSync(join(folder, "runs", run), { recursive: true });
-        cpSync(journal, join(folder, "runs", run, "journal.ndjson"));
-      }
+      for (const run of runs) cpSync(stored, join(folder, "runs", run), { recursive: true });
       const record = {
         schemaVersion: 1,
         gate,

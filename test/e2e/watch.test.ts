@@ -127,7 +127,7 @@ describe("firedrill watch --serve in a real browser", function () {
     await page.getByText("Gate before-a-change: 1 of 4 runs done; next: etcd-leader-loss").waitFor();
     const next = join(folder, "20270101T000001Z-etcd-zone-plus-one-0001");
     mkdirSync(next);
-    cpSync(join(root, "test/journals/etcd-zone-plus-one.ndjson"), join(next, "journal.ndjson"));
+    cpSync(join(root, "test/released/stored/etcd-zone-plus-one/journal.ndjson"), join(next, "journal.ndjson"));
     await page.getByText(/^etcd-zone-plus-one · in lab/).waitFor({ timeout: 60_000 });
     assert.deepEqual(complaints, []);
     await page.close();

@@ -1,35 +1,41 @@
 verdict: held, exit 0, held
-summary: 4 of 9 etcd members were terminated and replaced within 4.7 s. Writes failed for 1.4 s at most. Everything was
-  back to normal within 6.4 s of the fault.
-phases: baseline -4139, inject -80, recover 1678, done 11116
-leader: peer-1 in term 6 from -4097, null in term 6 from 122, peer-8 in term 7 from 1407
-notes: "firedrill itself stalled and could not observe: 46 times, 390 ms at the longest, 3.16 s in all"
-SLO quorum is never lost: held, measured, 101 of 101 answers good, used 0.000
-SLO writes are back within 10 s: held, longest-outage, 1.3 s (635 ms to 1.38 s), used 0.130, 635..1377
-SLO failed writes spend at most 2 % of the month's error budget: held, measured, 1.99 s (635 ms to 5.09 s), used 0.077
-SLO every group is whole again: held, recovered, 3.72 s ± 0.81 s, used 0.012, 2913..4528
-SLO every member is back and caught up: held, recovered, 6.14 s ± 0.18 s, used 0.020, 5969..6314
-fault zone: 93, closed, peer-1, peer-2, peer-3
-fault extra: 1678, closed, peer-9
-recovery peer-1: 3209..4270, slowest volume attached, fault 0..93, leader lost 0..122, group noticed 0..134, old
-  instance gone 244..758, leader elected 861..1396, first write 887..1396, new instance running 1308..1835, DNS changed
-  1462..1714, volume attached 2813..3350, member started 3302..4270, member caught up 3302..4270, SLO met 6062..6314
-recovery peer-2: 2722..3813, slowest volume attached, fault 0..93, leader lost 0..122, group noticed 0..134, old
-  instance gone 244..758, leader elected 861..1396, first write 887..1396, new instance running 1308..1835, DNS changed
-  1463..1714, volume attached 2813..3350, member started 2815..3813, member caught up 2815..3813, SLO met 6062..6314
-recovery peer-3: 3209..4348, slowest volume attached, fault 0..93, leader lost 0..122, group noticed 0..134, old
-  instance gone 244..758, leader elected 861..1396, first write 887..1396, new instance running 1308..1835, DNS changed
-  1463..1715, volume attached 2813..3350, member started 3302..4348, member caught up 3302..4348, SLO met 6062..6314
-recovery peer-9: 3623..4679, slowest volume attached, fault 1632..1678, first write 1671..1754, group noticed
-  1799..2312, old instance gone 1814..2633, DNS changed 3277..3691, new instance running 3341..4179, volume attached
-  5348..5897, member started 5301..6311, member caught up 5301..6311, SLO met 6062..6314
-stream quorum: 142 good, 0 bad, 0 unknown
-stream writes: 603 good, 22 bad, 1 unknown, outage 19..252 to 887..1396, outage 1671..1754 to 1671..1754, outage
-  1851..1935 to 1851..1935, outage 2028..2118 to 2028..2118, outage 2212..2358 to 2249..2558, outage 3028..3101 to
-  3028..3101, outage 3209..3330 to 3209..3330
-stream members: 36 good, 24 bad, 0 unknown, outage -183..123 to 6062..6314
-stream groups: 11 good, 4 bad, 1 unknown, outage -992..271 to 3006..4528
-life peer-1 eu-west-1a: running, shutting-down, terminated, pending, running
-life peer-2 eu-west-1a: running, shutting-down, terminated, pending, running
-life peer-3 eu-west-1a: running, shutting-down, terminated, pending, running
-life peer-9 eu-west-1c: running, shutting-down, terminated, pending, running
+summary: 4 of 9 etcd members were terminated and replaced within 6.8 s. Writes failed for up to 1.3 s at a time. No
+  acknowledged write was lost.
+phases: baseline -5089, inject -195, recover 1774, done 11247
+leader: peer-1 in term 3 from -5043, null in term 3 from 217, peer-7 in term 4 from 1244
+notes: "firedrill itself stalled and could not observe: 46 times, 300 ms at the longest, 2.22 s in all, 126 calls to
+  AWS, 9 in the busiest second: DescribeInstances 34, DescribeVolumes 33, DescribeAutoScalingGroups 32,
+  DescribeScalingActivities 17, DescribeAvailabilityZones 4, GetCallerIdentity 3, TerminateInstances 3"
+SLO quorum is never lost: held, measured, 109 of 109 answers good, used 0.000
+SLO writes are back within 10 s: held, longest-outage, 1.16 s (752 ms to 1.21 s), used 0.116, 753..1205
+SLO failed writes spend at most 2 % of the month's error budget: held, measured, 3.1 s ± 2.4 s, used 0.131
+SLO every group is whole again: held, recovered, 3.16 s ± 0.81 s, used 0.011, 2352..3962
+SLO every member is back and caught up: held, recovered, 7.69 s ± 0.18 s, used 0.026, 7517..7861
+SLO etcd tells no lie: held, checked, no violation in 291 operations, used 0.000
+fault zone: 85, closed, peer-1, peer-2, peer-3
+fault extra: 1774, closed, peer-8
+recovery peer-1: 5516..5855, slowest volume attached, fault 0..85, leader lost 17..217, group noticed 0..780, old
+  instance gone 0..839, leader elected 1111..1233, first write 1111..1233, DNS changed 1981..2233, new instance running
+  1836..2922, volume attached 3936..4790, member started 5601..5855, member caught up 5601..5855, SLO met 7601..7861
+recovery peer-2: 6032..6358, slowest volume attached, fault 0..85, leader lost 17..217, group noticed 0..780, old
+  instance gone 0..839, leader elected 1111..1233, first write 1111..1233, DNS changed 1982..2234, new instance running
+  1836..2922, volume attached 3936..4790, member started 6117..6358, member caught up 6117..6358, SLO met 7601..7861
+recovery peer-3: 6267..6610, slowest member started, fault 0..85, leader lost 17..217, group noticed 0..780, old
+  instance gone 0..839, leader elected 1111..1233, first write 1111..1233, DNS changed 1982..2234, new instance running
+  1836..2922, volume attached 3936..4790, member started 6352..6610, member caught up 6352..6610, SLO met 7601..7861
+recovery peer-8: 5827..6787, slowest volume attached, leader lost 1111..1244, leader elected 1111..1244, fault
+  1073..1774, group noticed 1073..2048, first write 1777..1805, old instance gone 1836..2922, DNS changed 3234..3567,
+  new instance running 3425..3960, volume attached 6113..6688, member started 7601..7860, member caught up 7601..7860,
+  SLO met 7601..7861
+stream quorum: 159 good, 0 bad, 2 unknown, outage 4309..4886 to 4778..5197, outage 5092..5461 to 5092..5461, outage
+  5710..5934 to 5710..5934, outage 5910..6218 to 5910..6218, outage 6245..6416 to 6510..6787
+stream writes: 709 good, 12 bad, 2 unknown, outage 27..304 to 1057..1233, outage 4378..4972 to 4891..5178, outage
+  5118..5450 to 5118..5450, outage 5497..5724 to 5497..5724, outage 5758..5993 to 5758..5993, outage 5913..6000 to
+  5913..6078, outage 6159..6379 to 6318..6591, outage 6510..6591 to 6618..6846
+stream members: 34 good, 31 bad, 0 unknown, outage -53..218 to 7601..7861
+stream lies: 17 good, 0 bad, 0 unknown
+stream groups: 13 good, 3 bad, 0 unknown, outage -562..1816 to 2437..3962
+life peer-1 eu-west-1a: running, terminated, pending, running
+life peer-2 eu-west-1a: running, terminated, pending, running
+life peer-3 eu-west-1a: running, terminated, pending, running
+life peer-8 eu-west-1c: running, shutting-down, terminated, pending, running

@@ -37,7 +37,10 @@ const one: JudgedObservation = {
 
 describe("the CSV report", () => {
   it("has a line for each observation of a journal, in the order of time", () => {
-    const entries = readFileSync(new URL("../journals/etcd-zone-plus-one.ndjson", import.meta.url), "utf8")
+    const entries = readFileSync(
+      new URL("../released/stored/etcd-zone-plus-one/journal.ndjson", import.meta.url),
+      "utf8",
+    )
       .split("\n")
       .filter(Boolean)
       .map((line) => JSON.parse(line) as Entry);

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { parse, stringify } from "yaml";
+import { reportOf } from "../../../cli/report/judged-run.ts";
 import type { Entry } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
@@ -34,7 +36,7 @@ function figures({
   const bar = (one: { min: number; max: number } | null): string =>
     one ? `${Math.round(one.min)}..${Math.round(one.max)}` : "not seen";
   const rows: unknown[][] = [
-    ["verdict", verdict.value, `exit ${verdict.exitCode}`, verdict.basis.code],
+    ["verdict", verdict.value, `exit ${verdict.exitCode}`, verdict.basis?.code],
     ["summary", verdict.summary],
     ["phases", ...phases.map(({ phase, fromMs }) => `${phase} ${Math.round(fromMs)}`)],
     ["leader", ...leader.map((one) => `${one.leader} in term ${one.term} from ${Math.round(one.fromMs)}`)],
@@ -42,7 +44,7 @@ function figures({
     ...slos.map((slo) => [
       `SLO ${slo.name}`,
       slo.verdict,
-      slo.basis.code,
+      slo.basis?.code,
       slo.measured,
       `used ${slo.used?.toFixed(3) ?? "unknown"}`,
       ...(slo.times ?? []).map(({ length }) => bar(length)),
@@ -75,14 +77,21 @@ function figures({
   return Object.fromEntries(rows.map(([key, ...values]) => [String(key), values.join(", ")]));
 }
 
+function assertAsPinned(name: string, run: JudgedRun): void {
+  const file = new URL(`${name}.judged.yaml`, folder);
+  if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, stringify(figures(run), { lineWidth: 120 }));
+  assert.deepEqual(figures(run), parse(readFileSync(file, "utf8")));
+}
+
 describe("a saved journal", () => {
+  it("is judged as before, with its history: the released run of etcd-zone-plus-one", async () => {
+    const { run } = await reportOf(fileURLToPath(new URL("../released/stored/etcd-zone-plus-one", folder)));
+    assertAsPinned("etcd-zone-plus-one", run);
+  });
+
   for (const name of names) {
-    it(`is judged as before: ${name} (UPDATE_GOLDEN=1 writes it anew)`, () => {
-      const file = new URL(`${name}.judged.yaml`, folder);
-      const found = figures(judge(entriesOf(name)));
-      if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, stringify(found, { lineWidth: 120 }));
-      assert.deepEqual(found, parse(readFileSync(file, "utf8")));
-    });
+    it(`is judged as before: ${name} (UPDATE_GOLDEN=1 writes it anew)`, () =>
+      assertAsPinned(name, judge(entriesOf(name))));
 
     it(`is judged the same when some of its lines stand there twice: ${name}`, () => {
       const entries = entriesOf(name);

@@ -93,7 +93,7 @@ describe("a baseline", () => {
   }
 
   it("takes the times of every SLO that measures one from a real journal", () => {
-    const file = new URL("../../../journals/etcd-zone-plus-one.ndjson", import.meta.url);
+    const file = new URL("../../../released/stored/etcd-zone-plus-one/journal.ndjson", import.meta.url);
     const run = judge(
       readFileSync(file, "utf8")
         .split("\n")
