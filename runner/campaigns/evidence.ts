@@ -5,7 +5,7 @@ import type { JudgedRun, VerdictValue } from "../judging/index.ts";
 import type { DayFacts } from "./gameday/judge-day.ts";
 import { environmentNameOf, fingerprintOf } from "./gate/baseline.ts";
 
-/** A weakness that a drill has shown, from the run that showed it first to the one that no longer did. */
+/** A weakness that a drill found, from the first run that showed it to the first that no longer did. */
 export interface WeaknessFound {
   readonly drill: string;
   readonly title: string;

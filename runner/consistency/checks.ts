@@ -10,19 +10,15 @@ export { judgePlain } from "./search/judge.ts";
 /** Checks the history that a probe recorded. @param firstFaultAt UTC; null if there was no fault */
 export type HistoryCheck = (firstFaultAt: string | null) => Omit<JudgedConsistency, "probe">;
 
-/** What became of a probe's history. */
 export interface JudgedConsistency {
   readonly probe: string;
-  /** Each check with its own verdict; that of linearizability alone, unknown, where there is no history. */
+  /** One per check; without a history, only an unknown one for linearizability. */
   readonly findings: readonly Finding[];
   /** Null where there is no history. */
   readonly cost: WorkloadCost | null;
 }
 
-/**
- * How often a search may look at its budget, and the memory that it may take: enough for a run that went well many
- * times over.
- */
+/** A search's limits, in budget checks and memory: many times what an ordinary run needs. */
 const mostLooks = 20_000;
 const memoryBytes = 256e6;
 
@@ -36,7 +32,7 @@ function stepsBudget(): Budget {
   return { over: () => (looks += 1) > mostLooks, memoryBytes };
 }
 
-/** What the recorded clients asked of the cluster. */
+/** The load that the recorded clients put on the cluster. */
 interface WorkloadCost {
   readonly operations: number;
   readonly ok: number;
@@ -45,13 +41,12 @@ interface WorkloadCost {
   /** From the first call to the last. */
   readonly forMs: number;
   readonly operationsPerSecond: number;
-  /** Everything but reads, whatever came of it. */
+  /** Everything but reads, whatever the outcome. */
   readonly writesPerSecond: number;
   /** Of those that were answered; null when none was. */
   readonly latency: LatencySummary | null;
   /**
-   * What a write took before the workload began, and beside it until the first fault, each the median; null where
-   * either isn't known.
+   * The median write latency before the workload began, and with it until the first fault; null if either is unknown.
    */
   readonly writes: { readonly aloneMs: number; readonly besideMs: number } | null;
 }

@@ -1,4 +1,4 @@
-/** Numbers that grow by doubling: a million operations as objects would take more memory than a checker may have. */
+/** A growable typed array: a million operations as objects would exceed the memory limit. */
 export class Floats {
   data = new Float64Array(256);
   length = 0;
@@ -57,16 +57,13 @@ export class Names {
   find(text: string): number {
     return this.#indexes.get(text) ?? -1;
   }
-  /** Forgets how to find a text, which frees most of the memory. */
+  /** Drops the reverse lookup, which frees most of the memory. */
   close(): void {
     this.#indexes = new Map();
   }
 }
 
-/**
- * The order of `chosen` by two keys: `major`, whole numbers, then `minor`, 0 or 1. Those that are equal stay in their
- * order. Both are asked by the element.
- */
+/** Stable sort of `chosen` by `major`, an integer, then `minor`, 0 or 1. Both are looked up by element. */
 export function orderBy(chosen: Int32Array, major: Float64Array, minor: Uint8Array): Int32Array {
   const count = chosen.length;
   if (count === 0) return chosen;

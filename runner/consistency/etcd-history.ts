@@ -21,7 +21,6 @@ export const relations: readonly Relation[] = ["=", "!=", "<", ">"];
 /** A key range without an end. */
 const toTheLast = "\0";
 
-/** The information in a history's header. */
 export type HistoryFacts = Omit<HistoryHead, "firedrill" | "version">;
 
 /**
@@ -62,7 +61,7 @@ export class EtcdHistory {
   readonly stepKind = new Bytes();
   readonly stepBranch = new Bytes();
   readonly stepLo = new Ints();
-  /** Behind the last key. Until `close`: -1 for a single key, or the number of the range's end among `#ends`. */
+  /** One past the last key. Until `close`: -1 for a single key, or the index of the range's end in `#ends`. */
   readonly stepHi = new Ints();
   readonly stepValue = new Ints();
   readonly stepLease = new Ints();
@@ -336,7 +335,7 @@ export class EtcdHistory {
   }
 }
 
-/** What the member is called that a client asks, where the history doesn't say. */
+/** A name for a client's member, if the history gives none. */
 export function ownMember(client: number): string {
   return `the member of client ${client}`;
 }

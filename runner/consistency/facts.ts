@@ -169,9 +169,7 @@ export type Finding = z.output<typeof findingSchema>;
 export type Verdict = Finding["verdict"];
 export type CheckName = Finding["check"];
 
-/** How much a check may take. */
 export interface Budget {
-  /** Whether the time is over. */
   over(): boolean;
   readonly memoryBytes: number;
 }

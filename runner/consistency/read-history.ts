@@ -10,7 +10,7 @@ import { PorcupineReader } from "./search/porcupine.ts";
 
 export type ReadHistory =
   | { readonly kind: "etcd"; readonly history: EtcdHistory }
-  /** `usual`: the model that histories of this format are of. */
+  /** `usual`: the default model for this format. */
   | { readonly kind: "plain"; readonly operations: readonly PlainOperation[]; readonly usual: PlainModel }
   | { readonly kind: "unknown"; readonly why: FindingBasis };
 
@@ -72,7 +72,7 @@ function readerOf(format: HistoryFormat, path: string): EtcdHistoryReader | Jeps
   return format === "porcupine" ? new PorcupineReader() : new EtcdHistoryReader(path);
 }
 
-/** Takes the lines of firedrill's own format, from the first on. */
+/** Reads firedrill's own format, line by line. */
 export class EtcdHistoryReader {
   readonly #path: string;
   #history: EtcdHistory | undefined;
@@ -92,7 +92,7 @@ export class EtcdHistoryReader {
       value = JSON.parse(line);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      // The process died while it wrote it.
+      // The writer died in the middle of this line.
       if (torn && this.#history) return;
       throw this.#bad(number, `no JSON: ${excerpt(line)}`);
     }
@@ -103,7 +103,7 @@ export class EtcdHistoryReader {
       else this.#history = new EtcdHistory(checkedHead(value as HistoryHead));
     } catch (error) {
       if (error instanceof BadRecord) throw this.#bad(number, error.message);
-      // A record of another shape than its own name says.
+      // The record's fields don't match its type.
       if (error instanceof TypeError) throw this.#bad(number, `no record: ${excerpt(line)}`);
       throw error;
     }
@@ -151,8 +151,8 @@ const newline = 10;
 const carriageReturn = 13;
 
 /**
- * Gives each line of a file, whatever its size, without its end: LF, CRLF, or CR alone. Nothing else could go on
- * meanwhile, so it is read without a stream, which would take longer to load than most histories to judge.
+ * Calls `each` for every line of a file of any size, without its LF, CRLF or CR. Synchronous, as nothing else is going
+ * on, and loading streams would take longer than checking most histories.
  *
  * @param each the line's number from 1, and whether it was cut short: the last one, without an end
  * @throws ExpectedError when the file can't be read, and what `each` throws

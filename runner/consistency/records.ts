@@ -12,9 +12,9 @@ export interface HistoryHead {
   readonly members?: readonly string[];
   /** When the clock of this history was zero, UTC. */
   readonly startedAt?: string;
-  /** What all keys begin with: nobody else writes there, and nothing was there at the beginning. */
+  /** The prefix of all keys: it was empty at the start, and nobody else writes there. */
   readonly prefix?: string;
-  /** What writes took before the workload began, one after another, in milliseconds: without it, as the cluster was. */
+  /** The latencies of sequential writes before the workload began, in milliseconds. */
   readonly alone?: readonly number[];
 }
 
@@ -85,9 +85,9 @@ export interface LeaseRecord extends Asked {
 export type OperationRecord = PutRecord | GetRecord | RangeRecord | DeleteRecord | TxnRecord | LeaseRecord;
 
 /**
- * What came on a watch. `watch` is the stream: one that is resumed is the same stream. `from`: it was opened, or
- * resumed, from this revision on. `compacted`: it was told that all before this revision is gone. `r`: the header's
- * revision: with no events (a progress notification) all up to it has been sent.
+ * A message on a watch. `watch`: the stream, the same after it is resumed. `from`: it was opened or resumed at this
+ * revision. `compacted`: everything before this revision is gone. `r`: the header's revision; without events (a
+ * progress notification), everything up to it has been sent.
  */
 export interface WatchRecord {
   readonly watch: string;

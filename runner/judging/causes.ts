@@ -8,27 +8,24 @@ import { waitIn, type FaultHistory, type History, type ProbeHistory } from "./ru
 import { outagesIn } from "./slo/finding.ts";
 import { newsOf } from "./waterfall/steps.ts";
 
-/** What a cause is looked for with. */
 interface CauseInput {
   readonly history: History;
   readonly recoveries: readonly RecoveryFacts[];
   readonly consistency: readonly JudgedConsistency[];
 }
 
-/**
- * An SLO that something went wrong with, and all that may say why. Times count from the first fault, in milliseconds.
- */
+/** An SLO that didn't hold, with the evidence. Times count from the first fault. */
 interface Trouble extends CauseInput {
   readonly slo: SloFacts;
   readonly probe: ProbeHistory;
-  /** From the first answer that was not good to the last; infinite where nothing good came after that. */
+  /** From the first answer that wasn't good to the last; infinite if it never became good again. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** What was hit and that the probe may miss. */
+  /** The targets that this probe may depend on. */
   readonly missed: readonly Missed[];
 }
 
-/** Something that was hit, and what the platform told of it since, or of what came in its place. */
+/** A target, with the milestones since the fault for it or its replacement. */
 interface Missed {
   readonly target: Target;
   readonly fault: FaultHistory;
@@ -43,7 +40,7 @@ type FindCause = (trouble: Trouble) => Cause | undefined;
 interface Holdup<What> {
   /** Plain data, which may be the same for several. */
   readonly what: What;
-  /** When it was over; left out where it was not. */
+  /** Left out if it never ended. */
   readonly overMs?: number | undefined;
 }
 
@@ -105,8 +102,8 @@ function isOfMachines(kind: string): boolean {
 }
 
 /**
- * What delayed each of the missing targets. Only something that ended when the trouble did, or like the trouble never
- * ended, can have been its cause; and where a majority is enough, only what cost it.
+ * What delayed each of the missing targets. A holdup only counts if it ended when the trouble did, or if neither ended.
+ * For a probe that needs a majority, the holdups must have cost the quorum.
  *
  * @returns the largest group that was held up alike
  */
@@ -154,15 +151,14 @@ function gistOf(message: string): string {
   return said.length > most ? `${said.slice(0, most)}…` : said.replace(/\.$/, "");
 }
 
-/** What etcd answers to writes while it has an alarm, which only a human ends. */
+/** etcd's errors for writes during an alarm, which only a human can disarm. */
 const alarms = [
   { alarm: "NOSPACE", message: "mvcc: database space exceeded" },
   { alarm: "CORRUPT", message: "corrupt cluster" },
 ] as const;
 
 /**
- * The longest outage was etcd's own refusal. While a fault makes it refuse writes, that explains what was broken, and
- * is no surprise.
+ * The longest outage was etcd refusing writes. If a fault did that on purpose, it is only reported for a broken SLO.
  */
 const alarmRaised = ({ probe, slo, history }: Pick<Trouble, "probe" | "slo" | "history">): Cause | undefined => {
   const part = slo.part ?? { fromMs: 0, toMs: history.endMs };
@@ -177,7 +173,7 @@ const alarmRaised = ({ probe, slo, history }: Pick<Trouble, "probe" | "slo" | "h
   return { code: "etcd-alarm", ...raised, ...(meant && { fault: meant.id }) };
 };
 
-/** Whether an outage began and ended with a fault: by its bounds it may have. */
+/** Whether an outage may have begun and ended with a fault, going by its error bars. */
 function isWithin({ start, end }: Outage, { injectedMs, intentMs, undone }: FaultHistory): boolean {
   return (
     injectedMs !== null &&
@@ -186,7 +182,7 @@ function isWithin({ start, end }: Outage, { injectedMs, intentMs, undone }: Faul
   );
 }
 
-/** A machine runs with its disk, and etcd on it doesn't. */
+/** The machine is running with its disk, but etcd isn't. */
 const memberDown: FindCause = (trouble) => {
   if (isOfMachines(trouble.probe.kind)) return undefined;
   const found = eachHeldUp(trouble, ({ news }) => {
@@ -202,7 +198,7 @@ function endsAgain({ news }: Missed): boolean {
   return news.filter(({ facet, state }) => facet === "member" && state === "starting").length > 1;
 }
 
-/** A member gave an answer that can't be. */
+/** A member gave an impossible answer. */
 const memberLied: FindCause = ({ slo, consistency }) => {
   if (slo.form !== "consistent") return undefined;
   const findings = consistency.find(({ probe }) => probe === slo.probe)?.findings ?? [];
@@ -211,7 +207,7 @@ const memberLied: FindCause = ({ slo, consistency }) => {
   return blamed && { code: "wrong-member", ...blamed };
 };
 
-/** A controller takes its finalizer off within this time, in milliseconds. */
+/** A controller normally removes its finalizer within this time. */
 const finalizesWithinMs = 1_000;
 
 interface Held {
@@ -245,14 +241,14 @@ function heldUp({ history, fromMs, toMs }: Trouble): Held[] {
   });
 }
 
-/** A pod can't go, can't run, or finds no node: its finalizers, the kubelet or the scheduler say why. */
+/** A pod can't be deleted, started or scheduled: its finalizers, the kubelet or the scheduler say why. */
 const podWaits: FindCause = (trouble) => {
   const { kind } = trouble.probe;
   if (/^(etcd|asg|instances|volumes|nodes)-/.test(kind)) return undefined;
   const { kept = [], waiting = [] } = Object.groupBy(heldUp(trouble), ({ reason }) =>
     reason === keptByFinalizer ? "kept" : "waiting",
   );
-  // Only a StatefulSet waits for a pod to go before it makes the next.
+  // Only a StatefulSet waits for a pod to be gone before replacing it.
   const inTheWay = kept.filter(({ workload }) => kind === "pods-gone" || workload.startsWith("statefulset/"));
   if (inTheWay.length > 0)
     return {
@@ -282,7 +278,6 @@ const launchRefused: FindCause = (trouble) => {
   return found && { code: "launch-refused", ...found.who, why: found.what };
 };
 
-/** A machine is in a state in which nothing can run on it. */
 const machineGone: FindCause = (trouble) => {
   const found = eachHeldUp(trouble, ({ news }) => {
     const last = news.findLast(({ facet }) => facet === "instance");
@@ -291,7 +286,7 @@ const machineGone: FindCause = (trouble) => {
   return found && { code: "machine-gone", ...found.who, state: found.what };
 };
 
-/** The disk that a machine should have is attached to none. */
+/** A machine's volume is not attached. */
 const volumeGone: FindCause = (trouble) => {
   if (isOfMachines(trouble.probe.kind) && trouble.probe.kind !== "volumes-attached") return undefined;
   const found = eachHeldUp(trouble, ({ news }) => {
@@ -301,7 +296,7 @@ const volumeGone: FindCause = (trouble) => {
   return found && { code: "volume-gone", ...found.who, state: found.what };
 };
 
-/** What is still cut off although its undo was verified: AWS shows the original rules, but packets follow others. */
+/** Targets that stay unreachable after a verified undo: AWS shows the original rules, but doesn't apply them. */
 const stillCutOff: FindCause = (trouble) => {
   if (isOfMachines(trouble.probe.kind)) return undefined;
   const found = eachHeldUp(trouble, ({ target, fault, news }) => {
@@ -323,7 +318,7 @@ function isSilent({ facet, state, detail }: Milestone): boolean {
   return facet === "door" ? state === "closed" : state === "not ready";
 }
 
-/** The zone that a fault was about, where all that it hit there is still unreachable. */
+/** The zone that a fault hit, if all its targets there are still unreachable. */
 function wholeZone(missed: readonly Missed[]): string | undefined {
   const [{ target, fault }] = missed as [Missed, ...Missed[]];
   const isWhole =
@@ -350,7 +345,7 @@ const stuck: FindCause = (trouble) => {
 /** Steps that are not about the target itself. */
 const elsewhere = new Set(["leader lost", "leader elected", "first write", "SLO met"]);
 
-/** What a probe that asks AWS alone waits for. */
+/** The steps that matter to a probe that only asks AWS. */
 const ofMachines = new Set([
   "group noticed",
   "old instance gone",
@@ -359,7 +354,7 @@ const ofMachines = new Set([
   "machine running again",
 ]);
 
-/** All came back, and too late: the limit, and the step that took longest until then. */
+/** Everything came back, but too late: gives the limit and the slowest step. */
 const tooLate: FindCause = ({ slo, probe, missed, recoveries, toMs }) => {
   const limitMs = slo.slo.recoversWithin;
   if (limitMs === undefined || slo.verdict !== "broken" || toMs === Infinity) return undefined;
@@ -403,13 +398,12 @@ const causes: readonly FindCause[] = [
 ];
 
 /**
- * Why an SLO did not hold. What held is explained only where something else than the fault was in its way.
- *
- * @returns undefined where nothing is known of a cause
+ * Why an SLO did not hold; undefined if unknown. One that held only gets a cause if something besides the fault got in
+ * its way.
  */
 export function causeOf(slo: SloFacts, input: CauseInput): Cause | undefined {
   const probe = input.history.probes.find(({ name }) => name === slo.probe);
-  // What got through a wall, or has drifted, is the finding itself: nothing that is down is to blame.
+  // A breach or a drift is the finding itself, not the result of something being down.
   if (!probe || ["separated", "policy-unchanged"].includes(probe.kind) || input.history.faults.length === 0)
     return undefined;
   if (slo.verdict === "held") return alarmRaised({ ...input, slo, probe });

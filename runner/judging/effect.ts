@@ -4,10 +4,7 @@ import { faultBar, hitBar } from "./history.ts";
 import type { EffectFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory } from "./run-history.ts";
 
-/**
- * Whether a fault took effect, by what was seen from outside. What was not looked for can't be missed: undefined then,
- * as in journals from before that was recorded.
- */
+/** Whether a fault was seen to take effect; undefined if nobody checked, as in older journals. */
 export function effectOf(fault: FaultHistory): EffectFacts | undefined {
   const { injectedMs, targets, spared, observed, sightings, noticed } = fault;
   if (injectedMs === null) return undefined;
@@ -34,10 +31,7 @@ function seen(
   return { value: "seen", at, saw: [], partly: [], ...how, ...(over && { over }) };
 }
 
-/**
- * That others ended it early, on some of its targets at least. If it may have lasted its whole time, it ended by
- * itself.
- */
+/** Whether somebody else ended it early on any target. If it may have lasted its full time, it expired by itself. */
 function overBefore(fault: FaultHistory): EffectFacts["over"] {
   const longestMs = ({ id, at }: FaultHistory["over"][number]): number => at.max - hitBar(fault, { id }).min;
   const over = fault.over.filter((one) => longestMs(one) < (fault.lastsMs ?? Infinity));
@@ -46,20 +40,18 @@ function overBefore(fault: FaultHistory): EffectFacts["over"] {
     : { lastedMs: Math.max(...over.map(longestMs)), saw: textsOf(over), at: lastOf(over.map(({ at }) => at)) };
 }
 
-/** A fault that hit nothing, or was not seen to: what the platform did then says nothing of it. */
+/** If a fault hit nothing, or had no visible effect, the platform's behaviour proves nothing. */
 export function isInDoubt(effect: EffectFacts | undefined): effect is EffectFacts {
   return effect?.value === "hit-nothing" || effect?.value === "not-seen";
 }
 
-/** Whether it hit anything, as far as is known. */
 export function tookHold(fault: FaultHistory): boolean {
   return fault.injectedMs !== null && (!isInDoubt(effectOf(fault)) || fault.sightings.some(({ took }) => took));
 }
 
 /**
- * The first SLO whose pods were to be hit and were all spared: nothing was tried on them, though the faults took effect
- * elsewhere. An SLO that isn't about pods is about none in particular, and one whose machines were hit is not looked
- * into.
+ * The first SLO whose pods were all spared, so that it was never tested, though the faults took effect elsewhere.
+ * Skipped for SLOs that select no pods, and when machines or processes were hit.
  */
 export function untried({ started: { scenario }, faults }: Pick<History, "started" | "faults">): Doubt[] {
   const hit = faults.flatMap(({ targets }) => targets);
@@ -117,7 +109,7 @@ export function unnoticed(history: History): Doubt[] {
   });
 }
 
-/** Undefined where it was seen by itself, or hit nothing. */
+/** Undefined if its effect was observed directly, or it hit nothing. */
 function unseenBecause({ injectedMs, targets, spared, observed, sightings }: FaultHistory): string | undefined {
   if (injectedMs === null || (targets.length === 0 && spared.length > 0)) return undefined;
   if (typeof observed === "string") return observed;
@@ -131,10 +123,7 @@ function noticeOf(fault: FaultHistory, history: History): Notice | undefined {
   return fellSilent(fault, history) ?? gotPast(fault, history);
 }
 
-/**
- * What was asked fell silent while it was in force. Where several faults were, that counts for the one that came last
- * before.
- */
+/** A service stopped answering while the fault was active. With several faults, the most recent one gets the credit. */
 function fellSilent(fault: FaultHistory, { faults, probes, silent, endMs }: History): Notice | undefined {
   const { min: fromMs } = faultBar(fault);
   const toMs = fault.undone?.atMs ?? endMs;
@@ -168,8 +157,8 @@ function isWitness({ kind }: ProbeHistory): boolean {
 }
 
 /**
- * Consumers have got past an event that was published to their topic: they have told of another one that was published
- * behind it. Events of one key keep their order, and those of a fault have the first.
+ * Consumers got past the fault's event: they passed on a later one from the same topic. Events with one key keep their
+ * order, and a fault uses the first key.
  */
 function gotPast(fault: FaultHistory, { events, plan, started: { scenario } }: History): Notice | undefined {
   const topic = plan?.faults.find(({ id }) => id === fault.id)?.settings?.["topic"];

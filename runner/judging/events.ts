@@ -4,23 +4,18 @@ import type { Silence } from "./outages.ts";
 import type { EventHistory, ProbeHistory, StreamHistory } from "./run-history.ts";
 import type { Window } from "./slo/finding.ts";
 
-/**
- * What became of the events that were on their way in a stretch of time: also of those that were sent before it and had
- * not arrived.
- */
+/** The outcome of the events that were in flight during a window, including those sent before it. */
 export interface Fates {
   readonly acked: number;
   /** Of those, the ones that were read back. */
   readonly arrived: number;
   /** Acknowledged, and never arrived, though later ones of the same key did: by their numbers. */
   readonly lost: readonly number[];
-  /** Acknowledged and not seen, and it can't be told whether they would still have come. */
+  /** Acknowledged and not seen yet, but they might still have arrived. */
   readonly missing: readonly number[];
-  /** How many times an event has arrived in that time after it had before. */
+  /** Duplicate deliveries in the window. */
   readonly again: number;
-  /**
-   * How many arrivals had an earlier event of their key to follow, and those that came before one: by their numbers.
-   */
+  /** How many arrivals had a predecessor with the same key, and the numbers of those that arrived out of order. */
   readonly followed: number;
   readonly overtaken: readonly number[];
 }
@@ -32,7 +27,7 @@ export function firstArrivals({ arrivals }: EventHistory): (number | undefined)[
   return first;
 }
 
-/** Whether an event was sent before a stretch of time was over, and had not arrived when it began. */
+/** Whether an event was in flight at some time in the window. */
 export function isOnItsWay(
   { sentMs }: EventHistory,
   first: readonly (number | undefined)[],
@@ -65,7 +60,7 @@ export function fatesIn(events: EventHistory, { fromMs, toMs }: Window): Fates {
   const seen = new Set<number>();
   for (let at = 0; at < arrivals.length; at += 2) {
     const n = arrivals[at]!;
-    // What a fault makes come again may have arrived before it.
+    // The first delivery may have been before the fault.
     if (seen.has(n) && arrivals[at + 1]! >= fromMs && sentMs[n]! <= toMs) again += 1;
     seen.add(n);
   }
@@ -83,8 +78,8 @@ function newestArrived({ keys, sentMs, arrivals }: EventHistory): number[] {
 }
 
 /**
- * Only what was sent after an earlier event was acknowledged has to follow it: of two that were on their way together,
- * either may be the first. Counts when each arrives for the first time.
+ * An event only has to follow one that was acknowledged before it was sent: concurrent ones may arrive in either order.
+ * Only first deliveries count.
  */
 function orderOf(
   { keys, sentMs, ackedMs, arrivals }: EventHistory,
@@ -110,7 +105,6 @@ function orderOf(
   return { followed, overtaken };
 }
 
-/** Adds what an entry says of a probe's events. */
 export function addEvents(
   all: Map<string, EventHistory>,
   { probe, keys, published, arrived, ended }: EntryBodies["events"],
@@ -139,8 +133,8 @@ interface Wait extends Silence {
 }
 
 /**
- * Delivery is reported bad once an event is overdue, but the outage began when that event should have come. A wait that
- * was not overdue is no outage, but hides one that may have been as long.
+ * Delivery turns bad once an event is overdue, but the outage began when that event should have arrived. A shorter wait
+ * isn't an outage, but may hide one of the same length.
  */
 export function withLateDeliveries(probe: ProbeHistory, events: EventHistory | undefined): ProbeHistory {
   if (!events) return probe;
@@ -153,7 +147,7 @@ export function withLateDeliveries(probe: ProbeHistory, events: EventHistory | u
   };
 }
 
-/** By when they began: when an event should have come, as soon after its acknowledgement as the one before it. */
+/** Sorted by start. An event is expected as soon after its acknowledgement as the previous one was. */
 function waitsIn(events: EventHistory, shortestMs: number): Wait[] {
   const { sentMs, ackedMs } = events;
   const first = firstArrivals(events);
@@ -176,7 +170,7 @@ function waitsIn(events: EventHistory, shortestMs: number): Wait[] {
 function sinceAcknowledged(stream: StreamHistory, waits: readonly Wait[]): StreamHistory {
   const outages: Outage[] = [];
   for (const outage of stream.outages) {
-    // What never came, though others did, is lost, and delivery went on.
+    // If later events arrived, this one was lost, and delivery went on.
     const due = waits.find(
       ({ from, to }) => from < outage.start.max && to >= outage.start.max && (to < Infinity || outage.end === null),
     );
@@ -202,7 +196,7 @@ function sinceAcknowledged(stream: StreamHistory, waits: readonly Wait[]): Strea
 
 function begunWith({ from, after }: Wait, { start, length, lengthMs, ...outage }: Outage): Outage {
   const begun = { min: Math.min(after, start.min), max: Math.min(from, start.max) };
-  // What it was longer at its best is as much as it was at least.
+  // The best estimate grows by as much as the lower bound.
   const longerMs = start.max - begun.max;
   return {
     ...outage,

@@ -23,8 +23,8 @@ import { emptyStream, probesOf, readObservation, type StreamRead } from "./strea
 import { readWindow } from "./traffic/window.ts";
 
 /**
- * When a fault began to take effect: while the first call that broke something was under way, or, where no call is
- * known, after its intent was written and before its injection had returned.
+ * When a fault began to take effect: during its first destructive call or, if none is recorded, between its intent and
+ * the end of its injection.
  */
 export function faultBar(fault: FaultHistory): Bar {
   const hits = [...fault.hits.values()];
@@ -37,12 +37,12 @@ export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
   return fault.hits.get(id) ?? faultBar(fault);
 }
 
-/** A fault by its id in the drill; the parts of a rolling one, which are taken one after another as `<id>/<target>`. */
+/** The fault with this id in the drill, or the parts of a rolling one, which are called `<id>/<target>`. */
 export function partsOf(id: string, faults: readonly FaultHistory[]): FaultHistory[] {
   return faults.filter((fault) => fault.id === id || fault.id.startsWith(`${id}/`));
 }
 
-/** Until when a fault's recovery is looked for: the next part of a rolling fault has losses of its own. */
+/** When the search for a fault's recovery ends: the next part of a rolling fault causes its own outages. */
 export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory[], endMs: number): number {
   const [whole, part] = fault.id.split("/");
   const next =
@@ -95,7 +95,7 @@ export function readHistory(entries: Iterable<Entry>): History {
       repeated += 1;
       continue;
     }
-    // Who is told of a run, and when, is no part of it.
+    // Notifications aren't part of the run.
     if (entry.type !== "notification") {
       endMs = Math.max(endMs, atMs);
       ending = entry;
@@ -297,7 +297,7 @@ export function readHistory(entries: Iterable<Entry>): History {
     notes.push({ atMs: endMs, fact: { code: "unknown-type", type } });
   }
   if (repeated > 0) notes.push({ atMs: endMs, fact: { code: "repeated", entries: repeated } });
-  // Every stream tells of a stall.
+  // Every stream reports the same stall.
   const stalledSpans = joined(blind);
   const rules = first.rules ?? 1;
   const probes = probesOf(first, raw);
@@ -317,7 +317,7 @@ export function readHistory(entries: Iterable<Entry>): History {
     responses: [...faults.values()].filter(({ respondsTo }) => respondsTo !== undefined),
     counterparts,
     probes: rules < 2 ? probes : probes.map((probe) => withLateDeliveries(probe, events.get(probe.name))),
-    // Told in the order of their names: which one's first window came first is chance.
+    // Sorted by name, as the order of their first windows is random.
     loads: [...loads.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one),
     comparisons,
     blind: stalledSpans,
@@ -340,10 +340,7 @@ function endingIn(entry: EntryBodies["abort"]): { because?: Ending } {
   return because ? { because } : {};
 }
 
-/**
- * The beginning of a run, up to its first fault, and with it all entries: those behind it are not read yet, as they may
- * be more than fit into memory.
- */
+/** Reads a run up to its first fault. `all` streams the remaining entries, which may not fit into memory. */
 function beginningOf(entries: Iterable<Entry>): {
   first: Extract<Entry, { type: "run.started" }>;
   zero: Entry | undefined;

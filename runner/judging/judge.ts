@@ -19,21 +19,19 @@ import { waterfall } from "./waterfall.ts";
 export interface JudgeOptions {
   /** The histories that probes have recorded beside the journal, by probe. */
   readonly recorded?: ReadonlyMap<string, HistoryCheck>;
-  /** Whether the run has each answer on its own. */
+  /** Whether to include every single answer. */
   readonly observations?: boolean;
 }
 
 /**
- * Judges a run: a pure function of its journal, and of the histories that its probes have recorded beside it, so that
- * an old run can be judged again. Takes a journal that was cut off anywhere behind its first entry: then the run did
- * not end, and is never held.
+ * Judges a run. A pure function of its journal and recorded histories, so an old run can be judged again. Accepts a
+ * journal cut off anywhere after its first entry: such a run did not end, and is never held.
  *
  * @throws ExpectedError when there is no `run.started` among the entries
  */
 export const judge = (entries: Iterable<Entry>, options: JudgeOptions = {}): RunFacts =>
   judgeHistory(readHistory(entries), options);
 
-/** The same, of a journal that has been read. */
 function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
   const history = withNotices(read);
   const consistency = history.recorded.map(({ probe }) => ({
@@ -211,8 +209,8 @@ interface JudgeRunOptions extends Pick<JudgeOptions, "observations"> {
 }
 
 /**
- * Judges a run by all that it has recorded, its journal and the histories beside it, as far as they tell: also a run
- * that never ended, one whose journal is damaged, and one of a newer firedrill.
+ * Judges a run from its journal and the histories beside it. Also works for a run that never ended, a damaged journal,
+ * and one from a newer firedrill.
  *
  * @param folder the folder of a run, or the path of its journal
  * @returns with what was wrong with the journal, one line each

@@ -388,7 +388,7 @@ export const reportSchema = whole.extend({
 export interface JudgedObservation {
   readonly probe: string;
   readonly stream: string;
-  /** When the question was asked, and when its answer was there. */
+  /** When the check started and ended. */
   readonly fromMs: number;
   readonly toMs: number;
   readonly value: Value;
@@ -397,13 +397,10 @@ export interface JudgedObservation {
 }
 
 interface Observed {
-  /**
-   * All that probes saw, answer by answer, in the order of time; only on request, as it is a lot. Not in `report.json`.
-   */
+  /** Every answer, in chronological order. Only on request, as there are many; not in `report.json`. */
   readonly observations?: Iterable<JudgedObservation>;
 }
 
-/** All that the judge finds in a journal. */
 export interface RunFacts extends z.output<typeof whole>, Observed {
   readonly verdict: VerdictFacts;
   readonly score: ScoreFacts;

@@ -6,7 +6,7 @@ import type { Observation, ObservationColumns } from "./observations.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { countedRequests } from "./traffic/latencies.ts";
 
-/** A lane is a picture: more than this can't be told apart, and would only make the report large. */
+/** A chart can't show more than this, and the report would only grow. */
 const maxSegments = 600;
 const maxSlices = 300;
 
@@ -41,7 +41,7 @@ function judgedStream({ name, observations, outages, requests }: StreamHistory, 
 
 type Segment = JudgedStream["segments"][number];
 
-/** Neighbours of one value and reason joined; what is too short to be seen goes to the worse of its neighbours. */
+/** Joins neighbours with the same value and reason. Segments too short to see are merged, and the worse value wins. */
 function segmentsOf(observations: ObservationColumns, everyMs: number): Segment[] {
   const joiner = joinerOf(everyMs, true);
   observations.each(joiner.add);
@@ -69,7 +69,7 @@ function join(segments: readonly Segment[], everyMs: number, byReason: boolean):
   return joiner.segments;
 }
 
-/** Takes segments by start; each but the last of its stretch is drawn up to the next one's start. */
+/** Takes segments sorted by start, and extends each to the start of the next unless there is a gap. */
 function joinerOf(
   everyMs: number,
   byReason: boolean,
@@ -79,7 +79,7 @@ function joinerOf(
     segments,
     add(fromMs, toMs, value, why) {
       const before = segments.at(-1);
-      // A question that took long covers those after it: what counts is when each was asked.
+      // A slow check overlaps later ones, so only start times count.
       const follows = before !== undefined && fromMs - before.toMs <= 2.5 * everyMs;
       if (follows) before.toMs = fromMs;
       if (follows && before.value === value && (!byReason || before.why === why)) before.toMs = Math.max(fromMs, toMs);
@@ -134,8 +134,7 @@ export function leaderTimeline(milestones: readonly Milestone[], endMs: number):
 }
 
 /**
- * The instances that went by each name, one after the other. Where two of one name ran at once, as in a group of
- * many, each has a lane of its own.
+ * The successive instances of each name. If two with one name ran at once, as in a large group, each gets its own lane.
  */
 export function instanceLives(milestones: readonly Milestone[], plan: Plan | null, endMs: number): InstanceLife[] {
   const zones = new Map(plan?.faults.flatMap(({ targets }) => targets).map(({ name, zone }) => [name, zone]));
@@ -166,7 +165,7 @@ interface InstanceSeen {
   readonly segments: { fromMs: number; toMs: number; state: string; instanceId: string }[];
 }
 
-/** By id, in the order of their first sight: each state until the next one was seen. */
+/** By id, in order of appearance; each state lasts until the next was seen. */
 function instancesSeen(milestones: readonly Milestone[], endMs: number): ReadonlyMap<string, InstanceSeen> {
   const instances = new Map<string, InstanceSeen>();
   for (const { facet, subject, state, detail, seen } of milestones) {
@@ -183,7 +182,7 @@ function instancesSeen(milestones: readonly Milestone[], endMs: number): Readonl
   return instances;
 }
 
-/** A replacement may start while the old one goes; two that run are two machines of one name. */
+/** A replacement may start while the old one shuts down, but two running at once are separate machines. */
 function ranAtOnce(segments: InstanceLife["segments"]): boolean {
   const running = segments.filter(({ state }) => state === "running");
   return running.some((one) =>
@@ -202,7 +201,7 @@ function cutTerminated(segments: InstanceLife["segments"]): InstanceLife["segmen
 
 type LifeSegment = { -readonly [K in keyof InstanceLife["segments"][number]]: InstanceLife["segments"][number][K] };
 
-/** What each milestone of a pod or a node makes of it; null: it is no more. */
+/** The state that each milestone puts a pod or node in; null once it is gone. */
 const states: Readonly<Record<string, string | null>> = {
   created: "pending",
   scheduled: "pending",
@@ -214,7 +213,7 @@ const states: Readonly<Record<string, string | null>> = {
   gone: null,
 };
 
-/** The lives of the pods and nodes that were hit, and of what came in their place, each by its uid. */
+/** The lives of the pods and nodes that were hit, and of their replacements, by uid. */
 export function clusterLives(milestones: readonly Milestone[], endMs: number): InstanceLife[] {
   const lives = new Map<string, { name: string; zone: string; kind: "pod" | "node"; segments: LifeSegment[] }>();
   for (const { facet, subject, state, detail, seen } of milestones) {
@@ -225,7 +224,7 @@ export function clusterLives(milestones: readonly Milestone[], endMs: number): I
     life.zone = String(detail?.[facet === "pod" ? "node" : "zone"] ?? life.zone);
     const last = life.segments.at(-1);
     const now = states[state];
-    // A pod that is leaving stops to be ready on its way, which is no state of its own.
+    // A terminating pod also becomes unready, which isn't shown separately.
     const goesOn = last !== undefined && (last.state === now || (last.state === "terminating" && now !== null));
     if (now === undefined || goesOn) continue;
     if (last) last.toMs = seen;
@@ -234,9 +233,7 @@ export function clusterLives(milestones: readonly Milestone[], endMs: number): I
   return [...lives.values()].filter(({ segments }) => segments.length > 0);
 }
 
-/**
- * All answers of all streams, in the order in which they were asked; made as they are read, as there may be millions.
- */
+/** All answers of all streams in order of start, produced lazily, as there may be millions. */
 export function observationsOf({ probes }: Pick<History, "probes">): Iterable<JudgedObservation> {
   return {
     *[Symbol.iterator]() {
@@ -270,7 +267,7 @@ function observed(
   index: number,
 ): JudgedObservation {
   const { start, end, value, why } = observations[index]!;
-  // Windows and observations are both by time; one that was cut off before its requests were told has no window.
+  // Both are in time order; an observation that was cut off before its requests were recorded has no window.
   const window = requests?.windows.length === observations.length ? requests.windows[index] : undefined;
   const one = { probe, stream: name, fromMs: window?.fromMs ?? start, toMs: end, value, why };
   return window ? { ...one, requests: { ok: window.ok, failed: failedIn(window), unknown: window.unknown } } : one;

@@ -52,7 +52,7 @@ export class ObservationColumns {
     return this.count;
   }
 
-  /** Visits all of them, by start. What only counts needs no objects, which take longer than the counting. */
+  /** Visits all in order of start, without allocating objects, which would cost more than the counting. */
   each(visit: (start: number, end: number, value: Value, why: string) => void): void {
     this.putInOrder();
     let left = this.count;
@@ -63,14 +63,14 @@ export class ObservationColumns {
     }
   }
 
-  /** By start; made anew each time, as all of a run at once would take much memory: keep it while it is needed. */
+  /** Sorted by start. Not cached, as a whole run would take too much memory. */
   toArray(): Observation[] {
     const all: Observation[] = [];
     this.each((start, end, value, why) => all.push({ start, end, value, why }));
     return all;
   }
 
-  /** Answers of a probe whose questions overlap come in the order of their ends. */
+  /** Overlapping checks are recorded in the order in which they ended. */
   private putInOrder(): void {
     if (this.inOrder) return;
     this.inOrder = true;
@@ -104,7 +104,7 @@ export interface Stall {
   readonly to: number;
 }
 
-/** How long it takes to read an answer that has come, while nothing is in the way. */
+/** The time to read an answer that has arrived, on an idle machine. */
 export const readMs = 0.5;
 
 /** When the harness was running: it stalls now and then, and answers wait unread meanwhile. */
@@ -116,8 +116,8 @@ export interface Presence {
 }
 
 /**
- * Tells from a stream's own times when the harness was running: whenever it asked or took an answer. Right after either
- * it reads what has come, so that an answer which is not there by then had not come.
+ * Derives from a stream's timestamps when firedrill was running: whenever it sent a check or read an answer. It reads
+ * its sockets right after either, so an answer missing at that point hadn't arrived.
  */
 export function presenceOf(observations: ObservationColumns, everyMs: number): Presence {
   const starts = new Float64Array(observations.size);

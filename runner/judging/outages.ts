@@ -14,42 +14,40 @@ export interface Silence {
 export interface Outages {
   readonly outages: readonly Outage[];
   /**
-   * All stretches without a good answer that are longer than two intervals, whatever the reason: no outage that is not
-   * within one of them can have been longer than two intervals.
+   * Every stretch of more than two intervals without a good answer, whatever the reason. Any longer outage lies within
+   * one of them.
    */
   readonly silences: readonly Silence[];
 }
 
-/** How questions are asked, where that is not plainly of the service itself. */
+/** How a probe asks, if it isn't a plain request to the service. */
 interface Asking {
   /** How many questions in a row may have begun at a silent member while the service works. */
   readonly mostSilent?: number;
-  /** What questions have told beside their answers, by their starts; of most there is nothing. */
+  /** Extra details of checks, by start time; most have none. */
   readonly told?: ReadonlyMap<number, Told>;
   /** The probe watches something other than what it asks: only bad answers are an outage, late ones aren't. */
   readonly indirect?: boolean;
 }
 
-/** An isolated bad answer makes one interval; two in a row make two. The border is between them, nearer to one. */
+/** One bad answer spans one interval, and two in a row span two. The threshold lies between, closer to one. */
 export const shortestIntervals = 1.25;
 
-/** An answer that is late by less is just late. It matters for intervals that are shorter. */
+/** A shorter wait is ordinary latency. This matters for very short intervals. */
 const shortestWaitMs = 10;
 
 /**
- * Finds the outages in one stream of observations. An outage is told by acknowledgements: it is a stretch between two
- * consecutive good answers, by arrival, in which questions were refused or left without an answer. Every outage that is
- * longer than two intervals is found. Where nothing was asked, or nothing is known, there is no outage.
+ * Finds the outages in one stream. An outage is a stretch between two consecutive good answers, by arrival, in which
+ * checks were refused or went unanswered. Every outage longer than two intervals is found. Missing data is never an
+ * outage.
  *
- * Its bounds. A good answer was given between its question's start and its arrival, so the outage began after the start
- * of the last good one; it began before the first bad answer came, and before the moment when an unanswered question
- * should have been answered at the latest. It ended before the first good answer came, and after the start of the last
- * question that was refused or should have been answered by then. The best figure for either end is the middle between
- * the moments when those two questions are most likely to have reached the service.
+ * Bounds: a good answer was given between its check's start and its arrival. So the outage began after the last good
+ * check started, and before the first bad answer arrived or an unanswered check was overdue. It ended before the first
+ * good answer arrived, and after the start of the last check that was refused or overdue by then. The best estimate for
+ * either end is midway between the times when those two checks most likely reached the service.
  *
- * A client with failover asks another member in turn first, and waits a while for one that is silent. Questions that
- * wait so say nothing of the service: only when more of them in a row stay unanswered than there can be silent members
- * was one asked that works.
+ * A client with failover tries members in turn, and waits a while for a silent one. Such waits say nothing about the
+ * service until more checks in a row go unanswered than there can be silent members.
  *
  * @param observations of one stream; an array in any order
  * @param everyMs the probe's interval
@@ -112,7 +110,7 @@ export function findOutages(
   return { outages, silences };
 }
 
-/** Questions of which something is known, by start. */
+/** The checks with a known result, sorted by start. */
 interface Asked {
   readonly size: number;
   readonly start: Float64Array;
@@ -208,7 +206,7 @@ function outageBetween(gap: Gap): Outage | undefined {
   let proved = false;
   let waited = first !== undefined && !isPrompt(first, usual);
   const reasons: string[] = [];
-  /** Questions that should have been answered: when they were surely on their way, and when they were asked. */
+  /** Overdue checks: when each had certainly been sent, and when it started. */
   const unanswered: { readonly sent: number; readonly start: number }[] = [];
   let likelyOnes = 0;
   let isSilent = false;
@@ -244,7 +242,7 @@ function outageBetween(gap: Gap): Outage | undefined {
   lastBad = Math.max(lastBad, unanswered.at(-1 - mostSilent)?.start ?? -Infinity);
   if (first && last && answeredAt(first, usual) - answeredAt(last, usual) <= 2 * everyMs) return undefined;
 
-  // What was answered between the turn and its being noticed says nothing.
+  // Answers between the change and its detection prove nothing.
   const { sinceMs, surelyMs = 0 } = told.get(firstLikely.start) ?? {};
   const heardMs = first && told.get(first.start)?.sinceMs;
   const from = sinceMs === undefined ? gap.from : Math.min(gap.from, firstLikely.start - sinceMs);
@@ -264,7 +262,8 @@ function outageBetween(gap: Gap): Outage | undefined {
         ? within(start, middle(answeredAt(last, usual), refusedAt(firstLikely, usual)))
         : start.min;
   const back = first && answeredAt(first, usual);
-  // What waited was answered as the service came back; else it came back between the last refusal and the first answer.
+  // A waiting check was answered as the service came back; otherwise that was between the last refusal and the first
+  // answer.
   const bestEnd =
     end && back
       ? within(end, waited ? back : middle(heardMs === undefined ? refusedAt(lastLikely, usual) : end.min, back))
@@ -321,11 +320,11 @@ export interface Told {
   readonly silentMs?: number | undefined;
   /** How long after its start all members were last asked while that write was still without its answer. */
   readonly lookedMs?: number | undefined;
-  /** For how long nobody had looked when its answer was read, which may have come at any time since. */
+  /** How long its answer may have waited unread. */
   readonly unreadMs?: number | undefined;
-  /** For how long it may have been so, as what was answered meanwhile was as old as that. */
+  /** How long this state may have lasted already, given how stale earlier answers were. */
   readonly sinceMs?: number | undefined;
-  /** For how long it surely was. */
+  /** How long it had certainly lasted. */
   readonly surelyMs?: number | undefined;
 }
 
@@ -345,15 +344,15 @@ export function toldIn(detail: Detail): Told | undefined {
 }
 
 /**
- * When a service had surely fallen silent, as a question shows that had reached all of it at `reached`; never, where it
- * was answered as fast as others.
+ * When a service was certainly silent, going by a check that had reached all members at `reached`; infinite if that was
+ * answered as fast as usual.
  */
 function silentSince({ end }: Observation, reached: number, { first, usual, presence }: Gap): number {
   const since = reached + usual.likely;
   return presence.next(since) + readMs < Math.min(end, first?.end ?? Infinity) ? since : Infinity;
 }
 
-/** Until when it surely was silent, as the first good answer tells; -Infinity where that doesn't. */
+/** Until when it was certainly silent, going by the first good answer; -Infinity if unknown. */
 function silentUntil(
   { start, end }: Observation,
   { writtenMs = 0, silentMs = -Infinity, lookedMs = -Infinity, unreadMs = 0 }: Told,
@@ -362,7 +361,7 @@ function silentUntil(
   // A service answers waiting requests once it is back, so it wasn't back when the harness last looked.
   const looked = Math.min(start + lookedMs, end - unreadMs);
   const kept = looked - (start + writtenMs) >= likely ? looked - likely : -Infinity;
-  // What it had been asked before that write is lost, as it has answered that one first: it wasn't back then either.
+  // It answered this write first, so earlier requests were lost, and it wasn't back then either.
   const asked = start + silentMs;
   return Math.max(kept, end - asked >= likely ? asked : -Infinity);
 }

@@ -21,11 +21,11 @@ export interface LoadHistory {
 export interface StreamHistory extends Outages {
   readonly name: string;
   readonly observations: ObservationColumns;
-  /** What it watches is not what it asks. */
+  /** It asks an API about something else. */
   readonly indirect?: true;
   /** Its last answer was bad, and can't become good again: the run did not wait for it. */
   readonly isLost?: true;
-  /** Of a probe that counts requests: each window, which is an observation too. */
+  /** For a probe that counts requests; each window is also an observation. */
   readonly requests?: RequestHistory;
 }
 
@@ -43,7 +43,7 @@ export interface ProbeHistory {
   readonly timeoutMs: number;
   /** How far its answers may lag behind the platform. */
   readonly delayMs?: number;
-  /** Where a probe that sends requests stands, in words. */
+  /** Where a probe sends its requests from. */
   readonly stands?: string;
   /** The wall of the environment that it watches; left out for a probe of the drill. */
   readonly wall?: string;
@@ -55,7 +55,7 @@ export interface FaultHistory {
   readonly kind: string;
   readonly says: string;
   readonly sum: string;
-  /** Of a response: the fault that it is given to. */
+  /** For a response, the fault that it answers. */
   readonly respondsTo?: string | undefined;
   /** How long it was to last; left out where the drill doesn't say. */
   readonly lastsMs?: number | undefined;
@@ -71,7 +71,7 @@ export interface FaultHistory {
   spared: readonly { readonly target: Target; readonly why: string }[];
   /** When each target was hit, by its id: between sending the call that broke it and its answer. */
   hits: ReadonlyMap<string, Bar>;
-  /** Whether its effect was looked for, or why nobody could see it; undefined in journals from before that. */
+  /** True if its effect was checked, or why it can't be; undefined in older journals. */
   readonly observed: true | string | undefined;
   readonly sightings: {
     readonly id: string;
@@ -82,7 +82,7 @@ export interface FaultHistory {
     readonly exitCode?: number | undefined;
     readonly at: Bar;
   }[];
-  /** Of a fault that nobody can see by itself: who noticed it, and when. */
+  /** For a fault that can't be observed directly: who noticed it, and when. */
   readonly noticed?: { readonly by: Noticed; readonly at: Bar };
   /** The targets on which others ended it before it was undone, and when. */
   readonly over: { readonly id: string; readonly says: string; readonly at: Bar }[];
@@ -100,10 +100,7 @@ export interface EventHistory {
   readonly ackedMs: number[];
   /** In the order of arrival, each time: its number, and when. */
   readonly arrivals: number[];
-  /**
-   * Until when somebody read, and after how long an acknowledged event that has not arrived is lost; null when reading
-   * was cut short.
-   */
+  /** When reading stopped, and how long until a missing event counts as lost; null if reading was cut short. */
   ended: { readonly readUntilMs: number; readonly lostMs: number; readonly inHand?: number } | null;
 }
 
@@ -127,7 +124,7 @@ export interface History {
   readonly counterparts: readonly Counterpart[];
   readonly probes: readonly ProbeHistory[];
   readonly loads: readonly LoadHistory[];
-  /** Of endpoints whose requests are copied, as they came. */
+  /** For shadowed endpoints, in journal order. */
   readonly comparisons: readonly EntryBodies["shadow"][];
   readonly blind: readonly Stall[];
   readonly milestones: readonly Milestone[];
@@ -140,22 +137,18 @@ export interface History {
   readonly gaps: number;
   /** By their probes. */
   readonly events: ReadonlyMap<string, EventHistory>;
-  /** By probe: the pods that it means, and how they are asked. */
+  /** By probe: the pods that it selects, and how they are checked. */
   readonly asked: ReadonlyMap<string, EntryBodies["asked"]["workloads"]>;
-  /** Those that were asked and answered no more, and since when. */
+  /** Targets that stopped answering, and when. */
   readonly silent: readonly { readonly id: string; readonly at: Bar }[];
   /** The probes that have recorded a whole history. */
   readonly recorded: readonly Pick<EntryBodies["history"], "probe" | "file" | "lines">[];
 }
 
-/**
- * What stands in place of a fault while others work, and while a command runs: firedrill breaks nothing, and knows no
- * targets.
- */
+/** Placeholders for the fault when firedrill only measures other people's work or a command. */
 export const workOfOthers = { id: "others", kind: "observe" } as const;
 export const workOfCommand = { id: "command", kind: "during" } as const;
 
-/** Whether it is no fault, but the work of others that was measured. */
 export function isMeasured({ kind }: Pick<FaultHistory, "kind">): boolean {
   return kind === workOfOthers.kind || kind === workOfCommand.kind;
 }
@@ -165,10 +158,7 @@ export function breaksNothing({ faults }: Pick<Scenario, "faults">): boolean {
   return faults.every(({ kind }) => kind === workOfCommand.kind);
 }
 
-/**
- * The work of others that a run has measured; undefined of a drill that broke something itself, and where nothing
- * began.
- */
+/** The work that a run measured; undefined if it injected faults, or nothing began. */
 export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | undefined {
   const work = faults.find(isMeasured);
   if (!work) return undefined;

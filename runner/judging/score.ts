@@ -6,9 +6,8 @@ type Scored = Pick<SloFacts, "name" | "verdict" | "used">;
 const lowest = -1;
 
 /**
- * How much a drill left of what was allowed: the margin of its worst SLO as a part of that SLO's limit. One that is
- * broken is never outweighed by others, and one that is not known makes the whole unknown, unless another is known to
- * be broken.
+ * The margin of a drill's worst SLO, as a share of its limit. Nothing outweighs a broken SLO, and an unknown one makes
+ * the score unknown unless another is broken.
  *
  * @param verdict of the whole run
  */
@@ -42,7 +41,6 @@ function leastOf(margins: readonly Margin[], orLess: boolean): ScoreFacts {
   return { value: Math.round(value * 1_000) / 1_000, slo, basis: orLess ? "margin-at-most" : "margin" };
 }
 
-/** What a run says of the areas of the platform that its drill is about. */
 export interface ScoredRun {
   readonly drill: string;
   readonly tags: readonly string[];
@@ -57,13 +55,12 @@ export interface AreaScore {
   readonly value: number | null;
   /** The drill that decides. */
   readonly drill: string;
-  /** How many drills have been run of it. */
   readonly drills: number;
 }
 
 /**
- * Of each tag the worst of its drills, each by its newest run: again one that is not known makes the area unknown,
- * unless another is broken. By the name of the tag.
+ * For each tag, in alphabetical order, the worst of its drills by their newest runs. An unknown score makes the area
+ * unknown, unless another drill is broken.
  */
 export function areaScores(runs: readonly ScoredRun[]): AreaScore[] {
   const newest = new Map<string, ScoredRun>();

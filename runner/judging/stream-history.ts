@@ -9,7 +9,7 @@ import type { ProbeHistory, StreamHistory } from "./run-history.ts";
 import { toleratedMs } from "./slo/finding.ts";
 import { findRequestOutages, readWindow, type ValuedWindow } from "./traffic/window.ts";
 
-/** Used where neither the drill nor what was observed tells; milliseconds. */
+/** The fallback if neither the drill nor the observations give one. */
 const assumedTimeoutMs = 1_000;
 
 /** What the journal says of one stream. */
@@ -18,9 +18,9 @@ export interface StreamRead {
   readonly windows: ValuedWindow[];
   /** Of a client with failover: the members that have answered. */
   readonly members: Set<unknown>;
-  /** What its questions have told beside their answers, by their starts. */
+  /** Extra details of its checks, by start time. */
   readonly told: Map<number, Told>;
-  /** What it watches is not what it asks. */
+  /** It asks an API about something else. */
   indirect: boolean;
   delayMs: number;
   /** The last answer was bad, and can't become good again. */
@@ -57,7 +57,7 @@ export function readObservation(
   observations.add(startMs, end - zeroMs, value, why ?? "");
 }
 
-/** Each probe of the drill, each wall of the environment, and each that the journal tells of besides. */
+/** The drill's probes, the environment's walls, and any other probe in the journal. */
 export function probesOf(
   { scenario, environment }: EntryBodies["run.started"],
   raw: ReadonlyMap<string, ReadonlyMap<string, StreamRead>>,
@@ -133,7 +133,7 @@ function usualDistance(streams: readonly (readonly Observation[])[]): number {
   return Math.max(1, Math.round(quantile(distances.sort(ascending), 0.5) ?? assumedTimeoutMs));
 }
 
-/** What is hidden for no longer, in an outage of this length, is too short to make two of it. */
+/** The longest gap in the data that is too short to split an outage of this length. */
 export function negligibleMs(lengthMs: number, toleratedMs: number): number {
   return Math.min(toleratedMs, lengthMs / 10);
 }

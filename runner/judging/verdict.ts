@@ -161,7 +161,7 @@ function notAskedOf({ asked }: History, slos: readonly SloFacts[]): VerdictFacts
   return { pods: named(false), targets: named(true) };
 }
 
-/** All that a probe `separated` calls bad is a breach. Those after the first fault come first. */
+/** Every bad answer of a `separated` probe is a breach. Those after the first fault take precedence. */
 function breachesIn({ probes, faults }: Pick<History, "probes" | "faults">): Breach | undefined {
   const all = probes
     .filter(({ kind }) => kind === "separated")
@@ -176,8 +176,8 @@ function breachesIn({ probes, faults }: Pick<History, "probes" | "faults">): Bre
 }
 
 /**
- * What was still missing as the run ended, though no SLO may be about it: what was hit and is not back, and probes that
- * stayed bad. Nothing for runs in which nobody could have looked for it.
+ * What was still missing when the run ended, whether or not an SLO covers it: targets that aren't back, and probes that
+ * stayed bad. Empty for runs that couldn't check.
  */
 function leftMissing(history: History, recoveries: readonly RecoveryFacts[]): Doubt[] {
   const { rules, faults, returned, ended } = history;
@@ -227,7 +227,7 @@ function unsteadyOf(history: History, toMs: number): string[] {
   );
 }
 
-/** Where an SLO says that a probe has to be bad, it is as it should be. */
+/** Leaves out walls, and probes that an SLO requires to be bad. */
 function recoveriesOf({ started: { scenario }, probes }: History, toMs: number): ProbeRecovered[] {
   const isMeant = ({ name, wall }: ProbeHistory): boolean =>
     wall === undefined && !scenario.slos.some(({ probe, never }) => probe === name && never);
@@ -237,8 +237,8 @@ function recoveriesOf({ started: { scenario }, probes }: History, toMs: number):
 }
 
 /**
- * What was done about the faults, and when all was well again; undefined of a drill that has no responses. One whose
- * responses were left out has an empty list of them: it is what the others are compared with.
+ * The responses, and when all was well again; undefined for a drill without any. A run that left them out has an empty
+ * list, and serves as the comparison.
  */
 export function judgedResponses(
   history: History,
@@ -265,10 +265,7 @@ export function judgedResponses(
   return { given, leftOut: scenario.respond.length === 0, well: wellAgain(history), counterparts };
 }
 
-/**
- * That responses had nothing to fix: nothing was bad in this run, nor in one without them. Then nobody knows whether
- * they would have helped.
- */
+/** Responses prove nothing if no probe went bad, either in this run or in one without them. */
 function idleResponses(history: History): Doubt[] {
   const {
     faults,
@@ -283,7 +280,7 @@ function idleResponses(history: History): Doubt[] {
   return [{ code: "idle-responses", responses: responses.map(({ id }) => id), probes: well.map(({ probe }) => probe) }];
 }
 
-/** Of each probe, counted from the first fault. One of which nothing is known is left out. */
+/** Per probe, counted from the first fault; probes without data are left out. */
 function wellAgain(history: History): WellAgain[] {
   const {
     started: { scenario },
@@ -305,14 +302,14 @@ function wellAgain(history: History): WellAgain[] {
       minMs: Math.max(0, at.min - begun.max),
       ...(at.max === Infinity ? {} : { maxMs: Math.max(0, at.max - begun.min) }),
     };
-    // What was asked before the undo and waited may have been answered by it.
+    // A check that was waiting when the undo began may owe its answer to it.
     return [
       { probe: probe.name, ...whole, ...(at.max > undoneMs - probe.timeoutMs ? { onceUndone: true as const } : {}) },
     ];
   });
 }
 
-/** When the drill began to put a fault right; never, of one that the platform has to heal. */
+/** When the undo began; infinite for a fault that the platform has to heal. */
 function undoBeganMs(
   { id, injectedMs, undoRecord, undone }: FaultHistory,
   { started: { scenario }, phases }: History,

@@ -18,9 +18,9 @@ import { isNode, nodeSteps, podSteps, servedSteps } from "./waterfall/kubernetes
 import { isOf, newsOf, stepOf, type Step, type WaterfallInput, type WayBack } from "./waterfall/steps.ts";
 
 /**
- * How each target that was lost came back, step by step: only what concerns the replacement counts (another instance
- * than the one that was hit; a member that answers after it had been seen not to). Steps that were seen stand in the
- * order in which they happened; one that was not seen stands where it belongs, with the reason.
+ * How each lost target came back, step by step. Only the replacement's milestones count: a different instance, or a
+ * member that answers after it was seen down. Observed steps are in chronological order; a missing one keeps its usual
+ * place, with the reason.
  */
 export function waterfall(input: WaterfallInput): RecoveryFacts[] {
   return input.faults
@@ -53,7 +53,7 @@ function recoveryOf(target: Target, fault: FaultHistory, input: WaterfallInput):
   return recoveryBy(target, fault, steps, wholeOf(steps, begun, target, input));
 }
 
-/** What Kubernetes replaces: no leader and no disk is part of that. */
+/** For targets that Kubernetes replaces, without steps for leaders or disks. */
 function onCluster(
   target: Target,
   fault: FaultHistory,
@@ -80,7 +80,7 @@ function onCluster(
 
 function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[], whole: Bar | null): RecoveryFacts {
   const timed = withDurations(inOrder(steps));
-  // The objectives wait for all targets: that is no part of this one's way.
+  // The SLOs wait for all targets, so that step isn't this target's own.
   const own = timed.filter(({ step }) => step !== sloStep);
   const slowest = own.reduce<StepFacts | undefined>((a, b) => ((b.tookMs ?? 0) > (a?.tookMs ?? 0) ? b : a), undefined);
   const node = isNode(target) ? { node: target.node! } : {};
@@ -109,10 +109,7 @@ function since(begun: Bar, { min, max }: Bar): Bar {
   return { min: Math.max(0, min - begun.max), max: max - begun.min };
 }
 
-/**
- * What lives through its fault isn't replaced: a disk may have been detached, and its process with it, or it was
- * stopped or cut off.
- */
+/** A survivor isn't replaced: it was stopped or cut off, or lost its disk and its process with it. */
 function waysBack(
   target: Target,
   fault: FaultHistory,
@@ -136,8 +133,8 @@ function isLookedAt(target: Target, { milestones }: WaterfallInput): boolean {
 }
 
 /**
- * Up to the last step of those that must come: the member's catching up, or the new instance, or what a survivor needs.
- * What lived on and was not seen to be down, though somebody looked, took no time at all.
+ * Up to the last required step: the member caught up, the new instance running, or a survivor's last step. Zero for a
+ * survivor that was watched and never seen down.
  */
 function wholeOf(steps: readonly Step[], begun: Bar, target: Target, input: WaterfallInput): Bar | null {
   const ends = steps.filter(({ step }) => survivorEnds.includes(step));
@@ -155,7 +152,7 @@ function wholeOf(steps: readonly Step[], begun: Bar, target: Target, input: Wate
   );
 }
 
-/** Seen steps by time; one that was not seen follows all that it is listed after. */
+/** Observed steps by time; a missing one follows all that are listed before it. */
 function inOrder(steps: readonly Step[]): Step[] {
   const seen = steps.filter(({ at }) => at !== null).sort((a, b) => middle(a.at!) - middle(b.at!));
   const result = [...seen];
@@ -167,7 +164,7 @@ function inOrder(steps: readonly Step[]): Step[] {
   return result;
 }
 
-/** The objectives wait for all targets, and may be met within the error bar of a step: that one began before them. */
+/** The SLOs may be met within another step's error bar, so no step is timed from them. */
 function withDurations(steps: readonly Step[]): StepFacts[] {
   let before: Bar | null = null;
   return steps.map((one) => {
@@ -183,7 +180,7 @@ function middle({ min, max }: Bar): number {
 
 const sloStep = "SLO met";
 
-/** When all that the drill's objectives are about was well again: every probe that one of them names. */
+/** When every probe with an SLO had recovered. */
 export function sloMet(fault: FaultHistory, input: WaterfallInput): Step[] {
   const { scenario } = input.started;
   const begun = faultBar(fault);
@@ -216,9 +213,8 @@ export function sloMet(fault: FaultHistory, input: WaterfallInput): Step[] {
 }
 
 /**
- * What each step waits for. From run to run steps change places: the name in DNS may follow the new machine by a moment
- * or by half a minute. How long a step took by itself counts from the last thing that it had to wait for, not from what
- * came before it.
+ * What each step waits for. The order varies between runs: DNS may follow the new machine by a moment or by half a
+ * minute. So a step's own time counts from its last prerequisite, not from the previous step.
  */
 const waitsFor: Readonly<Record<string, readonly string[]>> = {
   "leader elected": ["leader lost"],
@@ -239,7 +235,7 @@ const waitsFor: Readonly<Record<string, readonly string[]>> = {
   "first request served": ["ready"],
 };
 
-/** A step of the recovery from a fault: of several targets, that which took longest by itself. */
+/** A step of a recovery, for the target on which it took longest. */
 export interface OwnLength {
   readonly fault: string;
   readonly step: string;
@@ -262,7 +258,7 @@ export function ownLengths(waterfall: readonly RecoveryFacts[]): OwnLength[] {
   return [...longest.values()];
 }
 
-/** When all that a step waits for was there: what was not seen is taken for what it waited for itself. */
+/** When a step's prerequisites were met; one that wasn't seen is replaced by its own prerequisites. */
 function beginOf(step: string, steps: readonly StepFacts[], seen: ReadonlyMap<string, number>): number {
   // The objectives are met once everything else is.
   const before =

@@ -130,11 +130,10 @@ export function dayRunOf({ run, verdict, slos, faults }: JudgedRun): DayRun {
   };
 }
 
-/** What somebody said to a go/no-go question. */
 export interface Answer {
   readonly who: string;
   readonly go: boolean;
-  /** What was said with it; empty for nothing. */
+  /** The reason given, if any. */
   readonly why: string;
 }
 

@@ -79,7 +79,7 @@ export interface Drills {
 }
 
 /**
- * What is done today, in order: each draw drawn, each drill with a seed of its own. The same seed gives the same day.
+ * The day's steps in order, with draws resolved and a seed for each drill. The same seed gives the same day.
  *
  * @param seed of the day
  * @throws ExpectedError when the file has no day, or a draw finds too few

@@ -53,7 +53,7 @@ export interface DayDrill {
   readonly skippedFor: SkippedFor | null;
   /** The exit code of its process, or what its being skipped counts as; null when it was killed or never began. */
   readonly exitCode: number | null;
-  /** What is known of its run; null when it had none that could be judged. */
+  /** Null if it had no run that could be judged. */
   readonly run: DayRun | null;
   /** The name of its run, once that was known. */
   readonly runId: string | null;

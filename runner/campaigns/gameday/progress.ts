@@ -85,8 +85,8 @@ export function pauseLeftMs(entries: readonly DayEntry[], step: number): number 
 type Next = "go-on" | "ask" | "stop";
 
 /**
- * What comes after a drill that ended with this code. Something that could not be undone, an interruption and a process
- * that died end the day whatever the file says; what nobody can judge is asked about.
+ * What follows a drill with this exit code. A failed undo, an interruption or a dead process ends the day whatever the
+ * file says; after an undecided drill, people are asked.
  *
  * @param code null when the drill's process was killed
  * @param onBroken what the file says for a broken SLO; an abort is one

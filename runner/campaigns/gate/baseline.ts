@@ -52,10 +52,7 @@ export function parseBaseline(text: string, file: string): Baseline {
   throw wrong(`${issue?.path.join(".") ?? ""}: ${issue?.message ?? ""}`);
 }
 
-/**
- * As it is committed: keys in order, numbers of one time in one line, so that a diff shows what has changed. Ends in a
- * newline.
- */
+/** Formatted for readable diffs: sorted keys, and each list of numbers on one line. Ends in a newline. */
 export function printBaseline(baseline: Baseline): string {
   const text = JSON.stringify(inKeyOrder(baseline), null, 2);
   return `${text.replaceAll(/\[\s+([\d.,\s]+?)\s+\]/g, (_list, numbers: string) => `[${numbers.replaceAll(/\s+/g, " ")}]`)}\n`;
@@ -110,7 +107,7 @@ export function drillBaseline(runs: readonly JudgedRun[], measure: string): Dril
   };
 }
 
-/** To the tenth of a second: they explain, and are compared with nothing but each other. */
+/** Rounded to 100 ms: they only serve to explain a slowdown. */
 function stepTimes(runs: readonly JudgedRun[]): Pick<DrillBaseline, "steps"> {
   const steps: NonNullable<DrillBaseline["steps"]> = {};
   for (const { fault, step, ms } of runs.flatMap(({ waterfall }) => ownLengths(waterfall)))

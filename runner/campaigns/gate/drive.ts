@@ -217,9 +217,7 @@ export function roundsOf(drills: readonly GateDrill[]): PlannedRun[] {
   );
 }
 
-/**
- * Each drill as early as it is listed, and behind those that it comes after. What is not among them is not waited for.
- */
+/** In listed order, but after the drills in `after`; any of those that aren't in the list are ignored. */
 function ordered(drills: readonly GateDrill[]): GateDrill[] {
   const result: GateDrill[] = [];
   const place = (drill: GateDrill): void => {

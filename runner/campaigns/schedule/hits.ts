@@ -20,7 +20,7 @@ export function groupOf({ kind, group, workload, namespace, name }: Target): str
   return `${kind} ${name}`;
 }
 
-/** What a run has hit, by its journal; what was spared was not. Pure. */
+/** The groups that a run hit, leaving out spared targets. */
 export function hitsOf(entries: readonly Entry[]): [group: string, atMs: number][] {
   const intents = new Map(
     entries.flatMap((entry) => (entry.type === "fault.intent" ? [[entry.fault, entry.targets] as const] : [])),

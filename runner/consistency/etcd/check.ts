@@ -48,10 +48,7 @@ function linearizability(history: EtcdHistory, judged: Judged): Finding {
   return { check, verdict: "broken", basis: { code: "not-linearizable" }, counterexample: explain(judged) };
 }
 
-/**
- * Do all members hold the same at one revision, by HashKV? Hashes that begin at different compactions aren't
- * comparable.
- */
+/** Do all members report the same HashKV for a revision? Hashes from different compactions aren't comparable. */
 function judgeMembers({ hashes }: EtcdHistory): Finding {
   const groups = new Map<string, HashRecord[]>();
   for (const hash of hashes) {
@@ -213,9 +210,8 @@ function lastStep(history: EtcdHistory, item: number, key: number): number {
 }
 
 /**
- * Does no lease end before its time? A key that was put with a lease must be there as long as the lease was granted or
- * kept alive for, counted from the call of the last grant or keepalive that was answered, unless something may have
- * deleted it, put it again, or revoked the lease.
+ * Did any lease expire early? A leased key must exist for the lease's TTL, counted from the call of the last answered
+ * grant or keepalive, unless something may have deleted it, put it again, or revoked the lease.
  */
 function judgeLeases(history: EtcdHistory): Finding {
   const refreshed = new Map<number, { item: number; callMs: number; untilMs: number; returnMs: number }[]>();
@@ -257,7 +253,7 @@ function judgeLeases(history: EtcdHistory): Finding {
       const put = puts.get(key)?.findLast((one) => history.ret.data[one.item]! < history.call.data[item]!);
       if (!put) continue;
       looks += 1;
-      // Gone when the read returned at the latest: it ends too early when it was to live until after that.
+      // It was gone by the time the read returned, which is too early if the lease ran longer.
       const goneMs = history.ret.data[item]!;
       const alive = refreshed
         .get(put.lease)!

@@ -3,8 +3,8 @@ import { outcomes, steps } from "../etcd-history.ts";
 import type { Problem } from "./problem.ts";
 
 /**
- * Keys that have to be looked at together, as one operation decides on all of them: one without an answer, or an answer
- * that is about several at once (that a comparison failed, that so many were deleted).
+ * Groups keys that must be checked together because one operation ties them: an unanswered one, or an answer about
+ * several keys (a failed comparison, a count of deletions).
  *
  * @returns for each key the number of its component: one of its keys
  */

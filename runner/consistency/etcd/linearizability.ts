@@ -52,7 +52,7 @@ export function judgeEtcd(history: EtcdHistory, scope: Scope, budget: Budget): J
       },
     };
   const outOfTime = findOutOfTime(problem);
-  // Which of several was seen is a guess where they are not unique: it can acquit, but not accuse.
+  // If values aren't unique, which write was seen is a guess: good enough to pass a history, but not to fail it.
   const isGuess = (items: readonly number[]): boolean =>
     problem.notUnique !== undefined && items.some((item) => problem.placed[item] !== 0);
   const guessed: Judged = {
@@ -81,7 +81,7 @@ export function judgeEtcd(history: EtcdHistory, scope: Scope, budget: Budget): J
   return searchAll(problem, components, searches, budget);
 }
 
-/** Operations in the order of what they reached: none may have returned before one that stands before it was called. */
+/** In order of revision, no operation may have returned before an earlier one was called. */
 function findOutOfTime({ history, inTime, reached, sees }: Problem): OutOfTime | undefined {
   const count = history.length;
   const call = history.call.data;
@@ -90,7 +90,7 @@ function findOutOfTime({ history, inTime, reached, sees }: Problem): OutOfTime |
   for (let from = 0; from < inTime.length;) {
     const first = inTime[from]!;
     let to = from + 1;
-    // Those that saw one revision can stand in the order of their calls.
+    // Reads of one revision can be ordered by their calls.
     if (sees[first] === 1)
       while (to < inTime.length && sees[inTime[to]!] === 1 && reached[inTime[to]!] === reached[first]) to += 1;
     for (let index = from; index < to; index += 1) {
@@ -166,7 +166,7 @@ function searchAll(
     const search = begin(one);
     const guests = search.next();
     if (guests) first.push(guests);
-    // One component without a solution is enough, however little is known of the others.
+    // One component without a solution decides, even if the others are unknown.
     else if (search.unknown === undefined) return { verdict: "broken", problem, conflict: search.conflict };
     else why ??= search.unknown;
   }

@@ -3,7 +3,7 @@ import { branches, kindOf, outcomes, steps, type EtcdHistory } from "../etcd-his
 import type { FindingBasis } from "../facts.ts";
 import { FreeRevisions, settle, type Evidence, type OpenOperation } from "./settle.ts";
 
-/** All that the checks of etcd's operations need to know of a history, made once. */
+/** A history, preprocessed once for the checks of its operations. */
 export interface Problem {
   readonly history: EtcdHistory;
   /** By item: when an operation without an answer is known to have taken effect; 0 when it isn't. */
@@ -21,7 +21,7 @@ export interface Problem {
   readonly open: readonly OpenOperation[];
   readonly keysOfLease: readonly (readonly number[])[];
   readonly free: FreeRevisions;
-  /** What can't be checked, in words. */
+  /** Set if written values aren't unique, so that a failure can't be trusted. */
   readonly notUnique: FindingBasis | undefined;
 }
 
@@ -60,7 +60,8 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
   const sees = new Uint8Array(count + leases);
   const inTime = new Ints();
   const inOrder = new Ints();
-  // As long as answers are about what was reached, by linearizable operations alone, the one order is the other.
+  // The two orders are the same if all operations are linearizable and their answers are about the revision that they
+  // reached.
   let differ = false;
   for (let item = 0; item < count + leases; item += 1) {
     if (placed[item] !== 0) {
@@ -123,7 +124,7 @@ function leaseKeys(history: EtcdHistory): number[][] {
 function basesOf(history: EtcdHistory, calls: readonly number[]): number[] {
   if (calls.length === 0) return [];
   const sorted = Float64Array.from(calls).sort();
-  // The first call behind each return gets its revision; what an earlier call knows, a later one knows as well.
+  // The first call after each return gets its revision, and passes it on to later calls.
   const best = new Float64Array(sorted.length).fill(1);
   for (let item = 0; item < history.length; item += 1) {
     if (
@@ -137,7 +138,7 @@ function basesOf(history: EtcdHistory, calls: readonly number[]): number[] {
   }
   for (let index = 1; index < best.length; index += 1)
     if (best[index - 1]! > best[index]!) best[index] = best[index - 1]!;
-  // Equal calls stand side by side and know the same: the first of them.
+  // Simultaneous calls are adjacent, and share the value of the first.
   return calls.map((call) => best[firstAbove(sorted, call, true)]!);
 }
 
@@ -198,7 +199,7 @@ function describe(
 
 const comparedValues = new WeakMap<EtcdHistory, Set<number>>();
 
-/** Whether a transaction asks for this value: then it is told apart from others although nobody read it. */
+/** Whether a transaction compares against this value, which makes it distinguishable even if nobody read it. */
 function isCompared(history: EtcdHistory, value: number): boolean {
   let values = comparedValues.get(history);
   if (!values) {

@@ -4,35 +4,32 @@ import type { Problem } from "./problem.ts";
 import { findRoom, type Guest, type OpenOperation } from "./settle.ts";
 import { EtcdState, type Conflict, type Need } from "./state.ts";
 
-/** An open operation that was put before an item. Its revision, not known yet, is a negative number of its own. */
+/** An open operation inserted before an item. Its revision is a unique negative placeholder. */
 interface Inserted {
   readonly open: OpenOperation;
   readonly symbol: number;
 }
 
-/** Before which item, and before which of those that were put there. */
+/** An insertion point: the item, and the position among the operations inserted before it. */
 interface Place {
   readonly gap: number;
   readonly slot: number;
   readonly open: OpenOperation;
 }
 
-/** Keys that belong together, and what nothing fixes as long as no open operation took effect. */
+/** A component, and its first wrong answer if no open operation took effect. */
 export interface Contradicted {
   readonly component: number;
   readonly items: Int32Array;
   readonly conflict: Conflict;
 }
 
-/**
- * Keys whose state alone made it fail; null for all. What was put in and touches none of them can't have been the
- * reason.
- */
+/** The keys whose state caused a failure; null for all. Insertions that touch none of them aren't to blame. */
 type Blame = ReadonlySet<number> | null;
 
 interface Choice {
   readonly alternatives: Iterator<Place>;
-  /** The one that is tried now, and what was in then. */
+  /** The alternative being tried, and the insertions at that point. */
   tried: Place | undefined;
   signature: string;
   /** Why all the alternatives tried so far failed. */
@@ -44,9 +41,9 @@ const bytesAPlacement = 200;
 const stepsBetweenLooks = 4096;
 
 /**
- * Finds places for open operations among those of one component, so that every answer is right: depth first, and only
- * where an answer is wrong without one. Whatever it puts in is in every solution that contains what it had put in
- * before, or is one of all alternatives; that makes it complete (docs/consistency.md).
+ * Inserts open operations into one component so that every answer is right: depth first, and only where an answer is
+ * otherwise wrong. Each insertion is either in every solution that extends the earlier ones, or one of an exhaustive
+ * set of alternatives, which makes the search complete (docs/consistency.md).
  */
 export class ComponentSearch {
   /** The first contradiction that nothing fixes. */
@@ -63,17 +60,17 @@ export class ComponentSearch {
   /** Whether there is one whose time of effect is known. */
   readonly #settledDepends: boolean;
   readonly #items: Int32Array;
-  /** By item: what was put before it; behind the last one stands one more. */
+  /** By item: the operations inserted before it, with one more slot after the last item. */
   readonly #inserted = new Map<number, Inserted[]>();
-  /** Where something was put, ascending. */
+  /** The slots with insertions, ascending. */
   #filled: number[] = [];
-  /** By item: how far the state's changes had come before it and what was put there. */
+  /** By item: the undo log's mark before it and its insertions. */
   readonly #marks: Int32Array;
   readonly #choices: Choice[] = [];
-  /** What was put in before, in any order, and why that failed. */
+  /** The sets of insertions already tried, and why each failed. */
   readonly #seen = new Map<string, Blame>();
   #seenBytes = 0;
-  /** The item that comes next, and what was put before it. */
+  /** The next item to apply, with its insertions. */
   #pointer = 0;
   #symbols = 0;
   #sinceLook = 0;
@@ -99,7 +96,7 @@ export class ComponentSearch {
     this.#state.search();
   }
 
-  /** Where the open operations of a solution have room, in their order; undefined when there is no other solution. */
+  /** The revision ranges for the next solution's open operations, in order; undefined if there is none left. */
   next(): readonly Guest[] | undefined {
     const guests = this.#next();
     if (this.#state.undecided) this.unknown ??= { code: "unknown-revision" };
@@ -129,7 +126,7 @@ export class ComponentSearch {
     }
   }
 
-  /** The keys, and all that decide on what happens to them. */
+  /** These keys, and all that they depend on. */
   #because(keys: Iterable<number>): Blame {
     if (this.#settledDepends) return null;
     const all = new Set(keys);
@@ -141,7 +138,10 @@ export class ComponentSearch {
     return all;
   }
 
-  /** Applies what comes next: null when all is; the answer that is wrong, or what was put in and has no effect. */
+  /**
+   * Applies the remaining items. Returns null on success, otherwise the wrong answer or the insertion that had no
+   * effect.
+   */
   #forward(): Conflict | OpenOperation | null {
     const { history, placed, about } = this.#problem;
     for (; this.#pointer <= this.#items.length; this.#pointer += 1) {
@@ -150,7 +150,7 @@ export class ComponentSearch {
       this.#marks[this.#pointer] = mark;
       for (const { open, symbol } of this.#inserted.get(this.#pointer) ?? none) {
         if (this.#state.take(open.item, symbol)) continue;
-        // Without an effect it needs no place, and all is as it would be without it.
+        // An operation without an effect needs no place.
         this.#state.rewind(mark);
         return open;
       }
@@ -181,8 +181,8 @@ export class ComponentSearch {
   }
 
   /**
-   * Takes the next alternative of the latest choice that has one and had to do with the failure: trying others of those
-   * that had not would fail for the same reason.
+   * Backjumps to the latest choice that contributed to the failure and has an alternative left: changing any other
+   * would fail the same way.
    */
   #back(why: Blame): boolean {
     let blame = why;
@@ -253,7 +253,7 @@ export class ComponentSearch {
 
   #goTo(gap: number): void {
     if (this.#pointer < gap) return;
-    // Where it stands nothing was applied yet, unless it is behind the last.
+    // Nothing has been applied at the pointer yet, unless it is past the end.
     if (this.#pointer > gap) this.#state.rewind(this.#marks[gap]!);
     this.#pointer = gap;
   }
@@ -271,8 +271,8 @@ export class ComponentSearch {
   }
 
   /**
-   * Whether there is no solution at all, whatever was chosen: the key's state follows from answers and from operations
-   * that were answered alone, and nothing that could fix it is there.
+   * Whether no choice can lead to a solution: the key's state follows from answered operations alone, and no open one
+   * could fix it.
    */
   #isHopeless({ need, key }: Conflict): boolean {
     if (this.#depends) return false;
@@ -287,7 +287,7 @@ export class ComponentSearch {
   *#alternatives(need: Need, from: number): Generator<Place, undefined> {
     const used = new Map<string, number>();
     for (const { open } of this.#all()) used.set(open.className, (used.get(open.className) ?? 0) + 1);
-    // Of each class the one with the smallest base: they do the same, and their order settles who comes where.
+    // Try only the smallest base of each class: its operations are interchangeable, so they can be used in order.
     const left = [...this.#classes.values()].flatMap((members) => {
       const next = members[used.get(members[0]!.className) ?? 0];
       return next ? [{ open: next, base: members[0]!.base }] : [];
@@ -299,8 +299,7 @@ export class ComponentSearch {
         left.filter(({ open }) => hasEffect(open, need)),
       );
     const anything: Need = { effect: "any", keys: [], lo: 0, hi: Infinity, exactly: 0 };
-    // Where effects depend on what they find, what fixes it may be anything: the first in time that has an effect at
-    // all.
+    // With conditional effects any operation may be the fix, so try the earliest that has an effect.
     if (this.#depends) yield* this.#within(anything, from, left);
     return undefined;
   }
@@ -320,7 +319,7 @@ export class ComponentSearch {
     }
   }
 
-  /** The last revision that what stands before this item can have. */
+  /** The highest revision that an insertion before this item can have. */
   #hiOf(gap: number): number {
     const item = this.#items[gap];
     if (item === undefined) return Infinity;
@@ -336,7 +335,7 @@ export class ComponentSearch {
     for (const gap of this.#filled) for (const inserted of this.#inserted.get(gap)!) yield { ...inserted, gap };
   }
 
-  /** What was put in, with the revisions that it may have; the first that can have none, where there is one. */
+  /** The insertions with their possible revisions, or the first for which none is possible. */
   #guests(): Guest[] | OpenOperation {
     const used = new Map<string, number>();
     const guests: Guest[] = [];

@@ -70,7 +70,7 @@ function findBackwards({ problem: { history } }: Judged): readonly [number, numb
     const byRevision = (byMember.get(member) ?? []).sort(
       (a, b) => history.revision.data[a]! - history.revision.data[b]!,
     );
-    // Of those with lower revisions the one that was called last.
+    // The most recently called among those with lower revisions.
     let last = -1;
     for (let from = 0; from < byRevision.length;) {
       let to = from;

@@ -102,8 +102,7 @@ function fromWatches(
   }
   const taken = new Set<number>();
   for (const { item } of open) if (placed[item] !== 0) taken.add(placed[item]!);
-  // Those that can only have been late first are of use to the later ones as well: the order of their bases is the
-  // right one.
+  // Go in order of their bases, as what is settled for earlier ones also helps with later ones.
   const deleting = open
     .filter(({ deletes }) => deletes.length > 0)
     .sort((a, b) => Number(a.conditional) - Number(b.conditional) || a.base - b.base);
@@ -129,9 +128,9 @@ export interface OpenOperation {
   readonly deletes: readonly number[];
   /** All keys that it changes or whose state decides what it does. */
   readonly keys: readonly number[];
-  /** Whether what it does depends on what it finds, beyond whether there is something to delete. */
+  /** Whether its effect depends on the state, beyond there being something to delete. */
   readonly conditional: boolean;
-  /** Those of one class do the same, and nobody can tell which of them it was. */
+  /** Operations of one class are indistinguishable. */
   readonly className: string;
 }
 
@@ -192,9 +191,9 @@ export interface Guest {
 }
 
 /**
- * Whether all find room: each a free revision within its bounds, those of one list in their order. Jobs of one length
- * with releases and deadlines on one machine: once the bounds are made to agree with the order, taking the earliest
- * deadline first finds a schedule whenever there is one.
+ * Whether each can get a free revision within its bounds, keeping the order of each list. This is unit-length
+ * scheduling with release times and deadlines: once the bounds agree with the order, earliest deadline first finds a
+ * schedule if there is one.
  */
 export function findRoom(lists: readonly (readonly Guest[])[], free: FreeRevisions): boolean {
   const guests: Guest[] = [];

@@ -75,12 +75,12 @@ export class EtcdState {
   /** The real revisions of placeholders, once known. */
   readonly pins = new Map<Revision, Revision>();
   conflict: Conflict | undefined;
-  /** Something was asked of a revision that isn't known, which makes a positive answer one of several. */
+  /** A comparison involved a placeholder, so its result was one of several possible ones. */
   undecided = false;
   readonly #history: EtcdHistory;
   readonly #keysOfLease: readonly (readonly number[])[];
   readonly #isOccupied: (revision: Revision) => boolean;
-  /** What was changed, as it was before: runs of eight numbers. */
+  /** The undo log: eight numbers per entry. */
   #log = new Float64Array(1024);
   #logged = 0;
   #searching = false;
@@ -112,7 +112,7 @@ export class EtcdState {
     this.#logged = 0;
   }
 
-  /** As {@link settle}, for a search: it also has to know what answers have told. */
+  /** As {@link settle}, and from now on tracks `told`. */
   search(): void {
     this.settle();
     this.#searching = true;

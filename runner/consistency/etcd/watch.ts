@@ -174,7 +174,7 @@ function compareWithWrites(
   return undefined;
 }
 
-/** What one stream reports, every other that covers the revision must report too. */
+/** Every stream that covers a revision must report the same for it. */
 function findMissing(
   log: ReadonlyMap<number, ReadonlyMap<string, Told>>,
   covered: readonly Covered[],

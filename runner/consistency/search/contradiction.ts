@@ -8,9 +8,8 @@ export interface Contradiction {
 }
 
 /**
- * Looks for the plain reasons why an answer is wrong, which need no search: what it shows was never written, or had
- * surely been overwritten; an append is missing from it; another read shows otherwise. Each is a proof, whatever else
- * happened.
+ * Looks for simple proofs that an answer is wrong, which need no search: its value was never written or had certainly
+ * been overwritten, an append is missing from it, or another read contradicts it.
  *
  * @param operations on one key, until the answer: what returned later counts as lost
  * @param fresh what a read gives before anything was written
@@ -31,7 +30,7 @@ export function findContradiction(
   );
 }
 
-/** An append that had returned is not in what a read shows, and nobody can have overwritten it. */
+/** A completed append is missing from a read, and nobody can have overwritten it. */
 function findMissing(
   others: readonly PlainOperation[],
   before: readonly PlainOperation[],
@@ -47,8 +46,8 @@ function findMissing(
 }
 
 /**
- * All that could have led to what is shown had returned before something else was written or seen, which had returned
- * before the answer was asked for.
+ * Every write that could explain the answer had returned before another value was written or seen, and that had
+ * returned before this call.
  */
 function findStale(
   others: readonly PlainOperation[],
@@ -66,7 +65,7 @@ function findStale(
   );
 }
 
-/** Of two reads of a value that is only appended to, one begins with the other: the later one with the earlier. */
+/** If a value is only appended to, an earlier read must be a prefix of a later one. */
 function findDiverged(
   others: readonly PlainOperation[],
   stuck: PlainOperation,
@@ -121,7 +120,7 @@ function mayLeave({ call, differs }: PlainOperation, value: Value): boolean {
   return call.f === "cas" && !differs && call.to === value;
 }
 
-/** Whether the value is surely another one right after an operation that was answered. */
+/** Whether the value is certainly different right after this answered operation. */
 function leavesOther(operation: PlainOperation, value: Value, fresh: Value): boolean {
   if (operation.differs) return operation.call.f === "cas" && operation.call.from === value;
   return operation.call.f === "read" ? stateBefore(operation, fresh) !== value : !mayLeave(operation, value);

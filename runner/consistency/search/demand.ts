@@ -2,8 +2,8 @@ import type { PlainOperation } from "./history.ts";
 import type { KeyModel } from "./models.ts";
 
 /**
- * Which answers are still to come, and what can still lead to them. Once a value is overwritten that somebody is going
- * to find, something has to be left that makes it the value again.
+ * Tracks the answers still to be explained. Once a value that somebody will read is overwritten, some remaining
+ * operation has to restore it.
  */
 export class Demand {
   readonly #model: KeyModel;
@@ -11,10 +11,7 @@ export class Demand {
   readonly #finds: Int32Array;
   /** By text: how many are left that must find it. */
   readonly #finding: Int32Array;
-  /**
-   * By operation: its effect, which is a text, or, behind the last text, that something is appended; -1 for what leads
-   * to no text.
-   */
+  /** By operation: its effect, either a text or, numbered after the texts, an append; -1 if it leads to no text. */
   readonly #effects: Int32Array;
   /** By effect: how many are left that have it. */
   readonly #left: number[];
@@ -53,7 +50,7 @@ export class Demand {
     this.#count(operation, 1);
   }
 
-  /** Whether nothing ever leads to one of the answers. */
+  /** Whether some answer is unreachable from the start. */
   isUnmetAtFirst(state: number): boolean {
     return this.#finding.some((_, text) => this.#isLost(text, state));
   }

@@ -1,6 +1,6 @@
 import { BadRecord } from "../records.ts";
 
-/** What can be asked of a register or of the keys of a store, without revisions. */
+/** An operation on a register or a key-value store, without revisions. */
 export type Call =
   | { readonly f: "read" }
   | { readonly f: "write"; readonly value: string }
@@ -15,7 +15,7 @@ export interface PlainOperation {
   readonly client: string;
   readonly key: string;
   readonly call: Call;
-  /** What a read gave, or what a comparison came to where a failed one is known to have looked. */
+  /** A read's value, or a comparison's result if a failed one is known to have been evaluated. */
   readonly answer: Value;
   readonly callMs: number;
   /** Infinity where the answer was lost: it may have taken effect at any time after its call, or never. */
@@ -25,7 +25,7 @@ export interface PlainOperation {
   readonly line: number;
 }
 
-/** An operation as it is told, from its call on. */
+/** An operation whose completion hasn't been read yet. */
 type Told = { -readonly [Key in keyof PlainOperation]: PlainOperation[Key] } & { isWithout?: true };
 
 /** Pairs the calls and completions of operations in a log. Time is the position among them: a line may have several. */
@@ -42,7 +42,7 @@ export class Pairing {
     this.#all.push(told);
   }
 
-  /** On which key a client waits for an answer. */
+  /** The key of a client's pending operation. */
   keyOf(client: string): string {
     return this.#open.get(client)?.key ?? "";
   }
@@ -60,7 +60,7 @@ export class Pairing {
   }
 
   /**
-   * In the order of their calls, without what had no effect and was not answered. What never ended may have taken
+   * In call order, without operations that had neither an effect nor an answer. One that never ended may have taken
    * effect.
    */
   all(): PlainOperation[] {

@@ -72,7 +72,7 @@ function shownEdn(value: Edn): string {
 }
 
 /**
- * What the logger of operations says, in logs of today (`… [jepsen worker 0] jepsen.util: 0 …`) and of old (`INFO
+ * The operation logger's lines, in current logs (`… [jepsen worker 0] jepsen.util: 0 …`) and old ones (`INFO
  * jepsen.util - 0 …`).
  */
 const logged = /\bjepsen\.util(?: -|:)\s+(.*)$/s;
@@ -124,7 +124,7 @@ export class JepsenReader {
       const event = eventInWords(line);
       if (event) this.#takeEvent(event, number);
     } catch (error) {
-      // The process died while it wrote it.
+      // The writer died in the middle of this line.
       if (!torn || !(error instanceof BadRecord)) throw error;
     }
   }
@@ -163,7 +163,7 @@ export class JepsenReader {
     if (type === ":ok")
       this.#pairing.ended(process, "ok", f === "read" ? answerOf(value, this.#pairing.keyOf(process)) : null);
     else if (type === ":info") this.#pairing.ended(process, "lost", null);
-    // A failure that gives another reason than its own operands may have been refused without a look.
+    // A failure with any other reason may have been refused without comparing.
     else if (type === ":fail")
       this.#pairing.ended(process, f === "cas" && !failed && Array.isArray(value) ? "differs" : "nothing", null);
     else throw new BadRecord(`its type is ${type}; :invoke, :ok, :fail and :info are understood`);
@@ -248,7 +248,7 @@ class EdnMaps {
   #begun = "";
   #begunAt = 0;
 
-  /** Whether the next line goes on with a map. */
+  /** Whether a map continues on the next line. */
   get isWithin(): boolean {
     return this.#begun !== "";
   }

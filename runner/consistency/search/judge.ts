@@ -78,7 +78,7 @@ function judgeKey(
   return explainOrder(smallest(until(operations, stuck.returnMs), stuck, fresh, budget), stuck, operations);
 }
 
-/** What can be wrong, in the order in which it was answered. */
+/** The operations whose answers can be wrong, in order of return. */
 export function answersOf(operations: readonly PlainOperation[]): readonly PlainOperation[] {
   return operations
     .filter(({ call, returnMs }) => returnMs < Infinity && (call.f === "read" || call.f === "cas"))
@@ -86,8 +86,8 @@ export function answersOf(operations: readonly PlainOperation[]): readonly Plain
 }
 
 /**
- * The place of the first answer until which there is no order. Where it isn't known of all that there is none, the
- * first until which none is found soon.
+ * The index of the first answer up to which there is no valid order. Unless the whole history is known to have none,
+ * the first for which a short search finds none.
  */
 export function findFirstWrong(
   operations: readonly PlainOperation[],
@@ -180,15 +180,15 @@ function whatOf({ call, answer }: PlainOperation): string {
     : `${call.f} of ${short(call.value)}`;
 }
 
-/** Beyond this many the shortest beginning that is wrong is shown as it is. */
+/** A longer failing prefix is shown without being minimised. */
 const mostTried = 400;
-/** How often a search for fewer may look at its budget: what is wrong is known by then. */
+/** The budget for minimising, which is optional: the verdict is known by then. */
 const mostLooks = 200;
 
 /**
- * A few operations that are not linearizable by themselves, out of many that aren't. What came before a read is told by
- * that read. Then every operation goes that can be left out without making it right. What is left out can't be what is
- * wrong: a read, or a write whose value no operation that stays has seen or asks for.
+ * Minimises a history that isn't linearizable. A read stands in for everything before it; then every operation is
+ * dropped whose removal keeps the history wrong. Only reads, and writes whose value no remaining operation sees or
+ * compares, can go, so removal never creates a violation.
  *
  * @param operations not linearizable, and linearizable until the answer of `stuck`
  * @returns them, and the read that tells what was there before, where there is one
@@ -218,8 +218,8 @@ export function smallest(
 }
 
 /**
- * The last read after which all is wrong, whatever was before: what had returned is in its value, and what had been
- * called may be.
+ * The last read after which the history is wrong whatever came before: its value includes all completed operations, and
+ * may include pending ones.
  */
 function findLastRead(
   operations: readonly PlainOperation[],
@@ -235,14 +235,14 @@ function findLastRead(
       if (operation.callMs > read.returnMs) return [operation];
       return operation.call.f === "read" || operation.differs ? [] : [{ ...operation, returnMs: Infinity }];
     });
-    // A read without a value shows what was there at first, which is another one here.
+    // An empty read shows the initial value, which is different here.
     if (left.some(({ call, answer }) => call.f === "read" && answer === null)) return undefined;
     if (isWrong(left, read.answer)) return { read, left };
   }
   return undefined;
 }
 
-/** What had happened at a moment: what returned later had not answered yet. */
+/** The history as of a moment: operations that returned later count as unanswered. */
 export function until(operations: readonly PlainOperation[], endMs: number): PlainOperation[] {
   return operations.flatMap((operation) => {
     if (operation.callMs > endMs) return [];
@@ -254,11 +254,11 @@ export function until(operations: readonly PlainOperation[], endMs: number): Pla
 
 function canGo({ call, differs }: PlainOperation, among: readonly PlainOperation[]): boolean {
   if (call.f === "read" || differs) return true;
-  // What no read shows was overwritten before anybody looked, or is what is wrong.
+  // An append that no read shows was overwritten first, or is the violation.
   if (call.f === "append")
     return among.every((other) => other.call.f !== "cas" && !(other.answer ?? "").includes(call.value));
   const written = call.f === "write" ? call.value : call.to;
-  // What is seen to differ could differ no longer from what was there before.
+  // Without it, a failed comparison might match the earlier value.
   return !among.some(
     (other) =>
       other.differs === true ||

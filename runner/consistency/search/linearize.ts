@@ -86,7 +86,7 @@ class Search {
   #place(operation: number): boolean {
     const next = this.#model.after(operation, this.#state);
     if (next === wrong || this.#hasTwin(operation)) return false;
-    // Without an effect that is of use it needs no place.
+    // An operation without a useful effect needs no place.
     if (
       this.#time.returns[operation] === never &&
       (next === this.#state || (next === unasked && !this.#model.unaskedHelps))
@@ -161,7 +161,7 @@ class Search {
     return `${this.#state} ${moment}${waiting}`;
   }
 
-  /** Of two that do the same, the one that has to be done first can be. */
+  /** Of two equivalent operations, the one that must finish first can go first. */
   #hasTwin(operation: number): boolean {
     const since = this.#time.first;
     for (
@@ -193,13 +193,13 @@ function twinsOf(time: Timeline, model: KeyModel): Int32Array {
 const bytesEach = 120;
 
 /**
- * Configurations from which no order went on. One that has used more of the operations without an answer can do less:
- * it need not be tried, either.
+ * Configurations that led nowhere. One that has used a superset of the unanswered operations can do less, so it is
+ * skipped too.
  */
 class DeadEnds {
   /** Their approximate size in memory. */
   bytes = 0;
-  /** By all but that: which of those without an answer were used, as bits. */
+  /** By configuration: the sets of unanswered operations that were used, as bits. */
   readonly #used = new Map<string, Int32Array[]>();
 
   get isEmpty(): boolean {
@@ -225,15 +225,15 @@ class DeadEnds {
 const never = 2 ** 31 - 1;
 
 /**
- * Calls and returns in the order of time, as a list from which operations are taken out and put back. A moment is a
- * place in that order; at one instant calls come first, so that what only touches is concurrent.
+ * Calls and returns as a linked list in time order, from which operations are removed and restored. A moment is an
+ * index in that order. At equal times calls come first, so operations that just touch are concurrent.
  */
 class Timeline {
   readonly calls: Int32Array;
   /** `never` for those without an answer. */
   readonly returns: Int32Array;
   readonly operationAt: Int32Array;
-  /** Behind the last moment. */
+  /** One past the last moment. */
   readonly end: number;
   readonly #after: Int32Array;
   readonly #before: Int32Array;

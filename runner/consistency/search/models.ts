@@ -1,17 +1,16 @@
 import type { PlainOperation, Value } from "./history.ts";
 
-/** What led to the texts that were found, where a key is appended to. */
+/** Which appends produced the texts that were read. */
 interface Origins {
-  /** By the place of an append to which alone a text can be due: what it must have found. */
+  /** By the index of an append that is a text's only possible source: the value that it must have found. */
   readonly found: ReadonlyMap<number, string>;
   /** Whether all other appends lead to no text that anybody finds. */
   readonly areAll: boolean;
 }
 
 /**
- * Where only one append can have led to an answer, it found the text without its end; and that text must have come from
- * somewhere, too. With values of their own, as tests write them, this tells the order of all appends that were ever
- * read.
+ * If only one append can have produced an answer, it found that text without its suffix, and that text has a source
+ * too. With unique values, as tests write them, this orders all appends that were ever read.
  *
  * @param fresh what a read gives before anything was written
  */
@@ -28,7 +27,7 @@ function findOrigins(operations: readonly PlainOperation[], fresh: Value): Origi
     } else if (call.f === "read") texts.push(answer ?? fresh ?? "");
     else if (call.f === "write") written.add(call.value);
   });
-  // A comparison may be of a text that never was.
+  // A comparison may name a text that never existed.
   if (operations.some(({ call }) => call.f === "cas")) return { found, areAll: false };
   const lengths = [...new Set(Array.from(appends.keys(), ({ length }) => length))];
   let areAll = true;
@@ -40,7 +39,7 @@ function findOrigins(operations: readonly PlainOperation[], fresh: Value): Origi
       areAll = false;
       continue;
     }
-    // Where it is due to have found something else, nothing leads to this text.
+    // If it must have found something else, nothing produces this text.
     if (found.has(source)) continue;
     const { value } = operations[source]!.call as { readonly value: string };
     const before = text.slice(0, text.length - value.length);
@@ -67,7 +66,7 @@ function sourcesOf(
 
 export type PlainModel = "register" | "cas-register" | "kv";
 
-/** A text that no operation must find, nor any longer one that begins with it: what it is makes no difference. */
+/** Stands for every text that isn't a prefix of any expected one, as those are all equivalent. */
 export const unasked = -1;
 /** An operation can't have found this state. */
 export const wrong = -2;
@@ -82,12 +81,11 @@ const differs = 5;
 const extend = 6;
 
 /**
- * What one key can hold, as numbers: a text that operations must find is its place among them, and all that makes no
- * difference is one state. Values of a store that appends are long, and there are as many as orders of the appends; few
- * of them lead to an answer.
+ * The states of one key as numbers: each expected text has its index, and all irrelevant ones share one state. With
+ * appends, values are long and there is one per order, but few lead to an answer.
  */
 export class KeyModel {
-  /** What operations must find. The state behind the last of them is that nothing was ever written. */
+  /** The expected texts. The state after the last means that nothing was ever written. */
   readonly texts: readonly string[];
   /** Before anything was written. */
   readonly first: number;
@@ -208,7 +206,7 @@ export class KeyModel {
     return does === read || does === differs || (does === swap && this.#finds[operation] === this.#leaves[operation]);
   }
 
-  /** The same for operations that do the same. */
+  /** Equal for equivalent operations. */
   kindOf(operation: number): string | number {
     const does = this.#does[operation];
     if (does === write) return this.#leaves[operation]!;

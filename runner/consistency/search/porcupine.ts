@@ -2,8 +2,8 @@ import { BadRecord } from "../records.ts";
 import { Pairing, type Call, type PlainOperation } from "./history.ts";
 
 /**
- * One operation, and what may stand around it. Texts are passed over in long steps: those of a store that appends have
- * thousands of letters.
+ * One operation and its surroundings. Strings are matched in long runs, as appended values have thousands of
+ * characters.
  */
 const pattern =
   /[\s,[(]*\{\s*:process\s+(\S+?),?\s+:type\s+:(invoke|ok|info|fail),?\s+:f\s+:(get|put|append),?\s+:key\s+("[^"\\]*(?:\\.[^"\\]*)*"),?\s+:value\s+("[^"\\]*(?:\\.[^"\\]*)*"|nil)\s*\}[\s,\])]*/y;
@@ -35,7 +35,7 @@ export class PorcupineReader {
     for (pattern.lastIndex = 0; pattern.lastIndex < line.length;) {
       const from = pattern.lastIndex;
       const match = pattern.exec(line);
-      // The process died while it wrote it.
+      // The writer died in the middle of this line.
       if (!match && torn && !line.includes("}", from)) return;
       if (!match)
         throw new BadRecord(
@@ -65,7 +65,7 @@ function callOf(f: "get" | "put" | "append", value: string): Call {
   return { f: f === "put" ? "write" : "append", value: textOf(value) };
 }
 
-/** The text that stands in quotes, as Clojure and JSON both write it. */
+/** Unquotes a string; Clojure and JSON write them alike. */
 function textOf(quoted: string): string {
   if (!quoted.includes("\\")) return quoted.slice(1, -1);
   try {

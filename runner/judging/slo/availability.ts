@@ -38,8 +38,8 @@ interface Counted {
 }
 
 /**
- * `availability`: the part of the window's questions that was answered well. Unknown answers, and questions that the
- * harness failed to ask, may have been either; those that failed in flight may count or not. They make the error bar.
+ * `availability`: the share of good answers in the window. The error bar covers unknown answers, checks that firedrill
+ * failed to send, and those that failed in flight.
  */
 export function judgeAvailability(input: SloInput): Finding {
   const limit = input.slo.availability!;
@@ -89,10 +89,9 @@ function ofRequests({ probe, window }: SloInput): Counted {
 }
 
 /**
- * `errorBudget`: the service may be bad for (1 − slo) of its window, and the drill may spend so much of that. Spent are
- * the outages, and for each bad answer outside of them one interval (at most two: it may have begun right after the
- * question before, and ended right before the one after). A stretch in which no good answer came may have been bad or
- * not. With several streams, the one that spent most counts.
+ * `errorBudget`: the service may be bad for (1 − slo) of its window, and the drill may spend a share of that. Outages
+ * count, plus one interval for each isolated bad answer (two at most: from just after the previous check to just before
+ * the next). Stretches without a good answer widen the error bar. The stream that spent most decides.
  */
 export function judgeErrorBudget({ slo, probe, window }: SloInput): Finding {
   const { slo: target, window: budgetMs, spend } = slo.errorBudget!;
@@ -171,8 +170,8 @@ function withoutGood(
 }
 
 /**
- * Of a probe that counts requests: each that failed spends the time between two of them, so that a service which fails
- * every second one for a minute spends half a minute.
+ * Each failed request spends the time between two requests, so failing every other one for a minute spends half a
+ * minute.
  */
 function spentByRequests(stream: StreamHistory, window: Window) {
   const { ok, failed, unknown } = requestsIn(stream, window);

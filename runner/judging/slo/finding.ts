@@ -15,7 +15,7 @@ import type {
   StreamHistory,
 } from "../run-history.ts";
 
-/** What one form of SLO finds out; the judge adds whose it is. */
+/** The result of judging one SLO, without its name and probe. */
 export type Finding = Pick<SloFacts, "verdict" | "measure" | "basis" | "used" | "times" | "relapse" | "worstOf">;
 
 /** All that an SLO is judged from. Times count from the first fault, in milliseconds. */
@@ -30,9 +30,9 @@ export interface SloInput {
   /** How long a streak of good answers must last to be a recovery. */
   readonly stableForMs: number;
   readonly blind: readonly Stall[];
-  /** What became of the history that the probe has recorded; undefined when it has none. */
+  /** The checks of the probe's history, if it recorded one. */
   readonly consistency?: JudgedConsistency | undefined;
-  /** What became of the events that the probe has published; undefined when it publishes none. */
+  /** The probe's events, if it publishes any. */
   readonly events?: EventHistory | undefined;
 }
 
@@ -66,9 +66,7 @@ export function usedOf(value: number, limit: number): number {
   return value > 0 ? 2 : 0;
 }
 
-/**
- * The questions of the window. Those that were still under way when the window ended say nothing: they are left out.
- */
+/** The checks in the window, except those still pending when it ended. */
 export function inWindow(stream: StreamHistory, window: Window): Observation[] {
   const found: Observation[] = [];
   eachInWindow(stream, window, (start, end, value, why) => found.push({ start, end, value, why }));
@@ -90,9 +88,13 @@ export function eachInWindow(
  * Questions that were asked before the first fault and failed after it had begun: a kill takes the requests in flight
  * with it, and may take no others. None for a window that begins later.
  */
-export function failedInFlight({ observations }: StreamHistory, { fromMs }: Window): Observation[] {
+export function failedInFlight(stream: StreamHistory, window: Window): Observation[] {
+  return window.fromMs > 0 ? [] : badAsItBegan(stream, window);
+}
+
+/** Checks that were pending when the window began, and came back bad. */
+export function badAsItBegan({ observations }: StreamHistory, { fromMs }: Window): Observation[] {
   const found: Observation[] = [];
-  if (fromMs > 0) return found;
   observations.each((start, end, value, why) => {
     if (start < fromMs && end > fromMs && value === "bad") found.push({ start, end, value, why });
   });
@@ -109,14 +111,14 @@ export function gapIn(stream: string, gap: Stall, blind: readonly Stall[]): Gap 
   return { stream, fromMs: gap.from, toMs: gap.to, ...mostlyStalled(blind, gap) };
 }
 
-/** Whether anything at all is known of a stream in the window: without one answer, good or bad, no SLO is held. */
+/** Whether a stream has any good or bad answer in the window. Without one, no SLO holds. */
 export function isKnown(stream: StreamHistory, window: Window): boolean {
   let known = false;
   eachInWindow(stream, window, (_start, _end, value) => (known ||= value !== "unknown"));
   return known;
 }
 
-/** Streams of which nothing is known, by name; all that there is of a probe when it has none. */
+/** The names of the streams without data; the probe's own name if it has no streams. */
 export function unheardOf(probe: ProbeHistory, window: Window): string[] {
   return probe.streams.length === 0
     ? [probe.name]
@@ -137,18 +139,14 @@ export function toleratedMs(
 }
 
 /**
- * The longest stretch without an answer that breaks no streak of good ones, though it may be an outage by itself:
- * answers may be late within their deadline, and are, on a busy machine. Beyond this, waiting something out is not
- * being good.
+ * The longest wait that doesn't break a streak of good answers, though it may count as an outage. On a busy machine,
+ * answers are often late but within their timeout.
  */
 export function longestLateMs({ everyMs, timeoutMs }: Pick<ProbeHistory, "everyMs" | "timeoutMs">): number {
   return Math.max(2 * everyMs, timeoutMs / 2);
 }
 
-/**
- * Whether nothing was known any more when the window ended, nor later; a question may have been under way for its whole
- * deadline.
- */
+/** Whether the data stops before the window ends, allowing for one check's timeout. */
 export function endsUnknown({ observations }: StreamHistory, probe: ProbeHistory, { toMs }: Window): boolean {
   let lastMs = -Infinity;
   observations.each((start, _end, value) => {
@@ -175,8 +173,8 @@ export function uncovered(stream: StreamHistory, probe: ProbeHistory, window: Wi
 }
 
 /**
- * Stretches of the window that firedrill itself did not see, as it stalled. A question that waits may still tell of an
- * outage, and one that was never asked can't: less of this is tolerated than of late answers.
+ * Stretches that firedrill missed because it stalled. A pending check can still reveal an outage, but one that was
+ * never sent can't, so the tolerance is lower than for late answers.
  */
 export function unseenIn(stream: StreamHistory, probe: ProbeHistory, window: Window, blind: readonly Stall[]): Stall[] {
   const lateMs = longestLateMs(probe);
@@ -204,10 +202,9 @@ export function outagesIn(stream: StreamHistory, { fromMs, toMs }: Window): Outa
 }
 
 /**
- * Stretches of the window without a good answer that are no outages, as far as is known: an outage could hide in each
- * of them. The one before the first good answer and the one after the last count when they are longer than two
- * intervals. Only an outage that spans a stretch accounts for it: those beside it, with one good answer between,
- * overlap with it.
+ * Stretches without a good answer that aren't known outages, but could hide one. Those at the window's edges count if
+ * longer than two intervals. An outage only accounts for a stretch that it spans completely: its neighbours overlap
+ * with it too.
  */
 export function silencesIn(stream: StreamHistory, { everyMs }: ProbeHistory, window: Window): Silence[] {
   const { fromMs, toMs } = window;
@@ -222,14 +219,14 @@ export function silencesIn(stream: StreamHistory, { everyMs }: ProbeHistory, win
     { from: fromMs, to: firstGood },
     { from: lastGood, to: toMs },
   ].filter(({ from, to }) => to - from > 2 * everyMs);
-  // An outage that may have begun only after the window is none of its outages: what it spans stays unknown.
+  // An outage that may have begun after the window doesn't count, so what it spans stays unknown.
   const spanned = ({ from, to }: Silence, lateMs: number): boolean =>
     outagesBetween(stream.outages, from, to).some(
       ({ start, end }) => start.max <= toMs && start.min <= from + lateMs && to <= (end?.max ?? Infinity),
     );
   return [
     ...stream.silences.filter((one) => one.from <= toMs && one.to > fromMs && !spanned(one, 0)),
-    // An outage that was there from the first question on began with it, as far as is known.
+    // An outage that was present at the first check is taken to begin there.
     ...edges.filter((one) => !spanned(one, 2.5 * everyMs)),
   ];
 }
@@ -248,7 +245,7 @@ function eachGood(
   });
 }
 
-/** Late answers on a busy machine look like an outage, which may have been none at all. */
+/** On a busy machine, late answers can look like an outage that never happened. */
 export function isCertain({ length }: Outage): boolean {
   return length.min > 0;
 }
@@ -260,7 +257,6 @@ export function countOutages(outages: readonly Outage[]): OutageCount {
 
 /** A length of time for comparing runs, with the middle of its bar as the best figure where no better one is known. */
 export function timeOf(of: string, length: Bar, bestMs = (length.min + length.max) / 2): MeasuredTime {
-  // What had not ended has no length yet.
   return { of, length, bestMs: length.max === Infinity ? Infinity : bestMs };
 }
 
@@ -291,12 +287,12 @@ export interface RequestSum {
   readonly unknown: number;
 }
 
-/** Whether a probe counts requests; its SLOs are about those then, and not about windows or time. */
+/** If so, its SLOs are about requests rather than windows or time. */
 export function countsRequests(probe: ProbeHistory): boolean {
   return probe.streams.some(({ requests }) => requests !== undefined);
 }
 
-/** Windows that are in a stretch of time whole, and those that are so in part. */
+/** The windows that lie fully inside a stretch of time, and those that overlap its edges. */
 export function windowsIn(
   { windows }: RequestHistory,
   { fromMs, toMs }: Window,
@@ -334,7 +330,7 @@ export function requestsIn(stream: StreamHistory, window: Window): RequestSum {
   };
 }
 
-/** How many requests were due in parts of the stretch that no window tells of. */
+/** How many requests were due at times that no window covers. */
 function missing({ windows, spacingMs }: RequestHistory, { fromMs, toMs }: Window): number {
   let reachedMs = fromMs;
   let missingMs = 0;

@@ -4,10 +4,7 @@ import type { Measure, SloBasis } from "../facts/slo.ts";
 import { hitBar } from "../history.ts";
 import { notMeasured, undecided, unheardOf, usedOf, type Finding, type SloInput } from "./finding.ts";
 
-/**
- * What one of these forms makes of the events that were sent in the window; `broken` and `unsure` say why, where it is
- * so.
- */
+/** The result for the events sent in the window; `broken` and `unsure` give the reason, if any. */
 interface Reading {
   readonly measure: Measure;
   readonly used: number;
@@ -23,7 +20,7 @@ export function judgeLossless(input: SloInput): Finding {
   }));
 }
 
-/** `duplicates`: events have arrived once more at most so many times. */
+/** `duplicates`: at most so many repeated deliveries. */
 export function judgeDuplicates(input: SloInput): Finding {
   const most = input.slo.duplicates!;
   return judgeFates(input, ({ again, arrived }) => ({
@@ -42,7 +39,7 @@ export function judgeOrdered(input: SloInput): Finding {
   }));
 }
 
-/** Without events that were acknowledged and read back, or with nobody watching to the end, none of these is held. */
+/** None of these holds unless events were acknowledged and read back, and the probe watched to the end. */
 function judgeFates({ probe, events, window }: SloInput, read: (fates: Fates) => Reading): Finding {
   if (!events) return notMeasured({ code: "no-events", stage: "published" });
   const fates = fatesIn(events, window);
@@ -86,10 +83,7 @@ function whoWasHit({ events, faults }: SloInput, sentMs: number): { targets: str
   };
 }
 
-/**
- * `consistent`: the history that the probe has recorded holds all checks, over the whole run. One that can't be told
- * makes it inconclusive.
- */
+/** `consistent`: the recorded history of the whole run passes every check. An undecided check makes it inconclusive. */
 export function judgeConsistent({ probe, window, consistency }: SloInput): Finding {
   if (!consistency) return notMeasured({ code: "no-history" });
   const { findings, cost } = consistency;

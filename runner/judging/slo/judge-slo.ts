@@ -64,7 +64,7 @@ export function judgeSlo({
   };
 }
 
-/** What was down before others began isn't their doing. */
+/** An outage that predates the measured work wasn't caused by it. */
 function downBefore({ streams }: ProbeHistory): SloBasis | undefined {
   return streams.flatMap(({ name, outages }) =>
     outages
@@ -111,7 +111,7 @@ export function allowingForDelay(
   return isSure ? widest : open(widest, "other-part");
 }
 
-/** An objective that was met for as long as it was watched: in a run that ended early, that proves nothing. */
+/** In a run that ended early, an SLO that held so far proves nothing. */
 export function unwatched(slo: SloFacts, { rules, ended }: Pick<History, "rules" | "ended">): SloFacts {
   if (rules < 2 || slo.verdict !== "held" || ended?.outcome === "finished") return slo;
   return { ...slo, verdict: "inconclusive", used: null, basis: { code: "unwatched", hasEnded: ended !== null } };
@@ -137,8 +137,8 @@ export function partOf(
 }
 
 /**
- * When a fault is over, at the latest: when its undo is verified, or, where nothing is to be undone, when the last of
- * its targets is back. Infinity where that was not seen, or can't be: nobody looks after what a rollout replaces.
+ * When a fault is over at the latest: when its undo is verified or, without an undo, when its last target is back.
+ * Infinite if that wasn't seen, or can't be, as with a rollout.
  */
 function endOf(
   { id, kind, intentMs, injectedMs, undoRecord, undone }: FaultHistory,
@@ -208,7 +208,7 @@ export function noBetterThanTable(
   };
 }
 
-/** What its pods said themselves is better than what the table has from Kubernetes. */
+/** The pods' own answers are better evidence than what Kubernetes reported. */
 function wereAsked({ name }: ProbeHistory, { asked }: History): boolean {
   const workloads = asked.get(name) ?? [];
   return workloads.length > 0 && workloads.every(({ way }) => way !== undefined);

@@ -25,9 +25,8 @@ const parts = ["p50", "p99", "p99.9", "max"] as const;
 const quantiles = { p50: 0.5, p99: 0.99, "p99.9": 0.999, max: 1 } as const;
 
 /**
- * `latency`: of the good answers in the window. Unknown answers, and those to questions that were not asked for longer
- * than the objective, may have had any latency, and an answer that came while the harness stalled may have waited
- * unread: all widen the error bar.
+ * `latency`: of the good answers in the window. The error bar covers unknown answers, checks that weren't sent for
+ * longer than the limit, and answers that waited unread while firedrill stalled.
  */
 export function judgeLatency(input: SloInput): Finding {
   const { slo, probe, window } = input;
@@ -94,7 +93,7 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
       )
       .reduce((sum, missing) => sum + missing, notTold);
   return {
-    // Those that are unknown are slower than all, or faster.
+    // Unknown answers count as the fastest for one bound, and as the slowest for the other.
     quantile(q, limitMs) {
       const unknown = unknownFor(limitMs);
       return { min: quantileOf(fast, unknown, 0, q), max: quantileOf(slow, 0, unknown, q) };
@@ -104,8 +103,8 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
 }
 
 /**
- * Of a probe that counts requests: from when each was due. By as much as the harness was late with sending, the service
- * may have been quicker; requests with an unknown outcome may have had any latency.
+ * Measured from when each request was due, so the service may have been faster by firedrill's own delay in sending.
+ * Requests with an unknown outcome may have had any latency.
  */
 function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
   const latencies = new Latencies();
@@ -140,8 +139,8 @@ function share({ length, limit }: { length: Bar; limit: number }): number {
 }
 
 /**
- * From when each acknowledged event was sent until it was read back. While the harness stalled, one may have lain there
- * unread. What has not arrived took at least until reading ended.
+ * The time from sending each acknowledged event to reading it back. One may have waited unread while firedrill stalled.
+ * A missing one took at least until reading ended.
  */
 function deliveries(events: EventHistory, { window, blind }: Pick<SloInput, "window" | "blind">): Told | undefined {
   const { sentMs, ackedMs, ended } = events;
@@ -170,16 +169,13 @@ function deliveries(events: EventHistory, { window, blind }: Pick<SloInput, "win
   };
 }
 
-/** Latencies with their error bars, and of how many answers they are. */
+/** Latencies with their error bars, and the number of samples. */
 interface Told {
   quantile(q: number, limitMs: number): Bar;
   among(limitMs: number): { counts: "answers" | "requests" | "events"; of: number; unknown: number };
 }
 
-/**
- * The smallest of the values that at least `q` of them don't exceed, with so many zeros before the values, and so many
- * infinities after them.
- */
+/** The `q` quantile of the values, padded with so many zeros before and infinities after. */
 function quantileOf(sorted: Float64Array, zeros: number, infinities: number, q: number): number {
   const index = Math.max(0, Math.ceil(q * (zeros + sorted.length + infinities)) - 1) - zeros;
   return index < 0 ? 0 : (sorted[index] ?? Infinity);

@@ -71,9 +71,7 @@ interface Measured {
   readonly stream: StreamHistory;
   readonly isKnown: boolean;
   readonly outages: readonly Outage[];
-  /**
-   * The one that decides: the longest for certain, or the one that may have been longest. None where a silence does.
-   */
+  /** The deciding outage: the certainly longest, or the possibly longest. Undefined if a gap decides. */
   readonly outage: Outage | undefined;
   readonly length: Bar;
   readonly bestMs: number;
@@ -112,7 +110,7 @@ function measureOf({
     ? atMost({ min: seenMs, max: Math.max(widest?.length.max ?? 0, unseenMs) }, limit)
     : "inconclusive";
   const base = { stream, isKnown: known, outages, verdict };
-  // Of two that are about as long either may have been the longest.
+  // Either of two similar outages may have been the longest.
   const length = { min: certainMs, max: widest?.length.max ?? 0 };
   const bestMs = Math.max(0, ...outages.map(({ lengthMs }) => lengthMs));
   if (verdict === "broken") {
@@ -137,7 +135,7 @@ function measureOf({
   };
 }
 
-/** From the first refusal to the last, whatever nobody has seen in between. */
+/** From the first refusal to the last, including gaps in the data. */
 function wholeMs({ start, end, length }: Outage): number {
   return end ? end.min - start.max : length.min;
 }
@@ -152,7 +150,7 @@ function intervalMs({ requests }: StreamHistory, { everyMs }: ProbeHistory): num
   return requests?.spacingMs ?? everyMs;
 }
 
-/** Where questions were asked all the while, their answers were late; else nothing is known. */
+/** If checks were sent throughout, the answers were late; otherwise there is no data. */
 function gapOf({ from, to }: Silence, stream: StreamHistory, blind: SloInput["blind"]): Gap {
   let isLate = false;
   eachInWindow(

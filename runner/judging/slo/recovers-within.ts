@@ -19,10 +19,9 @@ import {
 import { recoveryFrom, recoveryOf } from "./recovery.ts";
 
 /**
- * `recoversWithin`: from a fault to the return that lasted. A probe that never was wrong recovers at 0; of several
- * streams, the last one to recover counts. Each fault has as much time, each part of a rolling one and each of its
- * strikes too, and the worst counts. An SLO that
- * names a fault is about that one alone; but whatever is bad as the run ends has not recovered.
+ * `recoversWithin`: from a fault to a lasting recovery; zero if the probe never went bad. The last stream to recover
+ * decides. Each fault, each part of a rolling one and each strike gets the full time, and the worst counts. An SLO that
+ * names a fault only covers that one, but anything still bad at the end has not recovered.
  */
 export function judgeRecovery(given: SloInput): Finding {
   const input = { ...given, faults: strikesOf(given.faults, given.stableForMs) };
@@ -53,16 +52,14 @@ export function judgeRecovery(given: SloInput): Finding {
   };
 }
 
-/** Of what was allowed: what is broken has used up more than all. */
+/** A broken SLO has always used more than its whole limit. */
 const justMore = 1.001;
 
 function wasHit({ injectedMs, failedMs }: FaultHistory): boolean {
   return injectedMs !== null || failedMs !== null;
 }
 
-/**
- * The faults that an SLO is about: the one that it names, or all but those that another SLO gives a time of their own.
- */
+/** The fault that an SLO names; otherwise all faults that no other SLO names. */
 function meantBy({ slo, faults, apart }: SloInput): FaultHistory[] {
   if (slo.from !== undefined) return partsOf(slo.from, faults);
   const wholeOf = ({ id }: FaultHistory): string => id.split("/")[0]!;
@@ -97,8 +94,7 @@ function judgeFrom(fault: FaultHistory, input: SloInput): { finding: Finding; le
     ? { min: Math.max(0, at.min - begun.max), max: Math.max(0, at.max - begun.min) }
     : { min: 0, max: unseen ? unseen.to - begun.min : 0 };
   const whose = probe.streams.length > 1 && { stream: recovery.stream };
-  // A run gives up when the time is over, which may be the very time that was allowed: the last answer came a little
-  // before.
+  // The run's timeout may equal the limit, in which case the last answer came just before it.
   const verdict =
     isLost || (endsBad && toMs - (probe.delayMs ?? 0) - begun.max >= limit) ? "broken" : atMost(whole, limit);
   const relapse = passing && { relapse: { fromMs: passing.fromMs - begun.min, toMs: passing.toMs - begun.min } };
@@ -137,8 +133,8 @@ function unseenUntil(dueMs: number, window: Window, { probe, blind }: SloInput):
 }
 
 /**
- * Faults that take their targets one by one, as a drain does, strike several times: after each there is as much time.
- * Strikes between which nothing could have come back for `stableForMs` are one.
+ * A fault that hits its targets one by one, such as a drain, strikes several times, and each strike gets the full time.
+ * Strikes less than `stableForMs` apart count as one.
  *
  * @returns faults by time; the first strike of each is the fault as it was given
  */

@@ -3,14 +3,11 @@ import { faultBar, recoveryEndMs } from "../history.ts";
 import type { Observation, Stall } from "../observations.ts";
 import { outagesBetween } from "../outages.ts";
 import type { FaultHistory, ProbeHistory, StreamHistory } from "../run-history.ts";
-import { inWindow, longestLateMs, toleratedMs, type Window } from "./finding.ts";
+import { badAsItBegan, inWindow, longestLateMs, toleratedMs, type Window } from "./finding.ts";
 
-/** When something that had been wrong was good again, for good. */
+/** When a stream recovered for good. */
 export interface Recovered {
-  /**
-   * When, on the run's time; `max` is infinite when it had not by the end. Where nothing was wrong, the window's
-   * beginning.
-   */
+  /** On the run's clock; `max` is infinite if it never recovered. The window's start if it never went bad. */
   readonly at: Bar;
   readonly wasBad: boolean;
   /** The last possible answer was bad. */
@@ -19,24 +16,24 @@ export interface Recovered {
   readonly isLost?: boolean;
   /** The last answer, if it was wrong. */
   readonly last?: { readonly value: "bad" | "unknown"; readonly why: string } | undefined;
-  /** From when to when it had been good before, for long enough to be taken for back, had it lasted. */
+  /** An earlier good stretch that was long enough to count as a recovery, but didn't last. */
   readonly passing?: Window;
 }
 
-/** Of one probe, with the names of the stream that was last, and of those that ended bad. */
+/** For a whole probe, with the last stream to recover and those that ended bad. */
 export type ProbeRecovered = Recovered & { readonly stream: string; readonly down: readonly string[] };
 
 /** The part of a run in which a recovery is looked for. */
 export interface Since extends Window {
-  /** Another fault begins where it ends: what is answered after that may be its doing. */
+  /** Another fault begins at its end, and may have caused later answers. */
   readonly isCut?: boolean;
   /** How long it may take, where that is limited: see {@link toleratedMs}. */
   readonly limitMs?: number | undefined;
 }
 
 /**
- * When a probe had recovered from a fault. What comes after the next fault is that one's, where the probe had been bad
- * and was back by then; the next part of a rolling fault is taken only when all is good.
+ * When a probe recovered from a fault. If it went bad and was back before the next fault, later trouble belongs to that
+ * one. The next part of a rolling fault only begins once all is good.
  *
  * @returns with where it was looked for; the recovery is null when nothing is known
  */
@@ -81,7 +78,7 @@ export function recoveryFrom(
 export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: number): ProbeRecovered | null {
   const found = probe.streams.map((stream) => measure(stream, probe, since, stableForMs));
   if (found.every((one) => one === null)) return null;
-  // What a stream did that was never asked is not known: it may never have recovered.
+  // A stream without data may never have recovered.
   const noData: Recovered = {
     at: { min: since.fromMs, max: Infinity },
     wasBad: true,
@@ -93,7 +90,7 @@ export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: numbe
     min: Math.max(...recoveries.map((one) => one.at.min)),
     max: Math.max(...recoveries.map((one) => one.at.max)),
   };
-  // Of several that are not back, the one that is bad says more than one of which nothing is known.
+  // Among streams that aren't back, a bad one is more informative than an unknown one.
   const last = recoveries.filter((one) => one.at.max === at.max);
   const index = recoveries.indexOf(last.find(({ endsBad }) => endsBad) ?? last[0]!);
   const { passing } = recoveries[index]!;
@@ -109,7 +106,7 @@ export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: numbe
   };
 }
 
-/** What is not known may have been good or bad: both are worked out, and make the error bar. */
+/** Unknown answers are counted once as good and once as bad, which gives the error bar. */
 function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stableForMs: number): Recovered | null {
   const asked = inWindow(stream, window).filter(({ end }) => !window.isCut || end < window.toMs);
   if (asked.every(({ value }) => value === "unknown")) return null;
@@ -146,17 +143,8 @@ function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stab
   };
 }
 
-/** A question that was under way as the window began, and came back bad, tells of what happened then. */
-function badAsItBegan({ observations }: StreamHistory, { fromMs }: Window): Observation[] {
-  const found: Observation[] = [];
-  observations.each((start, end, value, why) => {
-    if (start < fromMs && end > fromMs && value === "bad") found.push({ start, end, value, why });
-  });
-  return found;
-}
-
 /**
- * Whether an answer is one of the last that there could be. What was read late, after a stall, says nothing of the time
+ * Whether an answer is among the last possible ones. One that was read late, after a stall, says nothing about the time
  * in between.
  */
 function isNearEnd({ start, end }: Observation, { everyMs, timeoutMs }: ProbeHistory, { toMs }: Window): boolean {
@@ -195,8 +183,8 @@ interface Streaks {
 }
 
 /**
- * The last return to good answers. A single wrong answer between two streaks that lasted is no outage, and ends no
- * return; what comes more often, or lasts, does.
+ * The last return to good answers. A single wrong answer between two lasting streaks doesn't interrupt it; repeated or
+ * longer trouble does.
  */
 function lastReturn({ answers, stream, window, stableForMs, isWrong, isLong }: Streaks): Recovered {
   const { fromMs } = window;
@@ -255,10 +243,7 @@ function waitedOut(one: Observation, stream: StreamHistory, lateMs: number): boo
   );
 }
 
-/**
- * Since when it may have been good again: what is watched may have turned before a wrong answer, and told of it only
- * afterwards.
- */
+/** The earliest it may have been good again: an indirect probe may report a change only after another wrong answer. */
 function turnedBy(wrong: Observation, { outages, indirect }: StreamHistory): number {
   if (!indirect) return wrong.start;
   return Math.min(

@@ -56,13 +56,11 @@ export class Latencies {
     this.lateMs = Math.max(this.lateMs, lateMs);
   }
 
-  /** Adds all of another. */
   addAll(other: Latencies): void {
     this.#histogram.add(other.#histogram);
     this.lateMs = Math.max(this.lateMs, other.lateMs);
   }
 
-  /** Forgets them all. */
   reset(): void {
     this.#histogram.reset();
     this.lateMs = 0;
@@ -75,10 +73,7 @@ export class Latencies {
     return { p50: at(0.5), p99: at(0.99), "p99.9": at(0.999), max: at(1) };
   }
 
-  /**
-   * How many there are up to each bound, in milliseconds to three digits, and above the one below it, which is 10^0.1
-   * times less.
-   */
+  /** Counts by upper bound in milliseconds, to three digits; each bound is 10^0.1 times the previous one. */
   buckets(): Record<string, number> {
     const counts: Record<string, number> = {};
     const { recordedValuesIterator: recorded } = this.#histogram;
@@ -123,14 +118,13 @@ function decoded(encoded: string): JsHistogram {
   }
 }
 
-/** Those of all these windows. */
 export function latenciesIn(windows: readonly { readonly latencies?: string }[]): Latencies {
   const all = new Latencies();
   for (const { latencies } of windows) if (latencies !== undefined) all.add(latencies);
   return all;
 }
 
-/** What is faster is counted with what took as long as this, in milliseconds. */
+/** The lowest bucket's bound, in milliseconds. */
 const leastBound = 0.1;
 
 function upperBound(ms: number): number {
@@ -151,7 +145,7 @@ interface RequestsOverTime {
   readonly latency: LatencySummary | null;
 }
 
-/** More can't be told apart in a picture. */
+/** A chart can't show more. */
 const most = { slices: 600, latencies: 300 };
 /** A slice has at least so many requests, where they are that many: a share of fewer says little. */
 const fewestRequests = 10;
@@ -232,7 +226,6 @@ export function countedRequests(requests: RequestHistory): Omit<JudgedStream, "n
   };
 }
 
-/** What came of a load's requests, over the whole run. */
 export function judgedLoad(
   { load, endpoint, shadow, windows }: LoadHistory,
   { started, comparisons }: Pick<History, "started" | "comparisons">,

@@ -12,7 +12,7 @@ import type { Outage } from "../judged-run.ts";
 import { shortestIntervals, type Outages, type Silence } from "../outages.ts";
 import { latenciesIn, type LatencyEncoder } from "./latencies.ts";
 
-/** An answer that waited for less is just late. */
+/** A shorter wait is ordinary latency. */
 const shortestWaitMs = 10;
 
 /** A window while its requests are under way. Holds a few numbers for each of them until all are settled. */
@@ -121,7 +121,7 @@ export class OpenWindow {
 }
 
 /**
- * A window as the journal has it: all that it says, so that every figure can be worked out again.
+ * A window in the journal's format, from which every figure can be recomputed.
  *
  * @param at turns a time of the clock into the journal's
  */
@@ -207,13 +207,11 @@ const usualFrom = 10;
 const slackMs = 1.5;
 
 /**
- * Finds the outages in windows of requests. An outage is a run of bad windows whose failures are not further apart than
- * one window is long; it is measured between requests, from the last good one that was due before the first failed one
- * to the first good one after the last.
+ * Finds the outages in windows of requests. An outage is a run of bad windows whose failures are at most one window
+ * apart. It is measured from the last good request before the first failure to the first good one after the last.
  *
- * Its bounds. It began after the last good request was due. It began before it was settled that the first failed one
- * had failed, and before that one should have been answered at the latest. It ended after the last failed one was due,
- * and before the first good answer came.
+ * Bounds: it began after the last good request was due, and before the first failure was known or overdue. It ended
+ * after the last failed request was due, and before the first good answer arrived.
  *
  * @param windows by time
  * @param spacingMs how far apart requests are due
@@ -275,8 +273,8 @@ function outageOf(
     ? { min: Math.max(ends.lastMs, start.min, silence?.untilMs ?? -Infinity), max: after.answeredMs }
     : null;
   const bestStart = beforeMs === undefined ? begins.firstMs : (beforeMs + begins.firstMs) / 2;
-  // What waited was answered as the service came back; else it came back between the last failure and the request
-  // after.
+  // A waiting request was answered as the service came back; otherwise that was between the last failure and the next
+  // request.
   const waited = after !== undefined && after.answeredMs - after.dueMs > usual.sureMs;
   const back = after && (waited ? after.answeredMs - usual.medianMs / 2 : (ends.lastMs + after.dueMs) / 2);
   const bestEnd = back === undefined ? ends.lastMs : Math.max(bestStart, back);
@@ -300,8 +298,8 @@ interface Answered {
 }
 
 /**
- * What a service has kept waiting tells when it was back: with the first answer to all that were due after the last
- * failure. Until when it was surely silent, too, as others were sent all the while.
+ * Requests that were kept waiting show when the service was back: at the first answer to any that were due after the
+ * last failure. As requests were sent throughout, they also show until when it was certainly silent.
  *
  * @param due the first of them
  * @param windows from that of the last failure on
@@ -324,10 +322,7 @@ function silenceBefore(
   return { first, untilMs: (first.sentMs ?? first.dueMs) - sureMs - lateMs };
 }
 
-/**
- * What good answers took in the windows before; a request that is unanswered for longer than `sureMs` is not being
- * answered.
- */
+/** The usual latency in the preceding windows; after `sureMs` a request counts as unanswered. */
 function usualBefore(windows: readonly ValuedWindow[], index: number): { medianMs: number; sureMs: number } {
   const goods = windows
     .slice(0, index)

@@ -194,7 +194,7 @@ interface LostNode {
   readonly heir: string | undefined;
 }
 
-/** The nodes that faults took, by their names. A pod that belongs to one node finds there where it comes up again. */
+/** The lost nodes by name, for finding where a DaemonSet's pod comes up again. */
 function lostNodes(input: WaterfallInput): ReadonlyMap<string, LostNode> {
   const newcomers = newcomersOf(input);
   const registered = input.milestones.filter(({ facet, state }) => facet === "node" && state === "registered");
@@ -213,7 +213,6 @@ function lostNodes(input: WaterfallInput): ReadonlyMap<string, LostNode> {
   );
 }
 
-/** Whether a target is a machine that is a node of the cluster. */
 export function isNode({ kind, node }: Target): boolean {
   return kind === "instance" && node !== undefined;
 }
@@ -225,8 +224,8 @@ function isLost(target: Target): boolean {
 const step = "first request served";
 
 /**
- * When requests through the daemon of a node got through again, by the probes that send theirs through each node's own
- * (`via: node-local`). Nothing where none of those ever failed, or nobody asks there.
+ * When requests through a node's daemon succeeded again, going by probes with `via: node-local`. Empty if none failed,
+ * or there is no such probe.
  */
 export function servedSteps(target: Target, fault: FaultHistory, { probes, faults, endMs }: WaterfallInput): Step[] {
   const { node } = target;

@@ -51,7 +51,7 @@ export function replacementSteps(target: Target, own: readonly Milestone[], begu
   ];
 }
 
-/** The last steps of a machine that is there after its fault as it was before; each that is listed has to be seen. */
+/** The final steps for a machine that survives its fault; each that occurs has to be seen. */
 export const survivorEnds: readonly string[] = ["volume attached", "machine running again", "node ready", "restored"];
 
 /**
@@ -218,7 +218,7 @@ export function electionSteps(target: Target, fault: FaultHistory, begun: Bar, i
   return steps.map((one) => ({ ...one, at: bounded[one.step] ?? one.at }));
 }
 
-/** Where the cluster's leader was among the fault's targets, or went away after it for no other fault's sake. */
+/** Only if the fault hit the leader, or the leader went away afterwards and no other fault explains it. */
 function leaderSteps(target: Target, fault: FaultHistory, { milestones, faults }: WaterfallInput): Step[] {
   const begun = faultBar(fault);
   const changes = milestones.filter(({ facet }) => facet === "leader");

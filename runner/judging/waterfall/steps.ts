@@ -44,8 +44,8 @@ export function isOfDaemonSet({ workload }: Target): boolean {
 }
 
 /**
- * Whether it is about that target, or about what came in its place: machines of its group, whatever they are called,
- * and what else has its name. Older journals tell of no group, and are taken by the name.
+ * Whether a milestone is about a target or its replacement: any machine of its group, or anything else with its name.
+ * Older journals have no groups, so the name decides.
  */
 function isNamesake({ facet, subject, detail }: Milestone, target: Target): boolean {
   const group = detail?.["group"];
@@ -54,7 +54,7 @@ function isNamesake({ facet, subject, detail }: Milestone, target: Target): bool
   return facet !== "dns" || target.host === undefined || detail?.["name"] === target.host;
 }
 
-/** What is about a target, its disks, or what came in its place. */
+/** The milestones of a target, its disks and its replacement. */
 export function newsOf(target: Target, milestones: readonly Milestone[]): Milestone[] {
   const volumes = milestones.filter(({ facet }) => facet === "volume");
   const held = volumes.filter(({ detail }) => detail?.["instance"] === target.id);
@@ -89,8 +89,8 @@ export interface Lost {
 }
 
 /**
- * Gives each that was lost the first newcomer that fits and came after it, in the order in which they were lost.
- * Nothing records which replaced which; this is the order in which the waits ended.
+ * Pairs each loss, in order, with the first later newcomer that fits. Nothing records what replaced what, so this is
+ * the order in which the waits ended.
  *
  * @param newcomers by time
  * @returns by the key of what was lost
@@ -114,8 +114,8 @@ export function inTurn(
 }
 
 /**
- * The machine that came for each that was lost: one of its name, or else any of its group. Many may have one name, so
- * it is told by turns. One that ended before it had ever run replaced nobody.
+ * The replacement for each lost machine: one with its name, or else any from its group, assigned in turn. One that
+ * ended without ever running replaces nothing.
  *
  * @returns instance ids, by {@link lossKey}
  */
