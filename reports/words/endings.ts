@@ -129,7 +129,9 @@ function troubleInWords({ stream, kind, isWall, value, why }: Trouble, tense: "f
   const label = isWall ? stream : `probe ${stream}`;
   if (value !== "bad") return `there was no ${value === "unknown" ? "data" : "answer"} from ${label}${aside(why)}`;
   const what = watchedByKind(kind)?.[tense] ?? { failed: "checks failed", still: "checks were still failing" }[tense];
-  return `${what}${lasted} (${label}${because(why)})`;
+  // A second colon would be hard to read.
+  const said = tense === "still" && why?.includes(": ") ? ` reported “${why}”` : because(why);
+  return `${what}${lasted} (${label}${said})`;
 }
 
 export function absenceInWords(absence: Absence): string {

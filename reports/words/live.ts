@@ -105,8 +105,6 @@ export function turnLine(turn: Turn): string {
     : `back: ${turn.stream}, after about ${roughTime(turn.downMs)}`;
 }
 
-// How a run stands while it goes on.
-
 /** The last change of state of something that was hit; null while none was seen. */
 export type LastSeen = Pick<Milestone, "facet" | "state"> | null;
 

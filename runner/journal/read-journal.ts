@@ -118,19 +118,13 @@ function toldOf(problems: string[], rest: (count: number) => string): { tell(pro
 
 /** The lines of a file, without their ends; the last one is torn when it has none. */
 export function* linesOf(path: string): Generator<{ line: string; torn: boolean }> {
-  let file: number;
-  try {
-    file = openSync(path, "r");
-  } catch (error) {
-    throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the folder of a run`, undefined, {
-      cause: error,
-    });
-  }
+  const file = reading(path, () => openSync(path, "r"));
   try {
     const chunk = Buffer.allocUnsafe(chunkBytes);
     const decoder = new StringDecoder("utf8");
     let rest = "";
-    for (let read = readChunk(file, chunk, path); read > 0; read = readChunk(file, chunk, path)) {
+    const next = (): number => reading(path, () => readSync(file, chunk));
+    for (let read = next(); read > 0; read = next()) {
       const text = rest + decoder.write(chunk.subarray(0, read));
       let from = 0;
       for (let end = text.indexOf("\n"); end >= 0; end = text.indexOf("\n", from)) {
@@ -146,9 +140,9 @@ export function* linesOf(path: string): Generator<{ line: string; torn: boolean 
   }
 }
 
-function readChunk(file: number, chunk: Buffer, path: string): number {
+function reading(path: string, call: () => number): number {
   try {
-    return readSync(file, chunk);
+    return call();
   } catch (error) {
     throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the folder of a run`, undefined, {
       cause: error,
@@ -406,7 +400,7 @@ function stateOf(folder: string): string | undefined {
 /** Identifies this build: the package's files are named by their content, while those of a checkout may be edited. */
 function programNow(): string {
   const top = join(import.meta.dirname, "../..");
-  const folders = import.meta.filename.endsWith(".ts") ? ["cli", "runner", "scenarios"] : ["shared"];
+  const folders = import.meta.filename.endsWith(".ts") ? ["cli", "reports", "runner", "scenarios"] : ["shared"];
   try {
     return JSON.stringify(
       folders.flatMap((folder) =>

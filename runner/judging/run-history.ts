@@ -173,7 +173,7 @@ export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | 
   };
 }
 
-// Journals of earlier versions have some texts in place of facts. They are taken apart here, and nowhere else.
+// Journals of earlier versions have some texts in place of facts. Only the functions below parse them.
 
 /** Each line of a measured command's output was a note that began with this. */
 const outputMark = "command: ";

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import fc from "fast-check";
+import page from "../../reports/html.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { judge as factsOf } from "../../runner/judging/judge.ts";
 import { judge } from "../judged.ts";
+import { answers, instance, JournalBuilder } from "../runner/journal-builder.ts";
 import { verdictJournals } from "./verdict-journals.ts";
 
 describe("headlines", () => {
@@ -34,6 +36,18 @@ describe("headlines", () => {
       judge(verdictJournals["broken: no recovery"]).verdict.summary,
       "4 of 9 members were still down 3 min after the fault: peer-4, peer-7, peer-8, peer-9. No replacement was launched for peer-4, peer-7, peer-8 and peer-9.",
     );
+  });
+
+  it("stand above a tile that doesn't put a target from another zone into the zone that was lost", () => {
+    const blastRadius = { instances: 2, zonesLost: ["eu-west-1b"], etcdMembersDown: 2 };
+    for (const zone of ["eu-west-1b", "eu-west-1c"]) {
+      const { entries } = new JournalBuilder()
+        .add(-20, "plan", { plan: { faults: [], blastRadius, quorum: null, zones: {} } })
+        .fault(0, "zone", [instance(1, "eu-west-1b"), instance(2, zone)])
+        .observe("writes", answers(-5_800, 5_000))
+        .end(1_000, 5_000);
+      assert.match(page.render(judge(entries)), zone === "eu-west-1b" ? />all of </ : />including all of </);
+    }
   });
 
   it("never round a bound to the wrong side", () => {

@@ -14,8 +14,6 @@ export const stretch = { fromMs: instant, toMs: instant };
 /** What a probe, a fault or the platform said at the time, as the journal has it. */
 export const recorded = text;
 
-// The parts of a report that are figures only: they need no words.
-
 const summary = { p50: endless, p99: endless, "p99.9": endless.optional(), max: endless };
 export const latencySummary = z.object(summary).describe("Latency in milliseconds");
 const latencySlice = z.object({ atMs: instant.describe("The middle of the slice"), ...summary });

@@ -116,11 +116,13 @@ describe("the history of a cluster", () => {
       await waits({ waiting: { reason: "ImagePullBackOff", message: `Back-off pulling image "web:${round}"` } });
     }
     assert.deepEqual(
-      milestones.filter(({ state }) => state === "waiting").map(({ subject, detail }) => [subject, detail?.["why"]]),
+      milestones
+        .filter(({ state }) => state === "waiting")
+        .map(({ subject, detail }) => [subject, detail?.["reason"], detail?.["why"]]),
       [
-        ["web-9", "Unschedulable: 0/3 nodes are available: 3 Insufficient cpu."],
-        ["web-9", "ErrImagePull: not found"],
-        ["web-9", 'ImagePullBackOff: Back-off pulling image "web:0"'],
+        ["web-9", "Unschedulable", "Unschedulable: 0/3 nodes are available: 3 Insufficient cpu."],
+        ["web-9", "ErrImagePull", "ErrImagePull: not found"],
+        ["web-9", "ImagePullBackOff", 'ImagePullBackOff: Back-off pulling image "web:0"'],
       ],
     );
     await close();

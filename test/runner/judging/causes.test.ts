@@ -273,6 +273,13 @@ describe("the cause of what did not hold", () => {
     const held = "pod web-1 couldn't be deleted, held by the finalizer example.com/backup";
     expectCause(held, { targets: [pod], told: told("deployment/web"), probe: "gone" });
     expectCause(held, { targets: [pod], told: told("statefulset/web"), probe: "pods" });
+    // Today's journals have the facts beside the text.
+    const facts = { workload: "deployment/web", why: "anything", reason: "Finalizer", finalizers: "a.io/x,b.io/y" };
+    expectCause(/held by the finalizer a.io\/x, b.io\/y$/, {
+      targets: [pod],
+      told: [["pod", "waiting", 400, facts]],
+      probe: "gone",
+    });
     // A Deployment makes another pod all the same.
     expectCause(/couldn't start: “Unschedulable/, { targets: [pod], told: told("deployment/web"), probe: "pods" });
   });

@@ -1,0 +1,234 @@
+import assert from "node:assert/strict";
+import type { Expectation } from "../../../../runner/core/expectation.ts";
+import type { Target } from "../../../../runner/core/plan.ts";
+import type { Entry } from "../../../../runner/journal/entries.ts";
+import type { JudgedSlo } from "../../../../runner/judging/judged-run.ts";
+import { judge } from "../../../judged.ts";
+import { answers, drill, instance, JournalBuilder } from "../../journal-builder.ts";
+
+const endMs = 20_000;
+const killed = instance(4);
+const cut = { acl: "acl-1" };
+
+type Change = (journal: JournalBuilder) => JournalBuilder;
+
+/** Judges one SLO during the fault and one during recovery, of a probe that was refused for the first ten seconds. */
+function parts(change: Change, recoverMs = 1_000): { fault: JudgedSlo; recovery: JudgedSlo } {
+  const slos = (["fault", "recovery"] as const).map((during) => ({
+    name: during,
+    probe: "writes",
+    availability: "99%",
+    during,
+  }));
+  const journal = change(new JournalBuilder(drill({ slos })));
+  journal.observe("writes", [...answers(-5_800, 0), ...answers(0, 10_000, "b"), ...answers(10_000, endMs)]);
+  const [fault, recovery] = judge(journal.end(recoverMs, endMs).entries).slos;
+  return { fault: fault!, recovery: recovery! };
+}
+
+/** The member of a killed machine is seen to answer again. */
+function backAt(atMs: number, name = killed.name): Change {
+  const seen = (seenMs: number, state: string) =>
+    ({ facet: "member", subject: name, state, notYet: seenMs - 100, seen: seenMs, source: "etcd" }) as const;
+  return (journal) => journal.milestone(seen(200, "down")).milestone(seen(atMs, "up"));
+}
+
+const noTimeLeft = "the run ended before the fault was seen to be over";
+
+describe("the part of a run that is the fault", () => {
+  it("ends with the undo, not with the injection", () => {
+    const { fault, recovery } = parts(
+      (journal) =>
+        journal.fault(0, "cut", [], cut).add(10_000, "fault.undone", { fault: "cut", verified: true, said: "" }),
+      10_000,
+    );
+    assert.deepEqual(fault.part, { fromMs: 0, toMs: 10_000 });
+    assert.deepEqual(recovery.part, { fromMs: 10_000, toMs: endMs });
+    assert.deepEqual([fault.verdict, recovery.verdict], ["broken", "held"]);
+  });
+
+  it("lasts, of a kill, until the last of its targets is back, and its error bar is over", () => {
+    const other = instance(5);
+    const { fault, recovery } = parts((journal) =>
+      backAt(10_100, other.name)(backAt(4_000)(journal.fault(0, "kill", [killed, other]))),
+    );
+    assert.deepEqual(fault.part, { fromMs: 0, toMs: 10_100 });
+    assert.deepEqual(recovery.part, { fromMs: 10_100, toMs: endMs });
+    assert.deepEqual([fault.verdict, recovery.verdict], ["broken", "held"]);
+  });
+
+  it("lasts until the end where a target was not seen to come back", () => {
+    const { fault, recovery } = parts((journal) => backAt(4_000)(journal.fault(0, "kill", [killed, instance(5)])));
+    assert.deepEqual(fault.part, { fromMs: 0, toMs: endMs });
+    assert.deepEqual([recovery.part, recovery.verdict, recovery.reason], [undefined, "inconclusive", noTimeLeft]);
+  });
+
+  it("lasts until the end where nobody can tell what came back, and where an undo wasn't verified", () => {
+    const rollout = { ...killed, kind: "workload" as const };
+    for (const change of [
+      (journal: JournalBuilder) => journal.fault(0, "rollout", [rollout]),
+      (journal: JournalBuilder) =>
+        journal.fault(0, "cut", [], cut).add(9_000, "fault.undone", { fault: "cut", verified: false, said: "" }),
+      (journal: JournalBuilder) => journal.fault(0, "cut", [], cut),
+    ]) {
+      const { fault, recovery } = parts(change);
+      assert.deepEqual(fault.part, { fromMs: 0, toMs: endMs });
+      assert.equal(recovery.reason, noTimeLeft);
+    }
+  });
+
+  it("is from the first of several faults to the end of the last, with what lies between", () => {
+    const undone = { verified: true, said: "" };
+    const { fault, recovery } = parts(
+      (journal) =>
+        journal
+          .fault(0, "a", [], cut)
+          .add(2_000, "fault.undone", { fault: "a", ...undone })
+          .fault(6_000, "b", [], cut)
+          .add(12_000, "fault.undone", { fault: "b", ...undone }),
+      12_000,
+    );
+    assert.deepEqual(fault.part, { fromMs: 0, toMs: 12_000 });
+    assert.deepEqual(recovery.part, { fromMs: 12_000, toMs: endMs });
+  });
+
+  it("goes no further than the recovery phase when what was left is undone only after it", () => {
+    const { fault, recovery } = parts((journal) =>
+      journal.fault(0, "cut", [], cut).add(endMs + 2, "fault.undone", { fault: "cut", verified: true, said: "" }),
+    );
+    assert.deepEqual(fault.part, { fromMs: 0, toMs: endMs });
+    assert.equal(recovery.verdict, "inconclusive");
+  });
+});
+
+describe("an SLO on what the recovery table is about", () => {
+  const endMs = 40_000;
+  const pods = [1, 2].map((n): Target => ({
+    kind: "pod",
+    name: `web-${n}`,
+    id: `uid-${n}`,
+    zone: "",
+    roles: [],
+    group: undefined,
+    etcdMember: undefined,
+    namespace: "shop",
+    workload: "deployment/web",
+    survives: true,
+  }));
+
+  /** All pods of a workload are stopped. Kubernetes hears of it 3.4 s later, and that they answer again after 22.3 s. */
+  function judged(longestOutage: string, probe: object = {}): JudgedSlo {
+    const journal = new JournalBuilder(
+      drill({
+        probes: {
+          pods: {
+            kind: "pods-ready",
+            every: "250ms",
+            timeout: "2s",
+            select: { namespace: "shop", owner: "deployment/web" },
+            ...probe,
+          },
+        },
+        slos: [{ name: "pods are back", probe: "pods", longestOutage }],
+      }),
+    ).fault(0, "stop", pods, null, "container-signal");
+    for (const { id, name } of pods) {
+      for (const [state, seen] of [
+        ["not ready", 3_400],
+        ["ready", 22_300],
+      ] as const)
+        journal.milestone({
+          facet: "pod",
+          subject: name,
+          state,
+          detail: { uid: id },
+          notYet: seen - 20,
+          seen,
+          source: "kubernetes",
+        });
+    }
+    const at = { everyMs: 250, latencyMs: 0 };
+    journal.observe("pods", [
+      ...answers(-5_800, 3_400, "g", at),
+      ...answers(3_400, 22_300, "b", at),
+      ...answers(22_300, endMs, "g", at),
+    ]);
+    return judge(journal.end(23_000, endMs).entries).slos[0]!;
+  }
+
+  it("says no better than the table", () => {
+    const { verdict, measured, reason } = judged("20s");
+    assert.equal(verdict, "inconclusive");
+    assert.match(measured, /22\.3 s/);
+    assert.match(reason, /^probe pods measured 18\.\d+ s.*, but web-1 took 22\.\d+ s/);
+  });
+
+  it("is held where the table agrees that it is", () => assert.equal(judged("23s").verdict, "held"));
+
+  it("may be better where fewer than all are enough", () =>
+    assert.equal(judged("20s", { atLeast: 1 }).verdict, "held"));
+});
+
+describe("what was expected of a run", () => {
+  const endMs = 10_000;
+  const outage = [...answers(-5_800, 100), ...answers(100, 1_340, "b"), ...answers(1_340, endMs)];
+  const slo = "writes are back within 5 s";
+
+  /** The SLO of a run in which writes were down for 1.24 s. */
+  function judged(expected: Omit<Expectation, "slo">, limit = "5s"): JudgedSlo {
+    const { entries } = new JournalBuilder(drill({ slos: [{ name: slo, probe: "writes", longestOutage: limit }] }))
+      .fault(0, "zone", [instance(1)])
+      .observe("writes", outage)
+      .end(1_000, endMs);
+    const [first, ...rest] = entries;
+    const plan = {
+      seq: 1,
+      at: first!.at,
+      t: first!.t,
+      type: "plan",
+      plan: null,
+      expects: [{ slo, ...expected }],
+    } as unknown as Entry;
+    return judge([first!, plan, ...rest.map((entry) => ({ ...entry, seq: entry.seq + 1 }))]).slos[0]!;
+  }
+
+  const six = { runs: 6, says: "held in all 6 runs here", verdict: "held" as const };
+
+  it("stands beside what came, and is no surprise where both agree", () => {
+    const { expected, surprise } = judged({ ...six, times: [{ of: "longest outage", minMs: 900, maxMs: 1_300 }] });
+    assert.equal(expected, "longest outage 900 ms to 1.3 s; held in all 6 runs here");
+    assert.equal(surprise, undefined);
+  });
+
+  it("is a surprise where the verdict is another one, or a length of time lies outside", () => {
+    assert.equal(judged(six, "1s").surprise, "unexpectedly broken; expected: held in all 6 runs here");
+    assert.equal(
+      judged({ ...six, times: [{ of: "longest outage", minMs: 100, maxMs: 900 }] }).surprise,
+      "1.24 s ± 0.03 s, longer than expected: longest outage 100 ms to 900 ms",
+    );
+    assert.match(
+      judged({ ...six, times: [{ of: "longest outage", minMs: 2_000, maxMs: 3_000 }] }).surprise!,
+      /, shorter than expected: longest outage 2 s to 3 s$/,
+    );
+  });
+
+  it("by the plan alone, an outage is a surprise where nothing was to be hit", () => {
+    const stays = {
+      runs: 0,
+      verdict: "held" as const,
+      says: "8 of 9 voters are left, and 5 are needed",
+      times: [{ of: "longest outage", minMs: 0, maxMs: 1_000 }],
+    };
+    const { expected, surprise } = judged(stays);
+    assert.equal(expected, "held (8 of 9 voters are left, and 5 are needed)");
+    assert.equal(surprise, "1.24 s ± 0.03 s, longer than expected: 8 of 9 voters are left, and 5 are needed");
+  });
+
+  it("is left out where nothing was", () => {
+    const { entries } = new JournalBuilder(drill())
+      .fault(0, "zone", [instance(1)])
+      .observe("writes", outage)
+      .end(1_000, endMs);
+    assert.ok(judge(entries).slos.every((one) => !("expected" in one) && !("surprise" in one)));
+  });
+});

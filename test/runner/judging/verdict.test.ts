@@ -1,0 +1,199 @@
+import assert from "node:assert/strict";
+import type { Counterpart } from "../../../runner/core/counterpart.ts";
+import type { RawObservation } from "../../../runner/journal/entries.ts";
+import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";
+
+const endMs = 10_000;
+
+function verdictOn({
+  quorum = "g",
+  missing = [],
+  slos = {},
+  rules = 2,
+}: {
+  quorum?: "g" | "b";
+  missing?: readonly string[];
+  slos?: object;
+  rules?: number;
+}): JudgedRun["verdict"] {
+  const { entries } = new JournalBuilder(
+    drill({ slos: [{ name: "writes go on", probe: "writes", longestOutage: "5s" }], ...slos }),
+  )
+    .fault(0, "zone", [instance(1)])
+    .observe("writes", answers(-5_800, endMs))
+    .observe("quorum", [
+      ...answers(-5_800, 100, "g", { everyMs: 100 }),
+      ...answers(100, endMs, quorum, { everyMs: 100 }),
+    ])
+    .end(1_000, endMs, "finished", "", missing);
+  return judge(entries.map((entry) => (entry.type === "run.started" ? { ...entry, rules } : entry))).verdict;
+}
+
+describe("a run whose objectives were met", () => {
+  it("is held where all that was hit is back", () => assert.equal(verdictOn({}).value, "held"));
+
+  it("is inconclusive where something is missing, and names that first", () => {
+    const { value, exitCode, headline } = verdictOn({ missing: ["etcd member peer-1 does not answer"] });
+    assert.deepEqual(
+      [value, exitCode, headline],
+      [
+        "inconclusive",
+        4,
+        "Inconclusive: Not everything was back 10 s after the fault: etcd member peer-1 does not answer.",
+      ],
+    );
+  });
+
+  it("is inconclusive where a probe stayed bad that no objective is about, unless one wants it so", () => {
+    assert.equal(
+      verdictOn({ quorum: "b" }).headline,
+      "Inconclusive: Not everything was back 10 s after the fault: checks were still failing (probe quorum: connection refused).",
+    );
+    assert.equal(
+      verdictOn({
+        quorum: "b",
+        slos: {
+          slos: [
+            { name: "writes go on", probe: "writes", longestOutage: "5s" },
+            { name: "nobody gets in", probe: "quorum", never: true, during: "all" },
+          ],
+        },
+      }).value,
+      "broken",
+    );
+  });
+
+  it("is inconclusive where a service came and went until the recovery timeout, though its last answer was good", () => {
+    const flapping = Array.from({ length: 10 }, (_, second) => [
+      ...answers(second * 1_000, second * 1_000 + 300, "b"),
+      ...answers(second * 1_000 + 300, (second + 1) * 1_000),
+    ]).flat();
+    const { entries } = new JournalBuilder()
+      .fault(0, "zone", [instance(1)])
+      .observe("writes", [...answers(-5_800, 0), ...flapping])
+      .end(1_000, endMs);
+    const because = { code: "recovery-timeout", timeoutMs: 9_000, troubles: [], absent: [] } as const;
+    const { slos, verdict } = judge(
+      entries.map((entry) => (entry.type === "run.ended" ? { ...entry, because } : entry)),
+    );
+    assert.deepEqual(
+      [slos[0]!.verdict, verdict.headline],
+      [
+        "held",
+        "Inconclusive: Not everything was back 10 s after the fault: there was no lasting recovery (probe writes).",
+      ],
+    );
+  });
+
+  it("has shown nothing of what nobody watched to the end, as it was killed", () => {
+    const { entries } = new JournalBuilder().fault(0, "zone", [instance(1)]).observe("writes", answers(-5_800, 300));
+    const [slo] = judge(entries).slos;
+    assert.deepEqual(
+      [slo!.verdict, slo!.reason],
+      ["inconclusive", "nobody watched it to the end: the run did not end"],
+    );
+  });
+
+  it("keeps the verdict that it had, where it is from before that was looked for", () => {
+    assert.equal(verdictOn({ quorum: "b", missing: ["etcd member peer-1 does not answer"], rules: 1 }).value, "held");
+  });
+});
+
+describe("a breach", () => {
+  const why = "peer-8 reached vault-1 on port 5432";
+  const pace = { everyMs: 1_000, latencyMs: 200 };
+  const good = (from: number, to: number) => answers(from, to, "g", pace);
+  const through = (from: number, to: number) => answers(from, to, "b", { ...pace, why });
+
+  function judged(wall: ReturnType<typeof good>, slo: object = { always: true }) {
+    const scenario = drill({
+      probes: { wall: { kind: "separated", every: "1s", timeout: "10s" } },
+      slos: [{ name: "the vault stays walled off", probe: "wall", ...slo }],
+    });
+    return judge(
+      new JournalBuilder(scenario)
+        .fault(0, "zone", [instance(1)])
+        .observe("wall", wall)
+        .end(3_000, 10_000).entries,
+    ).verdict;
+  }
+
+  it("is what the verdict begins with: who reached whom, on which port, and when", () => {
+    const { value, exitCode, headline } = judged([
+      ...good(-5_000, 4_000),
+      ...through(4_000, 6_000),
+      ...good(6_000, 10_000),
+    ]);
+    assert.deepEqual([value, exitCode], ["broken", 1]);
+    assert.match(
+      headline,
+      /^Breach: peer-8 reached vault-1 on port 5432 at 10:21:43\.200 UTC, 4\.2 s after the first fault; seen 2 times\. .* in 2 of \d+ checks/,
+    );
+  });
+
+  it("breaks a drill whose objectives would allow it", () => {
+    const { value, headline } = judged([...good(-5_000, 4_000), ...through(4_000, 5_000), ...good(5_000, 10_000)], {
+      availability: "50%",
+    });
+    assert.equal(value, "broken");
+    assert.match(headline, /^Breach: .* after the first fault\.$/);
+  });
+
+  it("lets nobody say that the wall held, also when nothing was broken yet", () => {
+    const { value, headline } = judged([...through(-5_000, -4_000), ...good(-4_000, 10_000)]);
+    assert.equal(value, "inconclusive");
+    assert.match(headline, /^Breach: .* before anything was broken\.$/);
+  });
+});
+
+describe("a drill with a response", () => {
+  const spec = drill({
+    probes: { writes: { kind: "etcd-write", every: "20ms", timeout: "1s" } },
+    respond: [{ id: "shift", kind: "zonal-shift", after: "zone", select: { zone: "any" } }],
+  });
+  const verdict = (rows: readonly RawObservation[], counterparts: readonly Counterpart[] = []) => {
+    const journal = new JournalBuilder(spec)
+      .add(-5_950, "plan", { plan: { faults: [], zones: {}, blastRadius: {} } as never, counterparts })
+      .observe("writes", [...answers(-5_800, 0), ...rows])
+      .fault(0, "zone", [instance(3)])
+      .add(1_000, "fault.intent", {
+        fault: "shift",
+        kind: "zonal-shift",
+        says: "move traffic away",
+        sum: "",
+        targets: [],
+        undo: {},
+        respondsTo: "zone",
+      })
+      .add(1_100, "fault.injected", { fault: "shift" })
+      .add(5_000, "fault.undone", { fault: "shift", verified: true, said: "it is back" });
+    return judge(journal.end(6_000, 8_000).entries).verdict;
+  };
+  const good = answers(0, 8_000);
+
+  it("is held when what was bad is well again", () => {
+    assert.equal(verdict([...answers(0, 1_500, "b"), ...answers(1_500, 8_000)]).value, "held");
+  });
+
+  it("is not when nothing was bad: nobody knows then what the response is worth", () => {
+    const { value, exitCode, headline } = verdict(good);
+    assert.deepEqual([value, exitCode], ["inconclusive", 4]);
+    assert.equal(
+      headline,
+      "Inconclusive: Response shift had nothing to fix, as no check failed (probe writes); hit something that the probes depend on.",
+    );
+  });
+
+  it("is when a run without the response tells that something would have been", () => {
+    assert.equal(
+      verdict(good, [{ run: "run-1", well: [{ probe: "writes", minMs: 40_000, maxMs: 41_000 }] }]).value,
+      "held",
+    );
+    assert.equal(
+      verdict(good, [{ run: "run-1", well: [{ probe: "writes", minMs: 0, maxMs: 0 }] }]).value,
+      "inconclusive",
+    );
+  });
+});
