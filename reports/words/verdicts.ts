@@ -9,7 +9,7 @@ import type {
 } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { countOutages } from "./slos.ts";
-import { nothing, outageLength, utcOf } from "./times.ts";
+import { outageLength, utcOf } from "./times.ts";
 
 /** A sign beside each verdict, as colour alone is not seen by everyone. */
 export const signs: Readonly<Record<VerdictValue, string>> = { held: "✓", broken: "✗", inconclusive: "?" };
@@ -117,14 +117,6 @@ export function scoreInWords({ value, slo, basis }: ScoreFacts): string {
   if (value === null)
     return `not known: ${basis === "slo-unknown" ? `“${slo!}” is inconclusive` : basis === "no-slo" ? "there is no SLO" : "the run is inconclusive"}`;
   return `${value < 0 ? "−" : ""}${Number(Math.abs(value * 100).toFixed(1))}%${basis === "margin-at-most" ? " at most, as others are not known" : ""}, by “${slo!}”`;
-}
-
-/** How a length compares: `+12%`, `−3%`; a dash where there is nothing to compare with. */
-function changeText(byPart: number | null): string {
-  if (byPart === null || Number.isNaN(byPart)) return nothing;
-  if (!Number.isFinite(byPart)) return byPart > 0 ? "+∞" : "−∞";
-  const percent = Math.round(Math.abs(byPart) * 100);
-  return percent === 0 ? "±0%" : `${byPart > 0 ? "+" : "−"}${percent}%`;
 }
 
 /** A fact for an auditor. */

@@ -32,10 +32,10 @@ import {
 import {
   bar,
   breachSchema,
+  costSchema,
   doubtSchema,
   endless,
   instant,
-  latencySummary,
   lifeSchema,
   loadSchema,
   noteSchema,
@@ -286,24 +286,13 @@ const change = changeSchema.extend({
   during: actSchema.nullable(),
 });
 
-const cost = z.object({
-  operations: number,
-  ok: number,
-  failed: number,
-  ambiguous: number,
-  forMs: number,
-  operationsPerSecond: number,
-  writesPerSecond: number,
-  latency: latencySummary.nullable(),
-  writes: z.object({ aloneMs: number, besideMs: number }).nullable(),
-});
 const counterexample = counterexampleSchema
   .partial({ violation: true })
   .extend({ says: text, blames: text.optional() });
 const finding = findingSchema
   .partial({ basis: true })
   .extend({ says: text, counterexample: counterexample.optional() });
-const consistency = z.object({ probe: text, findings: list(finding), cost: cost.nullable() });
+const consistency = z.object({ probe: text, findings: list(finding), cost: costSchema.nullable() });
 
 const run = z.object({
   id: text,

@@ -15,7 +15,7 @@ export const stretch = { fromMs: instant, toMs: instant };
 export const recorded = text;
 
 const summary = { p50: endless, p99: endless, "p99.9": endless.optional(), max: endless };
-export const latencySummary = z.object(summary).describe("Latency in milliseconds");
+const latencySummary = z.object(summary).describe("Latency in milliseconds");
 const latencySlice = z.object({ atMs: instant.describe("The middle of the slice"), ...summary });
 const requestCounts = {
   ok: number,
@@ -80,6 +80,18 @@ export const loadSchema = z.object({
     .extend({ to: text })
     .optional()
     .describe("For requests that were copied, how the answers compared"),
+});
+
+export const costSchema = z.object({
+  operations: number,
+  ok: number,
+  failed: number,
+  ambiguous: number,
+  forMs: number,
+  operationsPerSecond: number,
+  writesPerSecond: number,
+  latency: latencySummary.nullable(),
+  writes: z.object({ aloneMs: number, besideMs: number }).nullable(),
 });
 
 export const lifeSchema = z.object({
