@@ -98,9 +98,10 @@ const write = (place: string, text: string): void => {
 };
 for (const { outputFiles, metafile } of [check, validate, together])
   for (const { path, text } of outputFiles) {
-    // Our own code stays readable; files of nothing but other packages are a quarter smaller without white space.
-    const inputs = Object.keys(metafile.outputs[relative(root, path)]!.inputs);
-    const isOurs = inputs.length === 0 || inputs.some((input) => /^(cli|lab|reports|runner|scenarios)\//.test(input));
+    // Our own code stays readable; files that are mostly other packages are a quarter smaller without white space.
+    const { inputs, bytes } = metafile.outputs[relative(root, path)]!;
+    const others = Object.entries(inputs).filter(([input]) => input.startsWith("node_modules/"));
+    const isOurs = others.reduce((sum, [, { bytesInOutput }]) => sum + bytesInOutput, 0) < 0.75 * bytes;
     const { code } = isOurs ? { code: text } : await transform(text, withoutSpace);
     write(relative(dist, path), placed(code, relative(dist, path)));
   }
