@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { journalWords } from "../reports/words/endings.ts";
-import { keepHeapSmall } from "../runner/core/heap.ts";
+import { keepHeapSmall } from "../runner/core/process.ts";
 import { createMask } from "../runner/core/mask.ts";
 import { realClock as clock } from "../runner/core/clock.ts";
 import { environmentSchema } from "../runner/environment/environment.ts";

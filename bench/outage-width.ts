@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { realClock, type Clock } from "../runner/core/clock.ts";
-import { ascending, quantile } from "../runner/core/latency.ts";
+import { ascending, quantile } from "../runner/core/answer.ts";
 import { createMask } from "../runner/core/mask.ts";
 import { environmentSchema } from "../runner/environment/environment.ts";
 import { startStream } from "../runner/execution/ask-repeatedly.ts";

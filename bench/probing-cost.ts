@@ -9,7 +9,7 @@ import { journalWords } from "../reports/words/endings.ts";
 import { connect } from "../runner/platform/clients.ts";
 import { realClock } from "../runner/core/clock.ts";
 import { environmentSchema } from "../runner/environment/environment.ts";
-import { keepHeapSmall } from "../runner/core/heap.ts";
+import { keepHeapSmall } from "../runner/core/process.ts";
 import { openJournal } from "../runner/journal/journal-file.ts";
 import { loadKinds } from "../runner/kinds/kinds.ts";
 import { createMask } from "../runner/core/mask.ts";

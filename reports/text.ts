@@ -1,5 +1,4 @@
-import { count } from "../runner/core/counts.ts";
-import { listed } from "../runner/core/lists.ts";
+import { count, listed } from "../runner/core/counts.ts";
 import type { JudgedFault, JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat, plainStyle, type Style } from "./format.ts";
 import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "./words/columns.ts";

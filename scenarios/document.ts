@@ -1,9 +1,15 @@
 import type { z } from "zod";
-import { check, describeOther } from "./issues.ts";
-import { isMapping, type Report } from "./parameters.ts";
-import { refusalOf, ScenarioError } from "./problem.ts";
+import { check, describeOther, refusalOf, ScenarioError } from "./problem.ts";
+import {
+  isMapping,
+  pathText,
+  readYaml,
+  sizeLimitBytes,
+  type Finding,
+  type Report,
+  type YamlTree,
+} from "./yaml-tree.ts";
 import { FileRefused, readText } from "./read-file.ts";
-import { pathText, readYaml, sizeLimitBytes, type Finding, type YamlTree } from "./yaml-tree.ts";
 
 /** A kind of file other than a drill, such as `gameday.yaml`: a mapping, checked by one schema. */
 export interface DocumentKind<T extends z.ZodType> {

@@ -1,6 +1,16 @@
 import { z } from "zod";
-import { faultBase, probeBase, responseBase, scenarioSchema, sloForms } from "./schema.ts";
-import { faultSchema, kindsUnder, probeSchema, type Kind, type Vocabulary } from "./vocabulary.ts";
+import {
+  faultBase,
+  faultSchema,
+  kindsUnder,
+  probeBase,
+  probeSchema,
+  responseBase,
+  scenarioSchema,
+  sloForms,
+  type Kind,
+  type Vocabulary,
+} from "./schema.ts";
 
 export type JsonSchema = z.core.JSONSchema.BaseSchema;
 

@@ -1,5 +1,6 @@
+import type { z } from "zod";
 import { withoutPasswords } from "./passwords.ts";
-import type { Finding, YamlTree } from "./yaml-tree.ts";
+import { isMapping, oddSpaceIn, pathText, type Finding, type Path, type Report, type YamlTree } from "./yaml-tree.ts";
 
 /** One thing that is wrong with a drill, and where. */
 export interface Problem {
@@ -51,4 +52,178 @@ export function refusalOf(
   if (shown.length < inOrder.length)
     problems.push({ at: null, text: `${file} has ${inOrder.length - shown.length} more problems` });
   return new ScenarioError(file, problems);
+}
+
+interface CheckInput {
+  readonly schema: z.ZodType;
+  readonly value: unknown;
+  /** Where the value is in the drill. */
+  readonly path: Path;
+  readonly report: Report;
+  /** What the file is, with its article: `the drill`. */
+  readonly what?: string;
+  /** Places whose value is never shown, as it may be a secret. */
+  readonly secret?: (path: Path) => boolean;
+  /** A better text for an unknown key of the mapping at `path`, for some keys. */
+  readonly unknownKey?: (path: Path, key: string) => string | undefined;
+}
+
+/**
+ * Checks a part of a drill. Reports every problem as where, what was found there, and what would be accepted.
+ *
+ * @returns the parsed part; undefined when something was wrong
+ */
+export function check({
+  schema,
+  value,
+  path,
+  report,
+  unknownKey,
+  what = "the drill",
+  secret = () => false,
+}: CheckInput): unknown {
+  const result = schema.safeParse(value, { error: accepted });
+  if (result.success) return result.data;
+  for (const issue of result.error.issues) {
+    const issuePath = [...path, ...issue.path];
+    const where = pathText(issuePath) || what;
+    if (issue.code === "unrecognized_keys") {
+      for (const key of issue.keys) {
+        const known = issue.message.split(" ").filter((word) => word !== "");
+        const text = unknownKey?.(issuePath, key) ?? `is not known here; ${suggest(key, known, "keys")}`;
+        report([...issuePath, key], "key", `${pathText([...issuePath, key])} ${text}`);
+      }
+    } else if (issue.code === "invalid_key") {
+      report(issuePath, "key", `${where} has an invalid name; ${issue.issues[0]?.message ?? issue.message}`);
+    } else {
+      const found = at(value, issue.path);
+      if (found === undefined) report(issuePath, "value", `${where} is missing; ${issue.message}`);
+      else
+        report(
+          issuePath,
+          "value",
+          `${where} is ${secret(issuePath) ? kindOf(found) : describe(found)}; ${issue.message}`,
+        );
+    }
+  }
+  return undefined;
+}
+
+/** What would be accepted, where the schema itself doesn't say. */
+function accepted(issue: z.core.$ZodRawIssue): string | undefined {
+  switch (issue.code) {
+    case "invalid_type": {
+      const expected = `give ${typeNames[issue.expected] ?? `a value of type ${issue.expected}`}`;
+      const scalar = typeof issue.input === "number" || typeof issue.input === "boolean";
+      return issue.expected === "string" && scalar ? `${expected}: put it in quotes` : expected;
+    }
+    case "invalid_value": {
+      const values = issue.values.map(String);
+      if (values.length === 1) return `give ${values[0]}, or leave it out`;
+      return typeof issue.input === "string"
+        ? suggest(issue.input, values, "accepted")
+        : `give one of ${values.join(", ")}`;
+    }
+    case "too_small":
+      if (issue.origin === "string") return "give a non-empty string";
+      if (issue.origin === "array") return `give at least ${issue.minimum}`;
+      return `give ${issue.inclusive === false ? "more than" : "at least"} ${issue.minimum}`;
+    case "too_big":
+      return `give ${issue.inclusive === false ? "less than" : "at most"} ${issue.maximum}`;
+    case "unrecognized_keys": {
+      // The schema is only available here, so its keys are passed on in the message.
+      const { def } = issue.inst?._zod ?? {};
+      return def && "shape" in def ? Object.keys(def.shape as object).join(" ") : "";
+    }
+    default:
+      return undefined;
+  }
+}
+
+const typeNames: Readonly<Record<string, string>> = {
+  string: "a string",
+  number: "a number",
+  int: "a whole number",
+  boolean: "true or false",
+  object: "a mapping",
+  record: "a mapping",
+  array: "a list",
+};
+
+function at(value: unknown, path: Path): unknown {
+  let found = value;
+  for (const key of path) {
+    if (typeof found !== "object" || found === null || !Object.hasOwn(found, key)) return undefined;
+    found = (found as Record<PropertyKey, unknown>)[key];
+  }
+  return found;
+}
+
+/** Describes a value that may be a secret, without showing it. */
+function kindOf(value: unknown): string {
+  if (value === null || value === "") return "empty";
+  if (Array.isArray(value)) return "a list";
+  return isMapping(value) ? "a mapping" : `a ${typeof value} that is not shown`;
+}
+
+/** Describes a file that is not a mapping. It may be the wrong file and contain a secret, so nothing is quoted. */
+export function describeOther(value: unknown): string {
+  return typeof value === "string" || typeof value === "number" ? `a ${typeof value}` : describe(value);
+}
+
+/** What was found, as people see it in the file. */
+export function describe(value: unknown): string {
+  if (value === null) return "empty";
+  if (Array.isArray(value)) return value.length === 0 ? "an empty list" : `a list of ${value.length}`;
+  if (isMapping(value)) {
+    const keys = Object.keys(value);
+    return keys.length === 0
+      ? "an empty mapping"
+      : `a mapping of ${keys.slice(0, 8).join(", ")}${keys.length > 8 ? ", …" : ""}`;
+  }
+  if (typeof value !== "string") return `${value as number | boolean}`;
+  // Mask before truncating: half a URL wouldn't be recognised as one.
+  const shown = withoutPasswords(value);
+  return JSON.stringify(shown.length > 60 ? `${shown.slice(0, 59)}…` : shown) + oddSpaceIn(value);
+}
+
+/**
+ * The known word that somebody most likely meant.
+ *
+ * @returns undefined when none is close enough to be worth a suggestion
+ */
+export function nearest(word: string, known: readonly string[]): string | undefined {
+  let best: string | undefined;
+  // Allow one typo per three letters; anything further away is a different word.
+  let bestDistance = Math.max(1, Math.floor(Math.min(word.length, 40) / 3)) + 1;
+  for (const candidate of known) {
+    if (Math.abs(candidate.length - word.length) >= bestDistance) continue;
+    const distance = editDistance(word.toLowerCase(), candidate.toLowerCase());
+    if (distance < bestDistance) [best, bestDistance] = [candidate, distance];
+  }
+  return best;
+}
+
+/** `did you mean x? ` or nothing, followed by all known words. */
+export function suggest(word: string, known: readonly string[], what: string): string {
+  const near = nearest(word, known);
+  const list = known.length > 0 ? `${what}: ${known.join(", ")}` : `there are no ${what}`;
+  return near === undefined ? list : `did you mean ${near}? (${list})`;
+}
+
+/** Insertions, deletions, substitutions and swaps of neighbours that lead from one word to the other. */
+function editDistance(a: string, b: string): number {
+  let before: number[] = [];
+  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
+  for (let i = 1; i <= a.length; i++) {
+    const next = [i];
+    for (let j = 1; j <= b.length; j++) {
+      const cost = a[i - 1] === b[j - 1] ? 0 : 1;
+      let least = Math.min(row[j]! + 1, next[j - 1]! + 1, row[j - 1]! + cost);
+      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) least = Math.min(least, before[j - 2]! + 1);
+      next.push(least);
+    }
+    [before, row] = [row, next];
+  }
+  return row[b.length]!;
 }

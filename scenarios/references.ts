@@ -1,11 +1,8 @@
 import { formatDuration, parseDuration } from "./duration.ts";
-import { describe } from "./issues.ts";
-import { suggest } from "./nearest.ts";
-import { isMapping, type Report } from "./parameters.ts";
+import { describe, suggest } from "./problem.ts";
+import { isMapping, pathText, type Path, type Report } from "./yaml-tree.ts";
 import { isWall } from "./values.ts";
-import { kindNamed, type Vocabulary } from "./vocabulary.ts";
-import type { Path } from "./yaml-tree.ts";
-import { pathText } from "./yaml-tree.ts";
+import { kindNamed, type Vocabulary } from "./schema.ts";
 
 /**
  * Checks the references between the parts of a drill. Works on the unvalidated drill, so that all problems are

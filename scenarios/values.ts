@@ -78,3 +78,8 @@ const wallHelp = `${identifierHelp}, or such a name after "wall ", for a wall of
 /** What a run can stop on: a probe of the drill, or a wall of its environment, which it watches as `wall <name>`. */
 export const watched = z.string({ error: wallHelp }).regex(/^(?:wall )?[a-z][a-z0-9-]*$/, { error: wallHelp });
 export const isWall = (probe: unknown): boolean => typeof probe === "string" && probe.startsWith("wall ");
+
+/** The parameter values from a file, as `--set` takes it: `name=value`, one for each. */
+export function settingTexts(set: Readonly<Record<string, string | number | boolean>> = {}): string[] {
+  return Object.entries(set).map(([name, value]) => `${name}=${value}`);
+}

@@ -61,7 +61,7 @@ export const ROOMS = [
  * run in a browser.
  */
 const UNITS = {
-  files: ["durations", "figures", "counts", "lists"].map((name) => `runner/core/${name}.ts`),
+  files: ["durations", "counts"].map((name) => `runner/core/${name}.ts`),
   names: [
     "time",
     "roughTime",

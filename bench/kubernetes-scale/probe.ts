@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { journalWords } from "../../reports/words/endings.ts";
 import { realClock } from "../../runner/core/clock.ts";
-import { keepHeapSmall } from "../../runner/core/heap.ts";
+import { keepHeapSmall } from "../../runner/core/process.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { startWatching } from "../../runner/execution/run-probes.ts";

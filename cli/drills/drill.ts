@@ -2,10 +2,9 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
 import { findDrill, type DrillFile } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
-import { isMapping } from "../../scenarios/parameters.ts";
+import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { readYaml } from "../../scenarios/yaml-tree.ts";
 import { givenDuration } from "../terminal/given-duration.ts";
 
 /** A drill as the user asked for it. */

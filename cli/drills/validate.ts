@@ -5,9 +5,8 @@ import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts"
 import { environmentLimitBytes } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
-import { isMapping } from "../../scenarios/parameters.ts";
+import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { FileRefused, readText, refuseWayOut } from "../../scenarios/read-file.ts";
-import { readYaml } from "../../scenarios/yaml-tree.ts";
 import { drillIn } from "./drill.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
 
@@ -52,7 +51,7 @@ async function check(
   const { text, file } = read;
   const kind = (await kindOf(text)) ?? "drill";
   if (kind === "suite")
-    return { kind, title: (await import("../../scenarios/load-suite.ts")).loadSuite(text, file).title ?? "a suite" };
+    return { kind, title: (await import("../../scenarios/suite.ts")).loadSuite(text, file).title ?? "a suite" };
   if (kind === "game day")
     return { kind, title: (await import("../../scenarios/gameday.ts")).loadGameday(text, file).title };
   return { kind, title: drillIn(read, one, kinds, options).scenario.title };

@@ -2,7 +2,7 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Risk } from "../../runner/forecast/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { settingTexts } from "../../scenarios/settings.ts";
+import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { canRun } from "../drills/drills-for.ts";
 import { fitsHere } from "../drills/fitting-drills.ts";

@@ -13,7 +13,7 @@ import type { Environment } from "../../runner/environment/index.ts";
 import { mostImportant, type Claim, type Forecast, type ProvingRun } from "../../runner/forecast/index.ts";
 import { readOnce, runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
-import { settingTexts } from "../../scenarios/settings.ts";
+import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { gateCommand } from "../gate/gate.ts";
 import { reportOf } from "../report/judged-run.ts";

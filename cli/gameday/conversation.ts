@@ -2,7 +2,7 @@ import { clearScreenDown, createInterface, cursorTo, moveCursor } from "node:rea
 import { visible } from "../../reports/words/untrusted.ts";
 import type { Clock } from "../../runner/core/index.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
-import { nearest } from "../../scenarios/nearest.ts";
+import { nearest } from "../../scenarios/problem.ts";
 import { cut } from "../live/board.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
 

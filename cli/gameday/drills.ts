@@ -4,7 +4,7 @@ import type { Kinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { settingTexts } from "../../scenarios/settings.ts";
+import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
 import { canRun } from "../drills/drills-for.ts";
 

@@ -4,12 +4,10 @@ import { measureOf, type GateDrill, type Place } from "../../runner/campaigns/in
 import { ExpectedError } from "../../runner/core/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { findDrill } from "../../scenarios/find.ts";
-import { isSuite, loadSuite, suiteOf } from "../../scenarios/load-suite.ts";
-import { sloLines } from "../../scenarios/places.ts";
+import { isSuite, loadSuite, sloLines, suiteOf, type Suite, type SuiteDrill } from "../../scenarios/suite.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { settingTexts } from "../../scenarios/settings.ts";
-import type { Suite, SuiteDrill } from "../../scenarios/suite.ts";
+import { settingTexts } from "../../scenarios/values.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
 import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
 import { repositoryTop } from "./git.ts";

@@ -1,4 +1,4 @@
-import { isMapping } from "../../scenarios/parameters.ts";
+import { isMapping } from "../../scenarios/yaml-tree.ts";
 import { identifierOf } from "./experiment.ts";
 import type { Part } from "./source.ts";
 

@@ -1,6 +1,7 @@
 import { stringify } from "yaml";
 import { formatDuration } from "../../scenarios/duration.ts";
-import { isMapping, reference } from "../../scenarios/parameters.ts";
+import { reference } from "../../scenarios/load.ts";
+import { isMapping } from "../../scenarios/yaml-tree.ts";
 import { parameterIn } from "./configuration.ts";
 import { identifierOf, isOverAtOnce, type Experiment, type Piece, type Step } from "./experiment.ts";
 

@@ -1,5 +1,5 @@
 import { parseDocument } from "yaml";
-import { isMapping } from "../../scenarios/parameters.ts";
+import { isMapping } from "../../scenarios/yaml-tree.ts";
 import type { Carried } from "./experiment.ts";
 import type { Select } from "./fis-targets.ts";
 import type { Part } from "./source.ts";

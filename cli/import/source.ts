@@ -1,7 +1,6 @@
 import { isMap, isScalar, LineCounter, parseAllDocuments, visit, type Document } from "yaml";
 import { ExpectedError } from "../../runner/core/index.ts";
-import { isMapping } from "../../scenarios/parameters.ts";
-import { slipAt } from "../../scenarios/yaml-slips.ts";
+import { isMapping, slipAt } from "../../scenarios/yaml-tree.ts";
 
 /** A part of a file that was not carried over, and why. */
 export interface Left {

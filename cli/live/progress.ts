@@ -2,8 +2,7 @@ import type { LastSeen, Outlook, Step } from "../../reports/words/live.ts";
 import type { Target } from "../../runner/core/index.ts";
 import type { Entry, Milestone, PhaseName, RawObservation } from "../../runner/journal/index.ts";
 import { breaksNothing } from "../../runner/judging/index.ts";
-import { actsOf } from "../../scenarios/acts.ts";
-import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import { actsOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 
 /** A run's current state, folded from its journal entry by entry. Times are on the run's clock, in milliseconds. */
 export interface Progress {

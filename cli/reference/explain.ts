@@ -1,6 +1,6 @@
 import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { nearest } from "../../scenarios/nearest.ts";
+import { nearest } from "../../scenarios/problem.ts";
 import { explanationsOf } from "./explanation.ts";
 
 /** Wider lines are hard to read, however wide the terminal is. */

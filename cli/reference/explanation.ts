@@ -12,7 +12,7 @@ import {
 import { formatDuration } from "../../scenarios/duration.ts";
 import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf, type Key } from "../../scenarios/keys.ts";
-import { faultSchema, probeSchema } from "../../scenarios/vocabulary.ts";
+import { faultSchema, probeSchema } from "../../scenarios/schema.ts";
 
 /**
  * All there is to know about the fault or the probe of this name, for a terminal of this many columns.

@@ -1,6 +1,6 @@
 import { reportSchema } from "../../runner/judging/index.ts";
 import { exitCodes } from "../../runner/core/index.ts";
-import { environmentJsonSchema } from "../../runner/environment/index.ts";
+import { environmentJsonSchema } from "./environment-schema.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { gamedaySchema } from "../../scenarios/gameday.ts";
 import { drillJsonSchema, fileJsonSchema, type JsonSchema } from "../../scenarios/json-schema.ts";

@@ -1,6 +1,5 @@
 import type { Evidence, HeldDay, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
-import { count } from "../../runner/core/counts.ts";
-import { listed } from "../../runner/core/lists.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { document, section } from "../page/document.ts";
 import { cell, figures, html, name, plainTable, rowHead, type Content, type Markup } from "../page/markup.ts";

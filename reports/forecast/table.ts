@@ -1,5 +1,4 @@
-import { count } from "../../runner/core/counts.ts";
-import { listed } from "../../runner/core/lists.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import type { Forecast, ServiceForecast } from "../../runner/forecast/index.ts";
 import type { Style } from "../format.ts";
 import { aligned, wrapped } from "../words/columns.ts";

@@ -1,5 +1,4 @@
-import { count } from "../../runner/core/counts.ts";
-import { listed } from "../../runner/core/lists.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
 import { hasShellCode, quoted } from "../../scenarios/shell.ts";
 

@@ -1,7 +1,6 @@
-import { count } from "../../runner/core/counts.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Target } from "../../runner/core/index.ts";
-import { listed } from "../../runner/core/lists.ts";
 import type {
   JudgedChange,
   JudgedFault,

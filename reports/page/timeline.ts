@@ -1,6 +1,5 @@
-import { count } from "../../runner/core/counts.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { listed } from "../../runner/core/lists.ts";
 import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";
 import { totalRequests } from "../words/requests.ts";

@@ -1,7 +1,5 @@
-import { count } from "../../runner/core/counts.ts";
+import { count, listed, measuredParts } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { measuredParts } from "../../runner/core/figures.ts";
-import { listed } from "../../runner/core/lists.ts";
 import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/index.ts";
 import { outcomeOfWork } from "../words/events.ts";
 import { notBack, recoveryName } from "../words/recoveries.ts";

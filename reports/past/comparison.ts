@@ -5,9 +5,8 @@ import type {
   ComparedSide,
   RunsComparison,
 } from "../../runner/campaigns/index.ts";
-import { count } from "../../runner/core/counts.ts";
+import { count, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { measuredTime } from "../../runner/core/figures.ts";
 import { sentenceLines, tableLines } from "../words/columns.ts";
 import { comparisonNote, differenceInWords, grownInWords } from "../words/differences.ts";
 import { escaped, fitting, table, visible } from "../words/untrusted.ts";

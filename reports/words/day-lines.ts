@@ -8,7 +8,7 @@ import type {
   PlannedStep,
 } from "../../runner/campaigns/index.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
-import { listedInProse } from "../../runner/core/lists.ts";
+import { listedInProse } from "../../runner/core/counts.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { dayEnd, dayExit, dayHeadline, drillSays, drillState, leftBroken } from "./day.ts";
 import { aside, because, was } from "./sentences.ts";

@@ -7,9 +7,8 @@ import type {
   TrendSeries,
   WeaknessFound,
 } from "../../runner/campaigns/index.ts";
-import { count } from "../../runner/core/counts.ts";
+import { count, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { measuredTime } from "../../runner/core/figures.ts";
 import { aside } from "./sentences.ts";
 import { nothing } from "./times.ts";
 import { visible } from "./untrusted.ts";

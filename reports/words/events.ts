@@ -1,5 +1,5 @@
 import { time } from "../../runner/core/durations.ts";
-import { listed } from "../../runner/core/lists.ts";
+import { listed } from "../../runner/core/counts.ts";
 import type { Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedChange, JudgedFault, JudgedRun, MeasuredWork } from "../../runner/judging/index.ts";
 import { calledOf, cut, type Cut } from "./sentences.ts";

@@ -1,7 +1,6 @@
-import { count } from "../../runner/core/counts.ts";
+import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { Target } from "../../runner/core/index.ts";
-import { listed, listedInProse } from "../../runner/core/lists.ts";
 import type {
   Doubt,
   EffectFacts,

@@ -5,9 +5,8 @@ import type {
   NamedOperation,
   Violation,
 } from "../../runner/consistency/index.ts";
-import { count } from "../../runner/core/counts.ts";
+import { count, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { listedInProse } from "../../runner/core/lists.ts";
 import type { Cause, JudgedCounterexample, JudgedFinding, JudgedRun } from "../../runner/judging/index.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 

@@ -9,9 +9,8 @@ import type {
   NotCompared,
   Unhealthy,
 } from "../../runner/campaigns/index.ts";
-import { count } from "../../runner/core/counts.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { listed } from "../../runner/core/lists.ts";
 import { clauses } from "./sentences.ts";
 
 /** What a gate found, with its words. */

@@ -1,7 +1,6 @@
-import { count, percent } from "../../runner/core/counts.ts";
+import { count, listed, listedInProse, percent } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { Bar } from "../../runner/core/index.ts";
-import { listed, listedInProse } from "../../runner/core/lists.ts";
 import type { JudgedProbe, JudgedRun, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { partsOfEnding, reasonOfEnd, stateOf, watchedByKind, type Watched } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";

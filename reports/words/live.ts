@@ -1,5 +1,5 @@
 import { clockTime, roughTime, time } from "../../runner/core/durations.ts";
-import { listed } from "../../runner/core/lists.ts";
+import { listed } from "../../runner/core/counts.ts";
 import type { Entry, Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { NoticeWords } from "../../runner/notifying/index.ts";
 import { quoted } from "../../scenarios/shell.ts";

@@ -1,5 +1,5 @@
 import { time } from "../../runner/core/durations.ts";
-import { measuredTime } from "../../runner/core/figures.ts";
+import { measuredTime } from "../../runner/core/counts.ts";
 import type { Counterpart, WellAgain } from "../../runner/core/index.ts";
 import type {
   JudgedResponse,

@@ -1,5 +1,5 @@
 import type { Target } from "../../runner/core/index.ts";
-import { listed } from "../../runner/core/lists.ts";
+import { listed } from "../../runner/core/counts.ts";
 
 /** A clause as a sentence. Begin no clause with a name: it would get a capital. */
 export function sentence(clause: string): string {

@@ -1,9 +1,7 @@
 import type { Learned } from "../../runner/campaigns/index.ts";
-import { count, percent } from "../../runner/core/counts.ts";
+import { count, listed, listedInProse, measuredTime, percent } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { measuredTime } from "../../runner/core/figures.ts";
 import type { Bar, Expectation } from "../../runner/core/index.ts";
-import { listed, listedInProse } from "../../runner/core/lists.ts";
 import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from "../../runner/judging/index.ts";
 import { basisInWords, causeInWords, violationInWords } from "./findings.ts";
 import { aside, because, clauses, was } from "./sentences.ts";

@@ -1,4 +1,4 @@
-import { measuredTime } from "../../runner/core/figures.ts";
+import { measuredTime } from "../../runner/core/counts.ts";
 import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedRun, Outage } from "../../runner/judging/index.ts";
 import { nothing } from "../../runner/core/durations.ts";

@@ -21,3 +21,79 @@ export interface Answer {
 export function timedOut(timeoutMs: number): string {
   return `no answer within ${formatDuration(timeoutMs)}`;
 }
+
+/** The usual latency, estimated from the answers just before a given moment; in milliseconds. */
+export interface UsualLatency {
+  readonly median: number;
+  /** A request that is unanswered for longer than this is probably not being served. */
+  readonly likely: number;
+  /** A request that is unanswered for longer than this is certainly not being served. */
+  readonly sure: number;
+  /** How late firedrill's own timers and reads may be, which no answer shows. */
+  readonly slack: number;
+}
+
+const sampleSize = 200;
+/** Slower answers were held up by something and say nothing about the usual latency. */
+const heldUpAfterMs = 20;
+
+/**
+ * Estimates the usual latency from the last {@link sampleSize} good answers, excluding those that waited out an outage.
+ *
+ * @param latencies of the good answers, in order of arrival; in milliseconds
+ * @param everyMs the probe's interval
+ * @returns a function that gives the usual latency before the nth answer
+ */
+export function usualLatencies(latencies: Float64Array, everyMs: number): (n: number) => UsualLatency {
+  const overall = quantile(latencies.toSorted(), 0.5) ?? 0;
+  const limit = Math.max(4 * overall, overall + heldUpAfterMs);
+  const heldUp: number[] = [];
+  for (let index = 0; index < latencies.length; index++) if (latencies[index]! > limit) heldUp.push(index);
+  const usual = heldUp.length === 0 ? latencies : latencies.filter((latency) => latency <= limit);
+  const slack = 1 + everyMs / 10;
+  let seen = 0;
+  let asked = 0;
+  /** How many held-up answers arrived before the nth; usually called in order. */
+  const heldUpBefore = (n: number): number => {
+    if (n < asked) seen = 0;
+    asked = n;
+    while (seen < heldUp.length && heldUp[seen]! < n) seen += 1;
+    return seen;
+  };
+  return (n) => {
+    // At the very start there are no earlier answers, so the next ones have to do.
+    const before = Math.min(n, latencies.length);
+    const until = Math.max(before - heldUpBefore(before), Math.min(20, usual.length));
+    const sample = usual.slice(Math.max(0, until - sampleSize), until).sort();
+    return {
+      median: quantile(sample, 0.5) ?? 0,
+      likely: (quantile(sample, 0.95) ?? everyMs / 2) + slack,
+      sure: 2 * (sample.at(-1) ?? everyMs / 2) + slack,
+      slack,
+    };
+  };
+}
+
+/**
+ * The smallest of the values that at least `q` of them don't exceed.
+ *
+ * @param sorted ascending
+ * @param q 0 to 1
+ * @returns undefined when there are none
+ */
+export function quantile(sorted: ArrayLike<number>, q: number): number | undefined {
+  return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)];
+}
+
+export function ascending(a: number, b: number): number {
+  return a - b;
+}
+
+/** The latency of good answers, in milliseconds; for requests, measured from when each was due. */
+export interface LatencySummary {
+  readonly p50: number;
+  readonly p99: number;
+  /** Only for requests: individual checks are too few. */
+  readonly "p99.9"?: number;
+  readonly max: number;
+}

@@ -1,4 +1,4 @@
-import type { PodQuestion } from "./cluster.ts";
+import type { PodQuestion } from "./inventory.ts";
 
 /** The collections that can be watched, by their API names. */
 export type CollectionName =
@@ -30,12 +30,6 @@ export interface WatchedObject {
   readonly version: string;
   readonly labels: Readonly<Record<string, string>>;
 }
-
-/**
- * The reason in {@link WatchedPod.waits} for a pod that has ended but can't be removed; the message lists its
- * finalizers.
- */
-export const keptByFinalizer = "Finalizer";
 
 export interface WatchedPod extends WatchedObject {
   /** Undefined until it is scheduled. */

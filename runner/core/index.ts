@@ -2,10 +2,30 @@
  * The foundation of everything else: the clock, randomness, errors and exit codes, and the plain data of platforms and
  * plans. It imports no other room.
  */
-export { timedOut, type Answer, type Value } from "./answer.ts";
-export { hashOf, inKeyOrder } from "./canonical.ts";
-export { DeadlineExceeded, realClock, withDeadline, type Clock } from "./clock.ts";
-export { keptByFinalizer } from "./cluster-watch.ts";
+export {
+  ascending,
+  quantile,
+  timedOut,
+  usualLatencies,
+  type Answer,
+  type LatencySummary,
+  type UsualLatency,
+  type Value,
+} from "./answer.ts";
+export {
+  DeadlineExceeded,
+  fewAtOnce,
+  momentOf,
+  offsetAt,
+  realClock,
+  scheduleOnceRead,
+  slackMs,
+  utcOf,
+  wallTimeAt,
+  withDeadline,
+  type Clock,
+  type WallTime,
+} from "./clock.ts";
 export type {
   AskedTarget,
   Change,
@@ -18,48 +38,37 @@ export type {
   PodAnswer,
   PodAnswers,
   WatchedCollection,
+  WatchedLease,
   WatchedNode,
   WatchedObject,
   WatchedObjects,
-  WatchedLease,
   WatchedPod,
   WatchedSlice,
   WatchedWorkload,
   WatchScope,
 } from "./cluster-watch.ts";
-export type {
-  Cluster,
-  Labels,
-  Namespace,
-  Node,
-  Pod,
-  PodQuestion,
-  WayToPods,
-  Workload,
-  WorkloadKind,
-} from "./cluster.ts";
-export { counterpartSchema, wellAgainSchema, type Counterpart, type WellAgain } from "./counterpart.ts";
-export { count, percent } from "./counts.ts";
+export { count, listed, listedInProse, measuredTime, percent, type Bar } from "./counts.ts";
 export { roughTime, time } from "./durations.ts";
 export {
   BadSetting,
   exitCodes,
   ExpectedError,
   messageOf,
+  mostSevere,
   NothingSelected,
   Refused,
   type ExitCode,
   type Grantor,
 } from "./errors.ts";
-export { mostSevere } from "./exit-code-severity.ts";
-export { expectationSchema, type Expectation, type ExpectedTime } from "./expectation.ts";
-export { fewAtOnce } from "./few-at-once.ts";
-export { measuredTime, type Bar } from "./figures.ts";
-export { listed, listedInProse } from "./lists.ts";
-export { keepHeapSmall } from "./heap.ts";
 export {
   dataVolumes,
+  keptByFinalizer,
+  matchesPattern,
+  matchesPatterns,
+  rolesOf,
+  shortName,
   subnetsOf,
+  type Cluster,
   type EtcdAlarm,
   type EtcdMember,
   type EtcdState,
@@ -68,12 +77,18 @@ export {
   type GroupMember,
   type Instance,
   type Inventory,
+  type Labels,
+  type Namespace,
+  type Node,
+  type Pod,
+  type PodQuestion,
+  type TagPatterns,
   type Volume,
+  type WayToPods,
+  type Workload,
+  type WorkloadKind,
 } from "./inventory.ts";
-export { ascending, quantile, usualLatencies, type LatencySummary, type UsualLatency } from "./latency.ts";
 export { createMask, masked, maskForProgram, whyNotMaskable, type Mask } from "./mask.ts";
-export { matchesPattern, matchesPatterns, rolesOf, shortName, type TagPatterns } from "./names-and-tags.ts";
-export { ownFolder, temporaryFolder } from "./own-folder.js";
 export {
   appendHere,
   branchCopyAround,
@@ -86,11 +101,27 @@ export {
   writeNamedFile,
   type NotOurs,
 } from "./own-files.ts";
-export type { BlastRadius, Draw, FaultPlan, Plan, PlannedFault, QuorumSum, Target, UndoRecord } from "./plan.ts";
-export { seesProcesses, startTimeOf } from "./process-start.ts";
-export { scheduleOnceRead, slackMs } from "./read-sockets-first.ts";
+export { ownFolder, temporaryFolder } from "./own-folder.js";
+export type { BlastRadius, Draw, FaultPlan, Plan, PlannedFault, QuorumSum, UndoRecord } from "./plan.ts";
+export { keepHeapSmall, seesProcesses, startTimeOf } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
-export { counts, fact, flag, list, number, oneOf, passedOn, text } from "./shapes.ts";
-export { checkSshSignature, signWithSsh, type SignatureCheck, type Signed } from "./ssh-signature.ts";
-export { targetSchema } from "./target.ts";
-export { momentOf, offsetAt, utcOf, wallTimeAt, type WallTime } from "./wall-time.ts";
+export {
+  counterpartSchema,
+  counts,
+  expectationSchema,
+  fact,
+  flag,
+  list,
+  number,
+  oneOf,
+  passedOn,
+  targetSchema,
+  text,
+  wellAgainSchema,
+  type Counterpart,
+  type Expectation,
+  type ExpectedTime,
+  type Target,
+  type WellAgain,
+} from "./shapes.ts";
+export { checkSshSignature, hashOf, inKeyOrder, signWithSsh, type SignatureCheck, type Signed } from "./signatures.ts";

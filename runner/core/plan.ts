@@ -1,6 +1,4 @@
-import type { Target } from "./target.ts";
-
-export type { Target };
+import type { Target } from "./shapes.ts";
 
 /** Another system chooses which of these targets are hit. */
 export interface Draw {

@@ -38,3 +38,75 @@ export function oneOf<Facts extends readonly [z.ZodObject, ...z.ZodObject[]]>(
     z.output<Facts[number]>
   >;
 }
+
+export const targetSchema = z
+  .object({
+    kind: z.enum(["instance", "process", "member", "pod", "node", "workload", "load-balancer"]),
+    name: text.describe(
+      "For an instance, the first label of its Name tag, such as peer-3; otherwise its name in Kubernetes",
+    ),
+    host: text
+      .optional()
+      .describe("The full host name, if the Name tag of the instance is one; many may share the first label"),
+    id: text.describe(
+      "The id of an instance, the name of a machine that the environment lists, a uid in Kubernetes or an etcd member's id; for a process, its machine's id and what identifies it there",
+    ),
+    machine: text.optional().describe("The id of a process's machine"),
+    zone: text.describe("Empty if it is in no zone, or in several"),
+    roles: list(text),
+    group: text.optional().describe("Its Auto Scaling Group"),
+    etcdMember: text.optional().describe("The id of the etcd member it hosts"),
+    etcdHost: text.optional().describe("The host at which probes reach that member, if it isn't the machine's name"),
+    namespace: text.optional().describe("The namespace of a pod or a workload"),
+    workload: text.optional().describe("The owner of a pod, such as deployment/web; for a workload, itself"),
+    node: text.optional().describe("The Kubernetes node that a pod runs on, or that an instance hosts"),
+    addresses: list(text).optional().describe("The addresses of a pod that has its own"),
+    takes: number.optional().describe("How many of a workload's pods are removed"),
+    tags: z.record(text, text).optional().describe("A load balancer's tags, which no inventory has"),
+    survives: flag.describe("It survives the fault (it is cut off, or loses its disk), so nothing replaces it"),
+    silenced: flag.describe("It does not answer while the fault lasts: it is stopped, frozen or cut off"),
+    isCutOff: flag.describe("It keeps running, but cannot be reached"),
+  })
+  .meta({ id: "target" });
+
+/** One thing that a fault hits. */
+export type Target = Readonly<z.output<typeof targetSchema>>;
+
+const expectedTime = z.object({
+  of: text.describe("longest outage, recovery, or a percentile such as p99"),
+  minMs: number,
+  maxMs: number,
+});
+
+export const expectationSchema = z
+  .object({
+    slo: text,
+    verdict: z.enum(["held", "broken"]).optional().describe("Left out if either is possible"),
+    times: list(expectedTime)
+      .optional()
+      .describe("The times that it is expected to measure: 19 of 20 runs fall within these"),
+    runs: number.describe("How many earlier runs on this platform it is based on; 0 if it follows from the plan"),
+    held: number.optional().describe("In how many of those it held"),
+    says: text.describe("Why, such as: held in all 6 runs here"),
+  })
+  .describe("The expected result of an SLO, as far as it is known before anything is broken");
+
+export type Expectation = Readonly<z.output<typeof expectationSchema>>;
+export type ExpectedTime = Readonly<z.output<typeof expectedTime>>;
+
+export const wellAgainSchema = z
+  .object({
+    probe: text,
+    minMs: number,
+    maxMs: number.optional().describe("Left out if it hadn't recovered by the end of the run"),
+    onceUndone: flag.describe(
+      "It only recovered after the drill had undone the fault; otherwise the outage would have continued",
+    ),
+  })
+  .describe("When a probe recovered for good, in milliseconds after the first fault");
+
+export const counterpartSchema = z.object({ run: text, well: list(wellAgainSchema) });
+
+export type WellAgain = Readonly<z.output<typeof wellAgainSchema>>;
+/** An earlier run of the same drill on the same platform, without responses if this one has them, and vice versa. */
+export type Counterpart = Readonly<z.output<typeof counterpartSchema>>;

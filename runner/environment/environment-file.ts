@@ -1,14 +1,11 @@
-import { check } from "../../scenarios/issues.ts";
-import { isMapping, type Report } from "../../scenarios/parameters.ts";
+import { check, refusalOf } from "../../scenarios/problem.ts";
+import { isMapping, pathText, readYaml, type Finding, type Path, type Report } from "../../scenarios/yaml-tree.ts";
 import { withoutPasswords } from "../../scenarios/passwords.ts";
-import { refusalOf } from "../../scenarios/problem.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
-import { rememberFile } from "../../scenarios/written-in.ts";
-import { pathText, readYaml, type Finding, type Path } from "../../scenarios/yaml-tree.ts";
+import { rememberFile } from "../../scenarios/schema.ts";
 import { branchCopyAround, ExpectedError } from "../core/index.ts";
 import { inOwnFolder } from "./command-settings.ts";
-import { eachValue } from "./each-value.ts";
-import { isSecret, isSecretPlace, resolveValues, type ValueSources } from "./environment-values.ts";
+import { eachValue, isSecret, isSecretPlace, resolveValues, type ValueSources } from "./environment-values.ts";
 import { environmentSchema, type Environment } from "./environment.ts";
 
 /** It may list thousands of machines, and comes from whoever runs the drills. */

@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { isMapping, type Report } from "../../scenarios/parameters.ts";
+import { isSecretName } from "../../scenarios/passwords.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
-import { pathText, type Path } from "../../scenarios/yaml-tree.ts";
-import { whyNotMaskable, type Mask } from "../core/index.ts";
-import { inCluster } from "./environment.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { isMapping, pathText, type Path, type Report } from "../../scenarios/yaml-tree.ts";
+import { masked, whyNotMaskable, type Mask } from "../core/index.ts";
+import { inCluster, type Environment } from "./environment.ts";
 
 /** Where an environment file may get outside values from, and the mask that hides them. */
 export interface ValueSources {
@@ -200,4 +201,46 @@ function allAbsolute(list: string, file: string): string {
   const whole = absolute(list, file);
   const parts = list.split(delimiter).filter((part) => part !== "");
   return parts.length < 2 || existsSync(whole) ? whole : parts.map((part) => absolute(part, file)).join(delimiter);
+}
+
+/** The environment with its secrets replaced, whether or not they can be recognized by value. */
+export function maskSecrets(environment: Environment): Environment {
+  return eachValue(environment, (value, path) =>
+    value !== undefined && isSecret(path) ? masked : value,
+  ) as Environment;
+}
+
+/** The drill without the values of headers whose names suggest a secret, such as `authorization`. */
+export function maskHeaders(scenario: Scenario): Scenario {
+  return eachValue(scenario, (value, path) =>
+    path.at(-2) === "headers" && isSecretName(String(path.at(-1))) ? masked : value,
+  ) as Scenario;
+}
+
+/** A copy of the data with `change` applied to every value that is neither a list nor a mapping. */
+export function eachValue(data: unknown, change: (value: unknown, path: Path) => unknown, path: Path = []): unknown {
+  if (Array.isArray(data)) return data.map((item, index) => eachValue(item, change, [...path, index]));
+  if (isMapping(data))
+    return Object.fromEntries(
+      Object.entries(data).map(([key, value]) => [key, eachValue(value, change, [...path, key])]),
+    );
+  return change(data, path);
+}
+
+interface NamedAddress {
+  /** Its key, such as `aws.endpoint`; `etcd.endpoints[0]` in a list. */
+  readonly key: string;
+  readonly path: Path;
+  readonly text: string;
+}
+
+/** All addresses that an environment file names, by the names of their keys. */
+export function addressesIn(environment: Environment): NamedAddress[] {
+  const found: NamedAddress[] = [];
+  eachValue(environment, (value, path) => {
+    const key = path.findLast((one) => typeof one === "string") ?? "";
+    if (typeof value === "string" && /^(url|endpoints?)$/.test(key))
+      found.push({ key: pathText(path), path, text: value });
+  });
+  return found;
 }

@@ -1,16 +1,17 @@
+import { createHash } from "node:crypto";
 import { z } from "zod";
 import { calendarShape } from "../../scenarios/calendar.ts";
-import { limitsSchema } from "../../scenarios/schema.ts";
-import { approvalSchema } from "./approval-settings.ts";
+import { limitsSchema, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import { commandsSchema } from "./command-settings.ts";
-import { etcdSchema } from "./etcd-settings.ts";
-import { eventsSchema } from "./event-settings.ts";
-import { machinesSchema, reachSchema } from "./machine-settings.ts";
-import { notifySchema } from "./notify-settings.ts";
-import { targetPolicyShape } from "./target-policy.ts";
-import { telemetrySchema } from "./telemetry-settings.ts";
-import { trafficSchema } from "./traffic-settings.ts";
-import { wallsSchema } from "./wall-settings.ts";
+import {
+  etcdSchema,
+  eventsSchema,
+  machinesSchema,
+  notifySchema,
+  reachSchema,
+  telemetrySchema,
+} from "./connection-settings.ts";
+import { approvalSchema, targetPolicyShape, trafficSchema, wallsSchema } from "./policy-settings.ts";
 
 /** In place of a kubeconfig: use the pod's service account. */
 export const inCluster = "in-cluster";
@@ -261,3 +262,61 @@ export type Environment = z.output<typeof environmentSchema>;
 
 /** A part of an environment file: `aws`, `etcd`, … */
 export type EnvironmentPart = keyof Environment;
+
+/** The values that identify a platform, each with its display name. */
+function identityOf({ name, aws, etcd, kubernetes, enter }: Environment): [what: string, value: unknown][] {
+  return [
+    ["name", name],
+    ["aws.accountId", aws?.accountId],
+    ["aws.endpoint", aws?.endpoint],
+    ["etcd.clusterId", etcd?.clusterId],
+    ["enter", enter],
+    ...(kubernetes ? [["kubernetes", kubernetes.clusterUid ?? kubernetes.context] as [string, unknown]] : []),
+  ];
+}
+
+/** The same for the same platform, whichever file describes it. */
+export function platformIdentity(environment: Environment): unknown[] {
+  return identityOf(environment).map(([, value]) => value);
+}
+
+/** A short name for that, for locks and stored runs. Too short to base a permission on. */
+export function platformKey(environment: Environment): string {
+  return createHash("sha256")
+    .update(JSON.stringify(platformIdentity(environment)))
+    .digest("hex")
+    .slice(0, 16);
+}
+
+/** How two platforms differ, in words: `etcd.clusterId is cafe, not beef`; undefined if they are the same. */
+export function differenceOf(environment: Environment, other: Environment): string | undefined {
+  const others = new Map(identityOf(other));
+  const own = identityOf(environment);
+  const [what, value] = own.find(([key, one]) => JSON.stringify(one) !== JSON.stringify(others.get(key))) ?? [];
+  if (what !== undefined)
+    return `${what} is ${JSON.stringify(value) ?? "not named"}, not ${JSON.stringify(others.get(what)) ?? "left out"}`;
+  return own.length === others.size ? undefined : "only one of them names Kubernetes";
+}
+
+const minuteMs = 60_000;
+
+/**
+ * How long a fault that can be undone may last: its `for`, or else the drill's `recovery.timeout`, and never longer
+ * than the environment's `maxFaultMinutes`.
+ *
+ * @returns milliseconds from its injection on
+ */
+export function maxFaultDurationMs(
+  spec: Pick<FaultSpec, "for"> | undefined,
+  { recovery }: Pick<Scenario, "recovery">,
+  { maxFaultMinutes }: Pick<Environment, "maxFaultMinutes">,
+): number {
+  return Math.min(spec?.for ?? recovery.timeout, maxFaultMinutes === undefined ? Infinity : maxFaultMinutes * minuteMs);
+}
+
+/** Where others can read a run's report; null where the environment names no such place. */
+export function reportUrl({ reportUrl: base }: Environment, run: string): string | null {
+  return base === undefined
+    ? null
+    : new URL(`${encodeURIComponent(run)}/report.html`, base.endsWith("/") ? base : `${base}/`).href;
+}

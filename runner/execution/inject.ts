@@ -1,5 +1,4 @@
-import { actsOf } from "../../scenarios/acts.ts";
-import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import { actsOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import {
   DeadlineExceeded,
   messageOf,

@@ -5,7 +5,7 @@ import { basename, dirname, join } from "node:path";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { z } from "zod";
-import { isMapping } from "../../scenarios/parameters.ts";
+import { isMapping } from "../../scenarios/yaml-tree.ts";
 import {
   checkSshSignature,
   ExpectedError,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { actsOf } from "../../scenarios/acts.ts";
+import { actsOf } from "../../scenarios/schema.ts";
 import { ExpectedError, type Bar, type Counterpart, type Expectation, type Plan, type Target } from "../core/index.ts";
 import {
   absenceSchema,

@@ -1,11 +1,19 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import type { Grantor } from "../core/index.ts";
+import { messageOf, type Grantor, type Inventory } from "../core/index.ts";
 import type { Kinds } from "../kinds/index.ts";
-import { isLook, mayWe, type KubernetesClient, type Launch, type World } from "../platform/index.ts";
+import {
+  isLook,
+  mayWe,
+  noAlarmId,
+  type EtcdMemberClient,
+  type KubernetesClient,
+  type Launch,
+  type World,
+  type WrittenCredential,
+} from "../platform/index.ts";
 import { watchdogNeedsLease } from "../recovery/index.ts";
-import { dryRuns } from "./iam/dry-runs.ts";
-import { findExamples } from "./iam/examples.ts";
-import { simulate } from "./iam/simulation.ts";
+import type { Span } from "./calendar.ts";
+import { dryRuns, findExamples, simulate } from "./iam/checks.ts";
 import { absentFrom, haveUndo, rightsOf, type Rights } from "./permissions.ts";
 
 /** Calls that only add detail to a plan; a plan that does need them reports that itself. */
@@ -152,4 +160,136 @@ async function examineAws({ iam }: Rights, world: World, about: InstancesFor | U
     untried: unknown.map(([action]) => action).filter((action) => !isLook(action.slice(action.indexOf(":") + 1))),
     checked: iam.length - unknown.length,
   };
+}
+
+/** Reasons to refuse, and warnings. */
+interface Ends {
+  readonly shortcomings: string[];
+  readonly warnings: string[];
+}
+
+/**
+ * Whether all credentials outlast the drill: once they expire, its faults can't be undone. Credentials for platforms
+ * that the drill doesn't use are ignored.
+ */
+export async function endOfCredentials(
+  world: World,
+  span: Span,
+  seen: Pick<Inventory, "kubernetes" | "etcd">,
+): Promise<Ends> {
+  const all = await Promise.all([endOfSession(world, span), endOfWritten(world, span, seen)]);
+  return {
+    shortcomings: all.flatMap(({ shortcomings }) => shortcomings),
+    warnings: all.flatMap(({ warnings }) => warnings),
+  };
+}
+
+export async function endOfSession(world: World, { wallMs, takesMs }: Span): Promise<Ends> {
+  const { aws } = world.environment;
+  const endsMs = aws && (await (await world.sts()).endsBefore(wallMs + takesMs));
+  if (endsMs === undefined) return { shortcomings: [], warnings: [] };
+  const whose = aws?.profile === undefined ? "" : ` of profile ${aws.profile}`;
+  const until = `this may take until ${timeOf(wallMs + takesMs)}`;
+  if (endsMs !== "unknown")
+    return {
+      shortcomings: [
+        `the AWS credentials${whose} expire at ${timeOf(endsMs)}, and ${until}: log in again, or shorten recovery.timeout`,
+      ],
+      warnings: [],
+    };
+  const warning = `the AWS credentials${whose} are a session with no known expiry, and ${until}: if it expires earlier, what is broken stays broken; for credentials in variables, set AWS_CREDENTIAL_EXPIRATION`;
+  return { shortcomings: [], warnings: [warning] };
+}
+
+/** Tokens and certificates that state their own expiry. */
+async function endOfWritten(
+  { environment: { kubernetes, etcd }, written: credentials }: World,
+  { wallMs, takesMs }: Span,
+  seen: Pick<Inventory, "kubernetes" | "etcd">,
+): Promise<Ends> {
+  const written = await Promise.all([
+    kubernetes && seen.kubernetes ? credentials.kubernetes() : undefined,
+    etcd && seen.etcd ? credentials.etcd() : undefined,
+  ]);
+  const ending = written.filter((one) => one !== undefined && one.endsMs < wallMs + takesMs) as WrittenCredential[];
+  const told = ending.map(({ says, endsMs, renewedByMs = 0 }) => ({
+    says: `${says} expires at ${timeOf(endsMs)}, and this may take until ${timeOf(wallMs + takesMs)}`,
+    mayBeRenewed: wallMs < renewedByMs,
+  }));
+  return {
+    shortcomings: told.flatMap(({ says, mayBeRenewed }) =>
+      mayBeRenewed ? [] : [`${says}: renew it, or shorten recovery.timeout`],
+    ),
+    warnings: told.flatMap(({ says, mayBeRenewed }) =>
+      mayBeRenewed ? [`${says}: unless the file is renewed by then, what is broken stays broken`] : [],
+    ),
+  };
+}
+
+function timeOf(atMs: number): string {
+  return `${new Date(atMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+}
+
+/**
+ * No store has reached this revision: an authorized caller gets an error at once, and no member has to read all its
+ * data.
+ */
+const futureRevision = 2 ** 52;
+const timeoutMs = 3000;
+
+/**
+ * The permissions that drills need and the etcd user lacks: members only give their data hash (HashKV) to root, and
+ * newer versions also let only root raise and clear alarms.
+ *
+ * @returns reasons to refuse, and warnings, without duplicates
+ */
+export async function lacksAtEtcd(
+  drills: readonly Pick<Scenario, "faults" | "probes">[],
+  world: World,
+): Promise<{ readonly shortcomings: string[]; readonly warnings: string[] }> {
+  const named = (kind: string): string[] => [
+    ...new Set(
+      drills.flatMap(({ probes }) =>
+        Object.entries(probes).flatMap(([name, spec]) => (spec.kind === kind ? [name] : [])),
+      ),
+    ),
+  ];
+  const [comparing, recording] = [named("etcd-hash"), named("etcd-consistency")];
+  const raising = [
+    ...new Set(drills.flatMap(({ faults }) => faults.flatMap(({ id, kind }) => (kind === "etcd-space" ? [id] : [])))),
+  ];
+  const { etcd } = world.environment;
+  const isAsked = (some: readonly string[]): boolean => etcd !== undefined && some.length > 0;
+  const deniesHash =
+    isAsked([...comparing, ...recording]) &&
+    (await isDenied(world, (member) => member.hash(futureRevision, timeoutMs)));
+  // That alarm was never raised, so clearing it changes nothing.
+  const deniesAlarms =
+    isAsked(raising) && (await isDenied(world, (member) => member.setNoSpace(noAlarmId, false, timeoutMs)));
+  const only = "only to users with the root role: set etcd.username to such a user";
+  const why = `etcd gives the hash of its data (HashKV) ${only}`;
+  return {
+    shortcomings: [
+      ...(deniesHash ? comparing.map((name) => `probe ${name}: ${why}, or leave the probe out`) : []),
+      ...(deniesAlarms
+        ? raising.map((id) => `fault ${id}: etcd gives the right to raise and clear alarms ${only}`)
+        : []),
+    ],
+    warnings: deniesHash
+      ? recording.map((name) => `probe ${name}: cannot check that the members hold the same data, because ${why}`)
+      : [],
+  };
+}
+
+/** Decided by the first member that answers. */
+async function isDenied(world: World, ask: (member: EtcdMemberClient) => Promise<unknown>): Promise<boolean> {
+  const { members } = await world.etcd();
+  for (const member of members) {
+    const [asked] = await Promise.allSettled([ask(member)]);
+    if (asked.status === "fulfilled") return false;
+    const why = messageOf(asked.reason);
+    if (/permission denied|user name is empty/.test(why)) return true;
+    if (/future revision/.test(why)) return false;
+  }
+  return false;
 }

@@ -3,13 +3,12 @@ import { fewAtOnce, messageOf, type Clock, type Inventory, type Plan } from "../
 import type { Environment, EnvironmentPart } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import type { Identity, World } from "../platform/index.ts";
-import { etcdDemandsOf } from "./etcd-rate-limit.ts";
+import { demandsOf, etcdDemandsOf } from "./traffic.ts";
 import { refusalsFor } from "./guard.ts";
 import { absentParts, rightsOf } from "./permissions.ts";
 import { makePlan } from "./plan.ts";
 import { suitAll } from "./prepare.ts";
 import { optInCommandsFor } from "./target-policy.ts";
-import { demandsOf } from "./traffic/demands.ts";
 
 /** Whether a drill can be run on a platform. */
 export interface Fit {

@@ -1,7 +1,22 @@
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
-import type { Expectation, Inventory, Plan } from "../core/index.ts";
-import type { Foresight, Kinds, Prospect } from "../kinds/index.ts";
+import {
+  listed,
+  type Expectation,
+  type Inventory,
+  type Plan,
+  type PlannedFault,
+  type PodQuestion,
+} from "../core/index.ts";
+import {
+  matchPods,
+  podsAtRisk,
+  workloadKey,
+  type Foresight,
+  type Kinds,
+  type Prospect,
+  type Standing,
+} from "../kinds/index.ts";
 import { withZones } from "./plan.ts";
 
 /** Shorter outages are too brief for a plan to predict. */
@@ -51,4 +66,98 @@ function expectationOf(slo: Slo, { down, says }: Prospect): Expectation[] {
       { ...base, verdict: "held", ...(timed ? { times: [{ of: timed, minMs: 0, maxMs: momentMs }] } : {}), says },
     ];
   return [{ ...base, ...(down === "yes" && always ? { verdict: "broken" as const } : {}), says }];
+}
+
+/** More would make the plan long. */
+const mostNamed = 6;
+
+/** The services that a run checks, and how, as far as the inventory knows them; undefined if there are none. */
+export function askedServices(
+  scenario: Scenario,
+  kinds: Kinds,
+  prepared: { readonly plan: Plan; readonly inventory: Inventory },
+): string | undefined {
+  const asked = [askedPods(scenario, kinds, prepared), askedTargets(scenario, kinds)].filter(
+    (one) => one !== undefined,
+  );
+  return asked.length === 0 ? undefined : asked.join("; ");
+}
+
+/** They aren't in the inventory: a run checks the ones it finds. */
+function askedTargets(scenario: Scenario, kinds: Kinds): string | undefined {
+  const meant = Object.values(scenario.probes).filter(({ kind }) => kinds.probes[kind]?.asksTargets);
+  if (meant.length === 0) return undefined;
+  const groups = meant.every(({ select }) => select?.names)
+    ? `target group ${[...new Set(meant.flatMap(({ select }) => select?.names ?? []))].join(", ")}`
+    : "each target group";
+  return `the targets of ${groups}: using its health check, each at most once a second`;
+}
+
+function askedPods(
+  scenario: Scenario,
+  kinds: Kinds,
+  { plan, inventory: { kubernetes } }: { readonly plan: Plan; readonly inventory: Inventory },
+): string | undefined {
+  if (!kubernetes) return undefined;
+  const isAtRisk = podsAtRisk(
+    plan.faults.flatMap(({ targets }) => targets),
+    kubernetes.nodes,
+    kubernetes.pods,
+  );
+  const meant = Object.values(scenario.probes).flatMap((spec) => {
+    // Names are those of Services or workloads.
+    const { names: _names, ...select } = withZones(spec, plan.zones).select ?? {};
+    return kinds.probes[spec.kind]?.asksPods && "namespace" in select ? matchPods(kubernetes, select) : [];
+  });
+  const asked = new Map(
+    meant.flatMap((pod) =>
+      pod.question && isAtRisk(pod)
+        ? [[workloadKey(pod), `${pod.workload ?? pod.name} (${questionText(pod.question)})`]]
+        : [],
+    ),
+  );
+  if (asked.size === 0) return undefined;
+  return `${listed([...asked.values()], mostNamed)}: whether each pod answers, at most once a second`;
+}
+
+function questionText({ port, http }: PodQuestion): string {
+  return http ? `GET ${http.isTls ? "https" : "http"}://…:${port}${http.path}` : `port ${port}`;
+}
+
+/**
+ * Probes that run on something the faults hit, and so also measure their own outage. Only a warning, since a drill may
+ * intend it.
+ */
+export function vantageWarnings(
+  { probes }: Pick<Scenario, "probes">,
+  { faults, zones }: Pick<Plan, "faults" | "zones">,
+): string[] {
+  const targets = faults.flatMap((fault) => fault.targets);
+  return Object.entries(probes).flatMap(([name, spec]) => {
+    const { from, via } = spec as Standing;
+    const { select } = withZones(spec, zones);
+    const zone =
+      typeof from === "object" && "zone" in from
+        ? from.zone
+        : via === "node-local" && typeof select?.zone === "string"
+          ? select.zone
+          : undefined;
+    const nodes = [
+      ...(typeof from === "object" && "node" in from ? [from.node] : []),
+      ...(via === "node-local" ? (select?.names ?? []) : []),
+    ];
+    const hit = targets.find(
+      (target) =>
+        (zone !== undefined && target.zone === zone) || nodes.includes(nodeOf(target)) || nodes.includes(target.id),
+    );
+    if (!hit) return [];
+    const where = zone !== undefined && hit.zone === zone ? `in zone ${zone}` : `on node ${nodeOf(hit)}`;
+    return [
+      `probe ${name} runs ${where}, where ${hit.name} is to be hit: it will also measure what happens to itself; run it outside, or ignore this if intended`,
+    ];
+  });
+}
+
+function nodeOf({ kind, node, name }: PlannedFault["targets"][number]): string {
+  return node ?? (kind === "node" ? name : "");
 }

@@ -10,7 +10,7 @@ import {
   type Target,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { machinesIn, type TrafficDemand } from "../kinds/index.ts";
+import { machinesIn, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import {
   alarmsOf,
   awsRefusals,
@@ -20,21 +20,14 @@ import {
   type OwnPlace,
   type UnverifiedLink,
 } from "../platform/index.ts";
-import { whyNotApproved, type GivenApproval } from "./approval.ts";
+import { hitsItself } from "./affected-resources.ts";
+import { isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
+import { groupSums, missingTargets, mostDown, passesShare, takenFromZones, workloadSums } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";
-import { etcdRateRefusal, type EtcdDemand } from "./etcd-rate-limit.ts";
-import { isSameFault } from "./fingerprint.ts";
-import { groupSums, passesShare } from "./group-sum.ts";
-import { missingTargets } from "./missing-targets.ts";
-import { namespaceRefusals } from "./namespaces.ts";
-import { onlyLooks } from "./only-looks.ts";
-import { hitsItself } from "./own-location.ts";
-import { passedLimits } from "./passed-limits.ts";
+import { etcdRateRefusal, trafficRefusals, type EtcdDemand } from "./traffic.ts";
+import { passedLimits } from "./limits.ts";
 import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from "./plan.ts";
-import { targetPolicyRefusals } from "./target-policy.ts";
-import { trafficRefusals } from "./traffic/traffic-policy.ts";
-import { mostDown, workloadSums } from "./workload-sum.ts";
-import { takenFromZones } from "./zones-lost.ts";
+import { namespaceRefusals, targetPolicyRefusals } from "./target-policy.ts";
 
 /** The guard's input. All of it is live: just read from the platform. */
 export interface GuardInput {
@@ -433,4 +426,22 @@ function unknownFor(
 ): string | undefined {
   const limit = scenario.limits[key] ?? environment.limits[key];
   return limit === undefined ? undefined : `${says}, and limits.${key} is ${limit}; ${lookAgain}`;
+}
+
+/** What a drill's probes do beyond reading, one phrase each: `probe pay sends POST requests`. */
+export function changesByProbes({ probes }: Pick<Scenario, "probes">, kinds: Kinds): string[] {
+  return Object.entries(probes).flatMap(([name, spec]) => {
+    const change = kinds.probes[spec.kind]?.changes?.(spec);
+    return change === undefined ? [] : [`probe ${name} ${change}`];
+  });
+}
+
+/**
+ * A drill that only measures needs no confirmation, and protection, hours and approvals don't apply to it. A load
+ * counts as breaking.
+ *
+ * @param probeChanges from {@link changesByProbes}
+ */
+export function onlyLooks({ faults, load }: Scenario, probeChanges: readonly string[]): boolean {
+  return faults.length === 0 && load === undefined && probeChanges.length === 0;
 }

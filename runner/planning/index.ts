@@ -1,26 +1,24 @@
 /** What a drill would hit, and whether it may: plan, guard, permissions, limits and hours. Touches nothing. */
-export { isSameSigner, whyNotApproved, type GivenApproval } from "./approval.ts";
-export { askedServices } from "./asked-services.ts";
-export { outsideHours, type Calendar } from "./calendar.ts";
-export { examine, notGranted, type InstancesFor } from "./doctor.ts";
-export { lacksAtEtcd } from "./etcd-rights.ts";
-export { longestDrillMs, longestFaultMs } from "./drill-length.ts";
+export {
+  drillFingerprint,
+  fingerprint,
+  isSameSigner,
+  seedOf,
+  whyNotApproved,
+  type Fingerprinted,
+  type GivenApproval,
+} from "./approval.ts";
+export { longestDrillMs, longestFaultMs, outsideHours, type Calendar } from "./calendar.ts";
+export { examine, lacksAtEtcd, notGranted, type InstancesFor } from "./doctor.ts";
 export { fitsOf, type Fit, type FitsInput } from "./fits.ts";
-export { drillFingerprint, fingerprint, seedOf, type Fingerprinted } from "./fingerprint.ts";
-export { refusalsFor } from "./guard.ts";
+export { askedServices, foresee } from "./foresee.ts";
+export { changesByProbes, onlyLooks, refusalsFor } from "./guard.ts";
 export { inPolicies, policyFor, statementsFor, unusedNarrowing, type Policy } from "./iam/policy.ts";
-export { foresee } from "./foresee.ts";
-export { namespacesHit } from "./namespaces.ts";
-export { changesByProbes, onlyLooks } from "./only-looks.ts";
-export { openLimits } from "./open-limits.ts";
-export { absentFrom, lookActions, rightsOf, undoRightsOf } from "./permissions.ts";
+export { limitsInForce, openLimits } from "./limits.ts";
+export { absentFrom, lookActions, powersOf, rightsOf, undoRightsOf } from "./permissions.ts";
 export { describeSum, isHealthy, planFault, quorumSum, takenAtOnce, without, withZones } from "./plan.ts";
-export { discover, patiently, prepare, type Prepared } from "./prepare.ts";
-export { limitsInForce } from "./passed-limits.ts";
+export { discover, patiently, prepare, requireVerifiedTls, responseRefusals, type Prepared } from "./prepare.ts";
 export { proposeLimits } from "./propose-limits.ts";
 export { addHarnessRules, bindingsFor, rolesFor, RuleSet, type Account, type Role, type Subject } from "./roles.ts";
-export { responseRefusals } from "./response-refusals.ts";
-export { partsOf, type LoadPart } from "./traffic/load-parts.ts";
-export { trafficRefusals } from "./traffic/traffic-policy.ts";
-export { requireVerifiedTls } from "./verified-tls.ts";
-export { powersOf } from "./powers.ts";
+export { namespacesHit } from "./target-policy.ts";
+export { partsOf, trafficRefusals, type LoadPart } from "./traffic.ts";

@@ -29,10 +29,9 @@ import {
   type PlanContext,
 } from "../kinds/index.ts";
 import { actFor, membersByPod, type World } from "../platform/index.ts";
-import { notToChoose } from "./allowed-choice.ts";
-import { ownZone } from "./own-location.ts";
-import { largestDraw } from "./largest-draw.ts";
-import { machineOf, zonesLost } from "./zones-lost.ts";
+import { notToChoose } from "./target-policy.ts";
+import { ownZone } from "./affected-resources.ts";
+import { largestDraw, machineOf, zonesLost } from "./blast-radius.ts";
 
 export interface PlanInput {
   readonly scenario: Scenario;

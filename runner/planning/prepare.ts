@@ -1,23 +1,26 @@
 import { formatDuration } from "../../scenarios/duration.ts";
-import { suggest } from "../../scenarios/nearest.ts";
+import { suggest } from "../../scenarios/problem.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isWall } from "../../scenarios/values.ts";
 import {
   exitCodes,
   ExpectedError,
   messageOf,
+  Refused,
   withDeadline,
   type Clock,
   type Counterpart,
   type Expectation,
   type Inventory,
   type Plan,
+  type PlannedFault,
 } from "../core/index.ts";
-import { wallsOf } from "../environment/index.ts";
+import { wallsOf, type Environment } from "../environment/index.ts";
 import { needsOf, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
   takeInventory,
+  unverifiedLinks,
   watchCluster,
   withGroups,
   type Identity,
@@ -26,23 +29,16 @@ import {
   type UnverifiedLink,
   type World,
 } from "../platform/index.ts";
-import type { GivenApproval } from "./approval.ts";
-import { endOfCredentials } from "./credentials-expiry.ts";
-import type { InstancesFor, Lacks } from "./doctor.ts";
-import { longestDrillMs } from "./drill-length.ts";
-import { etcdDemandsOf } from "./etcd-rate-limit.ts";
-import { lacksAtEtcd } from "./etcd-rights.ts";
-import { fingerprint } from "./fingerprint.ts";
-import { refusalsFor } from "./guard.ts";
-import { namespacesHit } from "./namespaces.ts";
-import { changesByProbes } from "./only-looks.ts";
-import { mayStandIn } from "./own-location.ts";
+import { mayStandIn } from "./affected-resources.ts";
+import { fingerprint, isSameFault, type GivenApproval } from "./approval.ts";
+import { longestDrillMs } from "./calendar.ts";
+import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
+import { demandsOf, etcdDemandsOf } from "./traffic.ts";
+import { changesByProbes, refusalsFor, tlsNotVerified } from "./guard.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
 import { makePlan, quorumSum, withZones } from "./plan.ts";
-import { responseRefusals } from "./response-refusals.ts";
-import { asksForPods } from "./target-policy.ts";
-import { demandsOf } from "./traffic/demands.ts";
-import { vantageWarnings } from "./traffic/vantage.ts";
+import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
+import { vantageWarnings } from "./foresee.ts";
 
 /** The timeout of one discovery, and how long failures are retried. */
 const lookDeadlineMs = 30_000;
@@ -336,4 +332,64 @@ export async function patiently<T>(
       });
     }
   }
+}
+
+interface ResponseGuardInput {
+  readonly scenario: Scenario;
+  readonly environment: Environment;
+  readonly responses: readonly PlannedFault[];
+  /** The inventory from before anything was broken: a response has to go out while half the platform is down. */
+  readonly inventory: Inventory;
+  readonly approved?: Plan | undefined;
+}
+
+/** Why these responses are refused. They remove nothing, so no blast radius limit applies. Empty: go ahead. */
+export function responseRefusals({
+  scenario,
+  environment,
+  responses,
+  inventory,
+  approved,
+}: ResponseGuardInput): string[] {
+  return responses.flatMap((response) => {
+    const { id, says, objections } = response;
+    const was = approved?.responses?.find((one) => one.id === id);
+    const isApproved = approved === undefined || (was !== undefined && isSameFault(was, response));
+    return [
+      ...(isApproved
+        ? []
+        : [
+            `response ${id} no longer matches what was approved: it would now ${says}; approved: ${was?.says ?? "no such response"}; look again: firedrill plan`,
+          ]),
+      ...objections.map((objection) => `response ${id}: ${objection}`),
+      ...tooLong(id, scenario, environment),
+      ...targetPolicyRefusals(response, environment, inventory, `response ${id} would change`),
+    ];
+  });
+}
+
+function tooLong(id: string, { respond = [] }: Scenario, { name, maxFaultMinutes }: Environment): string[] {
+  const lastsMs = respond.find((one) => one.id === id)?.for;
+  if (maxFaultMinutes === undefined || lastsMs === undefined || lastsMs <= maxFaultMinutes * 60_000) return [];
+  return [
+    `response ${id} would last ${formatDuration(lastsMs)}, but environment ${name} allows ${maxFaultMinutes} min (maxFaultMinutes); give it a shorter "for"`,
+  ];
+}
+
+/**
+ * Finds connections without TLS, or with unverified TLS. Called before any connection is made: credentials can't be
+ * unsent.
+ *
+ * @param variables those of this process
+ * @returns them, where the environment allows them
+ * @throws Refused where it is protected
+ */
+export async function requireVerifiedTls(
+  world: World,
+  variables: NodeJS.ProcessEnv,
+): Promise<readonly UnverifiedLink[]> {
+  const unverified = await unverifiedLinks(world, variables);
+  const refusals = tlsNotVerified({ environment: world.environment, unverified });
+  if (refusals.length > 0) throw new Refused(refusals);
+  return unverified;
 }

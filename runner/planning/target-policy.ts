@@ -1,7 +1,19 @@
-import { listed, matchesPattern, matchesPatterns, type Inventory, type PlannedFault } from "../core/index.ts";
+import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import {
+  listed,
+  matchesPattern,
+  matchesPatterns,
+  type FaultPlan,
+  type Inventory,
+  type PlannedFault,
+  type Target,
+} from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
+import { machinesIn, podTarget, targetOf, type Kinds, type Permissions } from "../kinds/index.ts";
+import { kubectl } from "../recovery/index.ts";
 import { affectedBy, type AffectedResource } from "./affected-resources.ts";
-import { optInCommands } from "./opt-in-commands.ts";
+import { mostDown, workloadSums } from "./blast-radius.ts";
 
 type TargetPolicy = Pick<Environment, "optIn" | "deny" | "name">;
 
@@ -135,4 +147,213 @@ function unknown(what: string, asksFor: string): string {
 /** Everything else has labels. */
 function hasTags({ kind }: Pick<AffectedResource, "kind">): boolean {
   return kind === "instance" || kind === "process" || kind === "member" || kind === "group" || kind === "load-balancer";
+}
+
+/**
+ * The namespaces whose pods a drill may hit: those the environment lists, plus those the drill adds and the environment
+ * lets it add. Undefined: all.
+ */
+export function allowedNamespaces(
+  environment: Pick<Environment, "kubernetes"> | undefined,
+  { namespaces: added = [] }: Pick<Scenario["limits"], "namespaces"> = {},
+): readonly string[] | undefined {
+  const { namespaces, extraNamespaces = [] } = environment?.kubernetes ?? {};
+  if (!namespaces?.length) return undefined;
+  return [...new Set([...namespaces, ...added.filter((name) => isExtra(name, extraNamespaces))])];
+}
+
+/** Why a fault or a response may not touch its targets' namespaces, and what would allow it. */
+export function namespaceRefusals(
+  { id, targets }: PlannedFault,
+  { limits }: Pick<Scenario, "limits">,
+  environment: Environment,
+): string[] {
+  const { namespaces, extraNamespaces = [] } = environment.kubernetes ?? {};
+  if (!namespaces) return [];
+  const isAdded = (name: string): boolean => limits.namespaces?.includes(name) === true;
+  const isAllowed = (name: string): boolean =>
+    namespaces.includes(name) || (isAdded(name) && isExtra(name, extraNamespaces));
+  const outside = targets.filter(({ namespace }) => namespace !== undefined && !isAllowed(namespace));
+  if (outside.length === 0) return [];
+  const places = [...new Set(outside.map(({ namespace }) => namespace!))];
+  const notExtra = places.filter((name) => !isExtra(name, extraNamespaces));
+  const notAdded = places.filter((name) => !isAdded(name));
+  const remedies = [
+    ...(notExtra.length > 0 ? [`kubernetes.extraNamespaces: [${notExtra.join(", ")}] to the environment file`] : []),
+    ...(notAdded.length > 0 ? [`limits.namespaces: [${notAdded.join(", ")}] to the drill`] : []),
+  ];
+  const names = outside.map(({ name }) => name);
+  return [
+    `fault ${id} would hit ${listed(names, 3)} in ${places.join(", ")}, but environment ${environment.name} allows ${namespaces.join(", ") || "no namespace"}; if that is intended, add ${remedies.join(" and ")}`,
+  ];
+}
+
+function isExtra(name: string, patterns: readonly string[]): boolean {
+  return patterns.some((pattern) => matchesPattern(name, pattern));
+}
+
+/** Whose pods a kind needs to know: those of some namespaces, of all, or of none. */
+export function podsSeenBy({ rbac = [] }: Permissions): "some" | "all" | "none" {
+  const lists = rbac.filter(({ resources, verbs }) => resources.includes("pods") && verbs.includes("list"));
+  return lists.length === 0 ? "none" : lists.every(({ namespaced }) => namespaced) ? "some" : "all";
+}
+
+/**
+ * The namespaces whose pods and workloads have to be known before this drill may break anything.
+ *
+ * @returns undefined for the whole cluster: a machine or node may run pods from any namespace.
+ */
+export function namespacesHit(
+  { faults, limits }: Pick<Scenario, "faults" | "limits">,
+  kinds: Kinds,
+  environment: Environment,
+): readonly string[] | undefined {
+  const places = new Set<string>();
+  for (const { kind, select } of faults) {
+    const seen = podsSeenBy(kinds.faults[kind]!.permissions);
+    if (seen === "all" || (seen === "none" && asksForPods(environment))) return undefined;
+    if (seen === "none") continue;
+    const where = select?.namespace === undefined ? allowedNamespaces(environment, limits) : [select.namespace];
+    if (!where) return undefined;
+    for (const name of where) places.add(name);
+  }
+  return [...places].sort();
+}
+
+/**
+ * Random targets (`pick: 1`) are chosen among those that the environment allows, and among pods that aren't the last of
+ * their workload: any other draw would be refused, or do more harm.
+ *
+ * @param plan as drawn from all candidates
+ * @returns the candidates to exclude from the draw; empty if the plan is allowed, or nothing was left to chance
+ */
+export function notToChoose(
+  { select }: FaultSpec,
+  { targets }: FaultPlan,
+  environment: Environment,
+  inventory: Inventory,
+): Target[] {
+  const allowed = select?.namespace === undefined ? environment.kubernetes?.namespaces : undefined;
+  const isLast = (target: Target): boolean =>
+    inventory.kubernetes !== undefined &&
+    workloadSums([target], inventory.kubernetes).some(
+      ({ desired, down, taken }) => down + taken > mostDown(environment.limits.podsOfWorkload, desired),
+    );
+  const isKept = (target: Target): boolean => {
+    const alone = {
+      id: "",
+      kind: "",
+      when: "",
+      says: "",
+      undo: null,
+      objections: [],
+      targets: [target],
+    } satisfies PlannedFault;
+    const isElsewhere = target.namespace !== undefined && allowed?.includes(target.namespace) === false;
+    return isElsewhere || isLast(target) || targetPolicyRefusals(alone, environment, inventory).length > 0;
+  };
+  // Targets that go down with something else, such as a node's pods, were not drawn.
+  const [kind, ...others] = new Set(targets.map((target) => target.kind));
+  if (typeof select?.pick !== "number" || others.length > 0 || !targets.some(isKept)) return [];
+  if (kind === "pod") return (inventory.kubernetes?.pods ?? []).map(podTarget).filter(isKept);
+  if (kind === "instance")
+    return machinesIn(inventory)
+      .instances.map((instance) => targetOf(instance, inventory))
+      .filter(isKept);
+  return [];
+}
+
+/**
+ * The commands that opt these targets in. They label a pod's whole namespace and tag all similar machines, since the
+ * next plan may draw a different target. Empty if the opt-in is a pattern, whose value is ambiguous.
+ */
+function optInCommands(things: readonly AffectedResource[], environment: Environment, inventory: Inventory): string[] {
+  const { tags = {}, labels = {} } = environment.optIn ?? {};
+  if ([...Object.values(tags), ...Object.values(labels)].some((value) => value.includes("*"))) return [];
+  const marks = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+  const label = (what: string, names: readonly (string | undefined)[]): string[] =>
+    names.length === 0 ? [] : [kubectl(environment, "label", what, ...unique(names), ...marks)];
+  const of = (...kinds: readonly AffectedResource["kind"][]): AffectedResource[] =>
+    things.filter(({ kind }) => kinds.includes(kind));
+  return [
+    ...awsCommands(of("instance", "process", "member", "group", "load-balancer"), tags, environment, inventory),
+    ...label(
+      "namespace",
+      of("pod", "workload").map(({ namespace }) => namespace),
+    ),
+    ...label(
+      "node",
+      of("node").map(({ names: [name] }) => name),
+    ),
+  ];
+}
+
+function awsCommands(
+  things: readonly AffectedResource[],
+  tags: Readonly<Record<string, string>>,
+  { aws }: Environment,
+  inventory: Inventory,
+): string[] {
+  if (!aws) return [];
+  const { region, profile, endpoint } = aws;
+  const to = [
+    "--region",
+    region,
+    ...(profile === undefined ? [] : ["--profile", profile]),
+    ...(endpoint === undefined ? [] : ["--endpoint-url", endpoint]),
+  ];
+  const command = (...words: readonly string[]): string => ["aws", ...words, ...to].map(quoted).join(" ");
+  // In this syntax, a comma ends an unquoted string.
+  const part = (text: string): string => (/[,"'[\]{}]/.test(text) ? JSON.stringify(text) : text);
+  const pairs = Object.entries(tags).map(([key, value]) => `Key=${part(key)},Value=${part(value)}`);
+  const hit = inventory.instances.filter(({ id }) => things.some(({ names }) => names.includes(id)));
+  const alike = inventory.instances.filter(
+    (one) =>
+      one.state === "running" &&
+      hit.some(
+        ({ group, roles }) =>
+          (group !== undefined && one.group === group) || one.roles.some((role) => roles.includes(role)),
+      ),
+  );
+  const groups = unique(
+    [...hit, ...alike]
+      .map(({ group }) => group)
+      .concat(things.filter(({ kind }) => kind === "group").map(({ names: [name] }) => name)),
+  );
+  const balancers = things.filter(({ kind }) => kind === "load-balancer").map(({ names }) => names[1]!);
+  return [
+    ...(groups.length === 0
+      ? []
+      : [
+          command(
+            "autoscaling",
+            "create-or-update-tags",
+            "--tags",
+            ...groups.flatMap((group) =>
+              pairs.map(
+                (pair) => `ResourceId=${part(group)},ResourceType=auto-scaling-group,${pair},PropagateAtLaunch=true`,
+              ),
+            ),
+          ),
+        ]),
+    ...(hit.length === 0
+      ? []
+      : [
+          command(
+            "ec2",
+            "create-tags",
+            "--resources",
+            ...unique([...hit, ...alike].map(({ id }) => id)),
+            "--tags",
+            ...pairs,
+          ),
+        ]),
+    ...(balancers.length === 0
+      ? []
+      : [command("elbv2", "add-tags", "--resource-arns", ...balancers, "--tags", ...pairs)]),
+  ];
+}
+
+function unique(names: readonly (string | undefined)[]): string[] {
+  return [...new Set(names)].filter((name) => name !== undefined);
 }

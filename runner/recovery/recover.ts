@@ -1,4 +1,4 @@
-import { actsOf } from "../../scenarios/acts.ts";
+import { actsOf } from "../../scenarios/schema.ts";
 import { readdir, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { quoted } from "../../scenarios/shell.ts";

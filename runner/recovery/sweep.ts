@@ -3,9 +3,8 @@ import { listed, messageOf, type Clock, type UndoRecord } from "../core/index.ts
 import type { Fault, Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
-import { lateMs } from "./restore.ts";
+import { lateMs, undoFault, type Undone } from "./undo.ts";
 import { findTaggedResources, nameOf, untagByHand, type Look, type SeenThing } from "./tagged-resources.ts";
-import { undoFault, type Undone } from "./undo.ts";
 
 /** What one fault of one run has left on the platform, according to its ownership tags. */
 export interface FoundFault {

@@ -1,6 +1,8 @@
+import { z } from "zod";
 import { DeadlineExceeded, messageOf, withDeadline, type Clock, type UndoRecord } from "../core/index.ts";
 import { undoMs, type Fault, type FaultContext } from "../kinds/index.ts";
-import { actFor, isConflict, type World } from "../platform/index.ts";
+import { actFor, codeOf, isConflict, type World } from "../platform/index.ts";
+import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from "./ownership-tags.ts";
 
 /** The pause between two attempts at one undo. */
 const retryAfterMs = 500;
@@ -124,4 +126,221 @@ export async function undoFault({
   }
   const commands = fault.byHand?.(record, world.environment, run) ?? [];
   return { verified: false, said: commands.length === 0 ? failure : `${failure}; by hand: ${commands.join("; ")}` };
+}
+
+/**
+ * How long AWS may return stale data: its guide to EC2's eventual consistency retries for up to five minutes. Until
+ * then, a missing tag, state or resource proves nothing.
+ */
+export const lateMs = 5 * 60_000;
+
+/** How long the undo of an AWS fault is retried: longer than AWS may return stale data. */
+export const undoWithinMs = lateMs + 60_000;
+
+type Tags = Readonly<Record<string, string>>;
+
+/** The reported state of a resource that an injection may have changed. */
+export type Standing =
+  /** As the injection left it. */
+  | "ours"
+  | "as before"
+  /** In transition, or not reported: the next poll will tell. */
+  | "between"
+  /** Changed by somebody else, or gone: it is left alone, with this message. `expected`: the plan predicted it. */
+  | { readonly left: string; readonly expected?: boolean };
+
+export interface Restoring<T> {
+  readonly things: readonly T[];
+  /** The current state of each, in the order of `things`. */
+  look(): Promise<readonly Standing[]>;
+  /**
+   * Restores one, with an idempotent call.
+   *
+   * @param looks `as before` if it is reported as unchanged although it was changed
+   * @returns what was done; undefined when it could not be done just now
+   */
+  restore(thing: T, looks: "ours" | "as before"): Promise<string | undefined>;
+  /** The message if it was not restored. */
+  readonly otherwise: string;
+  /** How long each must be reported as restored, if the call only starts the restoration. */
+  readonly steadyMs?: number;
+}
+
+/** Changes usually show up within this time; until then, a resource that looks unchanged may be a stale read. */
+const showsWithinMs = 5_000;
+
+/**
+ * Restores each resource that an injection changed to its recorded original. A changed resource that looks unchanged is
+ * restored anyway.
+ *
+ * @returns what was done with each, if there is anything to report
+ * @throws Error with `otherwise`
+ */
+export async function restoreAll<T>(
+  context: FaultContext,
+  { things, look, restore, otherwise, steadyMs = 0 }: Restoring<T>,
+): Promise<string[]> {
+  const { clock } = context;
+  const said = new Map<T, string>();
+  const changed = new Map<T, string>();
+  /** When the call that restored it returned. */
+  const restored = new Map<T, number>();
+  const startMs = clock.now();
+  let settledMs: number | undefined;
+  await waitUntil(context, lateMs, otherwise, async () => {
+    const standings = await look();
+    let settled = true;
+    for (const [index, thing] of things.entries()) {
+      const standing = standings[index] ?? "between";
+      changed.delete(thing);
+      if (typeof standing === "object") {
+        said.set(thing, standing.left);
+        if (!standing.expected) changed.set(thing, standing.left);
+        continue;
+      }
+      if (standing === "as before" && restored.has(thing)) continue;
+      settled = false;
+      // The response may predate the change, or the restoration.
+      const toldSinceMs = standing === "ours" ? (restored.get(thing) ?? -Infinity) : startMs;
+      if (standing === "between" || clock.now() - toldSinceMs < showsWithinMs) continue;
+      const done = await restore(thing, standing);
+      if (done === undefined) continue;
+      restored.set(thing, clock.now());
+      said.set(thing, done);
+    }
+    settledMs = settled ? (settledMs ?? clock.now()) : undefined;
+    return settledMs !== undefined && (restored.size === 0 || clock.now() - settledMs >= steadyMs);
+  });
+  for (const what of changed.values()) context.notAsBefore?.(what);
+  return [...said.values()];
+}
+
+/**
+ * The tags that an injection puts on each resource it changes, by resource id. Empty before it starts; missing from
+ * journals that don't record them.
+ */
+export const tagsRecord = z.record(z.string(), z.record(z.string(), z.string())).optional();
+type Marks = z.output<typeof tagsRecord>;
+
+/** The ids of the resources that an injection tags, from its undo record; none if it doesn't list them. */
+export function markedIn(record: UndoRecord): string[] {
+  return Object.keys(z.object({ marks: tagsRecord }).safeParse(record).data?.marks ?? {});
+}
+
+/** The message for an injection that never got as far as tagging anything, and so changed nothing. */
+export const notBegun = "nothing to undo: nothing had been changed yet";
+
+/**
+ * Removes the ownership tags: those recorded in the journal, visible yet or not; otherwise the visible ones.
+ *
+ * @param things that still exist
+ */
+export async function removeOwnershipTags(
+  marks: Marks,
+  things: readonly { readonly id: string; readonly tags?: Tags | undefined }[],
+  untag: (ids: readonly string[], tags: Tags) => Promise<void>,
+): Promise<void> {
+  const marked = things
+    .map(({ id, tags }) => ({ id, tags: marks?.[id] ?? ownershipTagsAmong(tags) }))
+    .filter(({ tags }) => Object.keys(tags).length > 0);
+  for (const [, alike] of Map.groupBy(marked, ({ tags }) => JSON.stringify(tags)))
+    await untag(
+      alike.map(({ id }) => id),
+      alike[0]!.tags,
+    );
+}
+
+/**
+ * The reason to leave a resource alone if another run has tagged it since; otherwise undefined.
+ *
+ * @param own the ownership tags that the injection set, if the journal has them: any older tags are stale reads
+ */
+export function taggedByAnother(
+  name: string,
+  tags: Tags | undefined,
+  own: Tags | undefined,
+  fault: string,
+  context: FaultContext,
+): string | undefined {
+  const mark = ownershipOf(tags ?? {});
+  if (mark === undefined || isTaggedBy(tags, fault, context)) return undefined;
+  const ownSince = ownershipOf(own ?? {})?.note?.since;
+  if (ownSince !== undefined && mark.note && mark.note.since < ownSince) return undefined;
+  return `${name} carries the tags of run ${mark.run}: left as it is`;
+}
+
+/**
+ * How long to look for a resource that an injection creates. Nothing is attached to it until its id is in the journal.
+ */
+const showsUpWithinMs = 15_000;
+
+/**
+ * The ids of what an injection created.
+ *
+ * @param known from the journal: empty if nothing had been created yet, undefined if the journal doesn't say
+ * @param look finds it by its name and its tags, which may show up late
+ */
+export async function ownIds(
+  known: readonly string[] | undefined,
+  look: () => Promise<readonly { readonly id: string }[]>,
+  { clock, signal }: FaultContext,
+): Promise<string[]> {
+  if (known && known.length > 0) return [...known];
+  const found = await lookUntilFound(clock, signal, async () => [...(await look())], known ? showsUpWithinMs : lateMs);
+  return [...new Set(found.map(({ id }) => id))];
+}
+
+interface Removal {
+  readonly ids: readonly string[];
+  /**
+   * Restores whatever is attached to them, as far as that is visible.
+   *
+   * @param inUse AWS has just said that something is attached, whatever its descriptions say
+   */
+  restore(inUse: boolean): Promise<void>;
+  remove(id: string): Promise<void>;
+  /** The message if something stays attached to them. */
+  readonly otherwise: string;
+  /** The same if other people's resources are attached, which would block the deletion for good. */
+  strangers?(): Promise<string | undefined>;
+}
+
+const strangersLeaveWithinMs = 60_000;
+/** What is not found may be too new to be found. */
+const goneForMs = 3_000;
+
+/**
+ * Restores the originals and deletes what the injection created, retrying until that works. AWS refuses to delete a
+ * resource that is in use, so a successful deletion proves what a possibly stale description can't.
+ */
+export async function removeOnceFree(
+  { ids, restore, remove, otherwise, strangers }: Removal,
+  { clock, signal, awaits }: FaultContext,
+): Promise<void> {
+  const left = new Set(ids);
+  const missingMs = new Map<string, number>();
+  const startMs = clock.now();
+  for (let inUse = false; ;) {
+    await restore(inUse);
+    inUse = false;
+    for (const id of left) {
+      try {
+        await remove(id);
+        left.delete(id);
+      } catch (error) {
+        const code = codeOf(error);
+        if (code.includes("NotFound")) {
+          const sinceMs = missingMs.get(id) ?? clock.now();
+          missingMs.set(id, sinceMs);
+          if (clock.now() - sinceMs >= goneForMs) left.delete(id);
+        } else if (code === "DependencyViolation") inUse = true;
+        else throw error;
+      }
+    }
+    if (left.size === 0) return awaits?.(undefined);
+    awaits?.(otherwise);
+    const why = clock.now() - startMs >= strangersLeaveWithinMs ? await strangers?.() : undefined;
+    if (why !== undefined || clock.now() - startMs >= lateMs) throw new Error(why ?? otherwise);
+    await clock.sleep(pauseMs(startMs, clock), signal);
+  }
 }

@@ -11,7 +11,7 @@ import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
 import { connectEtcd } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
-import { lacksAtEtcd } from "../../runner/planning/etcd-rights.ts";
+import { lacksAtEtcd } from "../../runner/planning/doctor.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { etcds, someEtcds } from "./etcds.ts";
 import { firedrill, RunsFolder } from "./firedrill.ts";

@@ -16,7 +16,7 @@ import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
 import type { InjectContext } from "../../runner/kinds/fault.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { examine } from "../../runner/planning/doctor.ts";
-import { namespacesHit } from "../../runner/planning/namespaces.ts";
+import { namespacesHit } from "../../runner/planning/target-policy.ts";
 import { rightsOf } from "../../runner/planning/permissions.ts";
 import { bindingsFor, rolesFor, type Role } from "../../runner/planning/roles.ts";
 import { connect } from "../../runner/platform/clients.ts";

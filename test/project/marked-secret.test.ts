@@ -6,7 +6,7 @@ import { maskSecrets, type Environment } from "../../runner/environment/index.ts
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
 import { loadScenario } from "../../scenarios/load.ts";
-import { loadSuite } from "../../scenarios/load-suite.ts";
+import { loadSuite } from "../../scenarios/suite.ts";
 import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
 import { shippedSchema } from "../shipped-schema.ts";
 

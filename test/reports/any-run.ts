@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import type { Bar } from "../../runner/core/figures.ts";
+import type { Bar } from "../../runner/core/counts.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { heldRun } from "./sample-runs.ts";
 

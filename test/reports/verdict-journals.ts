@@ -1,4 +1,4 @@
-import type { Target } from "../../runner/core/plan.ts";
+import type { Target } from "../../runner/core/shapes.ts";
 import type { Entry, Outcome, RawObservation } from "../../runner/journal/entries.ts";
 import type { Ending } from "../../runner/journal/run-facts.ts";
 import { answers, drill, instance, JournalBuilder } from "../runner/journal-builder.ts";

@@ -14,9 +14,8 @@ import { visible } from "../../reports/words/untrusted.ts";
 import { compareRuns } from "../../runner/campaigns/past/compare.ts";
 import { listingOf, summaryOf, trendOf } from "../../runner/campaigns/past/summary.ts";
 import { time } from "../../runner/core/durations.ts";
-import { listed } from "../../runner/core/lists.ts";
-import type { Target } from "../../runner/core/plan.ts";
-import { measuredTime } from "../../runner/core/figures.ts";
+import { listed, measuredTime } from "../../runner/core/counts.ts";
+import type { Target } from "../../runner/core/shapes.ts";
 import { heldRun, noBaselineRun } from "./sample-runs.ts";
 
 describe("words for times", () => {

@@ -6,7 +6,7 @@ import type {
   Outcome,
   RawObservation,
 } from "../../runner/journal/entries.ts";
-import type { Target } from "../../runner/core/plan.ts";
+import type { Target } from "../../runner/core/shapes.ts";
 import { scenarioSchema, type Scenario } from "../../scenarios/schema.ts";
 
 /** A drill with probes `writes` (20 ms), `quorum` (100 ms) and `groups` (500 ms), as its YAML would say it. */

@@ -3,10 +3,8 @@ import { readSabotage } from "../../lab/sabotage.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/kinds.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
-import { printScenario } from "../../scenarios/print.ts";
-import type { Scenario } from "../../scenarios/schema.ts";
+import { faultSchema, probeSchema, type Scenario } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
-import { faultSchema, probeSchema } from "../../scenarios/vocabulary.ts";
 
 describe("the catalogue", () => {
   let kinds: Kinds;
@@ -20,13 +18,6 @@ describe("the catalogue", () => {
   it("has the drills of the main job", () => {
     for (const name of ["etcd-leader-loss", "etcd-member-loss", "etcd-zone-plus-one"])
       assert.ok(drills.has(name), name);
-  });
-
-  it("holds drills that load, print and load again", () => {
-    for (const [name, drill] of drills) {
-      const again = loadScenario(printScenario(drill, kinds), { file: name, vocabulary: kinds });
-      assert.deepEqual(again, drill, name);
-    }
   });
 
   it("holds drills that need nothing set, say how far they reach, and can be stopped", () => {

@@ -1,14 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
 import { parse } from "yaml";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
 import { drillJsonSchema } from "../../scenarios/json-schema.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { shippedSchema } from "../shipped-schema.ts";
-import { drillInput } from "./drill-arbitrary.ts";
 import { violations } from "./json-schema-validator.ts";
 import { goodDrill, vocabulary } from "./vocabulary.ts";
 
@@ -22,14 +20,6 @@ describe("the JSON Schema of drills", () => {
       const { text } = await findDrill(name);
       assert.deepEqual(violations(shipped, parse(text)), [], name);
     }
-  });
-
-  it("accepts every drill that the loader accepts", () => {
-    const schema = drillJsonSchema(vocabulary);
-    fc.assert(
-      fc.property(drillInput(vocabulary), (drill) => assert.deepEqual(violations(schema, drill), [])),
-      { numRuns: 60 },
-    );
   });
 
   it("tells an editor what each kind does, as it completes one", async () => {

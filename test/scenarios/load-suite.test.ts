@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { isSuite, loadSuite, suiteOf } from "../../scenarios/load-suite.ts";
+import { isSuite, loadSuite, suiteOf } from "../../scenarios/suite.ts";
 import { ScenarioError } from "../../scenarios/load.ts";
 import { shippedSchema } from "../shipped-schema.ts";
 import { violations } from "./json-schema-validator.ts";

@@ -113,6 +113,7 @@ describe("loading a drill", () => {
     );
     assert.deepEqual(drill, load(goodDrill));
     assert.equal(load(change("Lose a zone", "“Lose” a\u00a0zone")).title, "“Lose” a\u00a0zone");
+    assert.equal(load(change("Lose a zone", "'“Lose a zone”'")).title, "“Lose a zone”");
   });
 
   it("gives objects that no key has poisoned", () => {

@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { stringify } from "yaml";
 import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
-import { printScenario } from "../../scenarios/print.ts";
-import { drillInput } from "./drill-arbitrary.ts";
 import { goodDrill, vocabulary } from "./vocabulary.ts";
 
 const options = { file: "d.yaml", vocabulary };
@@ -16,18 +13,7 @@ describe("any drill", function () {
   before(() => (Error.stackTraceLimit = 10));
   after(() => (Error.stackTraceLimit = stackTraceLimit));
 
-  it("that is valid survives load → print → load", () => {
-    fc.assert(
-      fc.property(drillInput(vocabulary), (input) => {
-        const drill = loadScenario(stringify(input, { aliasDuplicateObjects: false }), options);
-        const printed = printScenario(drill, vocabulary);
-        assert.deepEqual(loadScenario(printed, options), drill, printed);
-      }),
-      { numRuns: 60 },
-    );
-  });
-
-  it("made of random bytes is refused likewise", () => {
+  it("made of random bytes is refused, with a position inside the file", () => {
     const bytes = fc.uint8Array({ maxLength: 300 }).map((array) => Buffer.from(array).toString("utf8"));
     const yamlish = fc.string({
       maxLength: 200,

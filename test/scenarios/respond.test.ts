@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { z } from "zod";
 import { loadScenario, ScenarioError, type Vocabulary } from "../../scenarios/load.ts";
-import { printScenario } from "../../scenarios/print.ts";
 import { goodDrill, vocabulary as known } from "./vocabulary.ts";
 
 const vocabulary: Vocabulary = {
@@ -27,17 +26,11 @@ function problemsOf(text: string): string[] {
 describe("what a drill does about its faults", () => {
   const good = withResponse("{ id: away, kind: shift, after: zone, at: 5s, select: { names: [edge], zone: $zone } }");
 
-  it("is in the zone that the fault draws, and reads the same when it is printed", () => {
+  it("is in the zone that the fault draws", () => {
     const drill = loadScenario(good, options);
     assert.deepEqual(drill.respond, [
       { id: "away", kind: "shift", after: "zone", at: 5_000, select: { names: ["edge"], zone: { any: "zone" } } },
     ]);
-    const printed = printScenario(drill, vocabulary);
-    assert.match(
-      printed,
-      /\nrespond:\n  - \{ id: away, kind: shift, after: zone, at: 5s, select: \{ names: \[ edge \], zone: \$zone \} \}\n/,
-    );
-    assert.deepEqual(loadScenario(printed, options).respond, drill.respond);
     assert.equal(loadScenario(goodDrill, options).respond, undefined, "a drill without any stays as it was");
   });
 

@@ -59,13 +59,13 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an undo believes what AWS says at first",
-    file: "runner/recovery/restore.ts",
+    file: "runner/recovery/undo.ts",
     code: 'if (standing === "as before" && restored.has(thing)) continue;',
     instead: 'if (standing === "as before") continue;',
   },
   {
     name: "an undo looks for what it made by tags alone, which AWS tells of late",
-    file: "runner/recovery/restore.ts",
+    file: "runner/recovery/undo.ts",
     code: "if (known && known.length > 0) return [...known];",
     instead: "",
   },
@@ -137,19 +137,19 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the watchdog takes the death of the harness for a farewell",
-    file: "runner/recovery/watchdog/watch-over.ts",
+    file: "runner/recovery/watchdog/process.ts",
     code: 'this.#said === farewell ? "farewell" : "gone"',
     instead: '"farewell"',
   },
   {
     name: "the watchdog gives up when its first attempt fails",
-    file: "runner/recovery/watchdog/until-done.ts",
+    file: "runner/recovery/watchdog/process.ts",
     code: "while (!(await attempt())) {",
     instead: "if (!(await attempt())) {",
   },
   {
     name: "the watchdog lets a harness hang while a fault is overdue",
-    file: "runner/recovery/watchdog/watch-over.ts",
+    file: "runner/recovery/watchdog/process.ts",
     code: "if (silentForMs > silentMs &&",
     instead: "if (silentForMs === Infinity &&",
   },
@@ -276,7 +276,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a drill begins with credentials that end before it does",
-    file: "runner/planning/credentials-expiry.ts",
+    file: "runner/planning/doctor.ts",
     code: "if (endsMs === undefined)",
     instead: 'if (endsMs !== "unknown")',
   },
@@ -350,7 +350,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the watchdog takes a harness that has slept with its machine for one that hangs",
-    file: "runner/recovery/watchdog/watch-over.ts",
+    file: "runner/recovery/watchdog/process.ts",
     code: "Math.min(nowMs - this.#lookedMs, 2 * lookEveryMs)",
     instead: "nowMs - this.#lookedMs",
   },

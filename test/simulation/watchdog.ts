@@ -1,8 +1,6 @@
 import { messageOf } from "../../runner/core/errors.ts";
 import type { Kinds } from "../../runner/kinds/kinds.ts";
-import { beat, farewell } from "../../runner/recovery/watchdog/process.ts";
-import { untilDone } from "../../runner/recovery/watchdog/until-done.ts";
-import { Hearing, watchOver } from "../../runner/recovery/watchdog/watch-over.ts";
+import { beat, farewell, Hearing, untilDone, watchOver } from "../../runner/recovery/watchdog/process.ts";
 import type { Weather } from "./life.ts";
 import type { Actor, Scene } from "./scene.ts";
 import { undoLeft } from "./undo-left.ts";

@@ -6,7 +6,7 @@ import {
   type OnBroken,
   type OnNoGo,
 } from "../../../scenarios/gameday.ts";
-import { settingTexts } from "../../../scenarios/settings.ts";
+import { settingTexts } from "../../../scenarios/values.ts";
 import { ExpectedError, seeded, type Rng } from "../../core/index.ts";
 
 /** A drill that may be drawn, as the command line takes it. */

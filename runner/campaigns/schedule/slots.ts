@@ -1,6 +1,6 @@
 import { cronOf } from "../../../scenarios/cron.ts";
 import type { Draw, GamedaySlot } from "../../../scenarios/gameday.ts";
-import { settingTexts } from "../../../scenarios/settings.ts";
+import { settingTexts } from "../../../scenarios/values.ts";
 import { momentOf, seeded, seedFor, utcOf, wallTimeAt, type WallTime } from "../../core/index.ts";
 import { drawDrills, type Candidate } from "../gameday/draw.ts";
 

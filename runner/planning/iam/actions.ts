@@ -1,3 +1,8 @@
+import { actsOf, type Scenario } from "../../../scenarios/schema.ts";
+import type { TagPatterns } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { Kinds } from "../../kinds/index.ts";
+
 /** The resource types of AWS actions, as the Service Authorization Reference names them. */
 export type ResourceType =
   | "ALB"
@@ -133,3 +138,144 @@ export const taggingActions: readonly string[] = [
   "ec2:DeleteTags",
   "fis:TagResource",
 ];
+
+/** By how the name of a region begins; all others are in `aws`. */
+const partitions = {
+  "cn-": "aws-cn",
+  "us-gov-": "aws-us-gov",
+  "us-iso-": "aws-iso",
+  "us-isob-": "aws-iso-b",
+  "eu-isoe-": "aws-iso-e",
+  "us-isof-": "aws-iso-f",
+  "eusc-": "aws-eusc",
+} as const;
+
+/** The partition of a region, which every ARN names. */
+export function partitionOf(region: string): string {
+  return Object.entries(partitions).find(([start]) => region.startsWith(start))?.[1] ?? "aws";
+}
+
+/** As policies name a service: `ec2.amazonaws.com`, in China with another ending. */
+export function serviceName(service: string, region: string): string {
+  return `${service}.amazonaws.com${partitionOf(region) === "aws-cn" ? ".cn" : ""}`;
+}
+
+/** The value of `kms:ViaService`, which has this suffix in every partition. */
+export function viaEc2(region: string): string {
+  return `ec2.${region}.amazonaws.com`;
+}
+
+const ofFirewalls: readonly ResourceType[] = ["ipset", "managedruleset", "regexpatternset", "rulegroup", "webacl"];
+
+/** The ARNs of all things of a type in this account and region. */
+export function arnsOf(
+  type: ResourceType,
+  { region, accountId }: Pick<NonNullable<Environment["aws"]>, "region" | "accountId">,
+): string {
+  const partition = partitionOf(region);
+  if (type === "role" || type === "instance-profile") return `arn:${partition}:iam::${accountId}:${type}/*`;
+  // AWS-owned ones have no account.
+  if (type === "policy") return `arn:${partition}:iam::*:policy/*`;
+  if (type === "bucket") return `arn:${partition}:s3:::*`;
+  if (type === "document") return `arn:${partition}:ssm:${region}::document/AWS-RunShellScript`;
+  if (type === "autoScalingGroup")
+    return `arn:${partition}:autoscaling:${region}:${accountId}:autoScalingGroup:*:autoScalingGroupName/*`;
+  if (type === "experiment" || type === "experiment-template")
+    return `arn:${partition}:fis:${region}:${accountId}:${type}/*`;
+  if (type === "ALB" || type === "NLB")
+    return `arn:${partition}:elasticloadbalancing:${region}:${accountId}:loadbalancer/${type === "ALB" ? "app" : "net"}/*`;
+  if (ofFirewalls.includes(type)) return `arn:${partition}:wafv2:${region}:${accountId}:regional/${type}/*`;
+  // Volumes may be encrypted with a key of another account, whose own policy has to allow it as well.
+  if (type === "key") return `arn:${partition}:kms:${region}:*:key/*`;
+  return `arn:${partition}:ec2:${region}:${accountId}:${type}/*`;
+}
+
+/** The same, narrowed to the VPCs and keys of `aws.policy`. */
+export function narrowedArns(type: ResourceType, aws: NonNullable<Environment["aws"]>): string[] {
+  const all = arnsOf(type, aws);
+  const { vpcs, kmsKeys } = aws.policy ?? {};
+  if (type === "vpc" && vpcs) return vpcs.map((id) => all.slice(0, -1) + id);
+  return type === "key" && kmsKeys ? kmsKeys : [all];
+}
+
+/**
+ * The ARNs of those that the drills or the environment name; of all, where a drill names none. Of roles there are only
+ * those that are named.
+ */
+export function namedArns(
+  type: ResourceType,
+  scenarios: readonly Scenario[],
+  aws: NonNullable<Environment["aws"]>,
+): string[] {
+  const all = arnsOf(type, aws);
+  const below = (path: string): string => all.slice(0, -1) + path;
+  if (type === "role") return (aws.passRoles ?? []).map(below);
+  const [kind, key] =
+    type === "experiment-template"
+      ? ["fis-experiment", "template"]
+      : type === "webacl"
+        ? ["edge-rule", "acl"]
+        : ["zonal-shift"];
+  const acts = scenarios.flatMap(actsOf).filter((act) => act.kind === kind);
+  const names = acts.flatMap((act): unknown =>
+    key === undefined ? act.select?.names : (act as Record<string, unknown>)[key],
+  );
+  if (names.length === 0 || !names.every((name) => typeof name === "string")) return [all];
+  // The name of a web ACL or a load balancer is followed by an id that AWS assigns.
+  return [
+    ...new Set(
+      names.map((name) =>
+        name.startsWith("arn:") ? name : below(type === "experiment-template" ? name : `${name}/*`),
+      ),
+    ),
+  ];
+}
+
+/** By condition keys such as `aws:ResourceTag/role`: what the tag has to be, one of these. All of them have to hold. */
+export type TagCondition = Readonly<Record<string, string | readonly string[]>>;
+
+/**
+ * The tags of what drills may hit by an action: those of `optIn.tags`, and of the roles that the drills select. Any one
+ * of them is enough. Without such tags in the environment there is one that asks for nothing.
+ */
+export function targetPatterns(
+  action: string,
+  scenarios: readonly Scenario[],
+  kinds: Kinds,
+  { optIn, roles }: Pick<Environment, "optIn" | "roles">,
+): TagPatterns[] {
+  const faults = scenarios.flatMap(actsOf).filter(({ kind }) => kinds.faults[kind]?.permissions.iam.includes(action));
+  const alternatives = faults.map(({ select }): TagPatterns => ({
+    ...(select?.role === undefined ? {} : roles[select.role]),
+    ...optIn?.tags,
+  }));
+  const unique = [...new Map(alternatives.map((one) => [JSON.stringify(one), one])).values()];
+  // Leave out what another one already allows.
+  const widest = unique.filter(
+    (one) =>
+      !unique.some((other) => other !== one && Object.entries(other).every(([key, value]) => one[key] === value)),
+  );
+  return widest.length === 0 ? [optIn?.tags ?? {}] : widest;
+}
+
+/** The same as conditions of IAM. */
+export function targetTags(...about: Parameters<typeof targetPatterns>): TagCondition[] {
+  return inOne(targetPatterns(...about).map(conditionOn));
+}
+
+export function conditionOn(tags: TagPatterns): TagPatterns {
+  // In IAM, a dollar sign begins a variable.
+  return Object.fromEntries(
+    Object.entries(tags).map(([key, pattern]) => [`aws:ResourceTag/${key}`, pattern.replaceAll("$", "${$}")]),
+  );
+}
+
+/** Conditions on the same tags that differ in one are one condition with several values. */
+function inOne(conditions: readonly TagPatterns[]): TagCondition[] {
+  const [first = {}] = conditions;
+  const keys = Object.keys(first);
+  const differing = keys.filter((key) => conditions.some((one) => one[key] !== first[key]));
+  const alike = conditions.every((one) => Object.keys(one).length === keys.length && keys.every((key) => key in one));
+  if (conditions.length < 2 || !alike || differing.length !== 1) return [...conditions];
+  return [{ ...first, [differing[0]!]: conditions.map((one) => one[differing[0]!]!) }];
+}

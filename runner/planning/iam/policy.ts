@@ -3,9 +3,20 @@ import type { Environment } from "../../environment/index.ts";
 import type { Kinds } from "../../kinds/index.ts";
 import { ownershipTagKeys } from "../../recovery/index.ts";
 import type { Rights } from "../permissions.ts";
-import { actions, taggingActions, type ResourceType, type Whose } from "./actions.ts";
-import { namedArns, narrowedArns, partitionOf, serviceName, viaEc2 } from "./arns.ts";
-import { conditionOn, targetTags, type TagCondition } from "./target-tags.ts";
+import {
+  actions,
+  conditionOn,
+  namedArns,
+  narrowedArns,
+  partitionOf,
+  serviceName,
+  taggingActions,
+  targetTags,
+  viaEc2,
+  type ResourceType,
+  type TagCondition,
+  type Whose,
+} from "./actions.ts";
 
 type Condition = Readonly<Record<string, Readonly<Record<string, string | readonly string[]>>>>;
 

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { delimiter, dirname, resolve } from "node:path";
 import { isMap, isScalar, LineCounter, parseDocument, type Document } from "yaml";
 import { FileRefused, readText } from "../../../scenarios/read-file.ts";
-import { slipAt } from "../../../scenarios/yaml-slips.ts";
+import { slipAt } from "../../../scenarios/yaml-tree.ts";
 import { ExpectedError, messageOf } from "../../core/index.ts";
 
 /** Even one with hundreds of clusters is under a megabyte. */

@@ -1,15 +1,34 @@
+import { existsSync } from "node:fs";
 import { hostname } from "node:os";
-import { resolve } from "node:path";
-import { messageOf, Refused, roughTime, seesProcesses, startTimeOf, time, type Clock } from "../../core/index.ts";
+import { join, resolve } from "node:path";
+import { quoted } from "../../../scenarios/shell.ts";
+import {
+  ExpectedError,
+  messageOf,
+  readOwn,
+  Refused,
+  roughTime,
+  seesProcesses,
+  startTimeOf,
+  time,
+  type Clock,
+} from "../../core/index.ts";
 import { platformKey, type Environment } from "../../environment/index.ts";
+import { journalFileName } from "../../journal/index.ts";
 import type { World } from "../../platform/index.ts";
-import { fileStore } from "./file-store.ts";
-import { holdText, requireNoHold } from "./hold.ts";
-import { describe, isOver, mayTake, whyNot } from "./holder.ts";
+import { howToRecover, leftRunIn, NotBegun, type LeftRun } from "../recover.ts";
+import { fileStore, lockName, machineStore } from "./file-store.ts";
 import { leaseStore } from "./lease-store.ts";
-import { leftBy } from "./left-behind.ts";
-import { lockName, machineStore } from "./machine-store.ts";
-import { lastsMs, type LockRecord, type LockStore, type UntaggedFault } from "./record.ts";
+import {
+  endsAt,
+  holdText,
+  lastsMs,
+  requireNoHold,
+  whyOnHold,
+  type LockRecord,
+  type LockStore,
+  type UntaggedFault,
+} from "./record.ts";
 
 /** How often its holder renews it, in milliseconds. */
 const usualRenewalMs = 10_000;
@@ -231,4 +250,149 @@ function keep(
         lastsMs: leftLastsMs,
       })),
   };
+}
+
+/**
+ * Asks the holder to end its run and undo.
+ *
+ * @param by who asks
+ * @returns what was held, or undefined when nobody holds it
+ */
+export async function askToStop(store: LockStore, by: string, clock: Clock): Promise<LockRecord | undefined> {
+  return store.change((held) =>
+    held ? { ...held, stop: held.stop ?? { by, at: new Date(clock.wall()).toISOString() } } : held,
+  );
+}
+
+/**
+ * Takes a lock away from whoever holds it.
+ *
+ * @param run the expected holder: a lock that has since passed to another run is left alone
+ * @throws ExpectedError when it is not held by that run, or its process is alive on this machine
+ */
+export async function breakLock(store: LockStore, run: string, clock: Clock): Promise<void> {
+  await store.change((held) => {
+    if (!held) throw new ExpectedError(`nobody holds ${store.where}`);
+    if (held.run !== run) throw new ExpectedError(`${store.where} is held by run ${held.run}, not by ${run}`);
+    if (isAlive(held, clock)) throw new Refused([`${describe(held)}; end it with: firedrill stop`]);
+    return held.displaced;
+  });
+}
+
+/** Releases the lock that a run died holding. Does nothing if another run holds it, or this one is still alive. */
+export async function freeDeadLock(store: LockStore, run: string, clock: Clock): Promise<void> {
+  await store.change((held) => (held?.run === run && !isAlive(held, clock) ? held.displaced : held));
+}
+
+/** The state of the lock for a run that wanted to take it now. */
+interface LockStanding {
+  /**
+   * Why nothing may be broken yet, each with a remedy: dead runs may have left something behind, wherever their
+   * journals are.
+   */
+  readonly left: readonly string[];
+  /** Why it can't be taken right now: somebody holds it. */
+  readonly busy?: string;
+  /** Why nothing may start: the environment is on hold. */
+  readonly onHold?: string;
+}
+
+/**
+ * Accesses the lock the way taking it would, but leaves it unchanged.
+ *
+ * @throws ExpectedError when nobody could take it
+ */
+export async function lockStanding(store: LockStore, clock: Clock): Promise<LockStanding> {
+  const held = await store.change((now) => now);
+  const onHold = await whyOnHold(store);
+  const free = { left: [], ...(onHold !== undefined && { onHold }) };
+  if (!held) return free;
+  return isOver(held, clock)
+    ? { ...free, left: await leftBy(held, store) }
+    : { ...free, busy: whyNot(held, store, clock) };
+}
+
+/** The same, for an expired lock. */
+export async function leftBy(held: LockRecord, store: Pick<LockStore, "where">): Promise<string[]> {
+  const others = held.displaced ? await leftBy(held.displaced, store) : [];
+  if (held.leavesNothing) return others;
+  const run = await journalOf(held);
+  if (run === undefined) return [whatItLeft(held, store), ...others];
+  return run instanceof NotBegun || run.open.length === 0 ? others : [howToRecover(run), ...others];
+}
+
+/** @returns undefined when it can't be read from here */
+async function journalOf({ run, host, folder }: LockRecord): Promise<LeftRun | NotBegun | undefined> {
+  const text = host === hostname() ? await readOwn(join(folder, journalFileName)) : undefined;
+  if (text === undefined) return undefined;
+  try {
+    const found = leftRunIn(text, folder);
+    return found.started.run === run ? found : undefined;
+  } catch (error) {
+    if (error instanceof NotBegun) return error;
+    if (error instanceof ExpectedError) return undefined;
+    throw error;
+  }
+}
+
+function whatItLeft({ run, host, folder, environment }: LockRecord, { where }: Pick<LockStore, "where">): string {
+  return (
+    `run ${run} died on ${host} holding the lock of environment ${environment} (${where}), and there is no way to tell from here what it left behind without its journal in ${folder}; ` +
+    `undo it there: firedrill recover ${quoted(folder)}; if the journal is gone, use the tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill locks --env <file> --break ${quoted(run)}`
+  );
+}
+
+/** After this long without a renewal, a process with that pid is assumed to be a different one. */
+const believedMs = 60 * 60_000;
+
+/**
+ * Whether a lock may be taken over.
+ *
+ * @param fixes the run to be recovered, if that is the purpose
+ */
+function mayTake(held: LockRecord, fixes: string | undefined, clock: Clock): boolean {
+  if (isAlive(held, clock)) return false;
+  const here = held.host === hostname();
+  return isOver(held, clock) || (fixes !== undefined && (here || held.run === fixes));
+}
+
+/** Whether it expired without being released. */
+export function isOver(held: LockRecord, clock: Clock): boolean {
+  return clock.wall() > endsAt(held) && !isAlive(held, clock);
+}
+
+/** Whether it is known to be alive: a process of this machine. */
+export function isAlive({ host, pid, startTime, renewed, left }: LockRecord, clock: Clock): boolean {
+  if (left || host !== hostname() || clock.wall() - Date.parse(renewed) > believedMs) return false;
+  try {
+    process.kill(pid, 0);
+    return startTime === undefined || !seesProcesses() || startTimeOf(pid) === startTime;
+  } catch (error) {
+    // EPERM: it exists, and belongs to another user.
+    return (error as NodeJS.ErrnoException).code === "EPERM";
+  }
+}
+
+/** Why it may not be taken over, and what to do. */
+export function whyNot(held: LockRecord, store: LockStore, clock: Clock): string {
+  const whose = `what run ${held.run} broke in environment ${held.environment}`;
+  if (held.left)
+    return `${whose} has not been undone (${store.where}); undo it: firedrill recover ${quoted(held.folder)}`;
+  if (held.undoing && !isOver(held, clock))
+    return `${whose} is being undone by process ${held.pid} on ${held.host} (${store.where}); check progress: firedrill status`;
+  if (held.host !== hostname() || isAlive(held, clock)) {
+    return `${describe(held)}; one drill at a time (${store.where}); end it with: firedrill stop`;
+  }
+  const died = `run ${held.run} died holding the lock of environment ${held.environment} (${store.where}), which expires at ${new Date(endsAt(held)).toISOString()}`;
+  // The journal is created before anything is broken, but it may have been deleted since.
+  if (!existsSync(held.folder)) {
+    if (held.leavesNothing) return `${died}; it had not started, so it broke nothing`;
+    return `${died}; ${held.folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill locks --break ${quoted(held.run)}`;
+  }
+  return `${died}; undo what it may have left: firedrill recover ${quoted(held.folder)}`;
+}
+
+/** Who holds it, in words. */
+export function describe({ run, pid, host, since, environment }: LockRecord): string {
+  return `run ${run} (process ${pid} on ${host}, since ${since}) is in progress in environment ${environment}`;
 }

@@ -1,6 +1,5 @@
-import type { Entry } from "../../journal/index.ts";
+import { JournalFailed, type Entry, type EntryBodies, type Journal } from "../../journal/index.ts";
 import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
-import type { UndoRecords } from "./record.ts";
 
 const deadlineMs = 10_000;
 const environmentKey = "environment.json";
@@ -127,5 +126,75 @@ export function sharedSecret(
         if (!isGone(error)) throw error;
       }
     },
+  };
+}
+
+/** Whether an entry is needed for undoing. An intent without an undo record is not. */
+export function isNeededToUndo(entry: Entry): boolean {
+  const { type } = entry;
+  // Whoever takes over the notifications needs to know what was already sent.
+  if (type === "notification") return entry.about === "broken";
+  return (
+    ["run.started", "fault.amended", "fault.undone", "probe.leaves", "probe.cleaned"].includes(type) ||
+    (type === "fault.intent" && entry.undo !== null)
+  );
+}
+
+/** A copy of a journal's undo entries, kept where a watchdog on another machine can read it. */
+export interface UndoRecords {
+  /** For people: `Secret ops/firedrill-…`. */
+  readonly where: string;
+  /** Adds an entry; resolves when it is stored. */
+  add(entry: Entry): Promise<void>;
+}
+
+/** The entries as a journal's text, `run.started` first. */
+export function journalText(entries: readonly Entry[]): string {
+  return entries.map((entry) => `${JSON.stringify(entry)}\n`).join("");
+}
+
+const nothing = (): void => {};
+
+/**
+ * A journal whose undo records are also stored elsewhere: `commit` resolves only once they are both on disk and in the
+ * copy. A fault whose record can't be copied must not be injected, so that fails the commit.
+ *
+ * @param journal the journal itself
+ * @param copy where the second copy goes
+ * @returns the journal to write to, and the callback for each entry (the journal's `onEntry`)
+ */
+export function copyTo(copy: UndoRecords): { onEntry(entry: Entry): void; committing(journal: Journal): Journal } {
+  let storing: Promise<void> = Promise.resolve();
+  let failure: unknown;
+  return {
+    onEntry(entry) {
+      // Knowing that an injection finished only saves the watchdog a wait, so it is fine if this entry is lost.
+      if (entry.type === "fault.injected") copy.add(entry).catch(nothing);
+      if (!isNeededToUndo(entry)) return;
+      storing = storing.then(async () => {
+        try {
+          await copy.add(entry);
+        } catch (error) {
+          failure ??= error;
+        }
+      });
+    },
+    committing: (journal) => ({
+      ...journal,
+      // Getters, so that they follow the journal's current values.
+      get failed() {
+        return journal.failed;
+      },
+      get unwritten() {
+        return journal.unwritten;
+      },
+      async commit() {
+        await Promise.all([journal.commit(), storing]);
+        if (failure !== undefined) throw new JournalFailed(copy.where, failure);
+      },
+      async close() {
+        await Promise.all([journal.close(), storing]);
+      },
+    }),
   };
 }

@@ -2,7 +2,7 @@
 // second. `node scheduler-process.ts <state folder> <folder of runs> <when the clock began, real>`
 import { realClock, type Clock } from "../../../runner/core/clock.ts";
 import { Refused } from "../../../runner/core/errors.ts";
-import { platformKey } from "../../../runner/environment/platform-key.ts";
+import { platformKey } from "../../../runner/environment/environment.ts";
 import { openStateFile } from "../../../runner/campaigns/schedule/state-file.ts";
 import { drillsOf } from "../../../runner/campaigns/schedule/slots.ts";
 import { runSchedule } from "../../../runner/campaigns/schedule/scheduler.ts";

@@ -22,7 +22,7 @@ import { services } from "../../../lab/specimen/services/index.ts";
 import type { LabStatus } from "../../../lab/world/status.ts";
 import { parseEnvironment } from "../../../runner/environment/environment-file.ts";
 import { createMask } from "../../../runner/core/mask.ts";
-import { trafficRefusals } from "../../../runner/planning/traffic/traffic-policy.ts";
+import { trafficRefusals } from "../../../runner/planning/traffic.ts";
 import { createFakeClient, type FakeClient } from "../kubernetes/fake-client.ts";
 
 const withEvents = specimenWith(true);

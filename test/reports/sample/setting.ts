@@ -1,4 +1,4 @@
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { JudgedSlo } from "../../../runner/judging/judged-run.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 

@@ -4,7 +4,7 @@ import openmetrics from "../../../reports/openmetrics.ts";
 import text from "../../../reports/text.ts";
 import { measureOf, samplesOf } from "../../../runner/campaigns/gate/baseline.ts";
 import { summaryOf } from "../../../runner/campaigns/past/summary.ts";
-import { drillFingerprint } from "../../../runner/planning/fingerprint.ts";
+import { drillFingerprint } from "../../../runner/planning/approval.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, JournalBuilder } from "../journal-builder.ts";
 

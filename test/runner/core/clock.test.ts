@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { uptime } from "node:os";
-import { realClock } from "../../../runner/core/clock.ts";
-import { countSleep } from "../../../runner/core/machine-sleep.ts";
+import { countSleep, realClock } from "../../../runner/core/clock.ts";
 
 /** A machine whose sources of time a test moves. */
 function machine() {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { matchesPattern } from "../../../runner/core/names-and-tags.ts";
+import { matchesPattern } from "../../../runner/core/inventory.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 
 describe("a pattern with stars", () => {

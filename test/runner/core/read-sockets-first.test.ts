@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { scheduleOnceRead } from "../../../runner/core/read-sockets-first.ts";
+import { scheduleOnceRead } from "../../../runner/core/clock.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 describe("a deadline", () => {

@@ -5,7 +5,7 @@ import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseEnvironment, readEnvironment } from "../../../runner/environment/environment-file.ts";
 import { isCluster } from "../../../runner/platform/etcd/data.ts";
-import { maskSecrets } from "../../../runner/environment/mask-environment.ts";
+import { maskSecrets } from "../../../runner/environment/environment-values.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 
 const good = `name: staging

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { maxFaultDurationMs } from "../../../runner/environment/max-fault-duration.ts";
+import { maxFaultDurationMs } from "../../../runner/environment/environment.ts";
 import { runDrill, Service } from "../engine.ts";
 
 describe("a fault that can be undone", () => {

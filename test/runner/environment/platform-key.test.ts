@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { differenceOf, platformKey } from "../../../runner/environment/platform-key.ts";
+import { differenceOf, platformKey } from "../../../runner/environment/environment.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 
 const kubernetes = { kubeconfig: "/k", context: "c" };

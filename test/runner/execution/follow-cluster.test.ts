@@ -3,7 +3,7 @@ import { journalWords } from "../../../reports/words/endings.ts";
 import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import { followCluster } from "../../../runner/execution/follow-cluster.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { rawPod, refused } from "../fake-kubernetes-api.ts";
 import { podTarget, rawNode, rawSlice, sampleClusterApi } from "../probes/sample-cluster.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { journalWords } from "../../../reports/words/endings.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { ExpectedError } from "../../../runner/core/errors.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { watchPlatform } from "../../../runner/execution/platform-watch.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { simulatedClock } from "../simulated-clock.ts";

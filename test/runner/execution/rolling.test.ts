@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { journalWords } from "../../../reports/words/endings.ts";
 import { createMask } from "../../../runner/core/mask.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { run } from "../../../runner/execution/run.ts";
 import { openJournal } from "../../../runner/journal/journal-file.ts";
 import { parseJournal } from "../../../runner/journal/read-journal.ts";

@@ -6,8 +6,13 @@ import type { InstancesCall } from "../../../runner/platform/aws/ec2-machines.ts
 import type { NetworkAcl, NetworkInterface, SecurityGroup } from "../../../runner/platform/aws/ec2-network.ts";
 import type { Ec2Client, Ec2Instance } from "../../../runner/platform/aws/ec2.ts";
 import type { Clock } from "../../../runner/core/clock.ts";
-import type { Group, Instance, Volume } from "../../../runner/core/inventory.ts";
-import { matchesPattern, matchesPatterns } from "../../../runner/core/names-and-tags.ts";
+import {
+  matchesPattern,
+  matchesPatterns,
+  type Group,
+  type Instance,
+  type Volume,
+} from "../../../runner/core/inventory.ts";
 import type {
   LoadBalancer,
   LoadBalancingClient,

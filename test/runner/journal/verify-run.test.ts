@@ -10,7 +10,7 @@ import { openJournal } from "../../../runner/journal/journal-file.ts";
 import { parseJournal } from "../../../runner/journal/read-journal.ts";
 import { signEnd, signJournal } from "../../../runner/journal/receipts.ts";
 import { verifyRun } from "../../../runner/journal/verify-run.ts";
-import { journalText } from "../../../runner/recovery/watchdog/record.ts";
+import { journalText } from "../../../runner/recovery/watchdog/secret.ts";
 import { JournalBuilder } from "../journal-builder.ts";
 
 describe("a run that is verified", () => {

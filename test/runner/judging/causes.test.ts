@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Milestone } from "../../../runner/journal/entries.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";

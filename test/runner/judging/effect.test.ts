@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Sighting } from "../../../runner/kinds/fault.ts";
 import type { EntryBodies } from "../../../runner/journal/entries.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service, type Ran } from "../engine.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import type { Entry, Outcome } from "../../../runner/journal/entries.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, instance, JournalBuilder } from "../journal-builder.ts";
 

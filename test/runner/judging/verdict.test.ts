@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Counterpart } from "../../../runner/core/counterpart.ts";
+import type { Counterpart } from "../../../runner/core/shapes.ts";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { recoveryTime, unseenWay } from "../../../reports/words/recoveries.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Outage, Recovery } from "../../../runner/judging/judged-run.ts";
 import type { FaultHistory } from "../../../runner/judging/run-history.ts";

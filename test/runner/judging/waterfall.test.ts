@@ -3,7 +3,7 @@ import { recoveryTime } from "../../../reports/words/recoveries.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { samplePlatform } from "../sample-platform.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { Recovery } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, instance, JournalBuilder } from "../journal-builder.ts";

@@ -8,7 +8,7 @@ import { withNotifications } from "../../../runner/judging/history.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { noticeWords } from "../../../reports/words/live.ts";
 import { createNotifier } from "../../../runner/notifying/notifier.ts";
-import { notifySchema } from "../../../runner/environment/notify-settings.ts";
+import { notifySchema } from "../../../runner/environment/connection-settings.ts";
 import { judge } from "../../judged.ts";
 import { JournalBuilder, answers } from "../journal-builder.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClusterCertificates } from "../../../lab/kubernetes/certificates.ts";
-import { endOfCredentials } from "../../../runner/planning/credentials-expiry.ts";
+import { endOfCredentials } from "../../../runner/planning/doctor.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { realClock } from "../../../runner/core/clock.ts";
 import { connect } from "../../../runner/platform/clients.ts";

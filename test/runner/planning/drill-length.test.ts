@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { longestDrillMs, longestFaultMs } from "../../../runner/planning/drill-length.ts";
+import { longestDrillMs, longestFaultMs } from "../../../runner/planning/calendar.ts";
 import type { PlannedFault } from "../../../runner/core/plan.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { samplePlatform } from "../sample-platform.ts";

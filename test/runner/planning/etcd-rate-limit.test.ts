@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { etcdDemandsOf, etcdRateRefusal } from "../../../runner/planning/etcd-rate-limit.ts";
+import { etcdDemandsOf, etcdRateRefusal } from "../../../runner/planning/traffic.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { ProbeSpec } from "../../../scenarios/schema.ts";

@@ -10,7 +10,7 @@ import {
   isSameFault,
   seedOf,
   type Fingerprinted,
-} from "../../../runner/planning/fingerprint.ts";
+} from "../../../runner/planning/approval.ts";
 import type { Plan, PlannedFault } from "../../../runner/core/plan.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";

@@ -139,7 +139,8 @@ const layouts: Readonly<Record<string, Layout>> = {
     reasons: {
       "etcd-clock-skew": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
       "etcd-disk-full": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
-      "etcd-one-way-partition": "m1 is the same computer as m2, m3, so traffic between them never reaches a network",
+      "etcd-one-way-partition":
+        "fault deaf: m1 is the same computer as m2, m3, so traffic between them never reaches a network",
     },
   },
 };

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import type { Cluster } from "../../../runner/core/cluster.ts";
-import type { Expectation } from "../../../runner/core/expectation.ts";
-import type { Inventory } from "../../../runner/core/inventory.ts";
+import type { Cluster, Inventory } from "../../../runner/core/inventory.ts";
+import type { Expectation } from "../../../runner/core/shapes.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { foresee } from "../../../runner/planning/foresee.ts";

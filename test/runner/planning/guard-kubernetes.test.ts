@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { Cluster } from "../../../runner/core/cluster.ts";
+import type { Cluster } from "../../../runner/core/inventory.ts";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
-import { allowedNamespaces } from "../../../runner/planning/namespaces.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import { allowedNamespaces } from "../../../runner/planning/target-policy.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { nodeTarget, podTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { limitsSchema, type Limits } from "../../../scenarios/schema.ts";

@@ -3,7 +3,7 @@ import { ownPlace } from "../../../cli/platform/own-place.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
 import type { Inventory } from "../../../runner/core/inventory.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
 import { nodeTarget, podTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";

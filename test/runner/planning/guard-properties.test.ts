@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
 import type { Inventory } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { nodeTarget, podTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { FakeAws } from "../faults/fake-aws.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/index.ts";
-import { changesByProbes } from "../../../runner/planning/only-looks.ts";
+import { changesByProbes } from "../../../runner/planning/guard.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
 describe("probes that do more than read", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { limitsInForce } from "../../../runner/planning/passed-limits.ts";
+import { limitsInForce } from "../../../runner/planning/limits.ts";
 import { limitsSchema, type Limits } from "../../../scenarios/schema.ts";
 
 describe("the limits that hold for a drill", () => {

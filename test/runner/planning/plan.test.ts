@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { loadKinds, type Kinds } from "../../../runner/kinds/kinds.ts";
 import { makePlan, quorumSum, withZones } from "../../../runner/planning/plan.ts";
-import type { Cluster, Pod, Workload } from "../../../runner/core/cluster.ts";
+import type { Cluster, Pod, Workload } from "../../../runner/core/inventory.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { pickFrom } from "../../../runner/kinds/select.ts";

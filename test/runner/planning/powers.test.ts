@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
-import { rightsOf } from "../../../runner/planning/permissions.ts";
-import { powersOf } from "../../../runner/planning/powers.ts";
+import { powersOf, rightsOf } from "../../../runner/planning/permissions.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 

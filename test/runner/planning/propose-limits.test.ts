@@ -7,7 +7,7 @@ import { parseEnvironment } from "../../../runner/environment/environment-file.t
 import type { Environment } from "../../../runner/environment/environment.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
-import { missingBounds, openLimits } from "../../../runner/planning/open-limits.ts";
+import { missingBounds, openLimits } from "../../../runner/planning/limits.ts";
 import { boundsFor } from "../../../runner/planning/propose-limits.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { namedArns } from "../../../runner/planning/iam/arns.ts";
-import type { Examples } from "../../../runner/planning/iam/examples.ts";
-import { simulate } from "../../../runner/planning/iam/simulation.ts";
+import { namedArns } from "../../../runner/planning/iam/actions.ts";
+import { simulate, type Examples } from "../../../runner/planning/iam/checks.ts";
 import type { SimulatedCalls, SimulatedRight } from "../../../runner/platform/aws/iam.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../sample-platform.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Target } from "../../../runner/core/plan.ts";
-import { largestDraw } from "../../../runner/planning/largest-draw.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
+import { largestDraw } from "../../../runner/planning/blast-radius.ts";
 
 const ids = ["a", "b", "c", "d", "e"];
 const targets = ids.map((id): Target => ({

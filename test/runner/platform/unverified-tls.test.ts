@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { realClock } from "../../../runner/core/clock.ts";
 import { Refused } from "../../../runner/core/errors.ts";
 import { createMask } from "../../../runner/core/mask.ts";
-import { requireVerifiedTls } from "../../../runner/planning/verified-tls.ts";
+import { requireVerifiedTls } from "../../../runner/planning/prepare.ts";
 import { connect } from "../../../runner/platform/clients.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import type { Group, GroupMember, Instance } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
 import type { PlatformView, PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { Select } from "../../../scenarios/select.ts";

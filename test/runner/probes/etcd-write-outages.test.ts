@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ascending, quantile } from "../../../runner/core/latency.ts";
+import { ascending, quantile } from "../../../runner/core/answer.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { startStream } from "../../../runner/execution/ask-repeatedly.ts";
 import { letterOf } from "../../../runner/journal/entries.ts";

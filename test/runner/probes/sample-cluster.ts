@@ -5,7 +5,7 @@ import { PodAsker } from "../../../runner/execution/ask-pods.ts";
 import { followHeartbeats } from "../../../runner/execution/heartbeats.ts";
 import { leasesOfNodes } from "../../../runner/kinds/rbac.ts";
 import type { AskablePod } from "../../../runner/platform/kubernetes/pod-probing.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { OpenProbe, Probe, Turn } from "../../../runner/kinds/probe.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import type { Select } from "../../../scenarios/select.ts";

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import type { Pod } from "../../../runner/core/cluster.ts";
-import type { Instance } from "../../../runner/core/inventory.ts";
+import type { Instance, Pod } from "../../../runner/core/inventory.ts";
 import { MachineUnreachable } from "../../../runner/platform/machines/shell.ts";
 import { clientOf } from "../../../runner/platform/machines/client.ts";
 import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";

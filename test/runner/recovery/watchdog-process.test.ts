@@ -4,8 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { startWatchdog } from "../../../runner/recovery/watchdog/process.ts";
-import { untilDone } from "../../../runner/recovery/watchdog/until-done.ts";
+import { startWatchdog, untilDone } from "../../../runner/recovery/watchdog/process.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 describe("a watchdog beside the run", function () {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { KubernetesRequest } from "../../../runner/platform/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { startWatchdogJob } from "../../../runner/recovery/watchdog/start-job.ts";
+import { startWatchdogJob } from "../../../runner/recovery/watchdog/job.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";

@@ -9,7 +9,7 @@ import {
   type PlannedDrill,
 } from "../../../../runner/campaigns/gameday/draw.ts";
 import { afterDrill } from "../../../../runner/campaigns/gameday/progress.ts";
-import { mostSevere } from "../../../../runner/core/exit-code-severity.ts";
+import { mostSevere } from "../../../../runner/core/errors.ts";
 import { seeded } from "../../../../runner/core/rng.ts";
 import { loadGameday } from "../../../../scenarios/gameday.ts";
 

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { exitCodes } from "../../../../runner/core/errors.ts";
+import { exitCodes, mostSevere } from "../../../../runner/core/errors.ts";
 import { mayBegin, roundsOf } from "../../../../runner/campaigns/gate/drive.ts";
 import { calledForBy, checkPaths, parseShard, shardOf, taggedWith } from "../../../../runner/campaigns/gate/select.ts";
-import { mostSevere } from "../../../../runner/core/exit-code-severity.ts";
 import { gateDrill } from "./sample-gate.ts";
 
 describe("the exit code of a gate", () => {

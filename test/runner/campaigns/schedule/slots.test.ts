@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { cronProblem, plainCron } from "../../../../scenarios/cron.ts";
 import { slotsAfter, type Recurring, type Slot } from "../../../../runner/campaigns/schedule/slots.ts";
-import { momentOf, wallTimeAt } from "../../../../runner/core/wall-time.ts";
+import { momentOf, wallTimeAt } from "../../../../runner/core/clock.ts";
 
 const recurring = (cron: string, timeZone: string, rest: Partial<Recurring> = {}): Recurring => ({
   name: "drill",

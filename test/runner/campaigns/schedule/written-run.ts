@@ -2,7 +2,8 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Environment } from "../../../../runner/environment/environment.ts";
 import type { Entry } from "../../../../runner/journal/entries.ts";
-import type { Target, UndoRecord } from "../../../../runner/core/plan.ts";
+import type { UndoRecord } from "../../../../runner/core/plan.ts";
+import type { Target } from "../../../../runner/core/shapes.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
 
 export interface WrittenRun {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ascending, quantile } from "../../../../runner/core/latency.ts";
+import { ascending, quantile } from "../../../../runner/core/answer.ts";
 import { Latencies, latencyEncoder } from "../../../../runner/judging/traffic/latencies.ts";
 
 describe("latencies", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ascending } from "../../../../runner/core/latency.ts";
+import { ascending } from "../../../../runner/core/answer.ts";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
 import { latenciesIn } from "../../../../runner/judging/traffic/latencies.ts";

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import type { Expectation } from "../../../../runner/core/expectation.ts";
-import type { Target } from "../../../../runner/core/plan.ts";
+import type { Expectation, Target } from "../../../../runner/core/shapes.ts";
 import type { Entry } from "../../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../../runner/judging/judged-run.ts";
 import { judge } from "../../../judged.ts";

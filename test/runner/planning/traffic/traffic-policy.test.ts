@@ -3,9 +3,8 @@ import { environmentSchema } from "../../../../runner/environment/environment.ts
 import { refusalsFor } from "../../../../runner/planning/guard.ts";
 import { loadKinds } from "../../../../runner/kinds/kinds.ts";
 import type { TrafficDemand } from "../../../../runner/kinds/probe.ts";
-import { demandsOf } from "../../../../runner/planning/traffic/demands.ts";
-import { trafficRefusals } from "../../../../runner/planning/traffic/traffic-policy.ts";
-import { vantageWarnings } from "../../../../runner/planning/traffic/vantage.ts";
+import { demandsOf, trafficRefusals } from "../../../../runner/planning/traffic.ts";
+import { vantageWarnings } from "../../../../runner/planning/foresee.ts";
 import { loadScenario } from "../../../../scenarios/load.ts";
 import { sampleEnvironment, samplePlatform } from "../../sample-platform.ts";
 import { sampleScenario } from "../../sample-scenario.ts";

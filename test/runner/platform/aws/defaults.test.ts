@@ -3,7 +3,7 @@ import { partition } from "@aws-sdk/core/client";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
-import { viaEc2 } from "../../../../runner/planning/iam/arns.ts";
+import { viaEc2 } from "../../../../runner/planning/iam/actions.ts";
 import { connect } from "../../../../runner/platform/clients.ts";
 import { hostOf } from "../../../../runner/platform/aws/described-service.ts";
 import { iamConfig } from "../../../../runner/platform/aws/iam-protocol.ts";

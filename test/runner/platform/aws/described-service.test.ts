@@ -7,7 +7,7 @@ import { environmentSchema } from "../../../../runner/environment/environment.ts
 import type { Change } from "../../../../runner/platform/changes.ts";
 import { connect } from "../../../../runner/platform/clients.ts";
 import type { SsmClient } from "../../../../runner/platform/aws/ssm.ts";
-import { activeShifts } from "../../../../runner/recovery/zonal-shifts.ts";
+import { activeShifts } from "../../../../runner/recovery/untaggable.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 
 interface Said {

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { connect } from "../../../../runner/platform/clients.ts";
 import { goesDirectly, httpsProxy } from "../../../../runner/platform/proxy.ts";
 import { realClock } from "../../../../runner/core/clock.ts";
-import { endOfSession } from "../../../../runner/planning/credentials-expiry.ts";
+import { endOfSession } from "../../../../runner/planning/doctor.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { writeCertificates } from "../../../e2e/certificates.ts";

@@ -7,9 +7,14 @@ import { join } from "node:path";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { openJournal } from "../../../../runner/journal/journal-file.ts";
-import { askToStop, breakLock, freeDeadLock } from "../../../../runner/recovery/lock/from-outside.ts";
-import { lockStanding } from "../../../../runner/recovery/lock/left-behind.ts";
-import { takeLock, type Lock } from "../../../../runner/recovery/lock/lock.ts";
+import {
+  askToStop,
+  breakLock,
+  freeDeadLock,
+  lockStanding,
+  takeLock,
+  type Lock,
+} from "../../../../runner/recovery/lock/lock.ts";
 import { brokenBy, untaggedBy, type LockRecord, type LockStore } from "../../../../runner/recovery/lock/record.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { sampleScenario } from "../../sample-scenario.ts";

@@ -12,9 +12,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
-import { fileStore } from "../../../../runner/recovery/lock/file-store.ts";
+import { fileStore, lockName, locksOfMachine, machineStore } from "../../../../runner/recovery/lock/file-store.ts";
 import { takeLock, type Lock } from "../../../../runner/recovery/lock/lock.ts";
-import { locksOfMachine, lockName, machineStore } from "../../../../runner/recovery/lock/machine-store.ts";
 import type { LockStore } from "../../../../runner/recovery/lock/record.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { handOver, notBelieved } from "./another-user.ts";

@@ -1,0 +1,35 @@
+import { fileJsonSchema, type JsonSchema } from "../../scenarios/json-schema.ts";
+import { environmentSchema, takesReference } from "../../runner/environment/index.ts";
+
+/** The name of the definition for a reference in place of a secret. */
+const reference = "reference";
+
+/**
+ * The JSON Schema (draft 2020-12) of environment files, for validation and completion in editors. It is as strict as
+ * the loader about keys and values; only the loader checks how keys relate to each other.
+ */
+export function environmentJsonSchema(): JsonSchema {
+  const { $defs, ...schema } = fileJsonSchema(environmentSchema, "A firedrill environment");
+  const definition: JsonSchema = {
+    type: "string",
+    pattern: "^\\$\\{(?:env|file):[^{}]+\\}$",
+    description: "A value from outside the file: `${env:NAME}` from a variable, `${file:path}` from a file",
+  };
+  return { ...acceptReferences(schema, ""), $defs: { ...$defs, [reference]: definition } };
+}
+
+/** @param place its path, with `*` for names chosen in the file */
+function acceptReferences(schema: JsonSchema, place: string): JsonSchema {
+  const { properties, additionalProperties: values, description, ...rest } = schema;
+  if (takesReference(place))
+    return { ...(description === undefined ? {} : { description }), anyOf: [rest, { $ref: `#/$defs/${reference}` }] };
+  const below = (child: unknown, key: string): JsonSchema =>
+    acceptReferences(child as JsonSchema, place === "" ? key : `${place}.${key}`);
+  return {
+    ...schema,
+    ...(properties && {
+      properties: Object.fromEntries(Object.entries(properties).map(([key, child]) => [key, below(child, key)])),
+    }),
+    ...(typeof values === "object" && { additionalProperties: below(values, "*") }),
+  };
+}

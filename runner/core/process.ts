@@ -1,0 +1,43 @@
+import { readFileSync, readlinkSync } from "node:fs";
+import { setFlagsFromString } from "node:v8";
+import { ExpectedError, messageOf } from "./errors.ts";
+
+/**
+ * When a local process started, which distinguishes it from a later one with the same PID.
+ *
+ * @returns field 22 of `/proc/<pid>/stat`, in clock ticks since boot; undefined when there is no such process, or no
+ *   /proc
+ * @throws ExpectedError when it can't be inspected
+ */
+export function startTimeOf(pid: number): number | undefined {
+  let stat: string;
+  try {
+    stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  } catch (error) {
+    if (["ENOENT", "ESRCH"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
+    throw new ExpectedError(`process ${pid} can't be inspected: ${messageOf(error)}`);
+  }
+  // The second field is the program's name in parentheses, which may contain spaces, so count from its end.
+  return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]);
+}
+
+/** Whether `/proc` shows this process's own PID namespace. In a lab it shows the lab's. */
+export function seesProcesses(): boolean {
+  try {
+    return readlinkSync("/proc/self") === String(process.pid);
+  } catch {
+    // There is no /proc, or this process isn't in it.
+    return false;
+  }
+}
+
+/**
+ * Keeps V8's heap small from now on: the young generation stays at its initial size (1 MB), and the rest at most 20%
+ * larger than what is in use. A process that allocates a lot and keeps little would grow the young generation to 100
+ * MB, and each collection would stall firedrill, for 100 ms if the OS has reclaimed those pages.
+ * `--max-semi-space-size` would also limit it, but is only read at start-up. Figures are in docs/decisions.md.
+ */
+export function keepHeapSmall(): void {
+  setFlagsFromString("--semi-space-growth-factor=1");
+  setFlagsFromString("--heap-growing-percent=20");
+}

@@ -1,0 +1,219 @@
+import { z } from "zod";
+import type { ProbeSpec, Scenario, Slo } from "../../scenarios/schema.ts";
+import { selectSchema } from "../../scenarios/select.ts";
+import { identifier, rate } from "../../scenarios/values.ts";
+
+const pattern = z.string().min(1);
+const notEmpty = <T extends object>(value: T): boolean => Object.keys(value).length > 0;
+const wanted = z.record(z.string(), pattern).refine(notEmpty, { error: "give at least one, or leave it out" });
+const denied = z
+  .record(
+    z.string(),
+    z.union([pattern, z.array(pattern).min(1)], { error: "give a string or a list of strings, * allowed" }),
+  )
+  .refine(notEmpty, { error: "give at least one, or leave it out" });
+const patterns = z.array(pattern).min(1);
+
+/** The keys of an environment file that say what may be hit. */
+export const targetPolicyShape = {
+  optIn: z
+    .strictObject({
+      tags: wanted.optional().describe("Tags that everything on AWS must have to be hit"),
+      labels: wanted.optional().describe("Labels that everything in Kubernetes must have to be hit"),
+    })
+    .refine(notEmpty, { error: "give tags, labels or both" })
+    .optional()
+    .describe("Tags and labels that a target must have, all of them, to be hit; `*` matches any text"),
+  deny: z
+    .strictObject({
+      namespaces: patterns.optional().describe("Protects the pods and workloads in them"),
+      tags: denied.optional().describe("Protects instances and groups"),
+      labels: denied.optional().describe("Protects pods, workloads and nodes"),
+      names: patterns
+        .optional()
+        .describe(
+          "Protects instances, groups, nodes, workloads and pods; pods also by workload, such as `deployment/web`",
+        ),
+    })
+    .refine(notEmpty, { error: "give at least one of namespaces, tags, labels, names" })
+    .optional()
+    .describe("What is never hit: anything that matches at least one entry; `*` matches any text"),
+};
+
+const hourMs = 3_600_000;
+const usualHours = 24;
+const mostDrillDays = 366;
+
+/** What an environment file says about a second person's approval. */
+export const approvalSchema = z.union(
+  [
+    z.boolean(),
+    z
+      .strictObject({
+        signers: z
+          .string()
+          .min(1)
+          .optional()
+          .describe(
+            "Who may approve: an allowed signers file, in the format of git and `ssh-keygen`. If set, approvals must be signed",
+          ),
+        signatures: z
+          .number()
+          .int()
+          .min(1)
+          .max(2)
+          .optional()
+          .describe(
+            "How many different people in `signers` must sign. With 2, whoever runs the drill may be one of them. Default: 2 in a protected environment, otherwise 1",
+          ),
+        validHours: z.number().positive().max(168).default(usualHours).describe("How long a plan's approval is valid"),
+        drillDays: z
+          .number()
+          .positive()
+          .max(mostDrillDays)
+          .optional()
+          .describe(
+            "Also accept approvals of a whole drill, whatever it selects, for this many days. Gates and schedules need them; by default only plans can be approved",
+          ),
+        folder: z.string().min(1).optional().describe("Where approvals are stored; by default next to the runs"),
+      })
+      .refine(({ signers, signatures }) => signatures === undefined || signers !== undefined, {
+        path: ["signatures"],
+        error: "needs requireApproval.signers, the file that lists who may sign",
+      }),
+  ],
+  { error: "give true, or a map with signers, signatures, validHours, drillDays and folder, all of them optional" },
+);
+
+export interface ApprovalRule {
+  /** The file of allowed signers; undefined: no signature is required. */
+  readonly signers: string | undefined;
+  /**
+   * Whether two different signers are needed. Who starts a run is only a claim, so one signature doesn't prove that two
+   * people were involved.
+   */
+  readonly needsTwo: boolean;
+  /** How long a plan's approval is valid. */
+  readonly validMs: number;
+  /** How long a drill's approval is valid, whatever it selects; undefined: such approvals aren't accepted. */
+  readonly drillValidMs: number | undefined;
+  /** Where approvals are kept; undefined: beside the runs. */
+  readonly folder: string | undefined;
+}
+
+/** The requirements for an approval in this environment; undefined if none is needed. */
+export function approvalRule({
+  requireApproval = false,
+  protected: isProtected,
+}: {
+  readonly requireApproval?: z.output<typeof approvalSchema> | undefined;
+  readonly protected?: boolean | undefined;
+}): ApprovalRule | undefined {
+  if (requireApproval === false) return undefined;
+  const {
+    signers,
+    signatures = isProtected ? 2 : 1,
+    validHours,
+    drillDays,
+    folder,
+  } = requireApproval === true ? { validHours: usualHours } : requireApproval;
+  return {
+    signers,
+    needsTwo: signers !== undefined && signatures === 2,
+    folder,
+    validMs: validHours * hourMs,
+    drillValidMs: drillDays === undefined ? undefined : drillDays * 24 * hourMs,
+  };
+}
+
+/** Which requests an environment allows: without it, none is sent. */
+export const trafficSchema = z.strictObject({
+  hosts: z
+    .array(z.string().min(1))
+    .min(1)
+    .describe(
+      "Where requests may go: `payments`, `*.example.com`, or limited to one port: `10.200.1.20:4140`. For a request through a `proxy`, list both. Nodes of `via: node-local` need not be listed",
+    ),
+  maxRate: rate.describe("The limit for all probes and loads of a drill together, such as `500/s`"),
+  maxRequests: z.int().min(1).describe("The limit for the whole drill, assuming that every wait runs to its timeout"),
+  urls: z
+    .array(z.url({ protocol: /^https?$/ }))
+    .optional()
+    .describe(
+      "The URLs that `firedrill during` and `firedrill observe` request by default, such as `https://shop.staging.example.com/health`",
+    ),
+  ca: z.string().min(1).optional().describe("A PEM file with the CAs to trust for https; by default Node's own"),
+});
+
+const zoneName = z
+  .string()
+  .min(1)
+  .refine((zone) => zone !== "any", { error: "give the name of a zone: any is only allowed in select" });
+const { role, tags, names, namespace, labels, owner } = selectSchema.shape;
+
+/** Machines or pods on one side of a wall, written like `select`. */
+const sideSchema = z.strictObject({
+  role,
+  zone: zoneName.optional().describe("A zone such as `eu-west-1a`"),
+  notZone: zoneName.optional().describe("All zones but this one"),
+  tags,
+  names,
+  namespace,
+  labels,
+  owner,
+});
+export type WallSide = z.output<typeof sideSchema>;
+
+const port = z.int().min(1).max(65_535);
+
+/** What must be out of reach. */
+export const outOfReachSchema = z.strictObject({
+  to: sideSchema.optional().describe("What is behind the wall: machines or pods, selected in the same way"),
+  hosts: z
+    .array(z.string().min(1))
+    .min(1)
+    .optional()
+    .describe("Additional names and addresses behind the wall, such as those of a database or a load balancer"),
+  ports: z
+    .union([port, z.array(port).min(1)], { error: "give a port such as 5432, or a list of them" })
+    .describe(
+      "The ports that must not be reached. Something must be listening on them, or nothing is proved: check that with another probe, for as long as a new machine takes to start",
+    ),
+});
+
+/** Walls that hold whatever a drill does, by name. */
+export const wallsSchema = z.record(
+  identifier,
+  z
+    .strictObject({
+      from: sideSchema.describe("Who must not get through: machines or pods, written like `select` in a drill"),
+      ...outOfReachSchema.shape,
+    })
+    .refine(({ to, hosts }) => to !== undefined || hosts !== undefined, {
+      error: "say what must be out of reach: give to, such as { role: vault }, or hosts",
+    }),
+);
+
+/** The timeout allows for a busy machine; the next check waits for the previous one. */
+const pace = { every: 5_000, timeout: 30_000 };
+
+/**
+ * What every run watches besides its drill: a probe and an SLO for each wall. No probe of a drill has a space in its
+ * name.
+ */
+export function wallsOf({
+  walls = {},
+}: {
+  readonly walls?: z.output<typeof wallsSchema> | undefined;
+}): Pick<Scenario, "probes" | "slos"> {
+  const named = Object.entries(walls).map(([name, wall]) => ({ probe: `wall ${name}`, wall }));
+  return {
+    probes: Object.fromEntries(
+      named.map(({ probe, wall: { from: select, ...outOfReach } }): [string, ProbeSpec] => [
+        probe,
+        { kind: "separated", ...pace, select, ...outOfReach },
+      ]),
+    ),
+    slos: named.map(({ probe }): Slo => ({ name: `${probe} holds`, probe, always: true })),
+  };
+}

@@ -1,0 +1,298 @@
+import {
+  listed,
+  type Cluster,
+  type GroupMember,
+  type Inventory,
+  type PlannedFault,
+  type Pod,
+  type Target,
+} from "../core/index.ts";
+import { machinesIn } from "../kinds/index.ts";
+import { membersThere, unitsOf } from "../platform/index.ts";
+
+/**
+ * Faults that leave a zone its machines and network, however few machines it has: they hit a process, a disk, a clock
+ * or their resources. With any other fault, including those whose effect is unknown, a zone is lost with its last
+ * machine.
+ */
+const sparesZones: ReadonlySet<string> = new Set([
+  "clock-skew",
+  "cpu-pressure",
+  "disk-fail",
+  "disk-fill",
+  "disk-slow",
+  "dns-failure",
+  "memory-pressure",
+  "process-kill",
+  "process-pause",
+  "service-stop",
+  "volume-detach",
+]);
+
+/** The machines that these faults take from their zones. */
+export function takenFromZones(faults: readonly Pick<PlannedFault, "kind" | "targets">[]): Target[] {
+  return faults.flatMap(({ kind, targets }) =>
+    sparesZones.has(kind) ? [] : targets.filter((target) => target.kind === "instance" || target.kind === "process"),
+  );
+}
+
+/** Zones in which all machines of the targeted kind are hit, by one fault or by all together. */
+export function zonesLost(faults: readonly PlannedFault[], inventory: Inventory): string[] {
+  // A zone that one fault takes out entirely stays lost, even if another fault hits only some machines of another kind
+  // there.
+  const lost = [faults, ...faults.map((fault) => [fault])].flatMap((some) => lostWith(takenFromZones(some), inventory));
+  return [...new Set(lost)].sort();
+}
+
+function lostWith(machines: readonly Target[], inventory: Inventory): string[] {
+  const hit = new Set(machines.map(machineOf));
+  const roles = new Set(machines.flatMap((target) => target.roles));
+  const nodeIds = new Set(
+    machines.some(({ node }) => node !== undefined)
+      ? inventory.kubernetes?.nodes.map(({ instanceId }) => instanceId)
+      : [],
+  );
+  // A machine that the environment lists may have no zone.
+  const zones = new Set(machines.flatMap(({ zone }) => (zone === "" ? [] : [zone])));
+  return [...zones].filter((zone) =>
+    machinesIn(inventory).instances.every((instance) => {
+      // Machines without a role count as one kind.
+      const alike =
+        nodeIds.has(instance.id) ||
+        (roles.size === 0 ? instance.roles.length === 0 : instance.roles.some((role) => roles.has(role)));
+      const concerned = instance.zone === zone && instance.state === "running" && alike;
+      return !concerned || hit.has(instance.id);
+    }),
+  );
+}
+
+/** What is hit on a machine counts as that machine. */
+export function machineOf({ id, machine = id }: Target): string {
+  return machine;
+}
+
+/**
+ * The worst-case targets: all of them or, if another tool draws them, as many as can be drawn together. Earlier ones
+ * are preferred where possible.
+ */
+export function largestDraw({ targets, draws }: Pick<PlannedFault, "targets" | "draws">): readonly Target[] {
+  if (!draws) return targets;
+  const drawn = draws.map(() => new Set<string>());
+  // A target may be in several draws: it makes room if another draw can take it.
+  const place = (id: string, tried: Set<number>): boolean =>
+    draws.some(({ of, most }, index) => {
+      if (tried.has(index) || !of.includes(id)) return false;
+      tried.add(index);
+      const own = drawn[index]!;
+      if (own.size >= most) {
+        const moved = [...own].find((other) => place(other, tried));
+        if (moved === undefined) return false;
+        own.delete(moved);
+      }
+      own.add(id);
+      return true;
+    });
+  return targets.filter(({ id }) => place(id, new Set()));
+}
+
+/** How much of one Auto Scaling Group would be down: what is not in service now, and what is to be taken. */
+interface GroupSum {
+  readonly group: string;
+  /** Whether its instances have weights; if so, all figures are in capacity units. */
+  readonly isWeighted: boolean;
+  readonly size: number;
+  /** Not in service now, or hit before by this drill; those to be taken are not counted twice. */
+  readonly down: number;
+  readonly taken: number;
+}
+
+/** The sums, and the machines and groups for which none can be worked out. */
+interface GroupSums {
+  readonly sums: readonly GroupSum[];
+  readonly unknown: readonly string[];
+}
+
+/**
+ * The sum for each group that these faults hit. A rolling fault takes one instance of a group at a time.
+ *
+ * @param hit what was broken before: a group may not have noticed yet
+ */
+export function groupSums(
+  faults: readonly PlannedFault[],
+  hit: readonly PlannedFault[],
+  inventory: Inventory,
+): GroupSums {
+  const unknown: string[] = [];
+  const taken = new Map<string, Set<string>>();
+  for (const { targets, rolling } of faults) {
+    const seen = new Set<string>();
+    for (const target of targets) {
+      if (target.kind !== "instance") continue;
+      const instance = inventory.instances.find(({ id }) => id === target.id);
+      const group = instance?.group ?? target.group;
+      if (!instance) unknown.push(target.name);
+      if (group === undefined || (rolling && seen.has(group))) continue;
+      seen.add(group);
+      taken.set(group, (taken.get(group) ?? new Set()).add(target.id));
+    }
+  }
+  const before = new Set(hit.flatMap(({ targets }) => targets.map(({ id }) => id)));
+  const sums = [...taken].flatMap(([name, ids]): GroupSum[] => {
+    const sum = groupSum(name, ids, before, inventory);
+    if (!sum) unknown.push(`group ${name}`);
+    return sum ? [sum] : [];
+  });
+  return { sums, unknown: [...new Set(unknown)] };
+}
+
+function groupSum(
+  name: string,
+  ids: ReadonlySet<Target["id"]>,
+  before: ReadonlySet<string>,
+  inventory: Inventory,
+): GroupSum | undefined {
+  const group = inventory.groups.find((one) => one.name === name);
+  if (!group) return undefined;
+  const { members } = group;
+  const standing = membersThere(group, inventory, before);
+  const size = Math.max(group.desired, unitsOf(members));
+  const heaviest = Math.max(1, ...members.map(({ weight = 1 }) => weight));
+  const taken = [...ids].flatMap((id): Pick<GroupMember, "weight">[] => {
+    const member = members.find(({ instanceId }) => instanceId === id);
+    // The group may not report the instance or its weight yet.
+    return member ? standing.filter((one) => one === member) : [{ weight: heaviest }];
+  });
+  return {
+    group: name,
+    isWeighted: members.some(({ weight }) => weight !== undefined),
+    size,
+    down: size - unitsOf(standing),
+    taken: unitsOf(taken),
+  };
+}
+
+/** Whether more than this share of the group would be down. */
+export function passesShare({ size, down, taken }: GroupSum, share: `${number}%`): boolean {
+  return (down + taken) * 100 > Number.parseFloat(share) * size;
+}
+
+/** How many pods of one workload would be down: those that are not ready now, and those to be taken. */
+interface WorkloadSum {
+  readonly namespace: string;
+  /** `deployment/web`; `pod/x` for a standalone pod. */
+  readonly ref: string;
+  readonly desired: number;
+  /** Not ready now; those to be taken are not counted twice. */
+  readonly down: number;
+  readonly taken: number;
+}
+
+/** The sum for each workload that these targets affect. */
+export function workloadSums(targets: readonly Target[], cluster: Cluster): WorkloadSum[] {
+  const sums = new Map<string, WorkloadSum>();
+  const add = (namespace: string, ref: string, more: number): void => {
+    const key = ownerKey(namespace, ref);
+    const sum = sums.get(key) ?? emptySum(namespace, ref, cluster);
+    sums.set(key, { ...sum, taken: sum.taken + more });
+  };
+  const { byUid } = indexPods(cluster);
+  const counted = new Set<string>();
+  for (const { kind, id, name, namespace = "", workload = byUid.get(id)?.workload, takes } of targets) {
+    if (counted.has(id)) continue;
+    counted.add(id);
+    if (kind === "workload") add(namespace, workload ?? name, takes ?? 0);
+    if (kind === "pod") add(namespace, workload ?? `pod/${name}`, isUp(byUid.get(id)) ? 1 : 0);
+  }
+  return [...sums.values()];
+}
+
+function isUp(pod: Pod | undefined): boolean {
+  return pod !== undefined && pod.ready && !pod.terminating;
+}
+
+function emptySum(namespace: string, ref: string, cluster: Cluster): WorkloadSum {
+  const workload = cluster.workloads.find((one) => one.namespace === namespace && one.ref === ref);
+  const { all, ready } = indexPods(cluster).ofOwner.get(ownerKey(namespace, ref)) ?? { all: 0, ready: 0 };
+  // A workload that isn't listed (a Job, a custom resource) is assumed to have all its pods.
+  const desired = workload?.desired ?? all;
+  return { namespace, ref, desired, down: Math.max(0, desired - ready), taken: 0 };
+}
+
+/** The most that may be down under a limit. Without one, at least one must stay up. */
+export function mostDown(limit: number | string | undefined, desired: number): number {
+  if (limit === "all") return Infinity;
+  if (limit === undefined) return desired - 1;
+  return typeof limit === "number" ? limit : Math.floor((desired * Number.parseFloat(limit)) / 100);
+}
+
+/**
+ * The targets that are missing from the cluster's inventory, so that no limit on them can be checked. An etcd member in
+ * a pod is excluded: it is discovered separately, and covered by the quorum gate.
+ *
+ * @param cluster undefined if it wasn't read
+ * @returns phrases that follow "would hit"
+ */
+export function missingTargets(targets: readonly Target[], cluster: Cluster | undefined): string[] {
+  const ofCluster = targets.filter(
+    ({ kind, etcdMember }) => kind !== "instance" && kind !== "process" && etcdMember === undefined,
+  );
+  const unseen = ofCluster.filter((target) => !isKnown(target, cluster)).map(({ name }) => name);
+  const places = [...new Set(ofCluster.flatMap(({ namespace }) => namespace ?? []))];
+  const nowhere = places.filter((name) => !cluster?.namespaces.some((one) => one.name === name));
+  return [
+    ...(unseen.length === 0 ? [] : [`${listed(unseen, 3)}, about which Kubernetes reports too little`]),
+    ...(nowhere.length === 0 ? [] : [`pods in ${nowhere.join(", ")}, a namespace that Kubernetes does not list`]),
+  ];
+}
+
+function isKnown({ kind, id, namespace }: Target, cluster: Cluster | undefined): boolean {
+  if (!cluster) return false;
+  if (kind === "node") return cluster.nodes.some(({ uid }) => uid === id);
+  if (namespace === undefined) return false;
+  if (kind === "workload") return cluster.workloads.some(({ uid }) => uid === id);
+  const pod = indexPods(cluster).byUid.get(id);
+  if (!pod) return false;
+  // Jobs and custom resources aren't listed; they are assumed to have all their pods.
+  const isListed = /^(deployment|statefulset|daemonset)\//.test(pod.workload ?? "");
+  return (
+    !isListed ||
+    cluster.workloads.some((workload) => workload.namespace === pod.namespace && workload.ref === pod.workload)
+  );
+}
+
+/** A cluster's pods, indexed for the guard, which runs hundreds of times in the search for limits that fit a drill. */
+interface PodIndex {
+  readonly byUid: ReadonlyMap<string, Pod>;
+  /** Those that aren't being deleted, by {@link ownerKey}. */
+  readonly ofOwner: ReadonlyMap<string, PodCount>;
+}
+
+interface PodCount {
+  readonly all: number;
+  readonly ready: number;
+}
+
+const known = new WeakMap<Cluster, PodIndex>();
+
+/** @param cluster must not change afterwards */
+export function indexPods(cluster: Cluster): PodIndex {
+  const before = known.get(cluster);
+  if (before) return before;
+  const ofOwner = new Map<string, { all: number; ready: number }>();
+  for (const pod of cluster.pods) {
+    if (pod.terminating) continue;
+    const key = ownerKey(pod.namespace, pod.workload ?? `pod/${pod.name}`);
+    const count = ofOwner.get(key) ?? { all: 0, ready: 0 };
+    count.all += 1;
+    if (pod.ready) count.ready += 1;
+    ofOwner.set(key, count);
+  }
+  const index = { byUid: new Map(cluster.pods.map((pod) => [pod.uid, pod])), ofOwner };
+  known.set(cluster, index);
+  return index;
+}
+
+/** @param ref `deployment/web`; `pod/x` for a standalone pod */
+function ownerKey(namespace: string, ref: string): string {
+  return `${namespace}/${ref}`;
+}

@@ -1,0 +1,90 @@
+import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
+import type { Environment } from "../environment/index.ts";
+
+/** The limits that a drill and its environment may both set. */
+type Shared = "zones" | "instances" | "groupPercent" | "etcdMembersDown" | "pods" | "podsOfWorkload" | "nodes";
+
+/**
+ * Says whose limit is exceeded (the drill's, the environment's or both), which file sets it, and how to change it.
+ *
+ * @param passes whether a given limit is exceeded
+ * @returns `limits.zones is 0 in drill pod-kill (pod-kill.yaml); select less, or …`; undefined if none is exceeded
+ */
+export function passedLimits<K extends Shared>(
+  { scenario, environment }: { readonly scenario: Scenario; readonly environment: Environment },
+  key: K,
+  passes: (limit: NonNullable<Limits[K]>) => boolean,
+): string | undefined {
+  const parameter = Object.entries(scenario.parameters).find(([, { usedAt }]) => usedAt.includes(`limits.${key}`))?.[0];
+  const both = [
+    {
+      limits: scenario.limits as Pick<Limits, Shared>,
+      of: `drill ${scenario.name}`,
+      change:
+        parameter === undefined
+          ? "change the limit there or in a copy of the drill"
+          : `set another one with --set ${parameter}=…`,
+    },
+    {
+      limits: environment.limits as Pick<Limits, Shared>,
+      of: `environment ${environment.name}`,
+      change: "change the limit there",
+    },
+  ];
+  const passed = both.flatMap(({ limits, of, change }) => {
+    const limit = limits[key];
+    if (limit === undefined || !passes(limit)) return [];
+    const file = writtenIn(limits);
+    return [{ says: `${String(limit)} in ${of}${file === undefined ? "" : ` (${file})`}`, change }];
+  });
+  if (passed.length === 0) return undefined;
+  return `limits.${key} is ${passed.map(({ says }) => says).join(" and ")}; select less, or ${passed.length > 1 ? "change both limits" : passed[0]!.change}`;
+}
+
+/**
+ * The limits that apply to a drill in its environment: the tighter of the two, or both if that depends on the targets.
+ */
+export function limitsInForce(
+  { limits: own }: Pick<Scenario, "limits">,
+  { limits: { quorumLoss, ...its } }: Pick<Environment, "limits">,
+): Readonly<Record<string, unknown>> {
+  const allowed = Object.entries(its).filter(([, limit]) => limit !== undefined);
+  const both = allowed.map(([key, limit]) => [key, tighter(own[key as Shared], limit)]);
+  return { ...own, ...Object.fromEntries(both), ...(quorumLoss === "never" && { quorumLoss: "refuse" }) };
+}
+
+function tighter(one: number | string | undefined, other: number | string): number | string {
+  if (one === undefined || one === "all" || one === other) return other;
+  if (other === "all") return one;
+  if (typeof one !== typeof other) return `${one} and ${other}`;
+  return Number.parseFloat(String(one)) < Number.parseFloat(String(other)) ? one : other;
+}
+
+/** The parts of an environment file that keep drills within bounds. */
+type Bound = "limits" | "optIn";
+
+/** Those that an environment leaves out. A lab needs none: nobody depends on it. */
+export function missingBounds({
+  enter,
+  limits,
+  optIn,
+}: Pick<Environment, "enter" | "limits" | "optIn">): readonly Bound[] {
+  if (enter) return [];
+  const { quorumLoss: _, ...caps } = limits;
+  const missing: [Bound, boolean][] = [
+    ["limits", Object.keys(caps).length === 0],
+    ["optIn", optIn === undefined],
+  ];
+  return missing.flatMap(([bound, isMissing]) => (isMissing ? bound : []));
+}
+
+/** The warning for an environment that lacks them; undefined if nothing is missing. */
+export function openLimits(environment: Environment): string | undefined {
+  const missing = missingBounds(environment);
+  if (missing.length === 0) return undefined;
+  const open = { limits: "how much", optIn: "what" };
+  return (
+    `environment ${environment.name} has no ${missing.join(" and no ")}, so only the drill itself limits ${missing.map((bound) => open[bound]).join(" and ")} it hits; ` +
+    `the next major version of firedrill will refuse drills there; firedrill plan and firedrill doctor suggest what to add`
+  );
+}

@@ -1,0 +1,151 @@
+import type { Scenario } from "../../scenarios/schema.ts";
+import type { Load } from "../../scenarios/traffic.ts";
+import { formatRate } from "../../scenarios/values.ts";
+import { matchesPattern, time } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import type { Kinds, TrafficDemand } from "../kinds/index.ts";
+import { hostsOfRequest, type RequestSpec } from "../platform/index.ts";
+
+const lessOr = "send less, or raise the limit";
+
+/**
+ * Why these requests must not be sent.
+ *
+ * @param takesMs the longest the drill may take; undefined if unknown, in which case any count is too many
+ */
+export function trafficRefusals(
+  demands: readonly TrafficDemand[],
+  { name, traffic }: Pick<Environment, "name" | "traffic">,
+  takesMs: number | undefined,
+): string[] {
+  if (demands.length === 0) return [];
+  if (!traffic) {
+    return demands.map(
+      ({ who, hosts }) =>
+        `${who} would send requests to ${hosts.join(", ")}, but environment ${name} allows no requests; list the allowed hosts in its traffic.hosts, with traffic.maxRate and traffic.maxRequests`,
+    );
+  }
+  const notListed = demands.flatMap(({ who, hosts }) =>
+    hosts
+      .filter((host) => !traffic.hosts.some((pattern) => matchesHost(host, pattern)))
+      .map(
+        (host) =>
+          `${who} would send requests to ${host}, which is not among the traffic.hosts of environment ${name} (${traffic.hosts.join(", ")}); add it there, or use another host`,
+      ),
+  );
+  const perSecond = demands.reduce((sum, demand) => sum + demand.perSecond, 0);
+  const who = demands.map((demand) => demand.who).join(", ");
+  const tooFast =
+    perSecond > traffic.maxRate
+      ? [
+          `${who} would send ${formatRate(perSecond)} together, but traffic.maxRate of environment ${name} is ${formatRate(traffic.maxRate)}; ${lessOr}`,
+        ]
+      : [];
+  return [...notListed, ...tooFast, ...tooMany(who, perSecond, traffic.maxRequests, name, takesMs)];
+}
+
+function tooMany(who: string, perSecond: number, most: number, name: string, takesMs: number | undefined): string[] {
+  if (takesMs === undefined)
+    return [
+      `cannot tell how many requests ${who} would send, and traffic.maxRequests of environment ${name} is ${most}; look again: firedrill plan`,
+    ];
+  const count = Math.ceil((perSecond * takesMs) / 1_000);
+  if (count <= most) return [];
+  const longest = `${time(takesMs, "up")}, with every wait as long as the drill allows`;
+  return [
+    `${who} would send up to ${count} requests in ${longest}, but traffic.maxRequests of environment ${name} is ${most}; send less, shorten baseline.within and recovery.timeout, or raise the limit`,
+  ];
+}
+
+/** A pattern without a port matches any port. */
+function matchesHost(host: string, pattern: string): boolean {
+  return matchesPattern(/:\d+$/.test(pattern) ? host : host.replace(/:\d+$/, ""), pattern);
+}
+
+/** Everything a drill would send, listed per probe and per load. */
+export function demandsOf({ probes, load = {} }: Pick<Scenario, "probes" | "load">, kinds: Kinds): TrafficDemand[] {
+  const ofProbes = Object.entries(probes).flatMap(([name, spec]) => {
+    const traffic = kinds.probes[spec.kind]?.traffic?.(spec);
+    return traffic ? [{ who: `probe ${name}`, ...traffic }] : [];
+  });
+  const ofLoads = Object.entries(load).map(([name, one]) => {
+    const parts = partsOf(name, one);
+    return {
+      who: `load ${name}`,
+      hosts: [
+        ...new Set([
+          ...parts.flatMap(({ spec }) => hostsOfRequest(spec)),
+          ...parts.flatMap(({ copy }) => (copy ? hostsOfRequest(copy) : [])),
+        ]),
+      ],
+      perSecond: one.rate + parts.reduce((sum, { copy, perSecond }) => sum + (copy ? perSecond : 0), 0),
+    };
+  });
+  return [...ofProbes, ...ofLoads];
+}
+
+/** One endpoint of a load: its requests, and how many of them. */
+export interface LoadPart {
+  readonly load: string;
+  readonly endpoint: string;
+  readonly spec: RequestSpec;
+  readonly perSecond: number;
+  readonly rampMs: number;
+  readonly timeoutMs: number;
+  /** The same request to the second target, where the load shadows it. */
+  readonly copy: RequestSpec | undefined;
+  /** What is removed from both bodies before they are compared. */
+  readonly normalise: readonly string[];
+}
+
+/** Each endpoint gets its share of the rate, by weight. */
+export function partsOf(load: string, { rate, ramp = 0, timeout, endpoints, shadow }: Load): LoadPart[] {
+  const weights = Object.values(endpoints).reduce((sum, { weight }) => sum + weight, 0);
+  return Object.entries(endpoints).map(([endpoint, { weight, ...spec }]) => ({
+    load,
+    endpoint,
+    spec,
+    perSecond: (rate * weight) / weights,
+    rampMs: ramp,
+    timeoutMs: timeout,
+    copy: shadow?.of.includes(endpoint) ? copyOf(spec, shadow.to) : undefined,
+    normalise: shadow?.normalise ?? [],
+  }));
+}
+
+/** The same request to another address, without the original's Host header and TLS server name. */
+function copyOf({ serverName: _, ...spec }: RequestSpec, to: string): RequestSpec {
+  const { pathname, search } = new URL(spec.url);
+  const headers = Object.fromEntries(Object.entries(spec.headers).filter(([name]) => name.toLowerCase() !== "host"));
+  return { ...spec, url: `${to.replace(/\/$/, "")}${pathname}${search}`, headers };
+}
+
+/** Operations per second, unless the environment sets a limit. */
+const usualMost = 200;
+
+/** What one probe of a drill would ask of etcd. */
+export interface EtcdDemand {
+  /** `probe lies`. */
+  readonly who: string;
+  /** Operations per second. */
+  readonly perSecond: number;
+}
+
+export function etcdDemandsOf({ probes }: Pick<Scenario, "probes">, kinds: Kinds): EtcdDemand[] {
+  return Object.entries(probes).flatMap(([name, spec]) => {
+    const perSecond = kinds.probes[spec.kind]?.etcdRate?.(spec);
+    return perSecond === undefined ? [] : [{ who: `probe ${name}`, perSecond }];
+  });
+}
+
+/** Why this rate of etcd operations is refused. */
+export function etcdRateRefusal(
+  demands: readonly EtcdDemand[],
+  { name, etcd }: Pick<Environment, "name" | "etcd">,
+): string | undefined {
+  const perSecond = demands.reduce((sum, demand) => sum + demand.perSecond, 0);
+  const most = etcd?.maxRate ?? usualMost;
+  if (perSecond <= most) return undefined;
+  const together = demands.length > 1 ? " together" : "";
+  return `${demands.map(({ who }) => who).join(", ")} would query etcd at ${formatRate(perSecond)}${together}, but etcd.maxRate of environment ${name} is ${formatRate(most)}; give a lower rate, or raise the limit`;
+}
