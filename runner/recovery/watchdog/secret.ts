@@ -1,4 +1,4 @@
-import { JournalFailed, type Entry, type EntryBodies, type Journal } from "../../journal/index.ts";
+import { JournalFailed, type Entry, type Journal } from "../../journal/index.ts";
 import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
 
 const deadlineMs = 10_000;
