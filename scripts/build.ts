@@ -12,11 +12,10 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { build, transform, type BuildOptions, type Plugin } from "esbuild";
 import { declarations } from "./build/declarations.ts";
-import { licences, packagesIn } from "./build/made-of.ts";
+import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
 import { oneFile } from "./build/one-file.ts";
 import { ownPlaces, placed } from "./build/own-places.ts";
 import { packages } from "./build/packages.ts";
-import { softwareBill } from "./build/sbom.ts";
 import { writeSchemas } from "./build/schemas.ts";
 
 const root = join(import.meta.dirname, "..");

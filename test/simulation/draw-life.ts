@@ -4,8 +4,8 @@ import { Chance } from "./chance.ts";
 import { drawDrill, drawRare } from "./drill.ts";
 import { edits } from "./edits.ts";
 import { withEarlyEnd } from "./ended-early.ts";
+import { foundLives } from "./found.ts";
 import type { Accident, DrawnCluster, DrawnLife, DrawnPlatform, Trigger, Weather } from "./life.ts";
-import { drawNearKept } from "./near-kept.ts";
 import { withOddities } from "./oddities.ts";
 import { drawPolicy } from "./policy.ts";
 import { watchedEvents } from "./watched.ts";
@@ -289,4 +289,35 @@ function drawEdit(
   );
   const contested = possible.filter(([, { contests }]) => faults.some(({ kind }) => kind === contests));
   return chance.of(contested.length > 0 && chance.happens(0.5) ? contested : possible)[0];
+}
+
+const kept = foundLives().map(({ life }) => life);
+
+/**
+ * A kept life that belongs to a seed. One that is kept later takes its own share of the seeds, and leaves the others as
+ * they are.
+ */
+function keptFor(seed: number): DrawnLife {
+  const weigh = (life: DrawnLife): number => seeded(seedFor(seed, `near ${life.seed}`)).next();
+  return kept.reduce((best, life) => (weigh(life) > weigh(best) ? life : best));
+}
+
+/** Where a mistake has been, others are near: a kept life in which all takes a little more or less time. */
+function drawNearKept(seed: number, chance: Chance): DrawnLife {
+  const { platform, accidents, ...life } = keptFor(seed);
+  const { cluster } = platform;
+  return {
+    ...life,
+    seed,
+    platform: { ...withOtherTimes(platform, chance), cluster: cluster && withOtherTimes(cluster, chance) },
+    accidents: accidents.map((accident): Accident => withOtherTimes(accident, chance)),
+  };
+}
+
+function withOtherTimes<T extends object>(part: T, chance: Chance): T {
+  const other = ([key, value]: [string, unknown]): [string, unknown] => [
+    key,
+    typeof value === "number" && key.endsWith("Ms") ? Math.round((value * chance.between(80, 125)) / 100) : value,
+  ];
+  return Object.fromEntries(Object.entries(part).map(other)) as T;
 }

@@ -1,17 +1,70 @@
 import { isDeepStrictEqual } from "node:util";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
-import type { Entry } from "../../runner/journal/entries.ts";
+import { flawOf, type Entry } from "../../runner/journal/entries.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { openFaults } from "../../runner/recovery/recover.ts";
 import { judge } from "../judged.ts";
-import { countsEntriesOnce, endsAfterItBegan, writesWhatItCanRead } from "./journal-reading.ts";
 import { knowsTheTruth } from "./knows-the-truth.ts";
 import { isFair } from "./life.ts";
 import { stalledAtMs, type Lived } from "./live.ts";
 import { mindsOddities } from "./minds-oddities.ts";
-import { showsWhatItSays } from "./shows-what-it-says.ts";
 import { endsFaultsOnWaking, isNotKilledForSleeping } from "./sleep.ts";
+
+/**
+ * What others have ended while it was to last has not shown what the drill says, where nothing kept the undo from
+ * seeing that.
+ */
+function showsWhatItSays(
+  { life, scenario, endedEarly }: Lived,
+  run: JudgedRun | undefined,
+  entries: readonly Entry[],
+): string[] {
+  if (run?.verdict.value !== "held" || !isFair(life)) return [];
+  return endedEarly.flatMap(({ kind, atMs }) => {
+    const missed = scenario.faults.filter((fault) => {
+      const injected = entries.find((entry) => entry.type === "fault.injected" && entry.fault === fault.id);
+      return fault.kind === kind && injected !== undefined && injected.t < atMs && atMs < injected.t + (fault.for ?? 0);
+    });
+    return missed.map(({ id }) => `it is held, and fault ${id} was ended by others before its time`);
+  });
+}
+
+/** Every so many lives it is tried: it takes a second judgement. */
+const triedEvery = 8;
+
+/** Files that were joined, or a write that was tried again, have lines twice. */
+function countsEntriesOnce({ life, journal }: Lived, run: JudgedRun | undefined): string[] {
+  if (!run || life.seed % triedEvery !== 1) return [];
+  // The last may be torn.
+  const twice = journal
+    .split("\n")
+    .flatMap((line, index, all) =>
+      index < all.length - 1 && line.includes('"type":"observations"') ? [line, line] : [line],
+    );
+  const { slos, probes } = judge(parseJournal(twice.join("\n"), "journal"));
+  return isDeepStrictEqual({ slos, probes }, { slos: run.slos, probes: run.probes })
+    ? []
+    : ["observations that stand in the journal twice are counted twice"];
+}
+
+/** What doesn't fit would be left out when the journal is read. */
+function writesWhatItCanRead({ finalJournal }: Lived): string[] {
+  return parseJournal(finalJournal, "journal").flatMap((entry) => {
+    const flaw = flawOf(entry);
+    return flaw === undefined ? [] : [`entry ${entry.seq} (${entry.type}) does not fit its schema: ${flaw}`];
+  });
+}
+
+/** Whatever becomes of the clock on the wall. */
+function endsAfterItBegan(_lived: Lived, run: JudgedRun | undefined): string[] {
+  if (!run) return [];
+  const { startedAt, firstFaultAt, endedAt } = run.run;
+  const times = [startedAt, firstFaultAt ?? startedAt, endedAt];
+  return isDeepStrictEqual(times, times.toSorted())
+    ? []
+    : [`it began at ${startedAt}, broke something at ${firstFaultAt} and ended at ${endedAt}`];
+}
 
 /** What must be true of every life: says what is not, in words; nothing when all is. */
 type Invariant = (lived: Lived, run: JudgedRun | undefined, entries: readonly Entry[]) => readonly string[];

@@ -1,5 +1,6 @@
 import { basename } from "node:path";
 import { journalWords } from "../../reports/words/endings.ts";
+import type { Inventory } from "../../runner/core/inventory.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import { run } from "../../runner/execution/run.ts";
 import { openJournal } from "../../runner/journal/journal-file.ts";
@@ -7,8 +8,8 @@ import { journalFileName } from "../../runner/journal/read-journal.ts";
 import type { Kinds } from "../../runner/kinds/kinds.ts";
 import { longestDrillMs } from "../../runner/planning/calendar.ts";
 import { prepare } from "../../runner/planning/prepare.ts";
-import { undoWithinMs } from "../../runner/recovery/undo.ts";
 import { takeLock } from "../../runner/recovery/lock/lock.ts";
+import { undoWithinMs } from "../../runner/recovery/undo.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isAt, letHappen, letHappenAt, type Victims } from "./accidents.ts";
@@ -17,15 +18,41 @@ import type { EventFate } from "./events/fates.ts";
 import { watchHeld } from "./held.ts";
 import { Hits, type Breach } from "./hits.ts";
 import type { DrawnLife, Weather } from "./life.ts";
+import type { SimulatedPlatform } from "./platform.ts";
 import { folder, Scene, type Ending } from "./scene.ts";
 import { hasWhatDiffers, type Settings } from "./settings.ts";
 import type { Span, Truth } from "./truth.ts";
 import { undoLeft } from "./undo-left.ts";
-import { unseenBy, whatIsThere } from "./unseen.ts";
 import { SimulatedWatchdog } from "./watchdog.ts";
 import { ofEtcdGroups } from "./watched-besides.ts";
 import { withOwnTime } from "./wire/own-time.ts";
 import { loadSdks } from "./wire/wire.ts";
+
+/** The machines that live, their groups, and the nodes of the cluster, by their ids and names. */
+function whatIsThere({ aws, cluster }: SimulatedPlatform): string[] {
+  const living = [...aws.instances.values()].filter(({ state }) => state !== "terminated").map(({ id }) => id);
+  return [
+    ...living,
+    ...aws.groups.keys(),
+    ...(cluster ? aws.kubernetes.all("nodes").map((node): string => node.metadata.name) : []),
+  ];
+}
+
+/** What was there before somebody looked, and is there still, and was not seen. */
+function unseenBy(
+  { instances, groups, kubernetes }: Inventory,
+  before: readonly string[],
+  platform: SimulatedPlatform,
+): string[] {
+  const seen = new Set([
+    ...instances.map(({ id }) => id),
+    ...groups.map(({ name }) => name),
+    ...(kubernetes?.nodes ?? []).map(({ name }) => name),
+  ]);
+  const now = new Set(whatIsThere(platform));
+  const isAsked = (name: string): boolean => kubernetes !== undefined || !name.startsWith("node-");
+  return before.filter((name) => now.has(name) && isAsked(name) && !seen.has(name));
+}
 
 /** After which the platform has brought back by itself what it can. */
 const healsWithinMs = 20 * 60_000;

@@ -1,17 +1,111 @@
+import { createHash } from "node:crypto";
 import { ExpectedError, messageOf } from "../../runner/core/errors.ts";
+import type { Rng } from "../../runner/core/rng.ts";
 import type { Outcome } from "../../runner/journal/entries.ts";
+import { continued, type JournalSink } from "../../runner/journal/journal-file.ts";
 import type { World } from "../../runner/platform/world.ts";
+import type { LockRecord, LockStore } from "../../runner/recovery/lock/record.ts";
 import { leftRunIn, NotBegun, type LeftRun } from "../../runner/recovery/recover.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";
-import { SimulatedDisk } from "./disk.ts";
 import { momentInWords, type DrawnLife, type Moment, type Weather } from "./life.ts";
-import { SimulatedLock } from "./lock.ts";
 import { oddities } from "./oddities.ts";
 import { SimulatedPlatform } from "./platform.ts";
 import type { DrawnPolicy } from "./policy.ts";
 import { startProcess, type SimulatedProcess } from "./process.ts";
 import { Wire } from "./wire/wire.ts";
 import { worldFor } from "./world.ts";
+
+/** A process that lives as long as this machine, and a number that none can have. */
+const living = 1;
+const dead = 99_999_999;
+
+/**
+ * The lock of the environment, on the machine where all processes of the harness run: each can tell whether another
+ * lives.
+ */
+class SimulatedLock {
+  #held: LockRecord | undefined;
+  #holder: SimulatedProcess | undefined;
+
+  storeFor(process: SimulatedProcess): LockStore {
+    const shown = (): LockRecord | undefined => {
+      if (!this.#held || this.#holder === process) return this.#held;
+      const { startTime: _startTime, ...record } = this.#held;
+      return { ...record, pid: this.#holder!.isDead() ? dead : living };
+    };
+    return {
+      where: "the lock",
+      lookEveryMs: 1_000,
+      read: async () => shown(),
+      readHold: async () => undefined,
+      setHold: async () => {},
+      change: async (decide) => {
+        const before = shown();
+        const next = decide(before);
+        if (next === before) return before;
+        this.#held = next;
+        this.#holder = process;
+        return next;
+      },
+    };
+  }
+}
+
+/** How long a disk takes to have something for good, in milliseconds. */
+const syncMs = 4;
+
+/** The disk on which the journal of one run is. What was not synced may be lost with the machine, from any byte on. */
+class SimulatedDisk {
+  #chunks: Buffer[] = [];
+  #sizeBytes = 0;
+  #syncedBytes = 0;
+  /** It takes nothing more. */
+  isFull = false;
+
+  text(): string {
+    return this.#whole().toString("utf8");
+  }
+
+  #whole(): Buffer {
+    return Buffer.concat(this.#chunks);
+  }
+
+  #keep(bytes: Buffer): void {
+    this.#chunks = [bytes];
+    this.#sizeBytes = bytes.length;
+  }
+
+  /** The machine dies: some of what was not synced is there all the same. */
+  loseUnsynced(rng: Rng): void {
+    const unsyncedBytes = this.#sizeBytes - this.#syncedBytes;
+    this.#keep(this.#whole().subarray(0, this.#syncedBytes + Math.floor(rng.next() * (unsyncedBytes + 1))));
+  }
+
+  /** The journal's file, as one process writes it; a second one goes on behind the first. */
+  openFor(process: SimulatedProcess): JournalSink {
+    const before = createHash("sha256");
+    if (this.#sizeBytes > 0) {
+      const bytes = this.#whole();
+      const { keptBytes, text } = continued(bytes);
+      this.#keep(Buffer.concat([bytes.subarray(0, keptBytes), Buffer.from(text)]));
+      before.update(this.#whole());
+    }
+    return {
+      before,
+      write: async (text) => {
+        if (process.isDead()) return;
+        if (this.isFull) throw Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
+        this.#sizeBytes += this.#chunks[this.#chunks.push(Buffer.from(text)) - 1]!.length;
+      },
+      sync: async () => {
+        const sizeBytes = this.#sizeBytes;
+        await process.clock.sleep(syncMs);
+        this.#syncedBytes = Math.max(this.#syncedBytes, sizeBytes);
+      },
+      close: async () => {},
+    };
+  }
+}
 
 /** No drill, and no recovery, may take longer, in milliseconds. */
 const longestMs = 4 * 60 * 60_000;

@@ -1,27 +1,85 @@
 import { createMask } from "../../runner/core/mask.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import type { AutoScalingClient } from "../../runner/platform/aws/auto-scaling.ts";
+import type { StsClient } from "../../runner/platform/aws/sts.ts";
 import { noAlarmId } from "../../runner/platform/etcd/alarms.ts";
 import type { EtcdMemberClient } from "../../runner/platform/etcd/client.ts";
-import type { CommandsClient } from "../../runner/platform/machines/commands.ts";
 import type { EventLog } from "../../runner/platform/events/event-log.ts";
 import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
+import type {
+  CallOptions,
+  KubernetesConnection,
+  KubernetesRequest,
+} from "../../runner/platform/kubernetes/connection.ts";
+import { resources } from "../../runner/platform/kubernetes/list.ts";
 import type { PodsClient } from "../../runner/platform/kubernetes/pod-probing.ts";
+import type { CommandsClient } from "../../runner/platform/machines/commands.ts";
 import type { World } from "../../runner/platform/world.ts";
+import type { FakeKubernetesApi } from "../runner/fake-kubernetes-api.ts";
 import { sampleCommands } from "../runner/faults/fake-commands.ts";
 import { failure } from "../runner/faults/fake-kubernetes.ts";
 import { nothingWritten, sampleEnvironment } from "../runner/sample-platform.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import { awsManner, kubernetesManner, throughWeather, type CallsInput, type Manner } from "./calls.ts";
-import { connectionFor } from "./connection.ts";
 import type { Weather } from "./life.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 import type { DrawnPolicy } from "./policy.ts";
 import type { SimulatedProcess } from "./process.ts";
-import { withSession } from "./session.ts";
 import { knockedOn, vaultRole } from "./vault.ts";
 import type { Wire } from "./wire/wire.ts";
 import { workerRole } from "./workers.ts";
+
+/** Credentials that tell when they end, where they do. */
+function withSession(
+  client: StsClient,
+  { tellsExpiry = false, expiresAtMs }: Weather,
+  clock: SimulatedClock,
+): StsClient {
+  return {
+    ...client,
+    async endsBefore(untilMs) {
+      const endsMs = clock.wall() + expiresAtMs - clock.now();
+      return tellsExpiry && clock.now() < expiresAtMs && endsMs < untilMs ? endsMs : undefined;
+    },
+  };
+}
+
+type Answering = Pick<KubernetesClient, "find" | "create" | "merge" | "remove">;
+
+/** What reads and watches by itself: lists and watches of the API, and single objects as the client has them. */
+function connectionFor(
+  api: FakeKubernetesApi,
+  client: Answering,
+  process: SimulatedProcess,
+): Pick<KubernetesConnection, "request" | "stream" | "certificates" | "clockAheadMs"> {
+  const single = async ({ verb, resource, namespace, name = "", body = {} }: KubernetesRequest): Promise<unknown> => {
+    if (resource === "selfsubjectaccessreviews") return { status: { allowed: true } };
+    const ref = { resource: resources[resource as keyof typeof resources], namespace, name };
+    switch (verb) {
+      case "create":
+        return client.create(ref.resource, namespace, body);
+      case "patch":
+        return client.merge(ref, body);
+      case "delete": {
+        const found = await client.find(ref);
+        if (!found) throw failure(404, "NotFound");
+        return client.remove(ref, found.metadata!.uid!);
+      }
+      default: {
+        const found = await client.find(ref);
+        if (!found) throw failure(404, "NotFound");
+        return found;
+      }
+    }
+  };
+  return {
+    request: <T>(request: KubernetesRequest, options: CallOptions = {}) =>
+      process.hears(request.verb === "list" ? api.request<T>(request, options) : (single(request) as Promise<T>)),
+    stream: (request, options) => process.hears(api.stream(request, options)),
+    certificates: async () => [],
+    clockAheadMs: () => 0,
+  };
+}
 
 export interface WorldInput {
   readonly platform: SimulatedPlatform;
