@@ -117,6 +117,8 @@ try {
       join(root, "node_modules/typescript/bin/tsc"),
       "-p",
       "tsconfig.build.json",
+      // Checking the types is the job of `npm run typecheck`. Those that can't be declared are still reported.
+      "--noCheck",
       "--outDir",
       types,
       "--pretty",
