@@ -112,7 +112,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--out <folder>", "where runs are kept", "runs")
     .option("--allow-protected <name>", "the name of the environment, required if it is protected")
     .action(async (words: string[], options) => {
-      const { duringCommand } = await import("./during/command.ts");
+      const { duringCommand } = await import("./during/during.ts");
       ends(await duringCommand(words, options));
     });
 
@@ -186,7 +186,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--allow-protected <name>", "the name of the environment, for a plan in one that is protected")
     .option("--yes", "do not ask before approving")
     .action(async (hash: string, drill: string | undefined, options) => {
-      const { approveCommand } = await import("./approval/command.ts");
+      const { approveCommand } = await import("./approval/approve.ts");
       ends(await approveCommand(hash, drill, options));
     });
 
@@ -239,7 +239,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--revoke", "revoke everything you have agreed to for this file")
     .option("--yes", "do not ask")
     .action(async (file: string | undefined, options) => {
-      const { trustCommand } = await import("./trust/command.ts");
+      const { trustCommand } = await import("./trust/trust.ts");
       ends(await trustCommand(file ?? usualEnvironmentFile, options));
     });
 
@@ -261,7 +261,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--region <region>", "the AWS region; by default the profile's")
     .option("--name <name>", "the name of the environment")
     .action(async (file: string | undefined, options) => {
-      const { initCommand } = await import("./init/command.ts");
+      const { initCommand } = await import("./init/init.ts");
       ends(await initCommand(file, options));
     });
 
@@ -294,7 +294,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     )
     .option("--to <folder>", "where to write the drills", "drills")
     .action(async (files: string[], options) => {
-      const { importCommand } = await import("./import/command.ts");
+      const { importCommand } = await import("./import/import.ts");
       ends(await importCommand(files, options));
     });
 
@@ -396,7 +396,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--json", "print the journal's lines")
     .option("--verbose", "in a terminal, print every step, not just the main events")
     .action(async (run: string | undefined, options) => {
-      const { watchCommand } = await import("./watch/command.ts");
+      const { watchCommand } = await import("./watch/watch.ts");
       ends(await watchCommand(run, options));
     });
 
@@ -497,7 +497,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option("--lab <name>", "a running lab")
     .option("--json", "print it as JSON")
     .action(async (options) => {
-      const { statusCommand } = await import("./status/command.ts");
+      const { statusCommand } = await import("./status/status.ts");
       ends(await statusCommand(options));
     });
 

@@ -34,10 +34,10 @@ export function addScheduleCommand(gameday: Command, ends: (exitCode: number) =>
     .option("--namespace <name>", "with --emit kubernetes: where it runs", "firedrill")
     .action(async (file: string, options) => {
       if (options.emit !== undefined) {
-        const { emitCommand } = await import("../emit/command.ts");
+        const { emitCommand } = await import("../emit/emit.ts");
         return ends(await emitCommand(file, options));
       }
-      const { scheduleCommand } = await import("./command.ts");
+      const { scheduleCommand } = await import("./scheduler.ts");
       ends(await scheduleCommand(file, options));
     });
 }

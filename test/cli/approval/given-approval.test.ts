@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { approvalText } from "../../../cli/approval/approval-file.ts";
-import { ofOtherSigners } from "../../../cli/approval/command.ts";
+import { ofOtherSigners } from "../../../cli/approval/approve.ts";
 import { givenApproval } from "../../../cli/approval/given-approval.ts";
 import { signWithSsh } from "../../../runner/core/signatures.ts";
 import { userAtHost, userMarker, whoRuns } from "../../../cli/run/who-runs.ts";

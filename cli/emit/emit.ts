@@ -10,7 +10,7 @@ import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { candidates, scenarioOf } from "../gameday/drills.ts";
 import { platformOptions } from "../gameday/platform.ts";
-import { recurringOf, scheduleOf } from "../schedule/command.ts";
+import { recurringOf, scheduleOf } from "../schedule/scheduler.ts";
 import { version } from "../version.js";
 import { quoted } from "../../scenarios/shell.ts";
 import { environmentInCluster } from "./environment.ts";
