@@ -53,7 +53,7 @@ try {
   );
   const commands = {
     history: ["history"],
-    trend: ["trend", "etcd-zone-plus-one"],
+    trend: ["history", "--trend", "etcd-zone-plus-one"],
     plan: ["plan", join(folder, "look.yaml"), "--env", join(folder, "here.yaml")],
   };
   const figures: Figure[] = [];

@@ -61,7 +61,7 @@ async function whyNot(nameOrPath: string, error: unknown): Promise<string> {
   if (!(error instanceof FileRefused)) throw error;
   if (error.code !== "ENOENT") return `the drill ${nameOrPath} ${error.message}`;
   const near = nearestDrills(basename(nameOrPath, ".yaml"), await catalogue());
-  return `there is no drill or file "${nameOrPath}"; ${near.length === 0 ? "" : `did you mean ${near.join(" or ")}? `}give a path, or a name that firedrill list drills shows`;
+  return `there is no drill or file "${nameOrPath}"; ${near.length === 0 ? "give a path, or a name that firedrill list drills shows" : `did you mean ${near.join(" or ")}?`}`;
 }
 
 /** The closest spelling, or else a few drills that share the most words with it. */

@@ -204,11 +204,17 @@ export function nearest(word: string, known: readonly string[]): string | undefi
   return best;
 }
 
-/** `did you mean x? ` or nothing, followed by all known words. */
+/** `did you mean x?`, or all known words if none is close. */
 export function suggest(word: string, known: readonly string[], what: string): string {
   const near = nearest(word, known);
   const list = known.length > 0 ? `${what}: ${known.join(", ")}` : `there are no ${what}`;
-  return near === undefined ? list : `did you mean ${near}? (${list})`;
+  return near === undefined ? list : `did you mean ${near}?`;
+}
+
+/** The same, for a value that has to be one of a few. */
+export function suggestOne(word: string, known: readonly string[]): string {
+  const near = nearest(word, known);
+  return near === undefined ? `give one of ${known.join(", ")}` : `did you mean ${near}?`;
 }
 
 /** Insertions, deletions, substitutions and swaps of neighbours that lead from one word to the other. */

@@ -22,7 +22,7 @@ const root = join(import.meta.dirname, "..");
 const dist = resolve(process.argv[2] ?? join(root, "dist"));
 
 const byPath = [
-  "cli/{main.js,library.ts}",
+  "cli/{main.js,library.ts,*/command.ts}",
   "runner/{faults,probes}/*.ts",
   "reports/!(format).ts",
   "lab/world/main.ts",

@@ -218,6 +218,8 @@ function findCycles(files: SourceFile[]): Violation[] {
     for (const found of file.imports) {
       if (!found.specifier.startsWith(".")) continue;
       const target = resolve(file.path, found.specifier);
+      // A command's declaration loads the code that does the work, which takes the types of its options from it.
+      if (/^cli\/[^/]+\/command\.ts$/.test(target)) continue;
       const start = trail.indexOf(target);
       const next = byPath.get(target);
       if (start >= 0) {

@@ -1,4 +1,4 @@
-import type { SchemaKind } from "../cli/reference/choices.ts";
+import type { SchemaKind } from "../cli/reference/command.ts";
 import { schemaText } from "../cli/reference/schema.ts";
 import type { JsonSchema } from "../scenarios/json-schema.ts";
 

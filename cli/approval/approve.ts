@@ -27,22 +27,14 @@ import { visibleLines } from "../terminal/visible-lines.ts";
 import { userAtHost } from "../run/who-runs.ts";
 import { approvalPath, approvalText, readApprovals } from "./approval-file.ts";
 import { approvalNamespace, signerOf } from "./ssh-signature.ts";
+import type { OptionsOf } from "../options.ts";
+import type { approve } from "./command.ts";
 
 /** Long enough to type a passphrase. */
 const passphraseMs = 120_000;
 const runsFolder = "runs";
 
-export interface ApproveOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly set: readonly string[];
-  /** The file to write. */
-  readonly out?: string;
-  /** An SSH key to sign with. */
-  readonly key?: string;
-  readonly allowProtected?: string;
-  readonly yes?: boolean;
-}
+type ApproveOptions = OptionsOf<typeof approve>;
 
 /**
  * `firedrill approve`: the second person's part. Plans again, shows the plan, and records its approval. A whole drill

@@ -1,9 +1,11 @@
-import { readCheckCall } from "./check-options.ts";
-import { checkCommand } from "./check.ts";
+import type { Option, OptionsOf } from "../options.ts";
 import { runGuarded } from "../terminal/guarded.ts";
+import { checkCommand } from "./check.ts";
+import { check } from "./command.ts";
 
 /**
- * `firedrill check` without the other commands, which take longer to load than most histories take to judge.
+ * `firedrill check` without the parser of the command line, which takes longer to load than most histories take to
+ * judge.
  *
  * @param words what follows `check`
  * @returns the exit code; undefined where the whole program is needed
@@ -11,4 +13,28 @@ import { runGuarded } from "../terminal/guarded.ts";
 export async function checkAtOnce(words: readonly string[]): Promise<number | undefined> {
   const call = readCheckCall(words);
   return call && runGuarded(() => checkCommand(call.history, call.options));
+}
+
+/** Reads one history and its options; undefined for anything else, such as a mistake or `--help`. */
+export function readCheckCall(
+  words: readonly string[],
+): { history: string; options: OptionsOf<typeof check> } | undefined {
+  const declared: [string, Option][] = Object.entries(check.options);
+  const options: Record<string, unknown> = Object.fromEntries(
+    declared.flatMap(([name, one]) => (one.default ? [[name, one.default]] : [])),
+  );
+  const histories: string[] = [];
+  for (let index = 0; index < words.length; index += 1) {
+    const [name = "", option] = declared.find(([one]) => words[index] === `--${one}`) ?? [];
+    if (!option) histories.push(words[index]!);
+    else if (option.value) {
+      const value = words[(index += 1)];
+      if (value === undefined || value.startsWith("-") || option.choices?.includes(value) === false) return undefined;
+      options[name] = value;
+    } else options[name] = true;
+  }
+  const [history = "-", ...more] = histories;
+  return more.length > 0 || history.startsWith("-")
+    ? undefined
+    : { history, options: options as OptionsOf<typeof check> };
 }

@@ -11,17 +11,10 @@ import {
 import type { JudgedFinding } from "../../runner/judging/index.ts";
 import { givenDuration } from "../terminal/given-duration.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
+import type { OptionsOf } from "../options.ts";
+import type { check as declared } from "./command.ts";
 
-export interface CheckOptions {
-  readonly model?: "etcd" | "register" | "cas-register" | "kv";
-  /** The initial value of each register. */
-  readonly initial?: string;
-  readonly format: "auto" | "firedrill" | "jepsen" | "porcupine";
-  readonly within: string;
-  readonly memory: string;
-  readonly svg?: string;
-  readonly json?: boolean;
-}
+type CheckOptions = OptionsOf<typeof declared>;
 
 /**
  * `firedrill check`: judges a recorded history.

@@ -9,6 +9,7 @@ import { tellRun } from "../run/tell-run.ts";
 import { commandName } from "./command-name.ts";
 import { followCommand } from "./followed-command.ts";
 import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from "./watched-drill.ts";
+import { observeCommand } from "./observe.ts";
 
 /**
  * `firedrill during -- <command>`: what the platform went through while the command ran.
@@ -16,6 +17,9 @@ import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from ".
  * @returns the objectives' exit code; if they held, {@link exitCodes.commandFailed} for a command that failed
  */
 export async function duringCommand(words: readonly string[], options: WatchOptions): Promise<number> {
+  if ((words.length === 0) === (options.for === undefined))
+    throw new ExpectedError("give either a command to run, after --, or a time to watch for, such as --for 2h");
+  if (options.for !== undefined) return observeCommand(options.for, options);
   const environment = await watchedEnvironment(options);
   const say = (line: string): void => void process.stderr.write(`firedrill: ${line}\n`);
   const name = commandName(words, process.env, mask);

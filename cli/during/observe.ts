@@ -10,27 +10,24 @@ import { tellRun } from "../run/tell-run.ts";
 import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from "./watched-drill.ts";
 
 /**
- * `firedrill observe 2h`: what the platform goes through while others work. It ends after that time, or when it is
+ * `firedrill during --for 2h`: what the platform goes through while others work. It ends after that time, or when it is
  * interrupted: either way with a verdict on what was seen.
  *
  * @returns the exit code
  */
-export async function observeCommand(
-  time: string,
-  options: WatchOptions & { readonly verbose?: boolean },
-): Promise<number> {
-  const forMs = givenDuration("the time", time);
-  if (forMs === 0) throw new ExpectedError(`the time is "${time}"; give more than zero, such as 2h`);
+export async function observeCommand(time: string, options: WatchOptions): Promise<number> {
+  const forMs = givenDuration("--for", time);
+  if (forMs === 0) throw new ExpectedError(`--for is "${time}"; give more than zero, such as 2h`);
   const environment = await watchedEnvironment(options);
   const watched = await watchedRun({ forMs }, options, environment, {
     known: await loadKinds(),
-    source: "firedrill observe",
+    source: "firedrill during",
   });
   comeFirst();
   let live: LiveOutput | undefined;
   const judged = await runDrill({
     ...watched,
-    command: shellWords(["firedrill", "observe", time, ...watchWords(options)]),
+    command: shellWords(["firedrill", "during", "--for", time, ...watchWords(options)]),
     interrupt: interruptSignal("the reports are being written; firedrill will then exit"),
     async confirm() {
       live = await liveOutput(process.stdout, { verbose: options.verbose });

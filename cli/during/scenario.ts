@@ -74,7 +74,7 @@ export function scenarioFor(
   };
   return withDefaults(
     loadScenario(JSON.stringify(drill), {
-      file: "command" in work ? "firedrill during" : "firedrill observe",
+      file: "firedrill during",
       vocabulary: kinds,
     }),
     kinds,

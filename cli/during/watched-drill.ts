@@ -16,19 +16,10 @@ import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
 import { whoRuns } from "../run/who-runs.ts";
 import { inPlaceOfFaults, scenarioFor, type Work } from "./scenario.ts";
+import type { OptionsOf } from "../options.ts";
+import type { during } from "./command.ts";
 
-/** What `firedrill during` and `firedrill observe` have in common. */
-export interface WatchOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly name?: string;
-  readonly drill?: string;
-  readonly set: readonly string[];
-  readonly probe: readonly string[];
-  readonly objective: readonly string[];
-  readonly out: string;
-  readonly allowProtected?: string;
-}
+export type WatchOptions = OptionsOf<typeof during>;
 
 /** @throws ExpectedError when no platform was named */
 export async function watchedEnvironment(options: WatchOptions): Promise<Environment> {

@@ -21,16 +21,10 @@ import type { EmitInput, EmittedFile } from "./schedule.ts";
 import { emitSystemd } from "./systemd.ts";
 import { mkdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import type { OptionsOf } from "../options.ts";
+import type { schedule as declared } from "../gameday/command.ts";
 
-export interface EmitOptions {
-  readonly emit: "kubernetes" | "systemd" | "github";
-  readonly to?: string;
-  readonly image?: string;
-  readonly source?: string;
-  readonly namespace: string;
-  readonly env?: string;
-  readonly lab?: string;
-}
+type EmitOptions = OptionsOf<typeof declared> & Required<Pick<OptionsOf<typeof declared>, "emit">>;
 
 /**
  * `firedrill gameday schedule --emit`: writes the schedule for an existing scheduler. Touches no platform.

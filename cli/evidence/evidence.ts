@@ -25,17 +25,8 @@ import { runningNow } from "../status/running.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
 import { EvidenceFolder } from "./folder.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
-
-export interface EvidenceOptions {
-  readonly since: string;
-  readonly until?: string;
-  readonly env?: string;
-  readonly runs: string;
-  readonly signers?: string;
-  readonly against?: string;
-  readonly journals: boolean;
-  readonly out?: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { evidence as declared } from "./command.ts";
 
 /**
  * `firedrill evidence`: one folder that an auditor can read and check without firedrill.
@@ -52,7 +43,7 @@ export async function evidenceCommand({
   against,
   journals,
   out,
-}: EvidenceOptions): Promise<ExitCode> {
+}: OptionsOf<typeof declared>): Promise<ExitCode> {
   const fromMs = momentOf("--since", since);
   const untilMs = until === undefined ? realClock.wall() : momentOf("--until", until);
   if (fromMs >= untilMs)

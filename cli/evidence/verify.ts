@@ -13,16 +13,10 @@ import {
 import { runNames } from "../../runner/recovery/index.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
+import type { OptionsOf } from "../options.ts";
+import type { verify } from "./command.ts";
 
-export interface VerifyOptions {
-  readonly out: string;
-  readonly signers?: string;
-  /** A file with receipts in it, or a folder of such files. */
-  readonly against?: string;
-  /** Prints receipts, and nothing else. */
-  readonly receipts?: boolean;
-  readonly json?: boolean;
-}
+type VerifyOptions = OptionsOf<typeof verify>;
 
 const print = (text: string): void => void process.stdout.write(`${visibleLines(text)}\n`);
 const asJson = (data: object): string => JSON.stringify({ schemaVersion: 1, ...data }, null, 2);

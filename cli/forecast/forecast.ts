@@ -14,7 +14,6 @@ import {
   withAccepted,
   withProofs,
   type Comparison,
-  type FailOn,
   type Forecast,
   type Snapshot,
 } from "../../runner/forecast/index.ts";
@@ -23,20 +22,11 @@ import { visibleLines } from "../terminal/visible-lines.ts";
 import { styleFor } from "../report/write-reports.ts";
 import { readAccepted, readSaved } from "./files.ts";
 import { withFittingProofs } from "./fitting-proofs.ts";
-import { lookAtPlatform, namedPlatform, type NamedPlatform, type PlatformOptions } from "./platform.ts";
-import type { ProveOptions } from "./prove.ts";
+import { lookAtPlatform, namedPlatform, type NamedPlatform } from "./platform.ts";
+import type { OptionsOf } from "../options.ts";
+import type { forecast as declared } from "./command.ts";
 
-export interface ForecastOptions extends PlatformOptions, Omit<ProveOptions, "env" | "lab"> {
-  readonly from?: string;
-  readonly save?: string;
-  readonly compare?: string;
-  readonly accepted?: string;
-  readonly failOn?: FailOn;
-  readonly html?: string;
-  readonly junit?: string;
-  readonly sarif?: string;
-  readonly prove?: boolean;
-}
+type ForecastOptions = OptionsOf<typeof declared>;
 
 /**
  * `firedrill forecast`: what would break. Changes nothing on the platform, except with `--prove`.

@@ -7,13 +7,8 @@ import { chooseEnvironment } from "../platform/environment-file.ts";
 import { ownPlace } from "../platform/own-place.ts";
 import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
-
-export interface PlatformOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly kubeconfig?: string;
-  readonly context?: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { forecast } from "./command.ts";
 
 /** A live platform, and the file that names it. */
 export interface NamedPlatform {
@@ -32,7 +27,7 @@ export async function namedPlatform({
   kubeconfig,
   context,
   ...options
-}: PlatformOptions): Promise<NamedPlatform | undefined> {
+}: OptionsOf<typeof forecast>): Promise<NamedPlatform | undefined> {
   if (kubeconfig === undefined) {
     if (context !== undefined) throw new ExpectedError("--context needs --kubeconfig, the file that has it");
     return chooseEnvironment(options);

@@ -20,15 +20,8 @@ import { reportOf } from "../report/judged-run.ts";
 import { readEach } from "../history/read-runs.ts";
 import { lookOnly } from "../plan/plan.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
-
-export interface ProveOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly out: string;
-  readonly yes?: boolean;
-  readonly json?: boolean;
-  readonly allowProtected?: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { forecast } from "./command.ts";
 
 /** The drills whose runs settle claims: no other runs are read. */
 export async function provingRuns({ claims }: Pick<Forecast, "claims">, out: string): Promise<ProvingRun[]> {
@@ -64,7 +57,11 @@ export async function provingRuns({ claims }: Pick<Forecast, "claims">, out: str
  *
  * @returns the exit code if it must be passed on (something is still broken, or it was interrupted); else 0
  */
-export async function prove({ claims }: Forecast, environment: Environment, options: ProveOptions): Promise<number> {
+export async function prove(
+  { claims }: Forecast,
+  environment: Environment,
+  options: OptionsOf<typeof forecast>,
+): Promise<number> {
   const { env, lab, out, yes, json, allowProtected } = options;
   const say = (line: string): void => void process.stderr.write(`${visibleLines(line)}\n`);
   const allowed = await withinPolicy(mostImportant(claims), environment, await loadKinds(), { allowProtected, say });

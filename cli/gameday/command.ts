@@ -1,42 +1,63 @@
-import { Command } from "commander";
-import { addScheduleCommand } from "../schedule/command-line.ts";
-import { wholeNumber } from "../terminal/whole-number.ts";
+import { allowProtected, command, env, lab, out, seed, type Group } from "../options.ts";
 
-/**
- * `firedrill gameday …`. Loads what a command needs when it runs.
- *
- * @param ends called with the exit code of the command that ran
- */
-export function gamedayCommand(ends: (exitCode: number) => void): Command {
-  const gameday = new Command("gameday")
-    .description("drills with people watching (game days), and on a schedule")
-    .exitOverride();
+const envOfDay = { ...env, help: `${env.help}; by default the one that the game day names` } as const;
 
-  gameday
-    .command("run [file]")
-    .exitOverride()
-    .description("guide you through a game day: announcement, go/no-go, countdown, each drill, notes, one report")
-    .option("--env <file>", "the platform: an environment file; the one that the file names by default")
-    .option("--lab <name>", "a lab that is up")
-    .option("--seed <number>", "draws the same drills and the same targets again", wholeNumber("--seed"))
-    .option("--out <folder>", "where days and runs are kept", "runs")
-    .option("--allow-protected <name>", "the name of the environment, to break one that is protected")
-    .option("--resume <folder>", "resume a day that was killed or interrupted, with the same plan")
-    .option("--yes", "ask nobody: every question is a go, and the record says so")
-    .action(async (file: string | undefined, options) => {
-      const { gamedayRunCommand } = await import("./run.ts");
-      ends(await gamedayRunCommand(file, options));
-    });
+export const run = command({
+  takes: "[file]",
+  help: "guide you through a game day: announcement, go/no-go, countdown, each drill, notes, one report",
+  options: {
+    env: envOfDay,
+    lab,
+    seed: { ...seed, help: "draw the same drills and the same targets again" },
+    out,
+    allowProtected,
+    resume: { value: "<folder>", help: "resume a day that was killed or interrupted, with the same plan" },
+    yes: { help: "ask no questions: every step is a go, which the record notes" },
+  },
+  action: async (options, file?: string): Promise<number> =>
+    (await import("./run.ts")).gamedayRunCommand(file, options),
+});
 
-  gameday
-    .command("report <folder>")
-    .exitOverride()
-    .description("make a day's report again from its journal; what was filled in at the end of report.md is kept")
-    .action(async (folder: string) => {
-      const { gamedayReportCommand } = await import("./report.ts");
-      ends(await gamedayReportCommand(folder));
-    });
+const report = command({
+  takes: "<folder>",
+  help: "regenerate a day's report from its journal; what was filled in at the end of report.md is kept",
+  options: {},
+  action: async (_options, folder: string) => (await import("./report.ts")).gamedayReportCommand(folder),
+});
 
-  addScheduleCommand(gameday, ends);
-  return gameday;
-}
+export const schedule = command({
+  takes: "<file>",
+  help: "run the drills of a game day's schedule, each slot once, until it is stopped; or export it for an existing scheduler",
+  options: {
+    state: {
+      value: "<folder>",
+      help: "where the record of slots that have been run is kept; one scheduler at a time can use it",
+    },
+    env: envOfDay,
+    lab,
+    out,
+    once: { help: "run what is due now and exit, for use with a timer" },
+    allowProtected,
+    emit: {
+      value: "<target>",
+      help: "export it for this scheduler instead of running it",
+      choices: ["kubernetes", "systemd", "github"],
+    },
+    to: { value: "<folder>", help: "with --emit: the folder to write; <name>-<target> by default" },
+    image: { value: "<reference>", help: "with --emit kubernetes: the image, which you build from deploy/Dockerfile" },
+    source: {
+      value: "<address>",
+      help: "with --emit github: where firedrill is installed from, as git+https://…#<commit>",
+    },
+    namespace: { value: "<name>", help: "with --emit kubernetes: where it runs", default: "firedrill" },
+  },
+  action: async ({ emit, ...options }, file: string): Promise<number> =>
+    emit === undefined
+      ? (await import("../schedule/scheduler.ts")).scheduleCommand(file, options)
+      : (await import("../emit/emit.ts")).emitCommand(file, { ...options, emit }),
+});
+
+export const gameday: Group = {
+  help: "drills with people watching (game days), and on a schedule",
+  commands: { run, report, schedule },
+};

@@ -16,15 +16,10 @@ import { readRecord, type GateRecord } from "./record.ts";
 import { reportOf } from "../report/judged-run.ts";
 import { terminalColumns } from "../terminal/terminal-columns.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
+import type { OptionsOf } from "../options.ts";
+import type { update } from "./command.ts";
 
 const print = (line: string): void => void process.stdout.write(`${visibleLines(line)}\n`);
-
-export interface UpdateOptions {
-  readonly out: string;
-  readonly baseline?: string;
-  /** The reason for accepting runs that would otherwise be rejected. */
-  readonly acceptRegression?: string;
-}
 
 /**
  * `firedrill baseline update`: saves a gate's measurements as the baseline for later gates. Only good runs are
@@ -35,7 +30,7 @@ export interface UpdateOptions {
  */
 export async function updateCommand(
   gate: string | undefined,
-  { out, baseline: path, acceptRegression: why }: UpdateOptions,
+  { out, baseline: path, acceptRegression: why }: OptionsOf<typeof update>,
 ): Promise<number> {
   if (why?.trim() === "")
     throw new ExpectedError("--accept-regression is empty; give a reason, which is saved in the file");

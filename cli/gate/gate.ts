@@ -23,7 +23,7 @@ import { readBaseline } from "./baseline-file.ts";
 import { changedPaths } from "./git.ts";
 import { subprocessRunner } from "./subprocess-runner.ts";
 import { gateOutput, requireWritable, tellGitHub } from "./output.ts";
-import { namedPlatforms, type PlatformWords } from "./named-platforms.ts";
+import { namedPlatforms } from "./named-platforms.ts";
 import { platformsFor, type Platforms } from "./platforms.ts";
 import { gateProgress } from "./progress.ts";
 import { gateId, makeGateFolder, writeRecord } from "./record.ts";
@@ -32,22 +32,10 @@ import { givenDuration } from "../terminal/given-duration.ts";
 import { interruptSignal } from "../run/interrupt.ts";
 import { inOwnLab, labFor, type LabParts } from "../platform/own-lab.ts";
 import { version } from "../version.js";
+import type { OptionsOf } from "../options.ts";
+import type { gate as declared } from "./command.ts";
 
-export interface GateOptions extends PlatformWords {
-  readonly repeat?: number;
-  readonly baseline?: string;
-  readonly junit?: string;
-  readonly failFast?: boolean;
-  readonly shard?: string;
-  readonly only: readonly string[];
-  readonly within?: string;
-  readonly changed?: string;
-  readonly seed?: number;
-  readonly out: string;
-  readonly json?: boolean;
-  readonly yes?: boolean;
-  readonly allowProtected?: string;
-}
+type GateOptions = OptionsOf<typeof declared>;
 
 /** What will run, all validated before anything is broken. */
 interface Prepared {

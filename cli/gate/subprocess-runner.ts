@@ -83,13 +83,13 @@ function lastWordsOf(log: string, killedBy: NodeJS.Signals | null): string {
 }
 
 async function look(flags: readonly string[], signal: AbortSignal): Promise<readonly Lack[]> {
-  const child = firedrill(["health", "--json", ...flags], ["ignore", "pipe", "pipe"]);
+  const child = firedrill(["status", "--health", "--json", ...flags], ["ignore", "pipe", "pipe"]);
   let [stdout, stderr] = ["", ""];
   child.stdout!.setEncoding("utf8").on("data", (text: string) => void (stdout += text));
   child.stderr!.setEncoding("utf8").on("data", (text: string) => void (stderr += text));
   const { code } = await childEnd(child, signal, "SIGKILL");
   const told: readonly (number | null)[] = [exitCodes.held, exitCodes.inconclusive];
   if (stdout === "" || !told.includes(code))
-    throw new ExpectedError(stderr.trim().split("\n").at(-1) || `firedrill health exited with code ${code}`);
+    throw new ExpectedError(stderr.trim().split("\n").at(-1) || `firedrill status --health exited with code ${code}`);
   return (JSON.parse(stdout) as { lacks: readonly Lack[] }).lacks;
 }

@@ -9,15 +9,11 @@ import { readRecord } from "../gate/record.ts";
 import { terminalColumns } from "../terminal/terminal-columns.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
 import { isFolder, summedRun } from "./read-runs.ts";
-
-export interface CompareOptions {
-  readonly out: string;
-  readonly baseline?: string;
-  readonly format: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { history } from "./command.ts";
 
 /**
- * `firedrill compare`: runs side by side, drill by drill, with what changed and whether that is more than noise.
+ * `firedrill history --compare`: runs side by side, drill by drill, with what changed and whether that is more than noise.
  *
  * @param sides each is a run by its name or folder, several of them joined by commas (repeats), or a gate; the first is
  *   what the others are compared with, unless there is a baseline
@@ -26,7 +22,7 @@ export interface CompareOptions {
  */
 export async function compareCommand(
   sides: readonly string[],
-  { out, baseline: source, format }: CompareOptions,
+  { out, baseline: source, json, format = json ? "json" : "text" }: OptionsOf<typeof history>,
 ): Promise<number> {
   if (sides.length < 2 && source === undefined)
     throw new ExpectedError("one run is not enough to compare: name another run, or a baseline with --baseline");

@@ -4,21 +4,12 @@ import { indexPage } from "../../reports/past/index-page.ts";
 import { trendPage } from "../../reports/past/trend-page.ts";
 import { listingOf, trendOf, type Filter, type Listing } from "../../runner/campaigns/index.ts";
 import { exitCodes } from "../../runner/core/index.ts";
-import type { VerdictValue } from "../../runner/judging/index.ts";
 import { mayPass, momentOf } from "./period.ts";
 import { readRuns } from "./read-runs.ts";
 import { show, writePage } from "./shown.ts";
 import { trendFileName } from "./trend.ts";
-
-export interface HistoryOptions {
-  readonly out: string;
-  readonly drill?: string;
-  readonly verdict?: VerdictValue;
-  readonly since?: string;
-  readonly until?: string;
-  readonly json?: boolean;
-  readonly html?: boolean;
-}
+import type { OptionsOf } from "../options.ts";
+import type { history } from "./command.ts";
 
 /**
  * `firedrill history`: the runs of a folder, newest first, each judged from its journal, and what they say of the areas
@@ -35,7 +26,7 @@ export async function historyCommand({
   until,
   json = false,
   html = false,
-}: HistoryOptions): Promise<number> {
+}: OptionsOf<typeof history>): Promise<number> {
   const filter: Filter = {
     ...(drill === undefined ? {} : { drill }),
     ...(verdict === undefined ? {} : { verdict }),

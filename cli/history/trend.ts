@@ -7,27 +7,34 @@ import { partsOfRunName } from "../../runner/journal/index.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
 import { readRuns } from "./read-runs.ts";
 import { show } from "./shown.ts";
-
-export interface TrendOptions {
-  readonly out: string;
-  readonly json?: boolean;
-  readonly html?: boolean;
-}
+import type { OptionsOf } from "../options.ts";
+import type { history } from "./command.ts";
+import { runNames } from "../../runner/recovery/index.ts";
+import { nearest } from "../../scenarios/problem.ts";
 
 /**
- * `firedrill trend`: how long recovery took, over all runs of a drill in a folder.
+ * `firedrill history --trend`: how long recovery took, over all runs of a drill in a folder.
  *
  * @param drill its name, as it is in the journal
  * @returns 0, whatever the runs' verdicts
  * @throws ExpectedError when there is no run of it
  */
-export async function trendCommand(drill: string, { out, json = false, html = false }: TrendOptions): Promise<number> {
+export async function trendCommand(
+  drill: string,
+  { out, json = false, html = false }: OptionsOf<typeof history>,
+): Promise<number> {
   // A run that was named by hand may be of any drill.
   const { runs, odd } = await readRuns(out, (folder) => folder.includes(`-${drill}-`) || !partsOfRunName(folder));
   for (const { folder, why } of odd) process.stderr.write(`${visibleLines(`${folder} is left out: ${why}`)}\n`);
   const own = runs.filter(({ summary }) => summary.drill === drill);
-  if (own.length === 0)
-    throw new ExpectedError(`there is no run of ${drill} in ${out}; firedrill history lists the existing runs`);
+  if (own.length === 0) {
+    const near = nearest(
+      drill,
+      (await runNames(out)).flatMap((name) => partsOfRunName(name)?.drill ?? []),
+    );
+    const hint = near && near !== drill ? `did you mean ${near}?` : "firedrill history lists the existing runs";
+    throw new ExpectedError(`there is no run of ${drill} in ${out}; ${hint}`);
+  }
   const trend = trendOf(
     drill,
     own.map(({ summary }) => summary),

@@ -3,16 +3,11 @@ import { configuredRegion, takeInventory } from "../../runner/platform/index.ts"
 import { lookAt } from "./discovery.ts";
 import { loginOf } from "./etcd.ts";
 import { mark, type Part } from "./part.ts";
-
-export interface AwsOptions {
-  /** A profile of the `aws` command; true: its default profile. */
-  readonly aws?: string | true;
-  readonly region?: string;
-  readonly ssh?: string | true;
-}
+import type { OptionsOf } from "../options.ts";
+import type { init } from "./command.ts";
 
 /** An account and a region, from a profile of the `aws` command. */
-export async function awsPart(named: string | true, options: AwsOptions): Promise<Part> {
+export async function awsPart(named: string | true, options: OptionsOf<typeof init>): Promise<Part> {
   const profile = named === true ? process.env["AWS_PROFILE"] || "default" : named;
   const region = options.region ?? (await configuredRegion(profile, process.env));
   if (region === undefined)

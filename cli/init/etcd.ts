@@ -4,16 +4,10 @@ import { ExpectedError, messageOf, type EtcdMember } from "../../runner/core/ind
 import { takeInventory } from "../../runner/platform/index.ts";
 import { lookAt } from "./discovery.ts";
 import { mark, type Part, type WrittenEnvironment } from "./part.ts";
+import type { OptionsOf } from "../options.ts";
+import type { init } from "./command.ts";
 
-export interface EtcdOptions {
-  /** Any of its members. */
-  readonly etcd?: readonly string[];
-  readonly cacert?: string;
-  readonly cert?: string;
-  readonly key?: string;
-  /** How `ssh` logs in: `drills@`; true: its default user. */
-  readonly ssh?: string | true;
-}
+type EtcdOptions = OptionsOf<typeof init>;
 
 /** The other inspected parts that know about machines. */
 type Others = Pick<Part["says"], "aws" | "kubernetes">;

@@ -8,17 +8,16 @@ import { shellWords } from "../terminal/shell-words.ts";
 import { agree } from "../trust/agreements.ts";
 import { programsOf } from "../trust/programs.ts";
 import { secretsSentBy } from "../trust/secrets-sent.ts";
-import { usualEnvironmentFile } from "../platform/usual-environment.ts";
+import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
-import { awsPart, type AwsOptions } from "./aws.ts";
-import { etcdPart, type EtcdOptions } from "./etcd.ts";
-import { kubernetesPart, type KubernetesOptions } from "./kubernetes.ts";
+import { awsPart } from "./aws.ts";
+import { etcdPart } from "./etcd.ts";
+import { kubernetesPart } from "./kubernetes.ts";
 import { together, type Part } from "./part.ts";
 import { environmentText } from "./text.ts";
+import type { init } from "./command.ts";
 
-export interface InitOptions extends EtcdOptions, AwsOptions, KubernetesOptions {
-  readonly name?: string;
-}
+type InitOptions = OptionsOf<typeof init>;
 
 /**
  * `firedrill init`: looks at a platform, and writes the environment file that names it. Touches nothing else.

@@ -4,18 +4,14 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { readKubeconfig } from "../../runner/platform/index.ts";
 import { lookAt } from "./discovery.ts";
 import { mark, type Part } from "./part.ts";
-
-export interface KubernetesOptions {
-  /** True: kubectl's default. */
-  readonly kubeconfig?: string | true;
-  readonly context?: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { init } from "./command.ts";
 
 /** What belongs to the cluster itself. */
 const ofTheCluster = /^kube-/;
 
 /** A cluster, from a kubeconfig and one of its contexts. */
-export async function kubernetesPart(file: string | true, options: KubernetesOptions): Promise<Part> {
+export async function kubernetesPart(file: string | true, options: OptionsOf<typeof init>): Promise<Part> {
   const kubeconfig = file === true ? process.env["KUBECONFIG"] || join(homedir(), ".kube/config") : resolve(file);
   const context = await contextOf(kubeconfig, options.context);
   const cluster = await lookAt(

@@ -24,6 +24,6 @@ export function environmentText(environment: WrittenEnvironment): string {
     const reason = reasons[key.value];
     if (reason) Object.assign(key, { spaceBefore: key.value !== "name", commentBefore: ` ${reason}` });
   }
-  document.commentBefore = " Written by firedrill init. All keys: firedrill schema environment";
+  document.commentBefore = " Written by firedrill init. All keys: firedrill explain environment";
   return laidOut(document);
 }

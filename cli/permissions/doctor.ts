@@ -21,12 +21,8 @@ import { mask } from "../terminal/secrets.ts";
 import { shellWords } from "../terminal/shell-words.ts";
 import { version } from "../version.js";
 import { visibleLines } from "../terminal/visible-lines.ts";
-
-export interface DoctorOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly set: readonly string[];
-}
+import type { OptionsOf } from "../options.ts";
+import type { doctor } from "./command.ts";
 
 /**
  * `firedrill doctor`: whether the platform grants what drills need, and whether its environment file keeps them within
@@ -37,7 +33,7 @@ export interface DoctorOptions {
  * @throws ExpectedError when no platform is named, or it can't be queried; Refused when it is protected and TLS isn't
  *   verified
  */
-export async function doctorCommand(drills: readonly string[], options: DoctorOptions): Promise<number> {
+export async function doctorCommand(drills: readonly string[], options: OptionsOf<typeof doctor>): Promise<number> {
   const kinds = await loadKinds();
   const chosen = await chooseEnvironment(options);
   if (!chosen) throw new ExpectedError("specify the platform to check with --env or --lab");

@@ -1,9 +1,6 @@
 import { stringify } from "yaml";
 import type { Policy } from "../../runner/planning/index.ts";
 
-export const iamFormats = ["terraform", "cloudformation"] as const;
-export type IamFormat = (typeof iamFormats)[number];
-
 /** After roles, the policy is a comment: `kubectl apply` reads the whole output, and would reject an AWS policy. */
 export function policyText(policies: readonly Policy[], besideRoles: boolean): string {
   const text = policies

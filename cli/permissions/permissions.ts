@@ -18,19 +18,9 @@ import {
 import { drillsFor } from "../drills/drills-for.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { subjectOf, whoWeAre } from "./granting.ts";
-import { asCloudFormation, asTerraform, policyText, type IamFormat } from "./iam-text.ts";
-
-export interface PermissionsOptions {
-  readonly set: readonly string[];
-  readonly env?: string;
-  readonly json?: boolean;
-  readonly only?: "kubernetes" | "iam";
-  readonly format?: IamFormat;
-  /** `<namespace>/<name>` of each service account to bind the roles to. */
-  readonly serviceAccount?: readonly string[];
-  /** Only what undoing takes. */
-  readonly watchdog?: boolean;
-}
+import { asCloudFormation, asTerraform, policyText } from "./iam-text.ts";
+import type { OptionsOf } from "../options.ts";
+import type { permissions } from "./command.ts";
 
 const optional =
   "Optional: iam:SimulatePrincipalPolicy on its own role or user, and iam:GetRole where that role has a path, let firedrill doctor check what has no dry run.";
@@ -44,7 +34,7 @@ const tighter =
  */
 export async function permissionsCommand(
   drills: readonly string[],
-  { set, json, only, env, format, serviceAccount = [], watchdog }: PermissionsOptions,
+  { set, json, only, env, format, serviceAccount, watchdog }: OptionsOf<typeof permissions>,
 ): Promise<number> {
   if (format && (json || only === "kubernetes"))
     throw new ExpectedError(

@@ -41,24 +41,15 @@ import { terminalColumns } from "../terminal/terminal-columns.ts";
 import { version } from "../version.js";
 import { visibleLines } from "../terminal/visible-lines.ts";
 import { orSayWhatFits, whatFitsInstead } from "../run/what-fits-instead.ts";
-
-export interface PlanOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly seed?: number;
-  readonly set: readonly string[];
-  readonly withoutResponses?: boolean;
-  readonly out: string;
-  readonly json?: boolean;
-  readonly allowProtected?: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { plan as declared } from "./command.ts";
 
 /**
  * `firedrill plan`: what a drill would hit on the platform as it is now, and why that is safe.
  *
  * @returns 3 when the guard would refuse it
  */
-export async function planCommand(name: string, options: PlanOptions): Promise<number> {
+export async function planCommand(name: string, options: OptionsOf<typeof declared>): Promise<number> {
   keepHeapSmall();
   const kinds = await loadKinds();
   const { scenario } = await chooseDrill(name, kinds, options);

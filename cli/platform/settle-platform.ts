@@ -1,75 +1,55 @@
 import { existsSync } from "node:fs";
-import type { Command } from "commander";
-import { dropStrayMarker, steppedInto } from "../inside.ts";
-import { usualEnvironmentFile } from "./usual-environment.ts";
+import { environmentLimitBytes } from "../../runner/environment/index.ts";
+import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { dropStrayMarker, stepInside, steppedInto } from "../inside.ts";
+import { usualEnvironmentFile, type PlatformUse } from "../options.ts";
+import { comeFirst } from "../run/priority.ts";
+import { chooseEnvironment } from "./environment-file.ts";
 
-/** The commands that work on the platform and nowhere else. */
-const onPlatform: ReadonlySet<string> = new Set([
-  "run",
-  "plan",
-  "approve",
-  "doctor",
-  "health",
-  "during",
-  "observe",
-  "forecast",
-  "list",
-]);
-
-interface Options {
-  /** A gate takes several. */
-  readonly env?: string | string[];
-  readonly envFrom?: string;
-  readonly lab?: string;
-  readonly kubeconfig?: string;
-  readonly from?: string;
-  readonly fits?: boolean;
+/**
+ * Before a command begins: sets `options.env` to the file that is to be read, and enters the platform if it is a lab.
+ * That happens before anything else is loaded, as whatever is loaded outside is loaded again inside.
+ *
+ * @param use undefined for a command that has no single platform, such as a gate, which takes several files
+ * @throws ExpectedError when there is no such platform, or its file may not be used without being named
+ */
+export async function settlePlatform(
+  options: { env?: string | string[]; readonly envFrom?: string; readonly lab?: string },
+  use: PlatformUse | undefined,
+): Promise<void> {
+  await dropStrayMarker();
+  if (steppedInto() !== undefined) return;
+  const { envFrom = "none", lab } = options;
+  const isUsual = use && options.env === undefined && lab === undefined && existsSync(usualEnvironmentFile);
+  const files = isUsual ? usualEnvironmentFile : options.env;
+  if (files !== undefined && envFrom !== "none") {
+    const { fromBranch } = await import("../trust/from-branch.ts");
+    options.env = Array.isArray(files)
+      ? await (await import("../gate/named-platforms.ts")).withEachFile(files, (file) => fromBranch(envFrom, file))
+      : await fromBranch(envFrom, files);
+  } else if (isUsual) {
+    const { requireMayRun } = await import("../trust/may-run.ts");
+    await requireMayRun((await chooseEnvironment({ env: usualEnvironmentFile }))!);
+    options.env = usualEnvironmentFile;
+  }
+  const { env } = options;
+  if (!use || Array.isArray(env) || (lab === undefined && !(await mentionsEnter(env)))) return;
+  const { environment, file } = (await chooseEnvironment({ env, lab }))!;
+  if (use.measures) comeFirst();
+  if (use.runsCommand && lab !== undefined) await (await import("../during/lab-variables.ts")).keepVariables(lab);
+  stepInside(environment, file);
 }
 
 /**
- * Before a command begins: makes its `--env` the file that is to be read, and steps into the platform where that is a
- * lab.
- *
- * @throws ExpectedError when there is no such file, or it may not be used without being named
+ * Most files have no `enter` and no escapes that could hide one, and a search is cheaper than loading the parser, which
+ * reports any errors later.
  */
-export async function settlePlatform(command: Command): Promise<void> {
-  await dropStrayMarker();
-  if (steppedInto() !== undefined) return;
-  const { env, envFrom = "none", lab, kubeconfig, from, fits } = command.opts<Options>();
-  // A forecast may have no environment file, or use a saved snapshot.
-  const works =
-    onPlatform.has(command.name()) &&
-    (command.name() !== "list" || fits) &&
-    kubeconfig === undefined &&
-    from === undefined;
-  const usual =
-    works && env === undefined && lab === undefined && existsSync(usualEnvironmentFile)
-      ? usualEnvironmentFile
-      : undefined;
-  const files = env ?? usual;
-  if (files !== undefined && envFrom !== "none") {
-    const [{ fromBranch }, { withEachFile }] = await Promise.all([
-      import("../trust/from-branch.ts"),
-      import("../gate/named-platforms.ts"),
-    ]);
-    command.setOptionValue(
-      "env",
-      await (Array.isArray(files)
-        ? withEachFile(files, (file) => fromBranch(envFrom, file))
-        : fromBranch(envFrom, files)),
-    );
-  } else if (usual !== undefined) {
-    const [{ chooseEnvironment }, { requireMayRun }] = await Promise.all([
-      import("./environment-file.ts"),
-      import("../trust/may-run.ts"),
-    ]);
-    await requireMayRun((await chooseEnvironment({ env: usual }))!);
-    command.setOptionValue("env", usual);
+async function mentionsEnter(file: string | undefined): Promise<boolean> {
+  if (file === undefined) return false;
+  try {
+    return /\benter\b|\\/.test(await readText(file, environmentLimitBytes));
+  } catch (error) {
+    if (error instanceof FileRefused) return false;
+    throw error;
   }
-  if (!works) return;
-  const { enterPlatform } = await import("./enter-platform.ts");
-  await enterPlatform(command.opts(), {
-    measures: ["run", "during", "observe"].includes(command.name()),
-    runsCommand: command.name() === "during",
-  });
 }

@@ -32,15 +32,10 @@ import { programsOf } from "../trust/programs.ts";
 import { undoRun } from "./undo-run.ts";
 import { sweepCommand } from "./sweep.ts";
 import { undoneText } from "./undone-text.ts";
+import type { OptionsOf } from "../options.ts";
+import type { recover } from "./command.ts";
 
-export interface RecoverOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly out: string;
-  /** By ownership tags, without a journal. */
-  readonly sweep?: boolean;
-  readonly json?: boolean;
-}
+type RecoverOptions = OptionsOf<typeof recover>;
 
 /**
  * `firedrill recover`: undoes what a dead run has left, from its journal; with `--sweep`, what all dead runs have left,

@@ -26,18 +26,13 @@ import { clearRemains } from "./remains.ts";
 import { mask } from "../terminal/secrets.ts";
 import { undoneText } from "./undone-text.ts";
 import { version } from "../version.js";
+import type { OptionsOf } from "../options.ts";
+import type { recover } from "./command.ts";
 
 type Untagged = ReturnType<typeof untaggedBy>[number];
 
 /** A sweep is not a run, but holds the lock like one. */
 const sweepId = "sweep-";
-
-export interface SweepOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly out: string;
-  readonly json?: boolean;
-}
 
 /**
  * `firedrill recover --sweep`: puts back everything on a platform that carries firedrill's ownership tags.
@@ -45,7 +40,7 @@ export interface SweepOptions {
  * @returns the exit code: 0 when nothing is left, 6 when a human is needed
  * @throws ExpectedError when no platform was named, or a run is alive on it: nothing was touched
  */
-export async function sweepCommand({ json = false, ...options }: SweepOptions): Promise<number> {
+export async function sweepCommand({ json = false, ...options }: OptionsOf<typeof recover>): Promise<number> {
   const chosen = await chooseEnvironment(options);
   if (!chosen) throw new ExpectedError("specify the platform to sweep with --env or --lab");
   const { environment, file } = chosen;
@@ -98,7 +93,7 @@ function forWhoKnows({ run, fault, host, folder, byHand }: Untagged): Swept["for
   return {
     what: `fault ${fault} of run ${run}`,
     why: `what it changed carries no tags, so whether it is undone can't be seen here`,
-    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${itself}; once it is undone: firedrill locks --env <file> --break ${quoted(run)}`,
+    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${itself}; once it is undone: firedrill status --env <file> --break-lock ${quoted(run)}`,
   };
 }
 

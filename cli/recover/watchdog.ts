@@ -3,12 +3,8 @@ import { Hearing, readLeftRun, watchOver } from "../../runner/recovery/index.ts"
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { stepInside, watchPlatform } from "../inside.ts";
 import { undoAllFaults, say } from "./undo-all-faults.ts";
-
-export interface WatchdogOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly secret?: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { watchdog } from "./command.ts";
 
 /**
  * `firedrill watchdog`: the dead-man's switch of a run. It listens to the harness on its standard input; when that ends
@@ -17,7 +13,10 @@ export interface WatchdogOptions {
  * @param folder the run's folder
  * @returns the exit code: 0 when nothing is left
  */
-export async function watchdogCommand(folder: string | undefined, options: WatchdogOptions): Promise<number> {
+export async function watchdogCommand(
+  folder: string | undefined,
+  options: OptionsOf<typeof watchdog>,
+): Promise<number> {
   if (options.secret !== undefined) {
     const { clusterWatchdog } = await import("./cluster-watchdog.ts");
     return clusterWatchdog(options.secret);

@@ -1,66 +1,46 @@
-import type { Command } from "commander";
-import { exitCodes, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
-
-/** Commands whose arguments may be drills of the catalogue. */
-const takeDrills = [
-  "run",
-  "plan",
-  "approve",
-  "gate",
-  "validate",
-  "permissions",
-  "doctor",
-  "trend",
-  "during",
-  "observe",
-];
+import { commands, declarationOf } from "../commands.ts";
+import { flagOf, type Command, type Group } from "../options.ts";
 
 /**
  * `firedrill completion`: a shell script that completes commands, options and the names of drills, faults and probes,
  * and falls back to file names.
  *
- * @param program all commands: the script is generated from them
+ * @param files the kinds of files that `explain` knows
  */
-export async function completionCommand(program: Command, shell: "bash" | "zsh"): Promise<ExitCode> {
-  const commands = allBelow(program, "");
-  const drills = await catalogue();
+export async function completionCommand(shell: string | undefined, files: readonly string[]): Promise<void> {
+  const shown = commands.filter(({ isHidden }) => !isHidden);
   const { faults, probes } = await loadKinds();
-  const kinds = new Set([...Object.keys(faults), ...Object.keys(probes)]);
+  const kinds = new Set([...Object.keys(faults), ...Object.keys(probes), ...files]);
+  const all = shown.flatMap((one) => wordsAfter(one.name, declarationOf(one)));
   const script = `_firedrill() {
   local word words='' path=''
+  local drills='${(await catalogue()).join(" ")}'
+  local kinds='${[...kinds].join(" ")}'
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
     case "\${path:+$path }$word" in
-      ${commands.flatMap(({ path }) => (path === "" ? [] : [`'${path}'`])).join("|")}) path="\${path:+$path }$word" ;;
+      ${all.map(([path]) => `'${path}'`).join("|")}) path="\${path:+$path }$word" ;;
     esac
   done
   case "$path" in
-${commands.map(({ path, words }) => `    '${path}') words='${words.join(" ")}' ;;\n`).join("")}  esac
-  case "$path" in ${takeDrills.join("|")}) words="$words ${drills.join(" ")}" ;; explain) words="$words ${[...kinds].join(" ")}" ;; esac
+    '') words='${shown.map(({ name }) => name).join(" ")} help --version --help' ;;
+${all.map(([path, words]) => `    '${path}') words="${words.join(" ")} --help" ;;\n`).join("")}  esac
   COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
 complete -o default -F _firedrill firedrill
 `;
   process.stdout.write(shell === "zsh" ? `autoload -U +X bashcompinit && bashcompinit\n${script}` : script);
-  return exitCodes.held;
 }
 
-interface Completed {
-  /** The words that lead to a command: `lab up`; empty for the program itself. */
-  readonly path: string;
-  readonly words: readonly string[];
-}
-
-function allBelow(command: Command, path: string): Completed[] {
-  const words = [
-    ...command.commands.map((one) => one.name()),
-    ...command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
-    ...command.options.flatMap(({ long }) => long ?? []),
-    "--help",
-  ];
-  return [
-    { path, words },
-    ...command.commands.flatMap((one) => allBelow(one, path === "" ? one.name() : `${path} ${one.name()}`)),
-  ];
+/** What may follow a command, and each of its subcommands. */
+function wordsAfter(path: string, declared: Command | Group): [path: string, words: string[]][] {
+  if ("commands" in declared)
+    return [
+      [path, Object.keys(declared.commands)],
+      ...Object.entries(declared.commands).flatMap(([name, one]) => wordsAfter(`${path} ${name}`, one)),
+    ];
+  const { choices = [], options, completes } = declared;
+  const flags = Object.entries(options).map(([name, option]) => flagOf(name, option));
+  return [[path, [...choices, ...flags, ...(completes ? [`$${completes}`] : [])]]];
 }

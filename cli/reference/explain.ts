@@ -1,25 +1,34 @@
 import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { nearest } from "../../scenarios/problem.ts";
+import { nearest, suggestOne } from "../../scenarios/problem.ts";
 import { explanationsOf } from "./explanation.ts";
+import type { SchemaKind } from "./command.ts";
 
 /** Wider lines are hard to read, however wide the terminal is. */
 const widestColumns = 100;
 
 /**
- * `firedrill explain`: all there is to know about a kind of fault or probe. If a fault and a probe share the name, both
- * are explained.
+ * `firedrill explain`: all there is to know about a kind of fault, probe or file. If a fault and a probe share the name,
+ * both are explained.
  *
  * @throws ExpectedError when there is no such kind
  */
-export async function explainCommand(name: string): Promise<ExitCode> {
+export async function explainCommand(name: string, files: readonly SchemaKind[], schema = false): Promise<ExitCode> {
+  const columns = Math.min(process.stdout.columns ?? 80, widestColumns);
+  const file = files.find((one) => one === name);
+  if (file) {
+    const { explainFile, schemaText } = await import("./schema.ts");
+    process.stdout.write(await (schema ? schemaText(file) : explainFile(file, columns)));
+    return exitCodes.held;
+  }
+  if (schema) throw new ExpectedError(`there is no JSON Schema of "${name}"; ${suggestOne(name, files)}`);
   const kinds = await loadKinds();
-  const pages = explanationsOf(kinds, name, Math.min(process.stdout.columns ?? 80, widestColumns));
+  const pages = explanationsOf(kinds, name, columns);
   if (pages.length === 0) {
-    const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes)]);
-    const hint = near === undefined ? "" : `did you mean ${near}? `;
+    const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files]);
+    const all = `see firedrill list faults and firedrill list probes, or name a kind of file: ${files.join(", ")}`;
     throw new ExpectedError(
-      `there is no fault or probe "${name}"; ${hint}see them all with: firedrill list faults, firedrill list probes`,
+      `there is no fault or probe "${name}"; ${near === undefined ? all : `did you mean ${near}?`}`,
     );
   }
   process.stdout.write(pages.join("\n"));

@@ -95,11 +95,15 @@ function page({ name, kind, what, undo, keys, example }: Page, columns: number):
       fitted(permissionRows(kind.permissions), columns),
     ],
   ];
-  const text = parts
+  return `${sections(parts)}Example (save it as a file, then: firedrill plan <file>)\n\n${example}`;
+}
+
+/** Each title with its lines indented below it, and a blank line; those without lines are left out. */
+export function sections(parts: readonly (readonly [title: string, lines: readonly string[]])[]): string {
+  return parts
     .filter(([, lines]) => lines.length > 0)
     .map(([title, lines]) => `${title}\n${lines.map((line) => `  ${line}\n`).join("")}\n`)
     .join("");
-  return `${text}Example (save it as a file, then: firedrill plan <file>)\n\n${example}`;
 }
 
 function undoOf(fault: Fault): string {
@@ -107,11 +111,14 @@ function undoOf(fault: Fault): string {
   return `Undone by ${fault.undoneBy}. This is tried for up to ${formatDuration(undoMs(fault))}, or for recovery.undoTimeout if that is set.`;
 }
 
-function keyLines({ name, type, required, default: value, description }: Key, columns: number): string[] {
-  const asides = [type, ...(required ? ["required"] : []), ...(value === undefined ? [] : [`default ${value}`])];
+export function keyLines(
+  { name, type, required, default: value, description = "" }: Partial<Key>,
+  columns: number,
+): string[] {
+  const asides = [type, required && "required", value !== undefined && `default ${value}`].filter(Boolean).join("; ");
   return [
-    ...fitted([[`${name} (${asides.join("; ")})`]], columns),
-    ...fitted([[description]], columns - 4).map((line) => `    ${line}`),
+    ...fitted([[`${name}${asides && ` (${asides})`}`]], columns),
+    ...fitted(description ? [[description]] : [], columns - 4).map((line) => `    ${line}`),
   ];
 }
 

@@ -3,29 +3,23 @@ import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
-import type { Listable } from "./choices.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
 import { orSayHowToGrant } from "../permissions/granting.ts";
 import { shellWords } from "../terminal/shell-words.ts";
 import { terminalColumns } from "../terminal/terminal-columns.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
+import type { OptionsOf } from "../options.ts";
+import type { list } from "./command.ts";
 
-export interface ListOptions {
-  readonly json?: boolean;
-  /** For drills: whether the platform can run them, found by planning each. */
-  readonly fits?: boolean;
-  readonly env?: string;
-  readonly lab?: string;
-}
+type Listable = "faults" | "probes" | "drills";
+type ListOptions = OptionsOf<typeof list>;
 
 /** `firedrill list`: what there is, by name, each with a line on what it does. */
 export async function listCommand(
   what: Listable,
   { json = false, fits = false, ...platform }: ListOptions,
 ): Promise<ExitCode> {
-  if (!fits && (platform.env ?? platform.lab) !== undefined)
-    throw new ExpectedError("--env and --lab go with --fits: firedrill list drills --fits");
   if (fits) return listFitting(what, json, platform);
   const found =
     what === "drills"

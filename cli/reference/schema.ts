@@ -1,11 +1,13 @@
 import { reportSchema } from "../../runner/judging/index.ts";
-import { exitCodes } from "../../runner/core/index.ts";
 import { environmentJsonSchema } from "./environment-schema.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { gamedaySchema } from "../../scenarios/gameday.ts";
 import { drillJsonSchema, fileJsonSchema, type JsonSchema } from "../../scenarios/json-schema.ts";
+import { keysOf } from "../../scenarios/keys.ts";
+import { scenarioSchema } from "../../scenarios/schema.ts";
 import { suiteSchema } from "../../scenarios/suite.ts";
-import type { SchemaKind } from "./choices.ts";
+import type { SchemaKind } from "./command.ts";
+import { keyLines, sections } from "./explanation.ts";
 
 /** By the kind of file. */
 const schemas: Readonly<Record<SchemaKind, () => Promise<JsonSchema> | JsonSchema>> = {
@@ -21,8 +23,28 @@ export async function schemaText(kind: SchemaKind): Promise<string> {
   return `${JSON.stringify(await schemas[kind](), null, 2)}\n`;
 }
 
-/** `firedrill schema`: prints a JSON Schema. */
-export async function schemaCommand(kind: SchemaKind): Promise<number> {
-  process.stdout.write(await schemaText(kind));
-  return exitCodes.held;
+/** The keys of a file of this kind in words, for a terminal of this many columns. */
+export async function explainFile(kind: SchemaKind, columns: number): Promise<string> {
+  // Without the keys of each kind of fault and probe, which have pages of their own.
+  const schema = kind === "drill" ? fileJsonSchema(scenarioSchema, "A drill of firedrill") : await schemas[kind]();
+  const all = keysOf(schema);
+  // A report has hundreds of nested keys, for which its JSON Schema is the better reference.
+  const keys =
+    kind === "report"
+      ? all.filter(({ name }) => !name.includes(".")).map((key) => ({ ...key, type: "", required: false }))
+      : all;
+  const more = kind === "drill" ? "Keys of a fault or a probe: firedrill explain <kind>\n" : "";
+  return `${sections([
+    [schema.title ?? kind, keys.flatMap((key) => keyLines(key, columns))],
+    ...Object.entries(kind === "report" ? (schema.$defs ?? {}) : {}).map(
+      ([name, { oneOf = [] }]) => [`Codes: ${name}`, oneOf.flatMap((fact) => codeLines(fact, columns))] as const,
+    ),
+  ])}${more}JSON Schema: firedrill explain ${kind} --schema\n`;
+}
+
+/** A fact of a report: its code, which is its first key, the figures that come with it, and what it means. */
+function codeLines({ properties = {}, description = "" }: JsonSchema, columns: number): string[] {
+  const [code = "", ...figures] = Object.keys(properties);
+  const name = String((properties[code] as JsonSchema).const);
+  return keyLines({ name, type: figures.length > 0 ? `with ${figures.join(", ")}` : "", description }, columns);
 }

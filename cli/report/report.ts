@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -8,12 +9,9 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import { reportOf } from "./judged-run.ts";
 import { visibleLines } from "../terminal/visible-lines.ts";
 import { closingText, styleFor, writeReports } from "./write-reports.ts";
-
-export interface ReportOptions {
-  /** A file in `reports/`. */
-  readonly format?: string;
-  readonly out?: string;
-}
+import { out as runs, type OptionsOf } from "../options.ts";
+import type { report } from "./command.ts";
+import { suggestOne } from "../../scenarios/problem.ts";
 
 /**
  * `firedrill report`: judges a run again from its journal and the histories beside it, and writes its reports again, or
@@ -22,11 +20,15 @@ export interface ReportOptions {
  * @returns the exit code of the verdict, the same as the run's
  * @throws ExpectedError when the run can't be judged, or nothing can be written
  */
-export async function reportCommand(folder: string, { format, out }: ReportOptions): Promise<number> {
+export async function reportCommand(run: string, { format, out }: OptionsOf<typeof report>): Promise<number> {
+  // The history shows runs by name.
+  const folder = [run, join(runs.default, run)].find((path) => existsSync(path)) ?? run;
   const formats = await loadFormats();
   const chosen = format === undefined ? undefined : Object.hasOwn(formats, format) ? formats[format] : null;
   if (chosen === null)
-    throw new ExpectedError(`--format is ${JSON.stringify(format)}; give one of ${Object.keys(formats).join(", ")}`);
+    throw new ExpectedError(
+      `--format is ${JSON.stringify(format)}; ${suggestOne(String(format), Object.keys(formats))}`,
+    );
   const { run: judged, problems } = await reportOf(folder, { observations: chosen?.timeSeries === true });
   for (const problem of problems) process.stderr.write(`${visibleLines(problem)}\n`);
   if (chosen === undefined) await writeAll(folder.endsWith(".ndjson") ? dirname(folder) : folder, out, judged);

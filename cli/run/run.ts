@@ -26,30 +26,10 @@ import { terminalColumns } from "../terminal/terminal-columns.ts";
 import { noteOwnRecord } from "../trust/agreements.ts";
 import { orSayWhatFits } from "./what-fits-instead.ts";
 import { whoRuns } from "./who-runs.ts";
+import type { OptionsOf } from "../options.ts";
+import type { run } from "./command.ts";
 
-export interface RunOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly seed?: number;
-  readonly set: readonly string[];
-  readonly recoveryTimeout?: string;
-  readonly undoTimeout?: string;
-  /** Skips the drill's responses to its faults. */
-  readonly withoutResponses?: boolean;
-  readonly out: string;
-  readonly json?: boolean;
-  readonly verbose?: boolean;
-  readonly yes?: boolean;
-  /** The hash of an approved plan, as `firedrill plan` prints it. */
-  readonly plan?: string;
-  /** The file of a second person's approval of that plan, or of the drill. */
-  readonly approval?: string;
-  /** False: a run that dies is left to `firedrill recover`. */
-  readonly watchdog?: boolean;
-  readonly allowProtected?: string;
-  /** The run's name; derived from the time and the drill when omitted. */
-  readonly id?: string;
-}
+type RunOptions = OptionsOf<typeof run>;
 
 /**
  * `firedrill run`: a whole drill, shown as it happens, with its reports.

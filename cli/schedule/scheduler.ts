@@ -21,15 +21,8 @@ import { visibleLines } from "../terminal/visible-lines.ts";
 import { whatItLeft } from "./interrupted.ts";
 import { runSlotDrills } from "./slot-run.ts";
 import { lockState } from "./state-lock.ts";
-
-export interface ScheduleOptions {
-  readonly state?: string;
-  readonly env?: string;
-  readonly lab?: string;
-  readonly out: string;
-  readonly once?: boolean;
-  readonly allowProtected?: string;
-}
+import type { OptionsOf } from "../options.ts";
+import type { schedule as declared } from "../gameday/command.ts";
 
 /**
  * `firedrill gameday schedule`: runs the drills of a game day's schedule, each slot once, until it is stopped.
@@ -39,7 +32,7 @@ export interface ScheduleOptions {
  *   worst of what was run
  * @throws ExpectedError when the file has no schedule, no platform is named, or another scheduler is using the state
  */
-export async function scheduleCommand(file: string, options: ScheduleOptions): Promise<number> {
+export async function scheduleCommand(file: string, options: OptionsOf<typeof declared>): Promise<number> {
   const gameday = await readGameday(file);
   const schedule = scheduleOf(gameday);
   const { state: folder } = options;

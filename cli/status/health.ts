@@ -7,21 +7,17 @@ import { chooseEnvironment } from "../platform/environment-file.ts";
 import { mask } from "../terminal/secrets.ts";
 import { version } from "../version.js";
 import { visibleLines } from "../terminal/visible-lines.ts";
-
-export interface HealthOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly json?: boolean;
-}
+import type { OptionsOf } from "../options.ts";
+import type { status } from "./command.ts";
 
 /**
- * `firedrill health`: what keeps the platform from being healthy. Touches nothing.
+ * `firedrill status --health`: what keeps the platform from being healthy. Touches nothing.
  *
  * @returns 0 when it is healthy, 4 otherwise
  * @throws ExpectedError when no platform is named, or it can't be read; Refused when it is not the one that the file
  *   names
  */
-export async function healthCommand(options: HealthOptions): Promise<number> {
+export async function healthCommand(options: OptionsOf<typeof status>): Promise<number> {
   const chosen = await chooseEnvironment(options);
   if (!chosen) throw new ExpectedError("specify the platform to check with --env or --lab");
   const { environment } = chosen;

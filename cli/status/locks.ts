@@ -2,27 +2,24 @@ import { hostname } from "node:os";
 import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { breakLock, endsAt, isAlive, isOver, type LockRecord } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { heldLocks, withStores, type LockOptions } from "../platform/lock-stores.ts";
-
-export interface LocksOptions extends LockOptions {
-  /** The run whose lock is to be removed. */
-  readonly break?: string;
-  readonly json?: boolean;
-}
+import { heldLocks, withStores } from "../platform/lock-stores.ts";
+import type { OptionsOf } from "../options.ts";
+import type { status } from "./command.ts";
 
 /**
- * `firedrill locks`: shows who holds the lock of an environment, and breaks one.
+ * `firedrill status --locks`: shows who holds the lock of an environment, and breaks one.
  *
  * @returns the exit code
  * @throws ExpectedError when the run whose lock is to be broken holds none; Refused when it is alive
  */
-export async function locksCommand(options: LocksOptions): Promise<number> {
+export async function locksCommand(options: OptionsOf<typeof status>): Promise<number> {
   return withStores(options, async (stores) => {
     const held = await heldLocks(stores);
-    const { break: run } = options;
+    const { breakLock: run } = options;
     if (run !== undefined) {
       const one = held.find(({ record }) => record.run === run);
-      if (!one) throw new ExpectedError(`run ${run} holds no lock here; firedrill locks lists the current locks`);
+      if (!one)
+        throw new ExpectedError(`run ${run} holds no lock here; firedrill status --locks lists the current locks`);
       const { where } = one.store;
       await breakLock(one.store, run, realClock);
       process.stdout.write(

@@ -5,7 +5,7 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { platformKey } from "../../runner/environment/index.ts";
 import { lockName, type LockRecord, type LockStore } from "../../runner/recovery/index.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
-import { usualEnvironmentFile } from "../platform/usual-environment.ts";
+import { usualEnvironmentFile } from "../options.ts";
 
 export interface Held {
   readonly store: Pick<LockStore, "where">;

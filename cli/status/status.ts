@@ -15,21 +15,15 @@ import { brokenBy } from "./broken-by.ts";
 import { lastRuns } from "./last-runs.ts";
 import { platformTags } from "./platform-tags.ts";
 import { statusText } from "./text.ts";
-
-export interface StatusOptions {
-  readonly state?: string;
-  readonly out: string;
-  readonly env?: string;
-  readonly lab?: string;
-  readonly json?: boolean;
-}
+import type { OptionsOf } from "../options.ts";
+import type { status as declared } from "./command.ts";
 
 /**
  * `firedrill status`: the next slots, the last verdicts, and whether anything is broken right now. Touches nothing.
  *
  * @returns the exit code: 0 when nothing is broken, 6 when something is, 4 when that is unknown
  */
-export async function statusCommand(options: StatusOptions): Promise<number> {
+export async function statusCommand(options: OptionsOf<typeof declared>): Promise<number> {
   const chosen = await chooseEnvironment(options);
   if (chosen) stepInside(chosen.environment, chosen.file);
   const [all, holds] = await withStores(options, (stores) => Promise.all([heldLocks(stores), holdsIn(stores)]));

@@ -14,19 +14,16 @@ import {
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { heldLocks, withStores, type LockOptions } from "../platform/lock-stores.ts";
+import { heldLocks, withStores } from "../platform/lock-stores.ts";
 import { ownRuns } from "../status/own-runs.ts";
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
 import { undoneText } from "../recover/undone-text.ts";
 import { userAtHost } from "../run/who-runs.ts";
+import type { OptionsOf } from "../options.ts";
+import type { stop as declared } from "./command.ts";
 
 /** How often to check whether the run has ended. */
 const lookEveryMs = 200;
-
-export interface StopOptions extends LockOptions {
-  /** This run and no other. */
-  readonly run?: string;
-}
 
 /**
  * `firedrill stop`: the emergency stop. Ends the run that is under way and waits until everything is undone; undoes
@@ -35,12 +32,14 @@ export interface StopOptions extends LockOptions {
  * @returns the exit code: 0 when nothing is broken any more, 6 when a human is needed
  * @throws ExpectedError when nothing is running, or it is unclear which run is meant
  */
-export async function stopCommand(options: StopOptions): Promise<number> {
+export async function stopCommand(options: OptionsOf<typeof declared>): Promise<number> {
   return withStores(options, async (stores) => {
     const all = await heldLocks(stores);
     const held = options.run === undefined ? all : all.filter(({ record }) => record.run === options.run);
     if (held.length === 0 && options.run !== undefined)
-      throw new ExpectedError(`run ${options.run} is not under way here; firedrill locks shows those that are`);
+      throw new ExpectedError(
+        `run ${options.run} is not under way here; firedrill status --locks shows those that are`,
+      );
     if (held.length === 0) {
       process.stdout.write(
         `nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover\n`,

@@ -17,15 +17,10 @@ import { campaignNow } from "./campaign.ts";
 import { currentRun } from "./current-run.ts";
 import { serveWall } from "./server.ts";
 import { createWall, type Wall } from "./wall.ts";
+import type { OptionsOf } from "../options.ts";
+import type { watch } from "./command.ts";
 
-export interface WatchOptions {
-  readonly out: string;
-  readonly serve?: number;
-  readonly env?: string;
-  readonly lab?: string;
-  readonly json?: boolean;
-  readonly verbose?: boolean;
-}
+type WatchOptions = OptionsOf<typeof watch>;
 
 /** How often the page's viewers get an update, and how often the run is judged at most, in milliseconds. */
 const nowEveryMs = 500;

@@ -140,7 +140,7 @@ export const trafficSchema = z.strictObject({
     .array(z.url({ protocol: /^https?$/ }))
     .optional()
     .describe(
-      "The URLs that `firedrill during` and `firedrill observe` request by default, such as `https://shop.staging.example.com/health`",
+      "The URLs that `firedrill during` requests by default, such as `https://shop.staging.example.com/health`",
     ),
   ca: z.string().min(1).optional().describe("A PEM file with the CAs to trust for https; by default Node's own"),
 });

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { schemaKinds } from "../../cli/reference/choices.ts";
+import { schemaKinds } from "../../cli/reference/command.ts";
 import { schemaText } from "../../cli/reference/schema.ts";
 
 /**

@@ -18,12 +18,7 @@ describe("the command line", () => {
     return path;
   };
 
-  it("tells its version and its help", async () => {
-    assert.match((await expectExit(0, "--version")).stdout, /^\d+\.\d+\.\d+\n$/);
-    const { stdout } = await expectExit(0, "--help");
-    for (const command of ["run", "plan", "validate", "report", "schema", "lab"])
-      assert.match(stdout, new RegExp(`^  ${command}\\b`, "m"));
-  });
+  it("tells its version", async () => assert.match((await expectExit(0, "--version")).stdout, /^\d+\.\d+\.\d+\n$/));
 
   it("validates the whole catalogue", async () => {
     const { stdout } = await expectExit(0, "validate");
@@ -65,6 +60,8 @@ describe("the command line", () => {
     assert.deepEqual(completed("during", "--drill", "zone-power-loss-"), ["zone-power-loss-workers"]);
     assert.deepEqual(completed("explain", "pod-"), ["pod-evict", "pod-kill"]);
     assert.deepEqual(completed("list", "p"), ["probes"]);
+    assert.deepEqual(completed("wat"), ["watch"]);
+    assert.deepEqual(completed("comp"), ["completion"]);
   });
 
   it("lists faults, probes and drills, sorted, in 80 columns", async () => {
@@ -109,9 +106,10 @@ describe("the command line", () => {
     await expectExit(0, "validate", file("try.yaml", stdout.slice(stdout.indexOf("name: "))));
   });
 
-  it("prints a JSON Schema", async () => {
-    const { stdout } = await expectExit(0, "schema");
+  it("prints a JSON Schema, also under the former name", async () => {
+    const { stdout } = await expectExit(0, "explain", "drill", "--schema");
     assert.match((JSON.parse(stdout) as { $schema: string }).$schema, /json-schema\.org\/draft\/2020-12/);
+    assert.equal((await expectExit(0, "schema")).stdout, stdout);
   });
 
   for (const [args, code] of [
@@ -131,13 +129,17 @@ describe("the command line", () => {
   }
 
   const wrong: [name: string, args: () => string[], says: RegExp][] = [
-    ["an unknown command", () => ["rnu"], /unknown command 'rnu'/],
+    ["an unknown command", () => ["rnu"], /^unknown command 'rnu'; did you mean run\?\n$/],
     [
       "Kubernetes for a lab without",
       () => ["lab", "up", "--kube-assets", folder],
       /^--kube-assets \S+ is for a lab with Kubernetes; give --kubernetes as well$/m,
     ],
-    ["an unknown option", () => ["run", "etcd-member-loss", "--sed", "1"], /unknown option '--sed'\n.*--seed/],
+    [
+      "an unknown option",
+      () => ["run", "etcd-member-loss", "--sed", "1"],
+      /^unknown option '--sed'; did you mean --seed\?\n$/,
+    ],
     [
       "a drill that does not exist",
       () => ["run", "etcd-member-los"],

@@ -65,7 +65,7 @@ describe("firedrill during", function () {
   });
 
   it("observes while others work, says at once what is down, and ends on Ctrl-C with a report", async () => {
-    const running = startFiredrill(["observe", "1h", "--env", "environment.yaml", "--out", runs.path], { cwd });
+    const running = startFiredrill(["during", "--for", "1h", "--env", "environment.yaml", "--out", runs.path], { cwd });
     await running.says(/nothing is broken by firedrill/);
     await etcd.pause(0);
     await etcd.pause(1);

@@ -184,7 +184,7 @@ describe("firedrill gate, on the command line", () => {
   });
 
   it("looks whether a platform is whole", async () => {
-    assert.equal((await firedrill(0, "health", "--env", "nothing.yaml")).stdout, "nothing is healthy\n");
+    assert.equal((await firedrill(0, "status", "--health", "--env", "nothing.yaml")).stdout, "nothing is healthy\n");
     assert.deepEqual(JSON.parse((await firedrill(0, "whole", "--env", "nothing.yaml", "--json")).stdout), {
       environment: "nothing",
       lacks: [],

@@ -113,7 +113,7 @@ recovery: { timeout: 5m, stableFor: 100ms }
     run.child.kill("SIGKILL");
     await run.ended;
     assert.notDeepEqual(lab.aws.normalForm(), before);
-    await expectExit(0, "locks", "--env", environment, "--break", readdirSync(runs.path).sort().at(-1)!);
+    await expectExit(0, "status", "--env", environment, "--break-lock", readdirSync(runs.path).sort().at(-1)!);
     await expectExit(0, "recover", "--sweep", "--env", environment, "--out", runs.path);
     assert.deepEqual(lab.aws.normalForm(), before);
   });

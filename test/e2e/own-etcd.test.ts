@@ -137,7 +137,7 @@ describe("an etcd of three plain processes", function () {
     assert.notEqual(keys(), "");
     running.child.kill("SIGKILL");
     await running.ended;
-    while (!/no environment is locked/.test((await expect(0, "locks")).stdout)) await wait(100);
+    while (!/no environment is locked/.test((await expect(0, "status", "--locks")).stdout)) await wait(100);
     while (keys() !== "") await wait(100);
   });
 

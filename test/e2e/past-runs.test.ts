@@ -36,7 +36,7 @@ describe("past runs on the command line", () => {
 
   it("are compared and drawn", async () => {
     const [one, other, third] = Object.keys(journals) as [string, string, string];
-    const { stdout } = await expectExit(0, "compare", one, other, "--out", runs, "--format", "markdown");
+    const { stdout } = await expectExit(0, "history", "--compare", one, other, "--out", runs, "--format", "markdown");
     assert.match(stdout, /too few runs: 5 more on each side/);
     const { stderr } = await expectExit(2, "compare", one, third, "--out", runs);
     assert.match(

@@ -50,6 +50,19 @@ describe("a command that tells what there is loads no more than it needs:", () =
   });
 });
 
+describe("the help", () => {
+  for (const [args, declared] of [
+    [["--help"], []],
+    [["run", "--help"], ["run"]],
+  ] as const) {
+    it(`loads none of the engine, and no other command: ${args.join(" ")}`, () => {
+      const files = loadedBy(...args);
+      assert.deepEqual(loaded(files, /\/((?:runner|reports|lab)\/.+\.ts$|node_modules\/(?:zod|yaml)\/)/), []);
+      assert.deepEqual(loaded(files, /\/cli\/(\w+)\/command\.ts$/), declared);
+    });
+  }
+});
+
 describe("a command that reads one drill loads no more than it needs:", () => {
   let files: string[];
   before(() => {

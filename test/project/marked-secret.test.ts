@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { SchemaKind } from "../../cli/reference/choices.ts";
+import type { SchemaKind } from "../../cli/reference/command.ts";
 import { createMask, messageOf, type Mask } from "../../runner/core/index.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
 import { maskSecrets, type Environment } from "../../runner/environment/index.ts";

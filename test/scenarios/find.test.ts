@@ -36,7 +36,7 @@ describe("finding a drill", () => {
   it("says what there is when there is no such drill", async () => {
     await assert.rejects(findDrill("etcd-zone-plus-two"), {
       name: "ScenarioError",
-      message: `there is no drill or file "etcd-zone-plus-two"; did you mean etcd-zone-plus-one? give a path, or a name that firedrill list drills shows`,
+      message: `there is no drill or file "etcd-zone-plus-two"; did you mean etcd-zone-plus-one?`,
     });
     await assert.rejects(findDrill("./drills/nothing.yaml"), {
       name: "ScenarioError",

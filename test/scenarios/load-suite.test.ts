@@ -80,14 +80,7 @@ describe("loading a suite", () => {
   });
 
   const cases: [what: string, from: string, to: string, problems: string[]][] = [
-    [
-      "an unknown key",
-      "repeat: 10",
-      "repat: 10",
-      [
-        "2:1 repat is not known here; did you mean repeat? (keys: name, title, environments, repeat, slower, within, whole, baseline, drills, gate)",
-      ],
-    ],
+    ["an unknown key", "repeat: 10", "repat: 10", ["2:1 repat is not known here; did you mean repeat?"]],
     ["a missing unit", "within: 2h", "within: 2", ["4:9 within is 2; its unit is missing; write 2ms, 2s or 2m"]],
     ["too many repeats", "repeat: 3", "repeat: 500", ["16:13 drills[1].repeat is 500; give at most 50"]],
     [
@@ -106,7 +99,7 @@ describe("loading a suite", () => {
       "an environment that is not there",
       "in: ireland",
       "in: irland",
-      ['10:9 drills[0].in is "irland"; did you mean ireland? (environments: ireland, frankfurt)', "18:15 nothing"],
+      ['10:9 drills[0].in is "irland"; did you mean ireland?', "18:15 nothing"],
     ],
     [
       "two drills of one name",
@@ -118,9 +111,7 @@ describe("loading a suite", () => {
       "a drill after one that is not there",
       "[etcd-member-loss]",
       "[etcd-member-los]",
-      [
-        '18:13 drills[1].after[0] is "etcd-member-los"; did you mean etcd-member-loss? (drills of this suite: etcd-leader-loss, frankfurt-zone, etcd-member-loss)',
-      ],
+      ['18:13 drills[1].after[0] is "etcd-member-los"; did you mean etcd-member-loss?'],
     ],
     [
       "a drill after itself",

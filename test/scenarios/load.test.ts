@@ -143,9 +143,9 @@ describe("loading a drill", () => {
       "1:1 title is missing; give a string",
       "6:38 probes.writes.every is 20; its unit is missing; write 20ms, 20s or 20m",
       "10:5 faults[0].id is missing; give a name of lower-case letters, digits and dashes that starts with a letter",
-      "10:7 faults[0].idd is not known here; did you mean id? (keys: id, kind, at, after, for, rolling, overlaps, select)",
+      "10:7 faults[0].idd is not known here; did you mean id?",
       '11:84 faults[1].select.pick is "3x"; give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone',
-      '14:38 slos[1].probe is "group"; did you mean groups? (probes: writes, groups)',
+      '14:38 slos[1].probe is "group"; did you mean groups?',
     ]);
   });
 });
@@ -291,9 +291,7 @@ describe("a drill whose values are wrong", () => {
     [
       "has a key nobody knows",
       change("baseline:", "baselin: 3\nbaseline:"),
-      [
-        "9:1 baselin is not known here; did you mean baseline? (keys: name, title, why, tags, lab, parameters, probes, load, baseline, faults, respond, observe, slos, abort, limits, recovery, failsWhen)",
-      ],
+      ["9:1 baselin is not known here; did you mean baseline?"],
     ],
     [
       "has a key of another kind",
@@ -424,7 +422,7 @@ describe("a drill whose values are wrong", () => {
     [
       "has a word where one of a few is wanted",
       change("every: 20ms", "via: ech"),
-      ['7:36 probes.writes.via is "ech"; did you mean each? (accepted: any, each)'],
+      ['7:36 probes.writes.via is "ech"; did you mean each?'],
     ],
     [
       "has always: false",
@@ -464,9 +462,7 @@ describe("a drill whose parts don't fit together", () => {
     [
       "names a fault of no kind",
       change("id: zone, kind: instance-terminate", "id: zone, kind: instance-terminat"),
-      [
-        '11:23 faults[0].kind is "instance-terminat"; did you mean instance-terminate? (kinds of fault: instance-terminate, etcd-member-kill, pod-delete)',
-      ],
+      ['11:23 faults[0].kind is "instance-terminat"; did you mean instance-terminate?'],
     ],
     [
       "names a probe of no kind",
@@ -497,14 +493,12 @@ describe("a drill whose parts don't fit together", () => {
     [
       "selects by a key nobody knows",
       change("role: etcd, zone", "rolle: etcd, zone"),
-      [
-        "11:53 faults[0].select.rolle is not known here; did you mean role? (keys: role, zone, notZone, tags, names, pick)",
-      ],
+      ["11:53 faults[0].select.rolle is not known here; did you mean role?"],
     ],
     [
       "judges by no probe",
       change("probe: writes", "probe: write"),
-      ['14:37 slos[0].probe is "write"; did you mean writes? (probes: writes, groups)'],
+      ['14:37 slos[0].probe is "write"; did you mean writes?'],
     ],
     [
       "aborts by a wall that has no name",
@@ -521,7 +515,7 @@ describe("a drill whose parts don't fit together", () => {
     [
       "starts after no fault",
       change("at: 1s", "after: zones"),
-      ['12:51 faults[1].after is "zones"; did you mean zone? (faults: zone, extra)'],
+      ['12:51 faults[1].after is "zones"; did you mean zone?'],
     ],
     [
       "starts after itself",
@@ -536,7 +530,7 @@ describe("a drill whose parts don't fit together", () => {
     [
       "counts from no fault",
       change("recoversWithin: 5m", "recoversWithin: 5m, from: extr"),
-      ['15:72 slos[1].from is "extr"; did you mean extra? (faults: zone, extra)'],
+      ['15:72 slos[1].from is "extr"; did you mean extra?'],
     ],
     [
       "counts from a fault without recoversWithin",
@@ -551,14 +545,12 @@ describe("a drill whose parts don't fit together", () => {
     [
       "fails by no SLO",
       `${goodDrill}failsWhen: [{ sabotage: no-volume, slo: writes are bac }]\n`,
-      [
-        '17:41 failsWhen[0].slo is "writes are bac"; did you mean writes are back? (SLOs: writes are back, groups are whole)',
-      ],
+      ['17:41 failsWhen[0].slo is "writes are bac"; did you mean writes are back?'],
     ],
     [
       "fails by the undo of no fault",
       `${goodDrill}failsWhen: [{ sabotage: no-volume, undo: zon }]\n`,
-      ['17:42 failsWhen[0].undo is "zon"; did you mean zone? (faults: zone, extra)'],
+      ['17:42 failsWhen[0].undo is "zon"; did you mean zone?'],
     ],
     [
       "fails for no reason",
@@ -595,9 +587,7 @@ describe("a drill whose parameters are wrong", () => {
     [
       "uses one that is not declared",
       change("notZone: $zone", "notZone: $zon"),
-      [
-        "12:71 faults[1].select.notZone is $zon, a parameter that this drill doesn't declare; did you mean zone? (parameters: zone)",
-      ],
+      ["12:71 faults[1].select.notZone is $zon, a parameter that this drill doesn't declare; did you mean zone?"],
     ],
     [
       "uses one, and declares none",
@@ -630,7 +620,7 @@ describe("a drill whose parameters are wrong", () => {
     [
       "is set what it doesn't declare",
       goodDrill,
-      ["4:1 --set zon is for a parameter that this drill doesn't declare; did you mean zone? (parameters: zone)"],
+      ["4:1 --set zon is for a parameter that this drill doesn't declare; did you mean zone?"],
       { zon: "x" },
     ],
     [

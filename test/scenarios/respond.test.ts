@@ -38,7 +38,7 @@ describe("what a drill does about its faults", () => {
     [
       "responds to no fault",
       withResponse("{ id: away, kind: shift, after: zon, select: { zone: a } }"),
-      'respond[0].after is "zon"; did you mean zone? (faults: zone, extra)',
+      'respond[0].after is "zon"; did you mean zone?',
     ],
     [
       "responds to nothing",
@@ -68,7 +68,7 @@ describe("what a drill does about its faults", () => {
     [
       "is of no kind",
       withResponse("{ id: away, kind: shif, after: zone }"),
-      'respond[0].kind is "shif"; did you mean shift? (kinds of response: shift)',
+      'respond[0].kind is "shif"; did you mean shift?',
     ],
     [
       "comes when all is over",

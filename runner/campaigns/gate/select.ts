@@ -1,4 +1,5 @@
 import { matchesGlob } from "../../../scenarios/glob.ts";
+import { suggestOne } from "../../../scenarios/problem.ts";
 import { ExpectedError } from "../../core/index.ts";
 import type { GateDrill } from "./result.ts";
 
@@ -8,7 +9,7 @@ export function taggedWith(drills: readonly GateDrill[], tags: readonly string[]
   const unknown = tags.find((tag) => !known.includes(tag));
   if (unknown !== undefined)
     throw new ExpectedError(
-      `--only is "${unknown}", a tag that no drill of this gate has; give one of ${known.join(", ") || "(there are none)"}`,
+      `--only is "${unknown}", a tag that no drill of this gate has; ${known.length > 0 ? suggestOne(unknown, known) : "they have no tags"}`,
     );
   return drills.filter((drill) => drill.tags.some((tag) => tags.includes(tag)));
 }
@@ -23,7 +24,7 @@ export function checkPaths(paths: Paths, drills: readonly GateDrill[], file: str
     const unknown = words.find((word) => !known.has(word));
     if (unknown !== undefined)
       throw new ExpectedError(
-        `${file} gate.paths.${glob} calls for "${unknown}", which is neither a drill of this suite nor a tag of one; give one of ${[...known].sort().join(", ")}`,
+        `${file} gate.paths.${glob} calls for "${unknown}", which is neither a drill of this suite nor a tag of one; ${suggestOne(unknown, [...known].sort())}`,
       );
   }
 }

@@ -338,7 +338,7 @@ async function journalOf({ run, host, folder }: LockRecord): Promise<LeftRun | N
 function whatItLeft({ run, host, folder, environment }: LockRecord, { where }: Pick<LockStore, "where">): string {
   return (
     `run ${run} died on ${host} holding the lock of environment ${environment} (${where}), and there is no way to tell from here what it left behind without its journal in ${folder}; ` +
-    `undo it there: firedrill recover ${quoted(folder)}; if the journal is gone, use the tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill locks --env <file> --break ${quoted(run)}`
+    `undo it there: firedrill recover ${quoted(folder)}; if the journal is gone, use the tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill status --env <file> --break-lock ${quoted(run)}`
   );
 }
 
@@ -387,7 +387,7 @@ export function whyNot(held: LockRecord, store: LockStore, clock: Clock): string
   // The journal is created before anything is broken, but it may have been deleted since.
   if (!existsSync(held.folder)) {
     if (held.leavesNothing) return `${died}; it had not started, so it broke nothing`;
-    return `${died}; ${held.folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill locks --break ${quoted(held.run)}`;
+    return `${died}; ${held.folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill status --break-lock ${quoted(held.run)}`;
   }
   return `${died}; undo what it may have left: firedrill recover ${quoted(held.folder)}`;
 }

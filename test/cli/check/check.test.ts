@@ -87,7 +87,7 @@ describe("firedrill check", () => {
       [head, ["--within", "soon"], /--within is "soon"/],
       [head, ["--memory", "lots"], /--memory is "lots"/],
       [head, ["--model", "register"], /history of etcd/],
-      [head, ["--model", "tree"], /Allowed choices/],
+      [head, ["--model", "tree"], /--model is "tree"; give one of etcd, /],
     ] as const) {
       const { status, stderr } = check(text, ...options);
       assert.equal(status, 2, stderr);

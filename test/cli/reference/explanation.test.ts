@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { explanationsOf } from "../../../cli/reference/explanation.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { explainFile } from "../../../cli/reference/schema.ts";
 
 const kinds = await loadKinds();
 const explained = (name: string, columns = 80): string => explanationsOf(kinds, name, columns).join("\n");
@@ -74,6 +75,22 @@ describe("the explanation of a kind", () => {
         lines.filter((line) => line.length > columns),
         [],
       );
+    });
+  }
+});
+
+describe("the explanation of a file", () => {
+  for (const [kind, key] of [
+    ["drill", /^ {2}recovery\.timeout \(duration/m],
+    ["environment", /^ {2}etcd\.endpoints \(/m],
+    ["suite", /^ {2}drills\[\]\.drill \(string; required\)/m],
+    ["gameday", /^ {2}schedule\[\]\.cron \(/m],
+    ["report", /^ {2}verdict$[^]*^Codes: /m],
+  ] as const) {
+    it(`has the keys of a ${kind} in words, within 80 columns`, async () => {
+      const text = await explainFile(kind, 80);
+      assert.match(text, key);
+      assert.doesNotMatch(text, /^.{81}|\(undefined|\[object/m);
     });
   }
 });

@@ -88,8 +88,7 @@ describe("the walls of an environment", () => {
       drillBeside(() => through, abort),
       {
         exitCode: 2,
-        message:
-          'abort[0].probe is "wall volt", which environment staging does not have; did you mean wall vault? (walls: wall vault)',
+        message: 'abort[0].probe is "wall volt", which environment staging does not have; did you mean wall vault?',
       },
     );
     await assert.rejects(

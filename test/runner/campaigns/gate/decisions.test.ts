@@ -124,7 +124,7 @@ describe("what a gate runs", () => {
     assert.deepEqual(taggedWith(all, ["quick", "zone"]), all);
     assert.throws(
       () => taggedWith(all, ["quik"]),
-      /--only is "quik", a tag that no drill of this gate has; give one of etcd, quick, zone/,
+      /--only is "quik", a tag that no drill of this gate has; did you mean quick\?$/,
     );
   });
 
@@ -142,7 +142,7 @@ describe("what a gate runs", () => {
     checkPaths({ "a/**": ["leader", "zone", "quick"] }, all, "s.yaml");
     assert.throws(
       () => checkPaths({ "a/**": ["etdc"] }, all, "s.yaml"),
-      /s\.yaml gate\.paths\.a\/\*\* calls for "etdc", which is neither a drill of this suite nor a tag of one; give one of etcd, leader, quick, zone/,
+      /s\.yaml gate\.paths\.a\/\*\* calls for "etdc", which is neither a drill of this suite nor a tag of one; did you mean etcd\?$/,
     );
   });
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { readCheckCall } from "../../../cli/check/check-options.ts";
+import { readCheckCall } from "../../../cli/check/check-at-once.ts";
 import { makeProgram } from "../../../cli/program.ts";
 
 /** What the command is given when the whole program reads its call. */
 async function asProgram(words: readonly string[]): Promise<unknown> {
-  const program = makeProgram(() => {});
+  const program = makeProgram(() => {}, ["check"]);
   let call: unknown;
   program.commands
     .find((command) => command.name() === "check")!

@@ -1,0 +1,103 @@
+import { createRequire } from "node:module";
+import { extname } from "node:path";
+import type { Command, Group } from "./options.ts";
+
+/** A command's name, the folder whose `command.ts` exports it under that name, and its line in the help. */
+type Line = readonly [name: string, folder: string, summary?: string];
+
+/** All commands, as the help shows them. Only the first of each group are on the first screen. */
+const groups: readonly { readonly title: string; readonly first: readonly Line[]; readonly more: readonly Line[] }[] = [
+  {
+    title: "Start",
+    first: [
+      ["init", "init", "inspect your platform and write its environment file"],
+      ["plan", "plan", "show what a drill would hit; touches nothing"],
+      ["run", "run", "run a drill, on your platform or in a temporary lab"],
+      ["lab", "lab", "manage a small platform on this machine, for practice"],
+    ],
+    more: [
+      ["list", "reference", "list the drills, faults or probes"],
+      ["explain", "reference", "explain a fault, a probe, or the keys of a file"],
+      ["validate", "drills", "check drills, suites and game days for mistakes"],
+      ["import", "import", "convert other chaos tools' experiments into drills"],
+      ["forecast", "forecast", "show what would break, without breaking anything"],
+      ["permissions", "permissions", "print the Kubernetes roles and IAM policy that drills need"],
+      ["doctor", "permissions", "check that the platform grants those permissions"],
+      ["trust", "trust", "allow the programs and secrets of an environment file"],
+      ["completion", "reference", "print tab completion for bash or zsh"],
+    ],
+  },
+  {
+    title: "Every day",
+    first: [
+      ["gate", "gate", "run drills in CI, and fail if an SLO breaks or recovery slows"],
+      ["during", "during", "measure outages while a command runs, or while others work"],
+      ["gameday", "gameday", "run drills with people watching, or on a schedule"],
+      ["history", "history", "see what was run and how it went; compare runs"],
+      ["report", "report", "show the result of a run, and write its reports again"],
+    ],
+    more: [
+      ["watch", "watch", "follow a run live, in a terminal or on a wall display"],
+      ["approve", "approval", "approve a plan for someone else to run"],
+      ["baseline", "gate", "show or update the recovery times that gates compare with"],
+      ["verify", "evidence", "check that the record of a run was not modified"],
+      ["evidence", "evidence", "write a folder for an auditor"],
+      ["check", "check", "check that a history of operations is linearizable"],
+    ],
+  },
+  {
+    title: "When something is wrong",
+    first: [
+      ["status", "status", "show what is running, and whether anything is still broken"],
+      ["stop", "stop", "end a run from another terminal, and undo its faults"],
+      ["recover", "recover", "undo what a crashed run left broken"],
+    ],
+    more: [],
+  },
+];
+
+/** Former names, which keep working, and the command that is typed now. They are declared next to that command. */
+export const renamed: Readonly<Record<string, string>> = {
+  observe: "during --for",
+  compare: "history --compare",
+  trend: "history --trend",
+  locks: "status --locks",
+  health: "status --health",
+  whole: "status --health",
+  schema: "explain --schema",
+};
+
+const shown = groups.flatMap(({ first, more }) => [...first, ...more]);
+const hidden: readonly Line[] = [
+  ["watchdog", "recover"],
+  ...Object.entries(renamed).map(([name, now]): Line => [name, shown.find(([one]) => now.startsWith(`${one} `))![1]]),
+];
+
+export const commands = [...shown, ...hidden].map(([name, folder, summary]) => ({ name, folder, isHidden: !summary }));
+
+const require = createRequire(import.meta.url);
+
+/** Loads a command's declaration. */
+export function declarationOf({ name, folder }: (typeof commands)[number]): Command | Group {
+  return (require(`./${folder}/command${extname(import.meta.url)}`) as Record<string, Command | Group>)[name]!;
+}
+
+/** What `firedrill --help` prints. */
+export function firstScreen({ all }: { readonly all: boolean }): string {
+  const lists = groups.map(({ title, first, more }) => {
+    const lines = [...first, ...(all ? more : [])].map(([name, , summary]) => `  ${name.padEnd(13)}${summary}\n`);
+    return `${title}:\n${lines.join("")}`;
+  });
+  return `firedrill breaks a platform on purpose and proves how it recovers.
+
+Usage: firedrill <command> [options]
+
+${lists.join("\n")}
+${all ? "Version: firedrill --version" : "More commands: firedrill help --all"}    Options: firedrill <command> --help
+
+Examples:
+  firedrill run etcd-zone-plus-one   # a first drill, in a lab on this machine
+  firedrill init --kubeconfig        # connect the cluster that kubectl uses
+  firedrill list drills --fits       # see which drills can run there
+`;
+}

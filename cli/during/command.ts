@@ -1,0 +1,54 @@
+import { allowProtected, command, env, envFrom, lab, out, set, verbose } from "../options.ts";
+
+export const during = command({
+  takes: "[command...]",
+  usage: "[options] -- <command> [arguments]\n       firedrill during [options] --for <time>",
+  help: "measure what is down, and for how long, while a command runs or while others work; breaks nothing",
+  completes: "drills",
+  options: {
+    for: {
+      value: "<time>",
+      help: "run no command: report outages as they happen, and write a report after this time, such as 2h, or on Ctrl-C",
+    },
+    env,
+    envFrom,
+    lab,
+    probe: {
+      value: "<probe>",
+      help: "what to watch: 'http <url>', or a kind such as etcd-write; by default what suits the environment",
+      repeats: true,
+      default: [],
+    },
+    objective: {
+      value: "<objective>",
+      help: "what must hold for clients, such as 'longestOutage: 5s'",
+      repeats: true,
+      default: [],
+    },
+    drill: { value: "<drill>", help: "use the probes and objectives of a drill, without its faults" },
+    set,
+    name: {
+      value: "<name>",
+      help: "the name of these runs in the history; by default derived from the command, or observe with --for",
+    },
+    out,
+    verbose: { help: `with --for: ${verbose.help}` },
+    allowProtected: {
+      ...allowProtected,
+      help: `${allowProtected.help}; with --for, only if a probe does more than read`,
+    },
+  },
+  platform: (options) => ({ measures: true, runsCommand: options.for === undefined }),
+  action: async (options, words: string[]): Promise<number> =>
+    (await import("./during.ts")).duringCommand(words, options),
+});
+
+const { for: _for, ...watching } = during.options;
+
+export const observe = command({
+  takes: "<time>",
+  help: "the former name of firedrill during --for",
+  options: watching,
+  platform: () => ({ measures: true }),
+  action: (options, time: string) => during.action({ ...options, for: time }, [] as never),
+});

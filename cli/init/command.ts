@@ -1,0 +1,22 @@
+import { command, usualEnvironmentFile } from "../options.ts";
+
+export const init = command({
+  takes: "[file]",
+  help: `read a platform, and write its environment file: ${usualEnvironmentFile}, which is used when no other is named; touches nothing else`,
+  options: {
+    etcd: { value: "<address>", help: "any member of an etcd cluster", repeats: true },
+    cacert: { value: "<file>", help: "the CA of its members' certificates, as for etcdctl" },
+    cert: { value: "<file>", help: "the client certificate" },
+    key: { value: "<file>", help: "its private key" },
+    ssh: {
+      value: "[login]",
+      help: "how to log in to its machines, such as drills@; not needed when they all run on this machine",
+    },
+    kubeconfig: { value: "[file]", help: "a Kubernetes cluster, by default the one that kubectl uses" },
+    context: { value: "<name>", help: "the context of the kubeconfig, if it has several" },
+    aws: { value: "[profile]", help: "an AWS account, by its AWS CLI profile" },
+    region: { value: "<region>", help: "the AWS region; by default the profile's" },
+    name: { value: "<name>", help: "the name of the environment" },
+  },
+  action: async (options, file?: string): Promise<number> => (await import("./init.ts")).initCommand(file, options),
+});

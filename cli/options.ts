@@ -1,0 +1,112 @@
+// How a command is declared, and the options that several commands share. Declarations are plain data that import no
+// engine, so help and completion are quick, and a command can enter a lab before it loads anything big.
+
+/** An option, under its name in camel case: `failFast` is `--fail-fast`. */
+export interface Option {
+  readonly help: string;
+  /** Its value as help shows it: `<file>`, or `[file]` if it is optional. A switch has none. */
+  readonly value?: string;
+  /** A switch that defaults to true is spelled `--no-…`. */
+  readonly default?: string | true | readonly [];
+  readonly short?: string;
+  readonly choices?: readonly string[];
+  /** Makes it a whole number within these bounds. */
+  readonly range?: readonly [least: number, most: number];
+  readonly repeats?: true;
+  /** Options that it can't be combined with. */
+  readonly conflicts?: readonly string[];
+  /** The option without which it means nothing. */
+  readonly needs?: string;
+}
+
+type Options = Readonly<Record<string, Option>>;
+
+/** What a command does on its platform. */
+export interface PlatformUse {
+  /** It measures time, and so gets a higher priority, which can only be requested outside of a lab. */
+  readonly measures?: boolean;
+  /** It runs a command of the user's, which has to find a lab as with `lab exec`. */
+  readonly runsCommand?: boolean;
+}
+
+export interface Command<O extends Options = Options> {
+  readonly help: string;
+  /** Its arguments: `<hash> [drill]`. */
+  readonly takes?: string;
+  /** Replaces the usage line that follows from `takes`. */
+  readonly usage?: string;
+  /** The values of its only argument. */
+  readonly choices?: readonly string[];
+  /** Names that a shell completes after it. */
+  readonly completes?: "drills" | "kinds";
+  readonly options: O;
+  /** For a command that works on one platform: it gets the default environment file, and enters a lab before it runs. */
+  platform?(options: Given<O>): PlatformUse | undefined;
+  /** @returns the exit code; 0 if there is none */
+  action(options: Given<O>, ...args: never[]): Promise<number | void>;
+}
+
+/** A command that only has subcommands. */
+export interface Group {
+  readonly help: string;
+  readonly commands: Readonly<Record<string, Command>>;
+}
+
+type Value<O> = O extends { choices: readonly (infer Choice)[] }
+  ? Choice
+  : O extends { range: object }
+    ? number
+    : O extends { repeats: true } | { value: `${string}...>` }
+      ? readonly string[]
+      : O extends { value: infer Shown }
+        ? string | (Shown extends `[${string}` ? true : never)
+        : boolean;
+
+type Given<O> = { readonly [K in keyof O]?: Value<O[K]> } & {
+  readonly [K in keyof O as O[K] extends { default: unknown } ? K : never]: Value<O[K]>;
+};
+
+/** The options that a command's action receives. */
+export type OptionsOf<C extends { readonly options: Options }> = Given<C["options"]>;
+
+/** Infers the types of a command's options from their declarations. */
+export const command = <const O extends Options>(declared: Command<O>): Command<O> => declared;
+
+/** `--fail-fast` for `failFast`. */
+export function flagOf(name: string, option?: Option): string {
+  return `--${option?.default === true ? "no-" : ""}${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+/** The default environment file, used if it exists: `firedrill init` writes it. */
+export const usualEnvironmentFile = "environments/default.yaml";
+
+export const env = { value: "<file>", help: "the platform: an environment file" } as const;
+export const lab = { value: "<name>", help: "a running lab" } as const;
+export const envFrom = {
+  value: "<branch>",
+  help: "read the environment file, and the files next to it, from this git branch (for jobs that check out pull requests); none uses the checkout",
+} as const;
+export const out = { value: "<folder>", help: "where runs are kept", default: "runs" } as const;
+export const set = {
+  value: "<name=value>",
+  help: "set a parameter of the drill",
+  repeats: true,
+  default: [],
+} as const;
+export const seed = {
+  value: "<number>",
+  help: "pick the same targets again on the same platform",
+  range: [0, 2 ** 32 - 1],
+} as const;
+export const withoutResponses = {
+  help: "skip the drill's responses to its faults (respond), to see what they are worth",
+} as const;
+export const allowProtected = {
+  value: "<name>",
+  help: "the name of the environment, required if it is protected",
+} as const;
+export const yes = { help: "do not ask for confirmation" } as const;
+export const json = { help: "print JSON instead of text" } as const;
+export const jsonLines = { help: "print one JSON object per line instead of text" } as const;
+
+export const verbose = { help: "in a terminal, print every step, not just the main events" } as const;

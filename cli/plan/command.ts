@@ -1,0 +1,20 @@
+import { allowProtected, command, env, envFrom, json, lab, out, seed, set, withoutResponses } from "../options.ts";
+
+export const plan = command({
+  takes: "<drill>",
+  help: "show what a drill would hit and why that is safe; touches nothing",
+  completes: "drills",
+  options: {
+    env,
+    envFrom,
+    lab,
+    seed,
+    set,
+    withoutResponses,
+    out: { ...out, help: "where runs are kept; a run there that left something broken must be recovered first" },
+    json,
+    allowProtected,
+  },
+  platform: () => ({}),
+  action: async (options, drill: string): Promise<number> => (await import("./plan.ts")).planCommand(drill, options),
+});

@@ -1,0 +1,28 @@
+import { command, env, jsonLines, lab, out } from "../options.ts";
+
+export const recover = command({
+  takes: "[run]",
+  help: "undo what a dead run left broken, given its name or folder; by default the newest run that left something",
+  options: {
+    env: { ...env, help: "the run's platform; by default the one that its command named" },
+    lab,
+    sweep: {
+      help: "without a journal: find everything on the platform that has ownership tags, whatever the run, and undo it",
+    },
+    out,
+    json: jsonLines,
+  },
+  action: async (options, run?: string): Promise<number> => (await import("./recover.ts")).recoverCommand(run, options),
+});
+
+export const watchdog = command({
+  takes: "[run]",
+  help: "undo the faults of a run whose process is gone; firedrill run starts it, and stays in touch over standard input",
+  options: {
+    env,
+    lab,
+    secret: { value: "<namespace/name>", help: "in a pod: the Secret with which the run shares its undo records" },
+  },
+  action: async (options, folder?: string): Promise<number> =>
+    (await import("./watchdog.ts")).watchdogCommand(folder, options),
+});

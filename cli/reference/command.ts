@@ -1,0 +1,48 @@
+import { command, env, json, lab } from "../options.ts";
+
+/** The kinds of files that have a JSON Schema. */
+export const schemaKinds = ["drill", "environment", "gameday", "suite", "report"] as const;
+export type SchemaKind = (typeof schemaKinds)[number];
+
+export const list = command({
+  takes: "<faults|probes|drills>",
+  choices: ["faults", "probes", "drills"],
+  help: "list all faults, probes or drills, with a line on each",
+  options: {
+    fits: {
+      help: "for drills: show which ones the platform can run, and why it can't run the others; plans each one and touches nothing",
+    },
+    env: { ...env, help: `with --fits: ${env.help}`, needs: "fits" },
+    lab: { ...lab, help: `with --fits: ${lab.help}`, needs: "fits" },
+    json,
+  },
+  platform: ({ fits }) => (fits ? {} : undefined),
+  action: async (options, what: "faults" | "probes" | "drills"): Promise<number> =>
+    (await import("./list.ts")).listCommand(what, options),
+});
+
+export const explain = command({
+  takes: "<kind>",
+  help: `explain a fault or a probe: its keys, what undoes it, the permissions it needs, and an example; or the keys of a file: ${schemaKinds.join(", ")}`,
+  completes: "kinds",
+  options: { schema: { help: "print the file's JSON Schema, with which editors check and complete it" } },
+  action: async (options, kind: string): Promise<number> =>
+    (await import("./explain.ts")).explainCommand(kind, schemaKinds, options.schema),
+});
+
+export const schema = command({
+  takes: "[kind]",
+  choices: schemaKinds,
+  help: "the former name of firedrill explain --schema",
+  options: {},
+  action: (_options, kind: string = "drill") => explain.action({ schema: true }, kind as never),
+});
+
+export const completion = command({
+  takes: "[shell]",
+  choices: ["bash", "zsh"],
+  help: 'print a script that completes commands, options and names in bash (the default) or zsh: eval "$(firedrill completion bash)"',
+  options: {},
+  action: async (_options, shell?: string): Promise<void> =>
+    (await import("./completion.ts")).completionCommand(shell, schemaKinds),
+});

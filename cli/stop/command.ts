@@ -1,0 +1,21 @@
+import { command, env, lab } from "../options.ts";
+
+export const stop = command({
+  help: "stop the current run, from any terminal or machine, and wait until everything is undone",
+  options: {
+    env: { ...env, help: `${env.help}; the one that is locked on this machine by default` },
+    lab,
+    run: { value: "<run>", help: "only this run, even if others are running" },
+    hold: {
+      value: "<reason>",
+      help: "also block new runs in this environment, schedules and CI included, until --release",
+      conflicts: ["run", "release"],
+    },
+    release: { help: "lift a hold, without stopping anything", conflicts: ["run"] },
+  },
+  async action(options): Promise<number> {
+    if (options.hold !== undefined) return (await import("./hold.ts")).holdCommand(options.hold, options);
+    if (options.release) return (await import("./hold.ts")).releaseCommand(options);
+    return (await import("./stop.ts")).stopCommand(options);
+  },
+});
