@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import { extname } from "node:path";
-import type { Command, Group } from "./options.ts";
+import type { AnyCommand, Group } from "./options.ts";
 
 /** A command's name, the folder whose `command.ts` exports it under that name, and its line in the help. */
 type Line = readonly [name: string, folder: string, summary?: string];
@@ -78,8 +78,8 @@ export const commands = [...shown, ...hidden].map(([name, folder, summary]) => (
 const require = createRequire(import.meta.url);
 
 /** Loads a command's declaration. */
-export function declarationOf({ name, folder }: (typeof commands)[number]): Command | Group {
-  return (require(`./${folder}/command${extname(import.meta.url)}`) as Record<string, Command | Group>)[name]!;
+export function declarationOf({ name, folder }: (typeof commands)[number]): AnyCommand | Group {
+  return (require(`./${folder}/command${extname(import.meta.url)}`) as Record<string, AnyCommand | Group>)[name]!;
 }
 
 /** What `firedrill --help` prints. */

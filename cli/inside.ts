@@ -4,7 +4,7 @@ import { entering } from "../lab/enter.ts";
 import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
 import type { Environment } from "../runner/environment/index.ts";
 import { FileRefused, readText } from "../scenarios/read-file.ts";
-import { findProgram } from "./processes/find-program.ts";
+import { findProgram } from "./terminal/processes.ts";
 import { userMarker, userName } from "./run/who-runs.ts";
 
 /**

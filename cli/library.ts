@@ -2,8 +2,8 @@ import { join, resolve } from "node:path";
 import { ExpectedError, exitCodes } from "../runner/core/index.ts";
 import { parseEntry, type Entry } from "../runner/journal/index.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
-import { drillWords, platformWords } from "./processes/drill-words.ts";
-import { followProgram } from "./processes/followed-program.ts";
+import { drillWords, platformWords } from "./terminal/arguments.ts";
+import { followProgram } from "./terminal/processes.ts";
 import { judgedJustNow } from "./report/judged-run.ts";
 
 export { ExpectedError } from "../runner/core/index.ts";

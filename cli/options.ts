@@ -29,7 +29,7 @@ export interface PlatformUse {
   readonly runsCommand?: boolean;
 }
 
-export interface Command<O extends Options = Options> {
+interface Command<O extends Options = Options> {
   readonly help: string;
   /** Its arguments: `<hash> [drill]`. */
   readonly takes?: string;
@@ -46,10 +46,16 @@ export interface Command<O extends Options = Options> {
   action(options: Given<O>, ...args: never[]): Promise<number | void>;
 }
 
+/** Any command, whatever its options. */
+export interface AnyCommand extends Omit<Command, "platform" | "action"> {
+  platform?(options: never): PlatformUse | undefined;
+  action(options: never, ...args: never[]): Promise<number | void>;
+}
+
 /** A command that only has subcommands. */
 export interface Group {
   readonly help: string;
-  readonly commands: Readonly<Record<string, Command>>;
+  readonly commands: Readonly<Record<string, AnyCommand>>;
 }
 
 type Value<O> = O extends { choices: readonly (infer Choice)[] }

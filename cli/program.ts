@@ -1,7 +1,7 @@
 import { Argument, Command as Parser, CommanderError, Option as ParsedOption } from "commander";
-import { nearest, suggestOne } from "../scenarios/problem.ts";
+import { nearest, suggestOne } from "../scenarios/nearest.ts";
 import { commands, declarationOf, firstScreen, renamed } from "./commands.ts";
-import { flagOf, type Command, type Group, type Option } from "./options.ts";
+import { flagOf, type AnyCommand, type Group, type Option } from "./options.ts";
 import { version } from "./version.js";
 
 type Work = () => Promise<number>;
@@ -31,7 +31,7 @@ export async function runProgram(args: readonly string[]): Promise<number> {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
     work = () => Promise.reject(error);
   }
-  const { runGuarded } = await import("./terminal/guarded.ts");
+  const { runGuarded } = await import("./terminal/output.ts");
   return runGuarded(work!);
 }
 
@@ -59,7 +59,7 @@ function printer(stream: NodeJS.WriteStream): (text: string) => void {
   return (text) => void stream.on("error", () => {}).write(text);
 }
 
-function declare(parser: Parser, declared: Command | Group, choose: (work: Work) => void): void {
+function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Work) => void): void {
   throwing(parser).description(declared.help);
   if ("commands" in declared) {
     for (const [name, one] of Object.entries(declared.commands)) declare(parser.command(name), one, choose);
@@ -79,9 +79,9 @@ function declare(parser: Parser, declared: Command | Group, choose: (work: Work)
       if (needs && name in given && !(needs in given))
         throw new UsageError(`${flagOf(name)} only applies together with ${flagOf(needs)}`);
     choose(async () => {
-      const use = declared.platform?.(given);
+      const use = declared.platform?.(given as never);
       if (use || "envFrom" in given) await (await import("./platform/settle-platform.ts")).settlePlatform(given, use);
-      return (await declared.action(given, ...(parser.processedArgs as never[]))) ?? 0;
+      return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
     });
   });
 }

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { nearest, ScenarioError } from "./problem.ts";
+import { nearest } from "./nearest.ts";
+import { ScenarioError } from "./problem.ts";
 import { FileRefused, readWhole, refuseWayOut, textOf } from "./read-file.ts";
 import { sizeLimitBytes } from "./yaml-tree.ts";
 

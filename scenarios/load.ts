@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { check, describe, describeOther, refusalOf, suggest } from "./problem.ts";
+import { check, describe, describeOther, refusalOf } from "./problem.ts";
+import { suggest } from "./nearest.ts";
 import { checkReferences } from "./references.ts";
 import {
   faultBase,

@@ -1,5 +1,6 @@
 import { formatDuration, parseDuration } from "./duration.ts";
-import { describe, suggest } from "./problem.ts";
+import { describe } from "./problem.ts";
+import { suggest } from "./nearest.ts";
 import { isMapping, pathText, type Path, type Report } from "./yaml-tree.ts";
 import { isWall } from "./values.ts";
 import { kindNamed, type Vocabulary } from "./schema.ts";

@@ -2,7 +2,8 @@ import { basename } from "node:path";
 import { z } from "zod";
 import { loadDocument } from "./document.ts";
 import { isGlob } from "./glob.ts";
-import { describe, suggest } from "./problem.ts";
+import { describe } from "./problem.ts";
+import { suggest } from "./nearest.ts";
 import { identifier, percentage, positiveDuration } from "./values.ts";
 import { isMapping, pathText, readYaml, type Path, type Report, type YamlTree } from "./yaml-tree.ts";
 

@@ -3,8 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { reportOf } from "../../cli/report/judged-run.ts";
-import { writeReports } from "../../cli/report/write-reports.ts";
+import { reportOf, writeReports } from "../../cli/report/judged-run.ts";
 import { journalFileName } from "../../runner/journal/read-journal.ts";
 
 export interface Measured {

@@ -2,8 +2,7 @@ import { ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { drillFingerprint, whyNotApproved } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { drillWords, type DrillWords } from "../processes/drill-words.ts";
-import { shellWords } from "../terminal/shell-words.ts";
+import { drillWords, shellWords, type DrillWords } from "../terminal/arguments.ts";
 import { approvalPath } from "./approval-file.ts";
 import { givenApproval } from "./given-approval.ts";
 

@@ -1,5 +1,5 @@
 import type { Option, OptionsOf } from "../options.ts";
-import { runGuarded } from "../terminal/guarded.ts";
+import { runGuarded } from "../terminal/output.ts";
 import { checkCommand } from "./check.ts";
 import { check } from "./command.ts";
 

@@ -1,16 +1,9 @@
 import { findingInWords, operationLines } from "../../reports/words/findings.ts";
 import { budgetOf, loadChecks, type Budget, type Finding, type ReadHistory } from "../../runner/consistency/index.ts";
-import {
-  exitCodes,
-  ExpectedError,
-  messageOf,
-  realClock,
-  writeNamedFile,
-  type ExitCode,
-} from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, realClock, writeNamedFile, type ExitCode } from "../../runner/core/index.ts";
 import type { JudgedFinding } from "../../runner/judging/index.ts";
-import { givenDuration } from "../terminal/given-duration.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { givenDuration } from "../terminal/arguments.ts";
+import { print, printJson, writing } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { check as declared } from "./command.ts";
 
@@ -27,13 +20,13 @@ export async function checkCommand(path: string, options: CheckOptions): Promise
   const read = await readHistory(path, options.format, budget);
   const findings = (await judge(path, read, options, budget)).map(findingInWords);
   const broken = findings.find(({ counterexample }) => counterexample);
-  if (options.json === true)
-    process.stdout.write(`${JSON.stringify({ history: path, verdict: overall(findings), findings }, null, 2)}\n`);
-  else process.stdout.write(`${visibleLines(textOf(findings))}\n`);
+  if (options.json === true) printJson({ history: path, verdict: overall(findings), findings });
+  else print(textOf(findings));
   if (options.svg !== undefined && broken?.counterexample) {
     const { counterexamplePicture } = await import("../../reports/page/counterexample.ts");
-    write(options.svg, counterexamplePicture(broken.counterexample));
-    if (options.json !== true) process.stdout.write(`${visibleLines(`diagram written to ${options.svg}`)}\n`);
+    const [svg, picture] = [options.svg, counterexamplePicture(broken.counterexample)];
+    await writing(svg, () => writeNamedFile(svg, picture));
+    if (options.json !== true) print(`diagram written to ${options.svg}`);
   }
   return { held: exitCodes.held, broken: exitCodes.broken, unknown: exitCodes.inconclusive }[overall(findings)];
 }
@@ -73,14 +66,6 @@ function textOf(findings: readonly JudgedFinding[]): string {
   const answer = { held: "linearizable", broken: "not linearizable", unknown: "unknown" }[findings[0]!.verdict];
   lines.push(...findings.map(({ check, verdict, says }) => `${words[verdict].padEnd(8)} ${check}: ${says}`), answer);
   return lines.join("\n");
-}
-
-function write(path: string, text: string): void {
-  try {
-    writeNamedFile(path, text);
-  } catch (error) {
-    throw new ExpectedError(`${path} can't be written: ${messageOf(error)}`);
-  }
 }
 
 const unitBytes = { KB: 1e3, MB: 1e6, GB: 1e9 } as const;

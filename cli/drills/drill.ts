@@ -5,7 +5,7 @@ import { loadScenario } from "../../scenarios/load.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { givenDuration } from "../terminal/given-duration.ts";
+import { givenDuration } from "../terminal/arguments.ts";
 
 /** A drill as the user asked for it. */
 export interface ChosenDrill {

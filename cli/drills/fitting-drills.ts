@@ -1,16 +1,21 @@
-import { randomSeed, realClock, type Inventory } from "../../runner/core/index.ts";
+import { randomSeed, realClock, type Inventory, type Workload } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { readPlatform } from "../../runner/forecast/index.ts";
+import { readPlatform, type Snapshot } from "../../runner/forecast/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
-import { discover, fitsOf, requireVerifiedTls, type Fit, type FitsInput } from "../../runner/planning/index.ts";
-import { connect, type World } from "../../runner/platform/index.ts";
+import {
+  absentFrom,
+  discover,
+  fitsOf,
+  requireVerifiedTls,
+  rightsOf,
+  type Fit,
+  type FitsInput,
+} from "../../runner/planning/index.ts";
+import type { World } from "../../runner/platform/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
+import { withWorld } from "../platform/connect.ts";
 import { chooseDrill } from "./drill.ts";
-import { ownPlace } from "../platform/own-place.ts";
-import { parametersHere, type ThingsHere } from "./parameters-here.ts";
-import { mask } from "../terminal/secrets.ts";
-import { version } from "../version.js";
 
 /** A drill of the catalogue, and whether a platform can run it. */
 export type FittingDrill = {
@@ -64,23 +69,14 @@ async function lookThere<T>(
   kinds: Kinds,
   plan: (input: FitsInput) => Promise<T>,
 ): Promise<T> {
-  const world = connect(environment, {
-    version: version(),
-    clock: realClock,
-    mask,
-    variables: process.env,
-    ownPlace: ownPlace(process.env),
-  });
-  try {
+  return withWorld(environment, async (world) => {
     await requireVerifiedTls(world, process.env);
     const seen = await discover(world, realClock, {
       kubernetes: environment.kubernetes !== undefined,
       namespaces: "readable",
     });
     return await plan({ ...seen, world, kinds, seed: randomSeed(), clock: realClock });
-  } finally {
-    await world.close();
-  }
+  });
 }
 
 async function thingsHere(world: World, { groups, kubernetes }: Inventory): Promise<ThingsHere> {
@@ -102,4 +98,87 @@ async function thingsHere(world: World, { groups, kubernetes }: Inventory): Prom
     workloads: kubernetes?.workloads ?? [],
     namespaces: environment.kubernetes?.namespaces,
   };
+}
+
+/**
+ * The drills with these names or paths; by default, the catalogue drills that the environment can run, or all if it can
+ * run none.
+ */
+export async function drillsFor(
+  names: readonly string[],
+  environment: Environment | undefined,
+  kinds: Kinds,
+  { set }: { readonly set: readonly string[] },
+): Promise<readonly Scenario[]> {
+  const chosen = names.length > 0 ? names : await catalogue();
+  const all = await Promise.all(chosen.map(async (name) => (await chooseDrill(name, kinds, { set })).scenario));
+  if (names.length > 0 || !environment) return all;
+  const scenarios = all.filter((scenario) => canRun(scenario, environment, kinds));
+  return scenarios.length > 0 ? scenarios : all;
+}
+
+/** Whether the environment has the platforms that a drill needs, and allows the namespaces that it names. */
+export function canRun(scenario: Scenario, environment: Environment, kinds: Kinds): boolean {
+  const rights = rightsOf([scenario], kinds, { environment });
+  const allowed = environment.kubernetes?.namespaces;
+  const isAllowed = (namespace: string | undefined): boolean =>
+    namespace === undefined || !allowed || allowed.includes(namespace);
+  return absentFrom(environment, rights).length === 0 && rights.rbac.every(({ namespace }) => isAllowed(namespace));
+}
+
+/** What drills can target on a platform. */
+export interface ThingsHere {
+  readonly groups: Inventory["groups"];
+  readonly services: Snapshot["services"];
+  readonly workloads: readonly Pick<Workload, "namespace" | "name" | "ref" | "ready">[];
+  /** Where drills may hit pods; undefined: everywhere. */
+  readonly namespaces: readonly string[] | undefined;
+}
+
+type Values = Readonly<Record<string, string>>;
+
+/** Something that a drill may break, by the parameters that name it. */
+interface Choice {
+  readonly values: Values;
+  /** It has a replica to spare, and a controller that replaces it. */
+  readonly isGood: boolean;
+}
+
+/**
+ * Values for the parameters by which a drill names what it breaks.
+ *
+ * @returns as `--set` takes them; none if the platform has the drill's default target, or nothing of that kind
+ */
+export function parametersHere(
+  { parameters }: Pick<Scenario, "parameters">,
+  { groups, services, workloads, namespaces }: ThingsHere,
+): string[] {
+  const isMeant = (namespace: string): boolean => namespaces?.includes(namespace) ?? !namespace.startsWith("kube-");
+  const served = services.flatMap(({ namespace, name, ready, workloads: [workload, ...others] }): Choice[] =>
+    workload === undefined
+      ? []
+      : [
+          {
+            values: { namespace, workload, service: name },
+            isGood: ready > 1 && others.length === 0 && isMeant(namespace),
+          },
+        ],
+  );
+  // The plan then says that its Service is missing, which helps more than hearing that the drill's default names match
+  // nothing.
+  const unserved = workloads.map(({ namespace, name, ref, ready }): Choice => ({
+    values: { namespace, workload: ref, service: name },
+    isGood: ready > 1 && isMeant(namespace),
+  }));
+  const replaced = groups.map(({ name, desired }): Choice => ({
+    values: { "auto-scaling-group": name },
+    isGood: desired > 1,
+  }));
+  return [[...served, ...unserved], replaced].flatMap((choices) => {
+    const isNamed = ({ values }: Choice): boolean =>
+      Object.entries(values).every(([key, value]) => parameters[key]?.value === value);
+    const { values = {} } = choices.find(({ isGood }) => isGood) ?? {};
+    if (!Object.keys(values).every((key) => key in parameters) || choices.some(isNamed)) return [];
+    return Object.entries(values).map(([key, value]) => `${key}=${value}`);
+  });
 }

@@ -1,4 +1,4 @@
-import { runGuarded } from "../terminal/guarded.ts";
+import { runGuarded } from "../terminal/output.ts";
 import { validateCommand } from "./validate.ts";
 
 /**

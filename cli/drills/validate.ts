@@ -8,7 +8,7 @@ import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { FileRefused, readText, refuseWayOut } from "../../scenarios/read-file.ts";
 import { drillIn } from "./drill.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { print, warn } from "../terminal/output.ts";
 
 type Kind = "drill" | "suite" | "game day";
 
@@ -31,14 +31,14 @@ export async function validateCommand(named: readonly string[], options: { set: 
     try {
       const { kind, title } = await check(one, kinds, options);
       checked.good[kind] += 1;
-      process.stdout.write(`${visibleLines(`${one}: ${title}`)}\n`);
+      print(`${one}: ${title}`);
     } catch (error) {
       if (!(error instanceof Error && "exitCode" in error)) throw error;
-      process.stderr.write(`${visibleLines(messageOf(error))}\n`);
+      warn(messageOf(error));
       checked.bad += 1;
     }
   }
-  process.stdout.write(`${summary(checked, chosen.length)}\n`);
+  print(summary(checked, chosen.length));
   return checked.bad === 0 ? exitCodes.held : exitCodes.badInput;
 }
 

@@ -1,15 +1,26 @@
-import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
-import { runDrill } from "../../runner/execution/index.ts";
+import { createHash } from "node:crypto";
+import { exitCodes, ExpectedError, randomSeed, realClock, type Group } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { runDrill, type DrillInput } from "../../runner/execution/index.ts";
+import { runId, type DrillOrigin } from "../../runner/journal/index.ts";
 import { workOfCommand } from "../../runner/judging/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
-import { comeFirst } from "../run/priority.ts";
-import { mask } from "../terminal/secrets.ts";
-import { shellWords } from "../terminal/shell-words.ts";
-import { tellRun } from "../run/tell-run.ts";
-import { commandName } from "./command-name.ts";
-import { followCommand } from "./followed-command.ts";
-import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from "./watched-drill.ts";
-import { observeCommand } from "./observe.ts";
+import { patiently } from "../../runner/planning/index.ts";
+import { withRoles } from "../../runner/platform/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { liveOutput, type LiveOutput } from "../live/output.ts";
+import type { OptionsOf } from "../options.ts";
+import { withWorld } from "../platform/connect.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { drillOrigin, tellRun, thisHost } from "../run/record.ts";
+import { whoRuns } from "../run/who-runs.ts";
+import { givenDuration, platformWords, shellWords } from "../terminal/arguments.ts";
+import { mask, warn } from "../terminal/output.ts";
+import { comeFirst, interruptSignal } from "../terminal/processes.ts";
+import { commandName, followCommand } from "./followed-command.ts";
+import type { during } from "./command.ts";
+import { inPlaceOfFaults, scenarioFor, type Work } from "./scenario.ts";
 
 /**
  * `firedrill during -- <command>`: what the platform went through while the command ran.
@@ -21,7 +32,7 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
     throw new ExpectedError("give either a command to run, after --, or a time to watch for, such as --for 2h");
   if (options.for !== undefined) return observeCommand(options.for, options);
   const environment = await watchedEnvironment(options);
-  const say = (line: string): void => void process.stderr.write(`firedrill: ${line}\n`);
+  const say = (line: string): void => warn(`firedrill: ${line}`);
   const name = commandName(words, process.env, mask);
   const followed = followCommand(words, name, {
     output: process.stdout,
@@ -66,4 +77,138 @@ function interruptAfter(signal: (name: NodeJS.Signals) => boolean): AbortSignal 
     });
   }
   return controller.signal;
+}
+
+/**
+ * `firedrill during --for 2h`: what the platform goes through while others work. It ends after that time, or when it is
+ * interrupted: either way with a verdict on what was seen.
+ *
+ * @returns the exit code
+ */
+async function observeCommand(time: string, options: WatchOptions): Promise<number> {
+  const forMs = givenDuration("--for", time);
+  if (forMs === 0) throw new ExpectedError(`--for is "${time}"; give more than zero, such as 2h`);
+  const environment = await watchedEnvironment(options);
+  const watched = await watchedRun({ forMs }, options, environment, {
+    known: await loadKinds(),
+    source: "firedrill during",
+  });
+  comeFirst();
+  let live: LiveOutput | undefined;
+  const judged = await runDrill({
+    ...watched,
+    command: shellWords(["firedrill", "during", "--for", time, ...watchWords(options)]),
+    interrupt: interruptSignal("the reports are being written; firedrill will then exit"),
+    async confirm() {
+      live = await liveOutput(process.stdout, { verbose: options.verbose });
+    },
+    onEntry(entry) {
+      live?.onEntry(entry);
+      if (entry.type === "run.ended") live?.end();
+    },
+    say: warn,
+  });
+  await tellRun(judged, environment, options.out, process.stdout);
+  return judged.verdict.exitCode;
+}
+
+type WatchOptions = OptionsOf<typeof during>;
+
+/** @throws ExpectedError when no platform was named */
+async function watchedEnvironment(options: WatchOptions): Promise<Environment> {
+  const chosen = await chooseEnvironment(options);
+  if (!chosen)
+    throw new ExpectedError(
+      "specify the platform to watch with --env or --lab; firedrill init writes an environment file",
+    );
+  // Limits on what drills may hit don't apply to what others do.
+  const { optIn: _optIn, deny: _deny, ...environment } = chosen.environment;
+  return environment;
+}
+
+type WatchedRun = Pick<
+  DrillInput,
+  | "scenario"
+  | "drillFile"
+  | "source"
+  | "kinds"
+  | "environment"
+  | "seed"
+  | "id"
+  | "out"
+  | "by"
+  | "host"
+  | "allowProtected"
+>;
+
+/**
+ * The run that watches this work: the drill, the file that it is from, and what both commands decide alike.
+ *
+ * @param known kinds that a drill may name
+ * @param kinds including the command's own kind
+ * @param source shown instead of the drill's file when there is none
+ */
+async function watchedRun(
+  work: Work,
+  options: WatchOptions,
+  environment: Environment,
+  { known, kinds = known, source }: { readonly known: Kinds; readonly kinds?: Kinds; readonly source: string },
+): Promise<WatchedRun> {
+  const { scenario, drillFile } = await watchedDrill(work, options, environment, { known, kinds, source });
+  return {
+    scenario,
+    drillFile,
+    source,
+    kinds,
+    environment,
+    seed: randomSeed(),
+    id: runId(scenario.name, realClock.wall()),
+    out: options.out,
+    by: whoRuns(environment, process.env),
+    host: thisHost(),
+    allowProtected: options.allowProtected,
+  };
+}
+
+async function watchedDrill(
+  work: Work,
+  options: WatchOptions,
+  environment: Environment,
+  { known, kinds, source }: { readonly known: Kinds; readonly kinds: Kinds; readonly source: string },
+): Promise<{ scenario: Scenario; drillFile: DrillOrigin }> {
+  const { name, probe: probes, objective: objectives } = options;
+  if (options.drill !== undefined) {
+    const { scenario, read } = await chooseDrill(options.drill, known, options);
+    return { scenario: inPlaceOfFaults(scenario, work, name), drillFile: await drillOrigin(read) };
+  }
+  const groups = probes.length === 0 && environment.aws ? await groupsIn(environment) : [];
+  const scenario = scenarioFor({ work, name, probes, objectives, groups }, environment, kinds);
+  return {
+    scenario,
+    drillFile: { path: source, sha256: createHash("sha256").update(JSON.stringify(scenario)).digest("hex") },
+  };
+}
+
+async function groupsIn(environment: Environment): Promise<readonly Group[]> {
+  return withWorld(environment, async (world) => {
+    return withRoles(
+      [],
+      await patiently(world, realClock, async (signal) => (await world.autoScaling()).groups({ signal })),
+      world,
+    ).groups;
+  });
+}
+
+/** The options as they were given, for the command that measures again. */
+function watchWords(options: WatchOptions): string[] {
+  const each = (flag: string, values: readonly (string | undefined)[]): string[] =>
+    values.flatMap((value) => (value === undefined ? [] : [flag, value]));
+  return [
+    ...platformWords(options),
+    ...each("--name", [options.name]),
+    ...each("--drill", [options.drill]),
+    ...each("--set", options.set),
+    ...each("--probe", options.probe),
+    ...each("--objective", options.objective),
+  ];
 }

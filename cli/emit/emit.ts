@@ -1,5 +1,5 @@
 import { drillsOf } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, messageOf, realClock, replaceFile } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, realClock, replaceFile } from "../../runner/core/index.ts";
 import { environmentLimitBytes, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { rightsOf, rolesFor } from "../../runner/planning/index.ts";
@@ -13,16 +13,15 @@ import { platformOptions } from "../gameday/platform.ts";
 import { recurringOf, scheduleOf } from "../schedule/scheduler.ts";
 import { version } from "../version.js";
 import { quoted } from "../../scenarios/shell.ts";
-import { environmentInCluster } from "./environment.ts";
+import { accountName, emitKubernetes, environmentInCluster } from "./kubernetes.ts";
 import { emitGithub } from "./github.ts";
-import { accountName } from "./in-cluster.ts";
-import { emitKubernetes } from "./kubernetes.ts";
 import type { EmitInput, EmittedFile } from "./schedule.ts";
 import { emitSystemd } from "./systemd.ts";
 import { mkdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { OptionsOf } from "../options.ts";
 import type { schedule as declared } from "../gameday/command.ts";
+import { writing } from "../terminal/output.ts";
 
 type EmitOptions = OptionsOf<typeof declared> & Required<Pick<OptionsOf<typeof declared>, "emit">>;
 
@@ -161,12 +160,10 @@ function inRepository(folder: string): string {
 async function write(folder: string, files: readonly EmittedFile[]): Promise<void> {
   for (const { path, text } of files) {
     const target = join(folder, path);
-    try {
+    await writing(target, async () => {
       await mkdir(dirname(target), { recursive: true });
       replaceFile(target, text, { mode: 0o666 });
-    } catch (error) {
-      throw new ExpectedError(`${target} can't be written: ${messageOf(error)}`, undefined, { cause: error });
-    }
+    });
   }
 }
 

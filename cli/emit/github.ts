@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { stringify } from "yaml";
 import { timerGroups, type EmitInput, type EmittedFile } from "./schedule.ts";
-import { utcCrons } from "./utc-cron.ts";
+import { utcCrons } from "./cron.ts";
 
 export interface GithubInput extends EmitInput {
   /** Where firedrill is installed from: a repository and a commit, as npm takes them. */

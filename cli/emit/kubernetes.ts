@@ -1,10 +1,9 @@
-import { stringify } from "yaml";
+import { parseDocument, stringify } from "yaml";
+import { inCluster } from "../../runner/environment/index.ts";
 import { staysAnnotations } from "../../runner/kinds/index.ts";
+import { addHarnessRules, rolesFor, RuleSet, type Role } from "../../runner/planning/index.ts";
 import { plainCron } from "../../scenarios/cron.ts";
-import { accountName, configKey, type KubernetesInput } from "./in-cluster.ts";
-import { podOf } from "./pod.ts";
-import { ownRights } from "./rbac.ts";
-import { startsWithinSeconds, timerGroups, zoneName, type EmittedFile } from "./schedule.ts";
+import { startsWithinSeconds, timerGroups, zoneName, type EmitInput, type EmittedFile } from "./schedule.ts";
 
 /**
  * The schedule as CronJobs, with all that they need, as a folder for `kubectl apply -k`. Each CronJob starts firedrill,
@@ -95,4 +94,138 @@ function configMap({ files, environment }: KubernetesInput, metadata: object): o
     ["environment.yaml", environment],
   ]);
   return { apiVersion: "v1", kind: "ConfigMap", metadata, data };
+}
+
+/** What is written for a cluster. */
+export interface KubernetesInput extends EmitInput {
+  readonly namespace: string;
+  readonly image: string;
+  /** What the drills need, as `rolesFor` makes them. */
+  readonly roles: readonly Role[];
+  /** Zones that the drills name: the pod of the harness is put elsewhere. */
+  readonly zonesHit: readonly string[];
+}
+
+/** The service account of the harness and of its watchdog. */
+export const accountName = "firedrill";
+
+/** A key can't contain a slash: the volume restores each file's path. */
+export function configKey(path: string): string {
+  return path.replaceAll("/", "__");
+}
+
+/** The user that the image runs as; see deploy/Dockerfile. */
+const userId = 65_532;
+const configPath = "/etc/firedrill";
+const dataPath = "/var/lib/firedrill";
+
+/** The pod for one run of the schedule: not root, and read-only except for its volumes. */
+function podOf({ name, image, files, gamedayFile, zonesHit }: KubernetesInput): object {
+  return {
+    serviceAccountName: accountName,
+    restartPolicy: "Never",
+    // On termination it undoes what is broken.
+    terminationGracePeriodSeconds: 1_800,
+    ...(zonesHit.length > 0 ? { affinity: awayFrom(zonesHit) } : {}),
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: userId,
+      runAsGroup: userId,
+      fsGroup: userId,
+      seccompProfile: { type: "RuntimeDefault" },
+    },
+    containers: [
+      {
+        name: "firedrill",
+        image,
+        args: [
+          "gameday",
+          "schedule",
+          `${configPath}/${gamedayFile}`,
+          "--once",
+          "--env",
+          `${configPath}/environment.yaml`,
+          "--state",
+          `${dataPath}/state`,
+          "--out",
+          `${dataPath}/runs`,
+        ],
+        // These tell it where it runs, so that it refuses to hit its own pod, node and zone.
+        env: [
+          field("POD_NAME", "metadata.name"),
+          field("POD_NAMESPACE", "metadata.namespace"),
+          field("NODE_NAME", "spec.nodeName"),
+          field("NODE_ZONE", "metadata.labels['topology.kubernetes.io/zone']"),
+        ],
+        // What the environment file takes from variables, such as ${env:ETCD_PASSWORD}.
+        envFrom: [{ secretRef: { name: `firedrill-${name}`, optional: true } }],
+        resources: { requests: { cpu: "250m", memory: "256Mi" }, limits: { memory: "1Gi" } },
+        securityContext: {
+          allowPrivilegeEscalation: false,
+          readOnlyRootFilesystem: true,
+          capabilities: { drop: ["ALL"] },
+        },
+        volumeMounts: [
+          { name: "config", mountPath: configPath, readOnly: true },
+          { name: "data", mountPath: dataPath },
+          { name: "tmp", mountPath: "/tmp" },
+        ],
+      },
+    ],
+    volumes: [
+      {
+        name: "config",
+        configMap: {
+          name: `firedrill-${name}`,
+          items: [...files.map(({ path }) => path), "environment.yaml"].map((path) => ({ key: configKey(path), path })),
+        },
+      },
+      { name: "data", persistentVolumeClaim: { claimName: `firedrill-${name}` } },
+      { name: "tmp", emptyDir: {} },
+    ],
+  };
+}
+
+function field(name: string, fieldPath: string): object {
+  return { name, valueFrom: { fieldRef: { fieldPath } } };
+}
+
+/** Avoids the zones that drills name. A randomly drawn zone is only known to the guard, which then draws another. */
+function awayFrom(zones: readonly string[]): object {
+  const matchExpressions = [{ key: "topology.kubernetes.io/zone", operator: "NotIn", values: [...zones] }];
+  return {
+    nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } },
+  };
+}
+
+/**
+ * What the harness needs besides what its drills do, where the environment file names nothing else: in its own
+ * namespace the lock, the watchdog's Job, and the undo records that the two share; in the cluster its nodes, to find
+ * out where it runs.
+ */
+export function ownRights(name: string, namespace: string, labels: Readonly<Record<string, string>>): Role[] {
+  const rules = new RuleSet();
+  addHarnessRules(rules, { lock: { lease: { namespace } }, watchdog: { job: { namespace } } });
+  return rolesFor({ rbac: rules.all() }).map((role) => ({ ...role, metadata: { ...role.metadata, name, labels } }));
+}
+
+/**
+ * An environment file as it is used in the cluster that it names: the service account in place of a kubeconfig, a lock
+ * that other machines see, and a watchdog that outlives the pod. Everything else is kept, comments included. Pure.
+ */
+export function environmentInCluster(
+  text: string,
+  { namespace, image, account }: { namespace: string; image: string; account: string },
+): string {
+  const file = parseDocument(text);
+  if (file.has("kubernetes")) {
+    file.setIn(["kubernetes", "kubeconfig"], inCluster);
+    file.setIn(["kubernetes", "context"], inCluster);
+    if (!file.hasIn(["lock", "lease"])) file.set("lock", file.createNode({ lease: { namespace, name: "firedrill" } }));
+    if (!file.has("watchdog"))
+      file.set("watchdog", file.createNode({ job: { namespace, image, serviceAccount: account } }));
+  }
+  // The namespaces of a process on the machine where this was written.
+  file.delete("enter");
+  return file.toString({ lineWidth: 0 });
 }

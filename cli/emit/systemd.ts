@@ -1,4 +1,4 @@
-import { cronFields, type CronFields } from "./cron-fields.ts";
+import { cronFields, type CronFields } from "./cron.ts";
 import { timerGroups, zoneName, type EmitInput, type EmittedFile, type TimerGroup } from "./schedule.ts";
 
 const weekdayNames = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];

@@ -19,10 +19,9 @@ import { platformKey } from "../../runner/environment/index.ts";
 import { journalFileName, verifyRun, type Receipt, type VerifiedRun } from "../../runner/journal/index.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { reportOf } from "../report/judged-run.ts";
-import { mayPass, momentOf } from "../history/period.ts";
-import { readEach } from "../history/read-runs.ts";
-import { runningNow } from "../status/running.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { mayPass, momentOf, readEach } from "../history/read-runs.ts";
+import { runningNow } from "../platform/locks.ts";
+import { print } from "../terminal/output.ts";
 import { EvidenceFolder } from "./folder.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
 import type { OptionsOf } from "../options.ts";
@@ -114,7 +113,7 @@ export async function evidenceCommand({
         `--env is ${env}, which has no runs in this period; there are runs in ${[...others].join(", ")}`,
       );
     await folder.finish(evidence, chosen?.signingKey);
-    process.stdout.write(`${visibleLines(closing(evidence, folder.path))}\n`);
+    print(closing(evidence, folder.path));
     return exitCodes.held;
   } catch (error) {
     await folder.remove();

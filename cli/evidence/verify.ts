@@ -11,14 +11,13 @@ import {
   type VerifiedRun,
 } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { print } from "../terminal/output.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
 import type { OptionsOf } from "../options.ts";
 import type { verify } from "./command.ts";
 
 type VerifyOptions = OptionsOf<typeof verify>;
 
-const print = (text: string): void => void process.stdout.write(`${visibleLines(text)}\n`);
 const asJson = (data: object): string => JSON.stringify({ schemaVersion: 1, ...data }, null, 2);
 
 /**

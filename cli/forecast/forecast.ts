@@ -1,30 +1,33 @@
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { forecastText } from "../../reports/forecast/text.ts";
+import { exitCodes, ExpectedError, keepHeapSmall, realClock, writeNamedFile } from "../../runner/core/index.ts";
+import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
 import {
-  exitCodes,
-  ExpectedError,
-  keepHeapSmall,
-  messageOf,
-  realClock,
-  writeNamedFile,
-} from "../../runner/core/index.ts";
-import {
+  acceptedSchema,
   compareForecasts,
   exitCodeOf,
   forecast as forecastOf,
+  readPlatform,
+  snapshotSchema,
   withAccepted,
   withProofs,
+  type Acceptance,
   type Comparison,
   type Forecast,
   type Snapshot,
 } from "../../runner/forecast/index.ts";
-import { inOwnLab } from "../platform/own-lab.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
-import { styleFor } from "../report/write-reports.ts";
-import { readAccepted, readSaved } from "./files.ts";
-import { withFittingProofs } from "./fitting-proofs.ts";
-import { lookAtPlatform, namedPlatform, type NamedPlatform } from "./platform.ts";
+import { readKubeconfig } from "../../runner/platform/index.ts";
+import { readDocument } from "../../scenarios/document.ts";
+import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import type { OptionsOf } from "../options.ts";
+import { withWorld } from "../platform/connect.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { inOwnLab } from "../platform/own-lab.ts";
+import { styleFor } from "../report/judged-run.ts";
+import { printJson, writing } from "../terminal/output.ts";
 import type { forecast as declared } from "./command.ts";
+import { prove, provingRuns, withFittingProofs } from "./prove.ts";
 
 type ForecastOptions = OptionsOf<typeof declared>;
 
@@ -44,7 +47,7 @@ export async function forecast(options: ForecastOptions): Promise<number> {
   if (options.save !== undefined) await write(options.save, `${JSON.stringify(snapshot)}\n`);
 
   const claimed = forecastOf(snapshot);
-  const { provingRuns, prove } = await import("./prove.ts");
+
   let made = withProofs(claimed, await provingRuns(claimed, options.out));
   let proved: number = exitCodes.held;
   if (options.prove && platform) {
@@ -63,12 +66,12 @@ export async function forecast(options: ForecastOptions): Promise<number> {
 }
 
 /** @throws ExpectedError for options that don't go together */
-function requireFitting({ failOn, compare, from, lab, kubeconfig, prove }: ForecastOptions): void {
+function requireFitting({ failOn, compare, from, lab, kubeconfig, prove: proves }: ForecastOptions): void {
   if (failOn === "worse" && compare === undefined)
     throw new ExpectedError("--fail-on worse needs something to compare with: give --compare a file that --save wrote");
   if (from !== undefined && (lab !== undefined || kubeconfig !== undefined))
     throw new ExpectedError("--from reads a saved snapshot: omit --lab and --kubeconfig");
-  if (prove && (from !== undefined || kubeconfig !== undefined))
+  if (proves && (from !== undefined || kubeconfig !== undefined))
     throw new ExpectedError(
       "--prove breaks something: name a live platform with an environment file, which defines what may be hit; firedrill init writes one",
     );
@@ -77,7 +80,7 @@ function requireFitting({ failOn, compare, from, lab, kubeconfig, prove }: Forec
 async function see({ from }: ForecastOptions, platform: NamedPlatform | undefined): Promise<Snapshot> {
   if (from !== undefined) return readSaved(from);
   keepHeapSmall();
-  return lookAtPlatform(platform!);
+  return withWorld(platform!.environment, (world) => readPlatform(world, realClock));
 }
 
 async function tell(
@@ -91,18 +94,96 @@ async function tell(
     [sarif, async () => (await import("../../reports/forecast/sarif.ts")).forecastSarif(made)],
   ];
   for (const [path, render] of files) if (path !== undefined) await write(path, await render());
-  if (json)
-    process.stdout.write(
-      `${visibleLines(JSON.stringify({ schemaVersion: 1, ...made, ...(compared && { compared }) }, null, 2))}\n`,
-    );
+  if (json) printJson({ schemaVersion: 1, ...made, ...(compared && { compared }) });
   else process.stdout.write(forecastText(made, await styleFor(process.stdout), compared));
 }
 
-/** @throws ExpectedError when it can't be written */
-async function write(path: string, text: string): Promise<void> {
-  try {
-    writeNamedFile(path, text);
-  } catch (error) {
-    throw new ExpectedError(`${path} could not be written: ${messageOf(error)}`, undefined, { cause: error });
+const write = (path: string, text: string): Promise<void> => writing(path, () => writeNamedFile(path, text));
+
+/** A live platform, and the file that names it. */
+interface NamedPlatform {
+  readonly environment: Environment;
+  /** Undefined for a kubeconfig alone. */
+  readonly file: string | undefined;
+}
+
+/**
+ * The platform that the user means.
+ *
+ * @returns undefined where none is named
+ * @throws ExpectedError when two are, or it doesn't exist
+ */
+async function namedPlatform({
+  kubeconfig,
+  context,
+  ...options
+}: OptionsOf<typeof declared>): Promise<NamedPlatform | undefined> {
+  if (kubeconfig === undefined) {
+    if (context !== undefined) throw new ExpectedError("--context needs --kubeconfig, the file that has it");
+    return chooseEnvironment(options);
   }
+  if (options.env !== undefined || options.lab !== undefined)
+    throw new ExpectedError("give only one of --kubeconfig, --env and --lab");
+  const chosen = context ?? (await currentContext(kubeconfig));
+  return {
+    environment: environmentSchema.parse({
+      name: chosen,
+      kubernetes: { kubeconfig: resolve(kubeconfig), context: chosen },
+    }),
+    file: undefined,
+  };
+}
+
+/** It may change at any time, which is harmless when only reading. */
+async function currentContext(kubeconfig: string): Promise<string> {
+  const { currentContext: name } = await readKubeconfig(kubeconfig, "");
+  if (name === undefined) throw new ExpectedError(`${kubeconfig} has no current context; name one with --context`);
+  return name;
+}
+
+/** Enough for a platform with hundreds of thousands of pods. */
+const mostSavedBytes = 256 * 1024 * 1024;
+const usualName = "accepted-risks.yaml";
+
+/**
+ * Reads what `--save` has written.
+ *
+ * @throws ExpectedError when it is something else
+ */
+async function readSaved(path: string): Promise<Snapshot> {
+  let value: unknown;
+  try {
+    value = JSON.parse(await readText(path, mostSavedBytes));
+  } catch (error) {
+    if (error instanceof FileRefused) throw new ExpectedError(`${path} ${error.message}`, undefined, { cause: error });
+    if (error instanceof SyntaxError)
+      throw new ExpectedError(`${path} is not JSON; give a file that firedrill forecast --save wrote`, undefined, {
+        cause: error,
+      });
+    throw error;
+  }
+  const read = snapshotSchema.safeParse(value);
+  if (read.success) return read.data;
+  const [issue] = read.error.issues;
+  throw new ExpectedError(
+    `${path} is not what firedrill forecast --save writes: ${issue!.path.join(".") || "the file"}: ${issue!.message}`,
+  );
+}
+
+/**
+ * The accepted risks.
+ *
+ * @param named by the user; otherwise the one next to the environment file, if any
+ * @throws ScenarioError with all that is wrong with the file
+ */
+async function readAccepted(
+  named: string | undefined,
+  environmentFile: string | undefined,
+): Promise<readonly Acceptance[]> {
+  const beside = environmentFile === undefined ? undefined : join(dirname(environmentFile), usualName);
+  const path = named ?? (beside !== undefined && existsSync(beside) ? beside : undefined);
+  if (path === undefined) return [];
+  return (
+    await readDocument(path, { schema: acceptedSchema, what: "the file of accepted risks", having: " with accepted" })
+  ).accepted;
 }

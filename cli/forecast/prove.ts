@@ -3,24 +3,24 @@ import { join } from "node:path";
 import {
   exitCodes,
   ExpectedError,
-  messageOf,
   privateFolder,
   randomSeed,
   realClock,
   replaceFile,
 } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { mostImportant, type Claim, type Forecast, type ProvingRun } from "../../runner/forecast/index.ts";
+import { mostImportant, type Claim, type Forecast, type ProvingRun, type Risk } from "../../runner/forecast/index.ts";
 import { readOnce, runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill } from "../drills/drill.ts";
+import { canRun, fitsHere } from "../drills/fitting-drills.ts";
 import { gateCommand } from "../gate/gate.ts";
-import { reportOf } from "../report/judged-run.ts";
 import { readEach } from "../history/read-runs.ts";
-import { lookOnly } from "../plan/plan.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
 import type { OptionsOf } from "../options.ts";
+import { lookOnly } from "../plan/plan.ts";
+import { reportOf } from "../report/judged-run.ts";
+import { warn, writing } from "../terminal/output.ts";
 import type { forecast } from "./command.ts";
 
 /** The drills whose runs settle claims: no other runs are read. */
@@ -63,22 +63,22 @@ export async function prove(
   options: OptionsOf<typeof forecast>,
 ): Promise<number> {
   const { env, lab, out, yes, json, allowProtected } = options;
-  const say = (line: string): void => void process.stderr.write(`${visibleLines(line)}\n`);
-  const allowed = await withinPolicy(mostImportant(claims), environment, await loadKinds(), { allowProtected, say });
+
+  const allowed = await withinPolicy(mostImportant(claims), environment, await loadKinds(), allowProtected);
   if (allowed.length === 0) {
-    say("no claims are left that a drill could test here");
+    warn("no claims are left that a drill could test here");
     return exitCodes.held;
   }
-  for (const { says } of allowed) say(`to be tested: ${says}`);
+  for (const { says } of allowed) warn(`to be tested: ${says}`);
   const suite = await writeSuite(allowed, out);
   const exitCode = await gateCommand([suite], {
-    ...(env === undefined ? {} : { env: [env] }),
-    ...(lab === undefined ? {} : { lab: [lab] }),
+    env: env === undefined ? [] : [env],
+    lab: lab === undefined ? [] : [lab],
     only: [],
     out,
-    ...(yes ? { yes } : {}),
-    ...(json ? { json } : {}),
-    ...(allowProtected === undefined ? {} : { allowProtected }),
+    yes,
+    json,
+    allowProtected,
   });
   const told: readonly number[] = [exitCodes.notUndone, exitCodes.interrupted, exitCodes.badInput, exitCodes.refused];
   return told.includes(exitCode) ? exitCode : exitCodes.held;
@@ -88,7 +88,7 @@ async function withinPolicy(
   claims: readonly Claim[],
   environment: Environment,
   kinds: Kinds,
-  { allowProtected, say }: { readonly allowProtected: string | undefined; say(line: string): void },
+  allowProtected: string | undefined,
 ): Promise<Claim[]> {
   const allowed: Claim[] = [];
   for (const claim of claims) {
@@ -99,7 +99,7 @@ async function withinPolicy(
       async (prepared) => prepared.refusals,
     );
     if (refusals.length === 0) allowed.push(claim);
-    else say(`left out: ${claim.says}: ${refusals.join("; ")}`);
+    else warn(`left out: ${claim.says}: ${refusals.join("; ")}`);
   }
   return allowed;
 }
@@ -112,15 +112,41 @@ async function writeSuite(claims: readonly Claim[], out: string): Promise<string
     title: "Tests the claims of a forecast",
     drills: claims.map(({ proof: { drill, set } }, index) => ({ drill, id: `claim-${index + 1}`, set })),
   };
-  try {
+  const write = async (): Promise<void> => {
     await mkdir(out, privateFolder);
     replaceFile(path, `${JSON.stringify(suite, null, 2)}\n`);
-  } catch (error) {
-    throw new ExpectedError(
-      `${path} could not be written: ${messageOf(error)}; specify where to keep runs with --out`,
-      undefined,
-      { cause: error },
-    );
-  }
+  };
+  await writing(path, write, "; specify where to keep runs with --out");
   return path;
+}
+
+/** The risks, without the drills that this platform can't run: suggesting those would only waste time. */
+export async function withFittingProofs(risks: readonly Risk[], environment: Environment): Promise<Risk[]> {
+  const kinds = await loadKinds();
+  const proofs = new Map(risks.flatMap(({ proof }) => (proof ? [[keyOf(proof), proof] as const] : [])));
+  const loaded = await Promise.all(
+    [...proofs].map(async ([key, proof]) => ({
+      key,
+      proof,
+      scenario: (await chooseDrill(proof.drill, kinds, { set: settingTexts(proof.set) })).scenario,
+    })),
+  );
+  const possible = loaded.filter(({ scenario }) => canRun(scenario, environment, kinds));
+  // Drills with settings were made for this platform.
+  const doubtful = possible.filter(({ proof }) => Object.keys(proof.set).length === 0).map(({ scenario }) => scenario);
+  const fits =
+    doubtful.length === 0
+      ? []
+      : await fitsHere(doubtful, environment, kinds).catch((error: unknown) => {
+          // A forecast is made of what can be read, and drills need more than that.
+          if (error instanceof ExpectedError) return doubtful.map((scenario) => ({ scenario, reason: error.message }));
+          throw error;
+        });
+  const unfit = fits.flatMap(({ scenario, reason }) => (reason === undefined ? [] : [scenario]));
+  const fitting = new Set(possible.flatMap(({ key, scenario }) => (unfit.includes(scenario) ? [] : [key])));
+  return risks.map(({ proof, ...risk }) => (proof && fitting.has(keyOf(proof)) ? { ...risk, proof } : risk));
+}
+
+function keyOf({ drill, set }: NonNullable<Risk["proof"]>): string {
+  return JSON.stringify([drill, set]);
 }

@@ -2,9 +2,9 @@ import { clearScreenDown, createInterface, cursorTo, moveCursor } from "node:rea
 import { visible } from "../../reports/words/untrusted.ts";
 import type { Clock } from "../../runner/core/index.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
-import { nearest } from "../../scenarios/problem.ts";
+import { nearest } from "../../scenarios/nearest.ts";
 import { cut } from "../live/board.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { visibleLines } from "../terminal/output.ts";
 
 /** The participants, as the program sees them: they read, answer, and type notes. */
 export interface Conversation {

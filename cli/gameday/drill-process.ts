@@ -11,10 +11,10 @@ import { approvalState, type ApprovalState } from "../approval/approval-state.ts
 import { follow, newProgress, type Progress } from "../live/progress.ts";
 import { planText } from "../plan/plan.ts";
 import { readPrintedPlan } from "../plan/printed-plan.ts";
-import { drillWords, platformWords } from "../processes/drill-words.ts";
-import { followProgram } from "../processes/followed-program.ts";
+import { drillWords, platformWords } from "../terminal/arguments.ts";
+import { followProgram } from "../terminal/processes.ts";
 import { judgedJustNow, judgedRun } from "../report/judged-run.ts";
-import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { terminalColumns } from "../terminal/output.ts";
 import type { Conversation } from "./conversation.ts";
 
 /** The result of checking the platform before a drill. */

@@ -6,7 +6,7 @@ import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
-import { canRun } from "../drills/drills-for.ts";
+import { canRun } from "../drills/fitting-drills.ts";
 
 /**
  * Loads every drill that a game day names, and those that it may draw by their tag: of the catalogue, what this

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
 import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
-import { shellWords } from "../terminal/shell-words.ts";
+import { shellWords } from "../terminal/arguments.ts";
 import { requireMayRun, type Unnamed } from "../trust/may-run.ts";
 
 /**

@@ -1,25 +1,24 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { baselineText } from "./baseline-text.ts";
+import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
 import { differenceInWords } from "../../reports/words/differences.ts";
+import { visible } from "../../reports/words/untrusted.ts";
 import {
   drillBaseline,
+  median,
   objectionsTo,
   printBaseline,
   type Baseline,
   type Objections,
 } from "../../runner/campaigns/index.ts";
-import { count, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { count, exitCodes, ExpectedError, measuredTime, realClock, time } from "../../runner/core/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { readBaseline, readBaselineAt, updateBaseline } from "./baseline-file.ts";
-import { readRecord, type GateRecord } from "./record.ts";
-import { reportOf } from "../report/judged-run.ts";
-import { terminalColumns } from "../terminal/terminal-columns.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
 import type { OptionsOf } from "../options.ts";
+import { reportOf } from "../report/judged-run.ts";
+import { print, terminalColumns, warn } from "../terminal/output.ts";
+import { readBaseline, readBaselineAt, updateBaseline } from "./baseline-file.ts";
 import type { update } from "./command.ts";
-
-const print = (line: string): void => void process.stdout.write(`${visibleLines(line)}\n`);
+import { readRecord, type GateRecord } from "./record.ts";
 
 /**
  * `firedrill baseline update`: saves a gate's measurements as the baseline for later gates. Only good runs are
@@ -54,15 +53,15 @@ export async function updateCommand(
   }
   const ids = Object.keys(drills);
   if (ids.length === 0 && refused.length === 0) {
-    process.stderr.write(`no run of gate ${record.gate} held: the baseline is unchanged\n`);
+    warn(`no run of gate ${record.gate} held: the baseline is unchanged`);
     return exitCodes.inconclusive;
   }
   if (ids.length > 0)
     for (const file of await updateBaseline(target, drills))
       print(`${file}: ${ids.join(", ")} as measured by gate ${record.gate}; commit it`);
   if (refused.length === 0) return exitCodes.held;
-  process.stderr.write(
-    `${visibleLines(`not accepted: ${refused.join(", ")}; ${refused.length === 1 ? "its" : "their"} baseline is unchanged. To accept this as the new normal: firedrill baseline update --accept-regression "<why>"`)}\n`,
+  warn(
+    `not accepted: ${refused.join(", ")}; ${refused.length === 1 ? "its" : "their"} baseline is unchanged. To accept this as the new normal: firedrill baseline update --accept-regression "<why>"`,
   );
   return exitCodes.refused;
 }
@@ -115,4 +114,39 @@ export async function showCommand(source: string, { json = false }: { readonly j
   if (text === "") throw new ExpectedError(`${source} has no times in it; make one with: firedrill baseline update`);
   process.stdout.write(text);
   return exitCodes.held;
+}
+
+/**
+ * How long recovery took when a baseline was made, for the terminal. Pure, and ends in a newline; empty when it has no
+ * times.
+ *
+ * @param columns the terminal's width; undefined without a terminal
+ */
+export function baselineText({ drills }: Baseline, columns?: number): string {
+  const rows = Object.entries(drills).flatMap(([id, { times, runs, environment }]) =>
+    Object.entries(times).flatMap(([slo, parts]) =>
+      Object.entries(parts).map(([of, { ms, plusMinusMs }]) => [
+        visible(id),
+        visible(`${slo} (${of})`),
+        measuredTime({ min: median(ms) - plusMinusMs, max: median(ms) + plusMinusMs }),
+        `${time(ms[0]!)} to ${time(ms.at(-1)!)}`,
+        visible(`${count(runs, "run")} in ${environment}`),
+      ]),
+    ),
+  );
+  if (rows.length === 0) return "";
+  const reasons = Object.entries(drills).flatMap(([id, { accepted = [] }]) =>
+    accepted.map(({ on, what, why }) => visible(`${id}: accepted on ${on} (${what}), because: ${why}`)),
+  );
+  const table = {
+    heads: ["drill", "SLO", "median", "from", "of"],
+    rows,
+    spare: [
+      [4, "of"],
+      [3, "from"],
+    ],
+  } as const;
+  return [...tableLines(table, columns).flat(), ...reasons.flatMap((reason) => sentenceLines(reason, columns))]
+    .map((line) => `${line}\n`)
+    .join("");
 }

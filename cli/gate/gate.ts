@@ -1,3 +1,5 @@
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
 import { gateJunit } from "../../reports/gate/junit.ts";
 import { gateInWords } from "../../reports/words/gate.ts";
 import {
@@ -15,25 +17,25 @@ import {
   type GateDrill,
   type GateResult,
 } from "../../runner/campaigns/index.ts";
-import { ExpectedError, randomSeed, realClock, writeNamedFile } from "../../runner/core/index.ts";
+import { ExpectedError, privateFolder, randomSeed, realClock, writeNamedFile } from "../../runner/core/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { requireApprovals } from "../approval/approval-state.ts";
+import { needsConfirming } from "../platform/environment-file.ts";
 import { confirmBreaking } from "../terminal/confirm.ts";
 import { readBaseline } from "./baseline-file.ts";
 import { changedPaths } from "./git.ts";
 import { subprocessRunner } from "./subprocess-runner.ts";
-import { gateOutput, requireWritable, tellGitHub } from "./output.ts";
-import { namedPlatforms } from "./named-platforms.ts";
-import { platformsFor, type Platforms } from "./platforms.ts";
-import { gateProgress } from "./progress.ts";
-import { gateId, makeGateFolder, writeRecord } from "./record.ts";
+import { gateOutput, tellGitHub } from "./output.ts";
+import { namedPlatforms, platformsFor, type Platforms } from "./platforms.ts";
+import { gateId, gateProgress, makeGateFolder, writeRecord } from "./record.ts";
 import { chooseSuite, loadDrills, type ChosenSuite, type LoadedDrill } from "./suite.ts";
-import { givenDuration } from "../terminal/given-duration.ts";
-import { interruptSignal } from "../run/interrupt.ts";
+import { givenDuration } from "../terminal/arguments.ts";
+import { interruptSignal } from "../terminal/processes.ts";
 import { inOwnLab, labFor, type LabParts } from "../platform/own-lab.ts";
 import { version } from "../version.js";
 import type { OptionsOf } from "../options.ts";
 import type { gate as declared } from "./command.ts";
+import { writing } from "../terminal/output.ts";
 
 type GateOptions = OptionsOf<typeof declared>;
 
@@ -70,7 +72,13 @@ export async function gateCommand(what: readonly string[], options: GateOptions)
       events: has("events"),
     });
   }
-  if (options.junit !== undefined) requireWritable(options.junit);
+  const { junit } = options;
+  // Found out before anything runs.
+  if (junit !== undefined)
+    await writing(`--junit ${junit}`, async () => {
+      await mkdir(dirname(junit), privateFolder);
+      writeNamedFile(junit, "");
+    });
   const platforms = await platformsFor({
     suite: chosen.suite,
     file: chosen.file,
@@ -160,11 +168,8 @@ async function confirmAll(
     ({ drill }) => `  ${drill.id}: ${drill.title}${drill.repeat === 1 ? "" : `, ${drill.repeat} times`}\n`,
   );
   for (const { environment } of platforms.values()) {
-    await confirmBreaking(
-      environment,
-      options,
-      `gate ${suite.name} would run in ${environment.name}:\n${runs.join("")}`,
-    );
+    if (needsConfirming(environment, options))
+      await confirmBreaking(environment, `gate ${suite.name} would run in ${environment.name}:\n${runs.join("")}`);
   }
 }
 

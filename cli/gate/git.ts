@@ -3,7 +3,7 @@ import { mkdir } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import { ExpectedError, privateFolder } from "../../runner/core/index.ts";
-import { shellWords } from "../terminal/shell-words.ts";
+import { shellWords } from "../terminal/arguments.ts";
 
 const run = promisify(execFile);
 const mostBytes = 32 * 1024 * 1024;

@@ -1,14 +1,12 @@
-import { appendFileSync, mkdirSync } from "node:fs";
-import { dirname } from "node:path";
+import { appendFileSync } from "node:fs";
 import { plainStyle, type Style } from "../../reports/format.ts";
 import { annotations, stepSummary } from "../../reports/gate/github.ts";
 import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
 import { whyOf } from "../../reports/gate/words.ts";
 import { stopInWords, unhealthyInWords } from "../../reports/words/gate.ts";
 import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
-import { ExpectedError, messageOf, privateFolder, writeNamedFile } from "../../runner/core/index.ts";
-import { tellCi } from "../terminal/ci-log.ts";
-import { styleFor } from "../report/write-reports.ts";
+import { tellCi } from "../terminal/output.ts";
+import { styleFor } from "../report/judged-run.ts";
 
 /** Shows a gate as it goes. */
 export interface GateOutput {
@@ -80,16 +78,6 @@ function jsonOutput(out: NodeJS.WriteStream): GateOutput {
       print("gate.ended", { ...rest, runs: runs.length, notRun: notRun.length, paths });
     },
   };
-}
-
-/** Checks that the JUnit file can be written, before anything runs. @throws ExpectedError */
-export function requireWritable(path: string): void {
-  try {
-    mkdirSync(dirname(path), privateFolder);
-    writeNamedFile(path, "");
-  } catch (error) {
-    throw new ExpectedError(`--junit ${path} can't be written: ${messageOf(error)}`);
-  }
 }
 
 /** On GitHub Actions: writes the step summary, and annotates the drills' lines with what broke. */

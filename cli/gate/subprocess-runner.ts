@@ -5,8 +5,8 @@ import type { EndedRun, GateRunner, Lack, PlannedRun } from "../../runner/campai
 import { exitCodes, ExpectedError, privateFile, realClock, seeded, type Rng } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { howToRecover, leftRuns } from "../../runner/recovery/index.ts";
-import { childEnd, exitNumber, thisProgram } from "../processes/child.ts";
-import { drillWords } from "../processes/drill-words.ts";
+import { childEnd, exitNumber, thisProgram } from "../terminal/processes.ts";
+import { drillWords } from "../terminal/arguments.ts";
 import { judgedJustNow } from "../report/judged-run.ts";
 import type { Platforms } from "./platforms.ts";
 import type { LoadedDrill } from "./suite.ts";

@@ -6,9 +6,9 @@ import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { readBaseline } from "../gate/baseline-file.ts";
 import { readRecord } from "../gate/record.ts";
-import { terminalColumns } from "../terminal/terminal-columns.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
-import { isFolder, summedRun } from "./read-runs.ts";
+import { terminalColumns, visibleLines, warn } from "../terminal/output.ts";
+import { summedRun } from "./summaries.ts";
+import { isFolder } from "./read-runs.ts";
 import type { OptionsOf } from "../options.ts";
 import type { history } from "./command.ts";
 
@@ -34,8 +34,7 @@ export async function compareCommand(
       `these have no drill in common (${[...drills].join(" and ")}): compare runs of the same drill`,
     );
   const alone = [...drills].filter((drill) => comparisons.every((one) => one.drill !== drill));
-  if (alone.length > 0)
-    process.stderr.write(`${visibleLines(`only on one side, and not compared: ${alone.join(", ")}`)}\n`);
+  if (alone.length > 0) warn(`only on one side, and not compared: ${alone.join(", ")}`);
   process.stdout.write(printed(comparisons, format));
   return exitCodes.held;
 }
@@ -62,7 +61,7 @@ async function sideOf(text: string, out: string): Promise<Side> {
     throw new ExpectedError(`${JSON.stringify(text)} names no run; give the name or the folder of one`);
   const folders = names.flatMap((name) => foldersOf(name, out));
   const runs = await Promise.all(folders.map(summedRun));
-  for (const { problems } of runs) for (const problem of problems) process.stderr.write(`${visibleLines(problem)}\n`);
+  for (const { problems } of runs) for (const problem of problems) warn(problem);
   return {
     name: basename(names[0]!) + (runs.length > 1 ? ` (${runs.length} runs)` : ""),
     runs: runs.map(({ summary }) => summary),

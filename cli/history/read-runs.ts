@@ -1,49 +1,14 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import {
-  summaryOf,
-  type ListedCampaign,
-  type ListedRun,
-  type Listing,
-  type RunSummary,
-} from "../../runner/campaigns/index.ts";
-import { ExpectedError, messageOf } from "../../runner/core/index.ts";
-import { journalFileName, readOnce, type ReadOnce } from "../../runner/journal/index.ts";
-import type { JudgedRun } from "../../runner/judging/index.ts";
+import type { Filter, ListedCampaign, ListedRun, Listing } from "../../runner/campaigns/index.ts";
+import { ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
+import { journalFileName, partsOfRunName, runStamp } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { reportOf } from "../report/judged-run.ts";
-import { runningNow } from "../status/running.ts";
-import { readCampaign } from "./read-campaign.ts";
-
-/** What a list shows of a run. */
-export interface SummedRun {
-  readonly summary: RunSummary;
-  /** What is wrong with its journal, one line each. */
-  readonly problems: readonly string[];
-  readonly hasEnded: boolean;
-}
-
-/** @throws ExpectedError when it can't be judged */
-export async function summedRun(folder: string): Promise<SummedRun> {
-  const { run, problems } = await reportOf(folder);
-  return summed(run, problems);
-}
-
-function summed(judged: JudgedRun, problems: readonly string[] = []): SummedRun {
-  return { summary: summaryOf(judged), problems, hasEnded: judged.run.outcome !== null };
-}
-
-/** The runs in a folder of runs as {@link summedRun} has them, judged once. */
-export function judgedOnce(out: string): Promise<ReadOnce<SummedRun>> {
-  return readOnce(out, "judged");
-}
-
-/** Caches a run that has just ended, so that nobody has to judge it again. */
-export async function keepJudged(out: string, run: JudgedRun): Promise<void> {
-  const judged = await judgedOnce(out);
-  await judged.of(run.run.id, async () => summed(run));
-  await judged.keep();
-}
+import { isOnCalendar } from "../../scenarios/calendar.ts";
+import { parseDuration } from "../../scenarios/duration.ts";
+import { readRecord } from "../gate/record.ts";
+import { runningNow } from "../platform/locks.ts";
+import { judgedOnce, summedRun } from "./summaries.ts";
 
 /**
  * Everything in a folder of runs, each judged from its journal. Damaged or foreign folders are reported, and don't hold
@@ -101,4 +66,61 @@ export async function readEach<T>(
 /** Whether a path is that of a run's folder, as opposed to the name of one. */
 export function isFolder(path: string): boolean {
   return existsSync(path) && statSync(path).isDirectory();
+}
+
+/** Reads a folder without a run's journal as a gate or a game day; undefined if it is neither. */
+function readCampaign(out: string, folder: string): ListedCampaign | undefined {
+  const has = (file: string): boolean => existsSync(join(out, folder, file));
+  const page = has("report.html") ? "report.html" : null;
+  if (has("day.ndjson"))
+    return {
+      kind: "game day",
+      folder,
+      says: page ? "the minutes are in its report" : "under way, or killed before its report was written",
+      page,
+    };
+  if (has("gate.json")) return { kind: "gate", folder, says: saysGate(out, folder), page };
+  // A gate writes its record at its end.
+  return /^\d{8}T\d{6}Z-gate-[0-9a-f]{4}$/.test(folder)
+    ? { kind: "gate", folder, says: "under way, or killed", page }
+    : undefined;
+}
+
+function saysGate(out: string, gate: string): string {
+  try {
+    const { headline, exitCode } = readRecord(out, gate);
+    return exitCode === undefined ? headline : `${headline} (exit ${exitCode})`;
+  } catch (error) {
+    if (error instanceof ExpectedError) return error.message;
+    throw error;
+  }
+}
+
+/** A date, a time, or how long ago: `2026-11-23`, `2026-11-23T10:00Z`, `7d`. A time without a zone is UTC. */
+export function momentOf(option: string, text: string): number {
+  const agoMs = parseDuration(text);
+  if (agoMs !== undefined) return realClock.wall() - agoMs;
+  const zoned = /T.*(?:Z|[+-]\d\d:?\d\d)$/.test(text) || !text.includes("T");
+  const wallMs =
+    /^\d{4}-\d\d-\d\d(?:T[\d:.]+(?:Z|[+-]\d\d:?\d\d)?)?$/.test(text) && isOnCalendar(text)
+      ? Date.parse(zoned ? text : `${text}Z`)
+      : Number.NaN;
+  if (Number.isNaN(wallMs))
+    throw new ExpectedError(
+      `${option} is ${JSON.stringify(text)}; give a date (2026-11-23), a time (2026-11-23T10:00Z) or how long ago (7d)`,
+    );
+  return wallMs;
+}
+
+/** Filters by a run's name, to avoid reading long journals. Runs that were named by hand are always read. */
+export function mayPass({ drill, sinceMs = -Infinity, untilMs = Infinity }: Filter): (folder: string) => boolean {
+  return (folder) => {
+    const parts = partsOfRunName(folder);
+    if (!parts) return true;
+    const { stamp, drill: named } = parts;
+    // A name's time is rounded to the second, and precedes the journal's first entry.
+    const soonEnough = untilMs === Infinity || stamp <= runStamp(untilMs);
+    const lateEnough = sinceMs === -Infinity || stamp >= runStamp(sinceMs - 60_000);
+    return (drill === undefined || named === drill) && soonEnough && lateEnough;
+  };
 }

@@ -58,9 +58,7 @@ export function fromWorkflow(root: Part): Experiment {
     reached.add(called);
     const type = template.text("templateType") ?? "";
     const endMs = Math.min(untilMs, atMs + (lengthMs(template.text("deadline")) ?? Infinity));
-    const children = [...template.items("children"), ...template.items("tasks")].flatMap(
-      ({ part }) => part.text() ?? [],
-    );
+    const children = [...template.texts("children"), ...template.texts("tasks")];
     const within = [...above, called];
     if (type === "Serial")
       return Math.min(
@@ -183,13 +181,13 @@ function podsOf(spec: Part, ownNamespace: string, remarks: Set<string>): NonNull
   const chosen = pick === "all" ? {} : { pick };
   const [named, ...more] = spec
     .items("selector", "pods")
-    .map(({ key, part }) => ({ namespace: key, names: part.items().flatMap((one) => one.part.text() ?? []) }));
+    .map(({ key, part }) => ({ namespace: key, names: part.texts() }));
   // The rest of the selector is ignored then.
   if (named) return more.length > 0 ? inOne : { ...named, ...chosen };
   const unknown = spec.items("selector").find(({ key }) => !["namespaces", "labelSelectors", "nodes"].includes(key));
   if (unknown) return `pods can't be selected by ${unknown.key}, and ignoring that would hit other targets`;
-  const namespaces = spec.items("selector", "namespaces").flatMap(({ part }) => part.text() ?? []);
-  const nodes = spec.items("selector", "nodes").flatMap(({ part }) => part.text() ?? []);
+  const namespaces = spec.texts("selector", "namespaces");
+  const nodes = spec.texts("selector", "nodes");
   if (namespaces.length > 1 || nodes.length > 1) return inOne;
   const labels = spec.items("selector", "labelSelectors").map(({ key, part }) => [key, part.text() ?? ""] as const);
   return {

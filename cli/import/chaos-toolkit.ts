@@ -4,6 +4,7 @@ import {
   identifierOf,
   isOverAtOnce,
   labelsIn,
+  others,
   type Carried,
   type Experiment,
   type Piece,
@@ -40,7 +41,7 @@ const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
     terminate_instances: (given) => instances({ kind: "instance-terminate", how: "shutdown" }, given, "all"),
     restart_instances: (given) => instances({ kind: "instance-reboot" }, given, "all"),
     terminate_random_instances(given, remarks) {
-      const [group, ...more] = given.items("asg_names").flatMap(({ part }) => part.text() ?? []);
+      const [group, ...more] = given.texts("asg_names");
       if (group === undefined || more.length > 0)
         return "a fault targets one Auto Scaling Group, by name: write one for each";
       const [zone, count, percent] = [
@@ -62,7 +63,6 @@ const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
 const ends: Readonly<Record<string, string>> = { start_instances: "instance-stop", uncordon_node: "node-drain" };
 
 const commands = "drill files can't run programs or call URLs; firedrill during measures a command of yours";
-const others = "and ignoring that would hit other targets";
 
 /**
  * An experiment: its actions one after another, with the pauses between them. A fault that no action ends lasts until
@@ -187,10 +187,7 @@ function nodesOf(given: Part): Select | string {
 /** @param pick how many it takes when it doesn't name them */
 function instances(piece: Piece, given: Part, pick: 1 | "all"): Carried {
   if (isTrue(given, "force")) given.leave("firedrill shuts machines down gracefully", "force");
-  const names = [
-    ...given.items("instance_ids").flatMap(({ part }) => part.text() ?? []),
-    ...[given.text("instance_id") ?? []].flat(),
-  ];
+  const names = [...given.texts("instance_ids"), ...[given.text("instance_id") ?? []].flat()];
   if (names.length > 0) {
     // They are ignored then.
     for (const key of ["az", "filters"]) given.take(key);
@@ -201,7 +198,7 @@ function instances(piece: Piece, given: Part, pick: 1 | "all"): Carried {
   const ids: string[] = [];
   for (const { part } of given.items("filters")) {
     const called = part.text("Name") ?? "";
-    const values = part.items("Values").flatMap((one) => one.part.text() ?? []);
+    const values = part.texts("Values");
     const [value] = values;
     if (called === "instance-id") ids.push(...values);
     else if (called === "instance-state-name" && value === "running") continue;

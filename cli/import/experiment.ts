@@ -115,3 +115,5 @@ export const otherClouds = "firedrill can only reach this cloud's machines over 
 export const atLeastOne = "a share that comes to less than one target hits one in the drill, but none in the original";
 export const throttleRemark =
   "CPU time is reduced by lowering the container's CPU limit, not by running busy processes in it: the container needs a limit and some load";
+
+export const others = "and ignoring that would hit other targets";

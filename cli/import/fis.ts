@@ -1,15 +1,17 @@
+import { parseDocument } from "yaml";
+import { isMapping } from "../../scenarios/yaml-tree.ts";
 import {
   atLeastOne,
   identifierOf,
+  labelsIn,
   lengthMs,
+  others,
   throttled,
   throttleRemark,
   type Carried,
   type Experiment,
   type Step,
 } from "./experiment.ts";
-import { byDocument } from "./fis-documents.ts";
-import { targetOf, type Select } from "./fis-targets.ts";
 import type { Part } from "./source.ts";
 
 interface Action {
@@ -152,7 +154,7 @@ function pieceOf(root: Part, part: Part, remarks: Set<string>): Carried {
     return (
       refused.find(([start]) => id.startsWith(start))?.[1] ?? `there is no fault like ${id} (firedrill list faults)`
     );
-  const names = part.items("targets").flatMap((one) => one.part.text() ?? []);
+  const names = part.texts("targets");
   const target = root.at("targets", names[0] ?? "");
   if (names.length !== 1 || target.value === undefined) return "it has no target, or several: write a fault for each";
   part.leave(
@@ -186,15 +188,126 @@ function lengthOf(action: Part | undefined): number | undefined {
 /** When each begins, in milliseconds; actions that wait for each other begin at once. */
 function beginnings(all: ReadonlyMap<string, Part>): (called: string) => number {
   const begins = (called: string, above: readonly string[]): number => {
-    const before =
-      all
-        .get(called)
-        ?.items("startAfter")
-        .flatMap(({ part }) => part.text() ?? []) ?? [];
+    const before = all.get(called)?.texts("startAfter") ?? [];
     const ends = before
       .filter((one) => !above.includes(one))
       .map((one) => begins(one, [...above, one]) + (lengthOf(all.get(one)) ?? 0));
     return Math.max(0, ...ends);
   };
   return (called) => begins(called, [called]);
+}
+
+/** Of instances, subnets or groups, or of pods. */
+export interface Select {
+  readonly tags?: Readonly<Record<string, string>>;
+  readonly names?: readonly string[];
+  readonly zone?: string;
+  readonly pick?: number | string;
+  readonly [key: string]: unknown;
+}
+
+const zonePaths = ["Placement.AvailabilityZone", "AvailabilityZone"];
+
+/** What a template's target selects, or why it can't be selected. */
+function targetOf(target: Part): Select | string {
+  const pick = pickOf(target.text("selectionMode") ?? "ALL");
+  const chosen = pick === "all" ? {} : { pick };
+  if (target.text("resourceType") === "aws:eks:pod") return podsOf(target, chosen);
+  const tags = target.items("resourceTags").map(({ key, part }) => [key, part.text() ?? ""] as const);
+  const names = target.items("resourceArns").flatMap(({ part }) => part.text()?.split("/").at(-1) ?? []);
+  const unknown = target.items("parameters").find(({ key }) => key !== "availabilityZoneIdentifier");
+  if (unknown) return `a target can't be selected by ${unknown.key}, ${others}`;
+  const zones = [target.text("parameters", "availabilityZoneIdentifier") ?? []].flat();
+  for (const { part } of target.items("filters")) {
+    const path = part.text("path") ?? "";
+    const values = part.texts("values");
+    if (zonePaths.includes(path) && values.length === 1) zones.push(values[0]!);
+    else if (path !== "State.Name" || values.join() !== "running")
+      return `a target can't be selected by ${path}${values.length > 1 ? " with several values" : ""}, ${others}`;
+  }
+  if (tags.length + names.length + zones.length === 0) return "its target names nothing";
+  return {
+    ...(tags.length > 0 && { tags: Object.fromEntries(tags) }),
+    ...(names.length > 0 && { names }),
+    ...(zones[0] !== undefined && { zone: zones[0] }),
+    ...chosen,
+  };
+}
+
+function podsOf(target: Part, chosen: object): Select | string {
+  const given = target.at("parameters");
+  given.leave("the environment file sets the cluster", "clusterIdentifier");
+  const [namespace, type, value = ""] = ["namespace", "selectorType", "selectorValue"].map((key) => given.text(key));
+  const labels = labelsIn(value);
+  if (type === "labelSelector" && labels) return { namespace, labels, ...chosen };
+  if (type === "deploymentName") return { namespace, owner: `deployment/${value}`, ...chosen };
+  return type === "podName" ? { namespace, names: [value] } : `pods can't be selected by ${value}, ${others}`;
+}
+
+/** `COUNT(2)`, `PERCENT(50)` or `ALL`. */
+function pickOf(mode: string): number | string {
+  const [, word, number] = /^(COUNT|PERCENT)\((\d+)\)$/.exec(mode) ?? [];
+  if (word === undefined) return "all";
+  return word === "COUNT" ? Number(number) : Number(number) >= 100 ? "all" : `${number}%`;
+}
+
+/** AWS's own SSM documents for FIS: they break something on machines. */
+function byDocument(given: Part, select: Select, remark: (text: string) => void): Carried {
+  const called = /AWSFIS-Run-([\w-]+)/.exec(JSON.stringify(given.at("documentArn").value) ?? "")?.[1];
+  given.take("documentArn");
+  const document = parseDocument(given.text("documentParameters") ?? "{}", { logLevel: "silent" });
+  if (document.errors.length > 0) return "its documentParameters are neither JSON nor YAML";
+  const read: unknown = document.toJS();
+  const parameters = isMapping(read) ? read : {};
+  const asked = new Set(["DurationSeconds", "InstallDependencies"]);
+  const value = (key: string): string | undefined => {
+    asked.add(key);
+    const found = parameters[key];
+    return found === undefined || found === "" ? undefined : String(found);
+  };
+  if (value("Sources") !== undefined && value("Sources") !== "ALL")
+    return "it affects only some addresses, and the drill would slow down more: select peers";
+  const piece = documentPiece(called, value, select, remark);
+  if (typeof piece !== "string")
+    for (const key of Object.keys(parameters))
+      if (!asked.has(key))
+        remark(`${called} has ${key}: ${String(parameters[key])}, and ${piece.kind} has no equivalent`);
+  return piece;
+}
+
+function documentPiece(
+  called: string | undefined,
+  value: (key: string) => string | undefined,
+  select: Select,
+  remark: (text: string) => void,
+): Carried {
+  switch (called) {
+    case "CPU-Stress":
+      if ((value("CPU") ?? "0") !== "0")
+        return "cpu-pressure takes a share of all processors, but this takes only some processors";
+      return { kind: "cpu-pressure", take: `${value("LoadPercent") ?? "100"}%`, select };
+    case "Memory-Stress":
+      return { kind: "memory-pressure", take: `${value("Percent") ?? "80"}%`, select };
+    case "Network-Latency":
+    case "Network-Latency-Sources":
+      return {
+        kind: "network-slow",
+        delay: `${value("DelayMilliseconds") ?? "200"}ms`,
+        ...(Number(value("JitterMilliseconds") ?? 0) > 0 ? { jitter: `${value("JitterMilliseconds")}ms` } : {}),
+        select,
+      };
+    case "Network-Packet-Loss":
+    case "Network-Packet-Loss-Sources":
+      remark("the drill drops packets in both directions");
+      return { kind: "network-slow", loss: `${value("LossPercent") ?? "7"}%`, select };
+    case "Disk-Fill":
+      remark("disk-fill leaves a tenth of the system disk free, or 1 GB");
+      return { kind: "disk-fill", path: "/", to: `${value("Percent") ?? "95"}%`, select };
+    case "Kill-Process":
+      if (value("ProcessName") === undefined) return "it names no process";
+      remark("process-kill kills with SIGKILL, whatever signal the document has");
+      return { kind: "process-kill", process: { name: value("ProcessName") }, select };
+    default:
+      return "drill files can't run commands";
+  }
 }

@@ -2,18 +2,21 @@ import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
-import { convert } from "./convert.ts";
+import { print, writing } from "../terminal/output.ts";
+import { fromChaosMesh, fromWorkflow } from "./chaos-mesh.ts";
+import { fromChaosToolkit } from "./chaos-toolkit.ts";
+import { withConfiguration } from "./configuration.ts";
 import { drillText } from "./drill-text.ts";
-import type { Experiment } from "./experiment.ts";
+import { ended, type Experiment } from "./experiment.ts";
+import { fromFis } from "./fis.ts";
+import { fromLitmus } from "./litmus.ts";
+import { readDocuments, type Left, type Part } from "./source.ts";
 
 const mostBytes = 1_000_000;
-const say = (line: string): void => void process.stdout.write(`${visibleLines(line)}\n`);
-
 /**
  * `firedrill import`: writes drills from other tools' experiments, and lists line by line what was left out.
  *
@@ -33,7 +36,7 @@ export async function importCommand(files: readonly string[], { to }: { readonly
     for (const experiment of experiments) {
       if (experiment.faults.length === 0) {
         isWhole = false;
-        say(`${file}: ${experiment.name}: no drill, as none of its faults can be carried over`);
+        print(`${file}: ${experiment.name}: no drill, as none of its faults can be carried over`);
         continue;
       }
       const named = { ...experiment, name: freeName(experiment.name, used) };
@@ -45,15 +48,15 @@ export async function importCommand(files: readonly string[], { to }: { readonly
       const wrong = problemOf(() => loadScenario(text, { file: path, vocabulary, set }));
       if (wrong !== undefined) {
         isWhole = false;
-        say(`${file}: ${experiment.name}: no drill, as it would be invalid: ${wrong}`);
+        print(`${file}: ${experiment.name}: no drill, as it would be invalid: ${wrong}`);
         continue;
       }
       await write(to, path, text);
-      say(`${path}: ${summary(named)}`);
-      if (parameters.length > 0) say(`  run it with ${parameters.map((one) => `--set ${one}=…`).join(" ")}`);
-      for (const remark of named.remarks) say(`  ${remark}`);
+      print(`${path}: ${summary(named)}`);
+      if (parameters.length > 0) print(`  run it with ${parameters.map((one) => `--set ${one}=…`).join(" ")}`);
+      for (const remark of named.remarks) print(`  ${remark}`);
     }
-    for (const { line, path, why } of left) say(`${file}:${line}: not carried over: ${path}: ${why}`);
+    for (const { line, path, why } of left) print(`${file}:${line}: not carried over: ${path}: ${why}`);
   }
   return isWhole ? exitCodes.held : exitCodes.inconclusive;
 }
@@ -95,10 +98,48 @@ function freeName(name: string, used: Set<string>): string {
 
 async function write(folder: string, path: string, text: string): Promise<void> {
   if (existsSync(path)) throw new ExpectedError(`${path} already exists; give another folder with --to, or remove it`);
-  try {
+  await writing(path, async () => {
     await mkdir(folder, { recursive: true });
     await writeFile(path, text, { flag: "wx" });
-  } catch (error) {
-    throw new ExpectedError(`${path} can't be written: ${messageOf(error)}`, undefined, { cause: error });
+  });
+}
+
+interface Converted {
+  readonly experiments: readonly Experiment[];
+  readonly left: readonly Left[];
+}
+
+/** The experiments of a file, whatever tool it is for. Pure. @throws ExpectedError when it can't be read */
+export function convert(text: string, file: string): Converted {
+  const read = readDocuments(text, file, withConfiguration).map(({ root, left }) => ({
+    experiments: experimentsIn(root).map(ended),
+    left,
+  }));
+  const known = read.filter(({ experiments }) => experiments.length > 0);
+  return { experiments: known.flatMap(({ experiments }) => experiments), left: known.flatMap(({ left }) => left()) };
+}
+
+function experimentsIn(root: Part): Experiment[] {
+  const api = String(root.at("apiVersion").value ?? "");
+  const kind = String(root.at("kind").value ?? "");
+  if (api.startsWith("litmuschaos.io/")) return kind === "ChaosEngine" ? [fromLitmus(root)] : [];
+  if (/^(chaos-mesh\.org|pingcap\.com)\//.test(api)) {
+    if (kind === "Workflow") return [fromWorkflow(root)];
+    return kind === "Schedule" || kind.endsWith("Chaos") ? [fromChaosMesh(root)] : [];
   }
+  if (Array.isArray(root.at("method").value)) return [fromChaosToolkit(root)];
+  // As `aws fis get-experiment-template` prints it, and as it is created.
+  const template = root.at("experimentTemplate").value === undefined ? root : root.at("experimentTemplate");
+  if (isTemplate(template)) return [fromFis(template)];
+  // The rest of a stack is not an experiment.
+  for (const { key, part } of root.items()) if (key !== "Resources") part.take();
+  return root.items("Resources").flatMap(({ key, part }) => {
+    const isExperiment = part.at("Type").value === "AWS::FIS::ExperimentTemplate";
+    for (const one of part.items()) if (!isExperiment || one.key !== "Properties") one.part.take();
+    return isExperiment ? [fromFis(part.at("Properties"), key)] : [];
+  });
+}
+
+function isTemplate(part: Part): boolean {
+  return part.items("actions").some((action) => action.part.at("actionId").value !== undefined);
 }

@@ -23,6 +23,8 @@ export interface Part {
   at(...keys: Path): Part;
   /** A string, or a number as a string; undefined if it is neither, or empty. */
   text(...keys: Path): string | undefined;
+  /** The strings of a list. */
+  texts(...keys: Path): string[];
   /** A number, also one in quotes. */
   number(...keys: Path): number | undefined;
   /** The items of a list, or the values of a mapping, with their keys. */
@@ -117,7 +119,7 @@ function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) 
       if (found.value !== undefined) taken.add(touch(found.path));
       return found.value;
     };
-    return {
+    const part: Part = {
       value,
       at: (...keys) => {
         const found = find(keys);
@@ -129,6 +131,7 @@ function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) 
           ? String(found).trim()
           : undefined;
       },
+      texts: (...keys) => part.items(...keys).flatMap((item) => item.part.text() ?? []),
       number: (...keys) => {
         const found = read(keys);
         const number = typeof found === "string" && found.trim() !== "" ? Number(found) : found;
@@ -151,6 +154,7 @@ function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) 
         if (found.value !== undefined) refused.set(touch(found.path), why);
       },
     };
+    return part;
   };
 
   const unread = (path: Path, value: unknown): Left[] => {

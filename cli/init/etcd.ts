@@ -2,8 +2,7 @@ import { networkInterfaces } from "node:os";
 import { resolve } from "node:path";
 import { ExpectedError, messageOf, type EtcdMember } from "../../runner/core/index.ts";
 import { takeInventory } from "../../runner/platform/index.ts";
-import { lookAt } from "./discovery.ts";
-import { mark, type Part, type WrittenEnvironment } from "./part.ts";
+import { lookAt, mark, type Part, type WrittenEnvironment } from "./part.ts";
 import type { OptionsOf } from "../options.ts";
 import type { init } from "./command.ts";
 

@@ -1,21 +1,21 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { Document, isMap, type Scalar } from "yaml";
 import { exitCodes, ExpectedError, privateFile, privateFolder } from "../../runner/core/index.ts";
 import { readEnvironment } from "../../runner/environment/index.ts";
+import { laidOut } from "../../scenarios/layout.ts";
 import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
-import { mask } from "../terminal/secrets.ts";
-import { shellWords } from "../terminal/shell-words.ts";
+import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
+import { shellWords } from "../terminal/arguments.ts";
+import { mask, print, visibleLines } from "../terminal/output.ts";
 import { agree } from "../trust/agreements.ts";
 import { programsOf } from "../trust/programs.ts";
 import { secretsSentBy } from "../trust/secrets-sent.ts";
-import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
 import { awsPart } from "./aws.ts";
+import type { init } from "./command.ts";
 import { etcdPart } from "./etcd.ts";
 import { kubernetesPart } from "./kubernetes.ts";
-import { together, type Part } from "./part.ts";
-import { environmentText } from "./text.ts";
-import type { init } from "./command.ts";
+import { together, type Part, type WrittenEnvironment } from "./part.ts";
 
 type InitOptions = OptionsOf<typeof init>;
 
@@ -50,10 +50,8 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   mkdirSync(dirname(path), privateFolder);
   writeFileSync(path, environmentText(environment), { ...privateFile, flag: "wx" });
   const found = parts.flatMap(({ saw }) => saw);
-  process.stdout.write(
-    visibleLines(
-      `${found.map((line) => `found    ${line}\n`).join("")}wrote    ${path}: review it, as it defines what drills may do\n`,
-    ),
+  print(
+    `${found.map((line) => `found    ${line}\n`).join("")}wrote    ${path}: review it, as it defines what drills may do`,
   );
   const written = await readEnvironment(path, { variables: process.env, mask });
   // The user named the kubeconfig, and its plugin has just been run.
@@ -90,4 +88,30 @@ export function nextText(drills: readonly FittingDrill[], path: string): string 
   const drill = [first.name, ...(first.set ?? []).flatMap((set) => ["--set", set]), ...env];
   const allowing = first.fits ? [] : first.allow!.map((command) => `allow    ${command}\n`);
   return `${allowing.join("")}next     ${shellWords(["firedrill", "plan", ...drill])}\nthen     ${shellWords(["firedrill", "run", ...drill])}\n`;
+}
+
+/** The keys that are written, in order, each with a comment unless it is obvious. */
+const reasons: { readonly [K in keyof WrittenEnvironment]?: string | null } = {
+  name: "You type this before anything is broken.",
+  aws: "Drills are refused in any other account.",
+  etcd: "All members. Drills are refused on any other cluster.",
+  kubernetes: "Drills are refused on any other cluster, and hit pods only in these namespaces.",
+  machines: "Give each its zone, such as zone: rack-1, for drills that hit a whole zone.",
+  reach: "How faults reach the machines, which then restore themselves.",
+  roles: "What drills mean by a role: the tags of its machines.",
+  optIn: "Drills hit only what carries these, and no more at once than the limits allow.",
+  limits: null,
+  maxFaultMinutes: null,
+};
+
+/** An environment file for people, who read it before the first drill. */
+function environmentText(environment: WrittenEnvironment): string {
+  const ordered = Object.keys(reasons).map((key) => [key, environment[key as keyof WrittenEnvironment]]);
+  const document = new Document(Object.fromEntries(ordered), { aliasDuplicateObjects: false, keepUndefined: false });
+  for (const { key } of isMap<Scalar<keyof WrittenEnvironment>>(document.contents) ? document.contents.items : []) {
+    const reason = reasons[key.value];
+    if (reason) Object.assign(key, { spaceBefore: key.value !== "name", commentBefore: ` ${reason}` });
+  }
+  document.commentBefore = " Written by firedrill init. All keys: firedrill explain environment";
+  return laidOut(document);
 }

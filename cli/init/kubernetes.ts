@@ -2,8 +2,7 @@ import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { readKubeconfig } from "../../runner/platform/index.ts";
-import { lookAt } from "./discovery.ts";
-import { mark, type Part } from "./part.ts";
+import { lookAt, mark, type Part } from "./part.ts";
 import type { OptionsOf } from "../options.ts";
 import type { init } from "./command.ts";
 

@@ -1,5 +1,9 @@
 import type { z } from "zod";
-import type { environmentSchema } from "../../runner/environment/index.ts";
+import { BadSetting, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { environmentSchema } from "../../runner/environment/index.ts";
+import { deniedBy, type World } from "../../runner/platform/index.ts";
+import { howToGrant } from "../permissions/granting.ts";
+import { withWorld } from "../platform/connect.ts";
 
 /** An environment file as it is written, before it is read. */
 export type WrittenEnvironment = z.input<typeof environmentSchema>;
@@ -24,4 +28,27 @@ export function together(name: string, parts: readonly Part[]): WrittenEnvironme
   const optIn = Object.assign({}, ...all.map((says) => says.optIn)) as Part["says"]["optIn"];
   const limits = Object.assign({}, ...all.map((says) => says.limits)) as Part["says"]["limits"];
   return { ...merged, name, optIn, limits, maxFaultMinutes: 10 };
+}
+
+/**
+ * Looks at a part of a platform, before there is a file that names it.
+ *
+ * @param what it is, for people
+ * @throws ExpectedError when it can't be read
+ */
+export async function lookAt<T>(says: Part["says"], what: string, look: (world: World) => Promise<T>): Promise<T> {
+  const { data: environment, error } = environmentSchema.safeParse({ name: "init", ...says });
+  if (error) throw new ExpectedError(`${what}: ${error.issues[0]!.message}`);
+  return withWorld(environment, async (world) => {
+    try {
+      return await look(world);
+    } catch (thrown) {
+      const reason = thrown instanceof BadSetting ? thrown.problem : messageOf(thrown);
+      throw new ExpectedError(
+        [`${what} can't be read: ${reason}`, ...(await howToGrant(deniedBy(thrown), environment))].join("\n"),
+        thrown instanceof ExpectedError ? thrown.exitCode : exitCodes.inconclusive,
+        { cause: thrown },
+      );
+    }
+  });
 }

@@ -9,20 +9,17 @@ import {
   requireVerifiedTls,
   rightsOf,
 } from "../../runner/planning/index.ts";
-import { connect, type World } from "../../runner/platform/index.ts";
+import type { World } from "../../runner/platform/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { boundsText, proposedBounds } from "../plan/bounds-text.ts";
-import { platformWords } from "../processes/drill-words.ts";
-import { drillsFor } from "../drills/drills-for.ts";
+import { platformWords, shellWords } from "../terminal/arguments.ts";
+import { drillsFor, fittingDrills } from "../drills/fitting-drills.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
-import { fittingDrills } from "../drills/fitting-drills.ts";
-import { mask } from "../terminal/secrets.ts";
-import { shellWords } from "../terminal/shell-words.ts";
-import { version } from "../version.js";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { print } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { doctor } from "./command.ts";
+import { withWorld } from "../platform/connect.ts";
 
 /**
  * `firedrill doctor`: whether the platform grants what drills need, and whether its environment file keeps them within
@@ -38,8 +35,7 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
   const chosen = await chooseEnvironment(options);
   if (!chosen) throw new ExpectedError("specify the platform to check with --env or --lab");
   const scenarios = await drillsFor(drills, chosen.environment, kinds, options);
-  const world = connect(chosen.environment, { version: version(), clock: realClock, mask, variables: process.env });
-  try {
+  return withWorld(chosen.environment, async (world) => {
     const unverified = await requireVerifiedTls(world, process.env);
     const {
       absent,
@@ -52,26 +48,20 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     });
     const atEtcd = await lacksAtEtcd(scenarios, world);
     const missing = [...denied, ...atEtcd.shortcomings];
-    for (const line of absent) process.stdout.write(`absent    ${line}\n`);
-    for (const line of missing) process.stdout.write(`${visibleLines(`missing   ${line}`)}\n`);
-    for (const line of atEtcd.warnings) process.stdout.write(`${visibleLines(`warning   ${line}`)}\n`);
-    for (const { says, fix } of unverified)
-      process.stdout.write(`${visibleLines(`warning   TLS is not verified: ${says}; ${fix}`)}\n`);
-    for (const line of unknown) process.stdout.write(`${visibleLines(`unknown   ${line}`)}\n`);
-    if (drills.length === 0)
-      process.stdout.write(
-        visibleLines(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}\n`),
-      );
-    process.stdout.write(
-      `${checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...(options.env === undefined ? [] : ["--env", options.env])].map(quoted).join(" ")}\n`,
+    for (const line of absent) print(`absent    ${line}`);
+    for (const line of missing) print(`missing   ${line}`);
+    for (const line of atEtcd.warnings) print(`warning   ${line}`);
+    for (const { says, fix } of unverified) print(`warning   TLS is not verified: ${says}; ${fix}`);
+    for (const line of unknown) print(`unknown   ${line}`);
+    if (drills.length === 0) print(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}`);
+    print(
+      `${checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...(options.env === undefined ? [] : ["--env", options.env])].map(quoted).join(" ")}`,
     );
     // Drills that lose quorum on purpose would widen the limits for all drills, so they only count when named.
     const usual = drills.length > 0 ? scenarios : scenarios.filter(({ limits }) => limits.quorumLoss !== "expected");
     process.stdout.write(await boundsOf(usual, { world, kinds, isGranted: missing.length === 0, file: chosen.file }));
     return absent.length + missing.length === 0 ? exitCodes.held : exitCodes.refused;
-  } finally {
-    await world.close();
-  }
+  });
 }
 
 /** One line only: another command lists the drills, and why the others don't fit. */

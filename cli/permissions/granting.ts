@@ -2,32 +2,24 @@ import { exitCodes, ExpectedError, messageOf, realClock, type Grantor } from "..
 import { inCluster, type Environment } from "../../runner/environment/index.ts";
 import { lookActions, policyFor, type Subject } from "../../runner/planning/index.ts";
 import { nodeInventoryRules } from "../../runner/kinds/index.ts";
-import { askWhoWeAre, connect, deniedBy, type KnownAs } from "../../runner/platform/index.ts";
-import { mask } from "../terminal/secrets.ts";
-import { shellWords } from "../terminal/shell-words.ts";
-import { version } from "../version.js";
+import { askWhoWeAre, deniedBy, type KnownAs } from "../../runner/platform/index.ts";
+import { shellWords } from "../terminal/arguments.ts";
+import { withWorld } from "../platform/connect.ts";
 
 /**
- * Does something on a platform, and if that is denied, adds the commands that grant the permissions to the error.
+ * Rethrows an error; if something was denied, with the commands that grant the permissions.
  *
  * @param drill as `firedrill permissions` takes it, with its environment; omitted when read access is enough
  */
-export async function orSayHowToGrant<T>(
-  work: () => Promise<T>,
+export async function withHowToGrant(
+  error: unknown,
   environment: Environment,
   drill?: readonly string[],
-): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    const lines = await howToGrant(deniedBy(error), environment, drill);
-    if (lines.length === 0) throw error;
-    throw new ExpectedError(
-      [messageOf(error), ...lines].join("\n"),
-      error instanceof ExpectedError ? error.exitCode : exitCodes.inconclusive,
-      { cause: error },
-    );
-  }
+): Promise<never> {
+  const lines = await howToGrant(deniedBy(error), environment, drill);
+  if (lines.length === 0) throw error;
+  const exitCode = error instanceof ExpectedError ? error.exitCode : exitCodes.inconclusive;
+  throw new ExpectedError([messageOf(error), ...lines].join("\n"), exitCode, { cause: error });
 }
 
 /**
@@ -48,12 +40,7 @@ export async function howToGrant(
 }
 
 export async function whoWeAre(environment: Environment): Promise<KnownAs> {
-  const world = connect(environment, { version: version(), clock: realClock, mask, variables: process.env });
-  try {
-    return await askWhoWeAre(world, environment, realClock);
-  } finally {
-    await world.close();
-  }
+  return withWorld(environment, (world) => askWhoWeAre(world, environment, realClock));
 }
 
 /** The subject behind a user name from the API server. */

@@ -1,5 +1,5 @@
 import { proposeLimits, openLimits } from "../../runner/planning/index.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { visibleLines } from "../terminal/output.ts";
 
 /** What an environment without limits or opt-in should add, and why. */
 export interface ProposedBounds {

@@ -5,7 +5,7 @@ import { prepare, type Prepared } from "../../runner/planning/index.ts";
 import { askAws, connectDescribed, withGroups } from "../../runner/platform/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { labFor } from "../platform/own-lab.ts";
-import { mask } from "../terminal/secrets.ts";
+import { mask } from "../terminal/output.ts";
 import { version } from "../version.js";
 
 const always =

@@ -23,26 +23,23 @@ import {
   type InstancesFor,
   type Prepared,
 } from "../../runner/planning/index.ts";
-import { connect, type World } from "../../runner/platform/index.ts";
+import type { World } from "../../runner/platform/index.ts";
 import { howToRecover, leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
 import { chooseDrill } from "../drills/drill.ts";
-import { platformWords } from "../processes/drill-words.ts";
-import { canRun } from "../drills/drills-for.ts";
+import { platformWords } from "../terminal/arguments.ts";
+import { canRun } from "../drills/fitting-drills.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { expectationsFor } from "../run/expected.ts";
-import { howToGrant, orSayHowToGrant } from "../permissions/granting.ts";
-import { ownPlace } from "../platform/own-place.ts";
-import { mask } from "../terminal/secrets.ts";
-import { terminalColumns } from "../terminal/terminal-columns.ts";
-import { version } from "../version.js";
-import { visibleLines } from "../terminal/visible-lines.ts";
-import { orSayWhatFits, whatFitsInstead } from "../run/what-fits-instead.ts";
+import { howToGrant } from "../permissions/granting.ts";
+import { terminalColumns, visibleLines, warn } from "../terminal/output.ts";
+import { withHints, whatFitsInstead } from "../run/hints.ts";
 import type { OptionsOf } from "../options.ts";
 import type { plan as declared } from "./command.ts";
+import { withWorld } from "../platform/connect.ts";
 
 /**
  * `firedrill plan`: what a drill would hit on the platform as it is now, and why that is safe.
@@ -62,24 +59,18 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const expects = expectationsFor({ scenario, environment, kinds, out: options.out });
   const here = { scenario, environment, kinds, platform: platformWords(options) };
   const rights = [name, ...set.flatMap((one) => ["--set", one]), "--env", file];
-  const { prepared, bounds, lock } = await orSayHowToGrant(
-    () =>
-      orSayWhatFits(
-        () =>
-          lookOnly({ scenario, kinds, environment, seed, allowProtected }, async (seen, world) => ({
-            prepared: { ...seen, expects: await expects(seen) },
-            bounds: await proposedBounds({ ...seen, scenarios: [scenario], world, kinds, seed }),
-            // The refusal may be about a permission that reading the lock needs.
-            lock:
-              seen.refusals.length === 0
-                ? await lockStanding(lockStore(environment, world, realClock), realClock)
-                : { left: [] },
-          })),
-        here,
-      ),
-    environment,
-    rights,
-  );
+  const { prepared, bounds, lock } = await lookOnly(
+    { scenario, kinds, environment, seed, allowProtected },
+    async (seen, world) => ({
+      prepared: { ...seen, expects: await expects(seen) },
+      bounds: await proposedBounds({ ...seen, scenarios: [scenario], world, kinds, seed }),
+      // The refusal may be about a permission that reading the lock needs.
+      lock:
+        seen.refusals.length === 0
+          ? await lockStanding(lockStore(environment, world, realClock), realClock)
+          : { left: [] },
+    }),
+  ).catch((error: unknown) => withHints(error, { ...here, rights }));
   const hash = prepared.planHash;
   const leftHere = (await leftRuns(options.out, environment)).map(howToRecover);
   const refusals = [
@@ -111,18 +102,17 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
       ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)
       : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}${bounds ? boundsText(bounds, file) : ""}`,
   );
-  for (const reason of refusals) process.stderr.write(`refused: ${visibleLines(reason)}\n`);
-  for (const line of await howToGrant(prepared.deniedBy, environment, rights))
-    process.stderr.write(`${visibleLines(line)}\n`);
+  for (const reason of refusals) warn(`refused: ${reason}`);
+  for (const line of await howToGrant(prepared.deniedBy, environment, rights)) warn(line);
   const instead = canRun(scenario, environment, kinds)
     ? undefined
     : await whatFitsInstead(scenario, environment, kinds, here.platform);
-  if (instead !== undefined) process.stderr.write(`${visibleLines(instead)}\n`);
+  if (instead !== undefined) warn(instead);
   return refusals.length === 0 ? exitCodes.held : exitCodes.refused;
 }
 
 /** Without an environment, the plan is made for the description of the lab that `firedrill run` would start. */
-async function planForLab(scenario: Scenario, kinds: Kinds, options: PlanOptions): Promise<number> {
+async function planForLab(scenario: Scenario, kinds: Kinds, options: OptionsOf<typeof declared>): Promise<number> {
   const seed = options.seed ?? randomSeed();
   const { environment, prepared: seen } = await (
     await import("./described-lab.ts")
@@ -145,7 +135,7 @@ async function planForLab(scenario: Scenario, kinds: Kinds, options: PlanOptions
       ? planJson(scenario, environment, prepared, seed)
       : `${planText(scenario, environment, prepared, { seed, columns })}${next.join("\n")}\n`,
   );
-  for (const reason of prepared.refusals) process.stderr.write(`refused: ${visibleLines(reason)}\n`);
+  for (const reason of prepared.refusals) warn(`refused: ${reason}`);
   return prepared.refusals.length === 0 ? exitCodes.held : exitCodes.refused;
 }
 
@@ -183,14 +173,7 @@ export async function lookOnly<T>(
   { scenario, kinds, environment, seed, allowProtected }: LookInput,
   then: (prepared: Prepared, world: World) => Promise<T>,
 ): Promise<T> {
-  const world = connect(environment, {
-    version: version(),
-    clock: realClock,
-    mask,
-    variables: process.env,
-    ownPlace: ownPlace(process.env),
-  });
-  try {
+  return withWorld(environment, async (world) => {
     const unverified = await requireVerifiedTls(world, process.env);
     await requireSigning(environment);
     const lacking = (instancesFor: InstancesFor) =>
@@ -207,9 +190,7 @@ export async function lookOnly<T>(
       approval: "later",
     });
     return await then(prepared, world);
-  } finally {
-    await world.close();
-  }
+  });
 }
 
 /** Limits that say nothing about a platform without etcd. */

@@ -1,7 +1,8 @@
 import { ExpectedError } from "../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../runner/environment/index.ts";
+import type { OwnPlace } from "../../runner/platform/index.ts";
 import { dropStrayMarker, steppedInto } from "../inside.ts";
-import { mask } from "../terminal/secrets.ts";
+import { mask } from "../terminal/output.ts";
 
 /** The platform that the user means, and the file that describes it. */
 export interface ChosenEnvironment {
@@ -34,4 +35,33 @@ export async function chooseEnvironment({
 async function fileOfLab(lab: string): Promise<string> {
   const { labEnvironmentFile } = await import("../../lab/index.ts");
   return labEnvironmentFile(lab);
+}
+
+/** Tells the program that the lab it was given was made for it alone. */
+export const ownLabMarker = "FIREDRILL_OWN_LAB";
+
+/** Whether this process runs in a lab that was made for it. */
+export function ownLab(): boolean {
+  return process.env[ownLabMarker] !== undefined;
+}
+
+/**
+ * Where this process runs, if it is in a pod: from the variables that Kubernetes gives every pod, and from the downward
+ * API.
+ */
+export function ownPlace(variables: NodeJS.ProcessEnv): OwnPlace | undefined {
+  const { KUBERNETES_SERVICE_HOST: api, POD_NAME, POD_NAMESPACE, NODE_NAME, NODE_ZONE } = variables;
+  if (!api) return undefined;
+  // A field that this version of Kubernetes doesn't fill is empty.
+  return {
+    pod: POD_NAME || undefined,
+    namespace: POD_NAMESPACE || undefined,
+    node: NODE_NAME || undefined,
+    zone: NODE_ZONE || undefined,
+  };
+}
+
+/** A lab needs no confirmation; any other platform is only broken once a human, or --yes, confirms. */
+export function needsConfirming(environment: Environment, { yes }: { readonly yes?: boolean }): boolean {
+  return !yes && !environment.enter;
 }

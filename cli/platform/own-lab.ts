@@ -3,15 +3,9 @@ import { once } from "node:events";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { needsOf, type Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { exitNumber } from "../processes/child.ts";
-
-/** Tells the program that the lab it was given was made for it alone. */
-const marker = "FIREDRILL_OWN_LAB";
-
-/** Whether this process runs in a lab that was made for it. */
-export function ownLab(): boolean {
-  return process.env[marker] !== undefined;
-}
+import { exitNumber } from "../terminal/processes.ts";
+import { ownLabMarker } from "./environment-file.ts";
+import { warn } from "../terminal/output.ts";
 
 /** What a lab has besides etcd. */
 export interface LabParts {
@@ -44,7 +38,7 @@ export function labFor(scenario: Scenario, kinds: Kinds): LabParts {
  * @throws ExpectedError when no lab can be made here
  */
 export async function inOwnLab({ quiet, ...parts }: LabParts & { readonly quiet: boolean }): Promise<number> {
-  const say = (line: string): void => void (quiet || process.stderr.write(`${line}\n`));
+  const say = (line: string): void => void (quiet || warn(line));
   const interrupt = new AbortController();
   const forward = new Set<(signal: NodeJS.Signals) => void>([() => interrupt.abort()]);
   const onSignal = (signal: NodeJS.Signals): void => forward.forEach((listener) => listener(signal));
@@ -57,7 +51,7 @@ export async function inOwnLab({ quiet, ...parts }: LabParts & { readonly quiet:
       const arguments_ = [...process.execArgv, ...process.argv.slice(1), "--env", lab.environmentFile];
       const child = spawn(process.execPath, arguments_, {
         stdio: "inherit",
-        env: { ...process.env, [marker]: lab.name },
+        env: { ...process.env, [ownLabMarker]: lab.name },
       });
       // A terminal sends Ctrl-C to both of us; the child treats the second one as the same request.
       forward.add((signal) => child.kill(signal));

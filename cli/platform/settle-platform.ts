@@ -3,7 +3,7 @@ import { environmentLimitBytes } from "../../runner/environment/index.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "../inside.ts";
 import { usualEnvironmentFile, type PlatformUse } from "../options.ts";
-import { comeFirst } from "../run/priority.ts";
+import { comeFirst } from "../terminal/processes.ts";
 import { chooseEnvironment } from "./environment-file.ts";
 
 /**
@@ -25,7 +25,7 @@ export async function settlePlatform(
   if (files !== undefined && envFrom !== "none") {
     const { fromBranch } = await import("../trust/from-branch.ts");
     options.env = Array.isArray(files)
-      ? await (await import("../gate/named-platforms.ts")).withEachFile(files, (file) => fromBranch(envFrom, file))
+      ? await (await import("../gate/platforms.ts")).withEachFile(files, (file) => fromBranch(envFrom, file))
       : await fromBranch(envFrom, files);
   } else if (isUsual) {
     const { requireMayRun } = await import("../trust/may-run.ts");

@@ -21,19 +21,17 @@ import {
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
-import { freeLockOf } from "./free-lock.ts";
-import { recordsIn, withStores } from "../platform/lock-stores.ts";
-import { ownRuns } from "../status/own-runs.ts";
+import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
+import { ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { stepInside, steppedInto } from "../inside.ts";
-import { optionIn, shellWords } from "../terminal/shell-words.ts";
+import { optionIn, shellWords } from "../terminal/arguments.ts";
 import { isOwnRecord } from "../trust/agreements.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 import { programsOf } from "../trust/programs.ts";
-import { undoRun } from "./undo-run.ts";
 import { sweepCommand } from "./sweep.ts";
-import { undoneText } from "./undone-text.ts";
 import type { OptionsOf } from "../options.ts";
 import type { recover } from "./command.ts";
+import { print, warn } from "../terminal/output.ts";
 
 type RecoverOptions = OptionsOf<typeof recover>;
 
@@ -62,7 +60,7 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
   if (run instanceof NotBegun) return withStores(options, (stores) => tellNotBegun(run, stores, options.json));
   const code = await recoverRun(run, options);
   const others = (await leftRuns(options.out)).filter(({ folder }) => folder !== run.folder);
-  for (const other of others) process.stderr.write(`${howToRecover(other)}\n`);
+  for (const other of others) warn(howToRecover(other));
   return code;
 }
 
@@ -80,7 +78,7 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
     });
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
-    process.stderr.write(`can't tell whether a run died holding the lock: ${error.message}\n`);
+    warn(`can't tell whether a run died holding the lock: ${error.message}`);
     return [];
   }
 }
@@ -108,10 +106,10 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
       (!started.environment.lock?.lease ||
         isOwnRecord(run.folder) ||
         (await programsOf(started.environment)).length === 0);
-    if (mayReach) await freeLockOf(run, (text) => void process.stderr.write(`${text}\n`));
+    if (mayReach) await freeLockOf(run, warn);
     process.stdout.write(options.json ? "" : `run ${started.run} has left nothing to undo\n`);
     if (run.missing.length > 0)
-      process.stderr.write(`when it ended, not everything it hit had recovered: ${visible(run.missing.join("; "))}\n`);
+      warn(`when it ended, not everything it hit had recovered: ${visible(run.missing.join("; "))}`);
     return exitCodes.held;
   }
   const chosen = await chooseEnvironment(isNamed ? options : platformOf(run));
@@ -138,14 +136,14 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
     ...chosen,
     run,
     by: "firedrill recover",
-    note: (text) => void process.stderr.write(`${text}\n`),
+    note: warn,
     onUndone({ of, id, kind }, { verified, said }) {
       const line = { type: "undone", run: started.run, [of === "probe" ? "probe" : "fault"]: id, kind, verified, said };
-      process.stdout.write(`${options.json ? JSON.stringify(line) : undoneText(`${of} ${id}`, line)}\n`);
+      print(options.json ? JSON.stringify(line) : undoneText(`${of} ${id}`, line));
     },
   });
   if (left.length === 0) return exitCodes.held;
-  process.stderr.write(`run ${started.run}: a human is needed, then run firedrill recover again\n`);
+  warn(`run ${started.run}: a human is needed, then run firedrill recover again`);
   return exitCodes.notUndone;
 }
 

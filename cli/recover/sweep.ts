@@ -1,11 +1,13 @@
 import { resolve } from "node:path";
-import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { connect, type World } from "../../runner/platform/index.ts";
+import type { World } from "../../runner/platform/index.ts";
 import {
   brokenBy,
   deleteLeftLeases,
+  deleteLeftSecrets,
+  findLeftKeys,
   howToRecover,
   kubectl,
   lateMs,
@@ -20,14 +22,13 @@ import {
   type Swept,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
 import { stepInside } from "../inside.ts";
-import { clearRemains } from "./remains.ts";
-import { mask } from "../terminal/secrets.ts";
-import { undoneText } from "./undone-text.ts";
-import { version } from "../version.js";
 import type { OptionsOf } from "../options.ts";
+import { withWorld } from "../platform/connect.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { print, warn } from "../terminal/output.ts";
 import type { recover } from "./command.ts";
+import { undoneText } from "./undo-run.ts";
 
 type Untagged = ReturnType<typeof untaggedBy>[number];
 
@@ -48,43 +49,43 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
 
   const kinds = await loadKinds();
   const id = `${sweepId}${new Date(realClock.wall()).toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
-  const say = (text: string, line: object): void =>
-    void process.stdout.write(`${json ? JSON.stringify(line) : text}\n`);
-  const world = connect(environment, { run: id, version: version(), clock: realClock, mask, variables: process.env });
-  try {
-    const { lock, untagged, died } = await lockOf(environment, world, id, resolve(options.out));
-    let isAllUndone = false;
-    try {
-      const swept = await sweep({
-        world,
-        kinds,
-        clock: realClock,
-        died,
-        onUndone: (found, undone) =>
-          say(undoneText(titleOf(found), undone), { type: "undone", ...named(found), ...undone }),
-        note: (text) => void process.stderr.write(`${text}\n`),
-      });
-      const leases = tellOfLeases(await deleteLeftLeases(world, realClock.wall()), environment, say);
-      const unseen = untagged.filter(
-        ({ run, fault }) => !swept.undone.some((one) => one.run === run && one.fault === fault),
-      );
-      const stuck = [
-        ...leases,
-        ...unseen.map(forWhoKnows),
-        ...(await clearRemains(world, swept.forHuman.length + unseen.length === 0, say)),
-      ];
-      conclude({ ...swept, forHuman: [...swept.forHuman, ...stuck] }, environment, say);
-      if (environment.aws) process.stderr.write(`${whatMayShowLater(realClock.wall())}\n`);
-      for (const run of await leftRuns(options.out, environment))
-        process.stderr.write(`its journal does not record this yet: ${howToRecover(run)}\n`);
-      isAllUndone = swept.forHuman.length + stuck.length === 0;
-      return isAllUndone ? exitCodes.held : exitCodes.notUndone;
-    } finally {
-      await lock.release(isAllUndone);
-    }
-  } finally {
-    await world.close();
-  }
+  const say = (text: string, line: object): void => print(json ? JSON.stringify(line) : text);
+  return withWorld(
+    environment,
+    async (world) => {
+      const { lock, untagged, died } = await lockOf(environment, world, id, resolve(options.out));
+      let isAllUndone = false;
+      try {
+        const swept = await sweep({
+          world,
+          kinds,
+          clock: realClock,
+          died,
+          onUndone: (found, undone) =>
+            say(undoneText(titleOf(found), undone), { type: "undone", ...named(found), ...undone }),
+          note: warn,
+        });
+        const leases = tellOfLeases(await deleteLeftLeases(world, realClock.wall()), environment, say);
+        const unseen = untagged.filter(
+          ({ run, fault }) => !swept.undone.some((one) => one.run === run && one.fault === fault),
+        );
+        const stuck = [
+          ...leases,
+          ...unseen.map(forWhoKnows),
+          ...(await clearRemains(world, swept.forHuman.length + unseen.length === 0, say)),
+        ];
+        conclude({ ...swept, forHuman: [...swept.forHuman, ...stuck] }, environment, say);
+        if (environment.aws) warn(whatMayShowLater(realClock.wall()));
+        for (const run of await leftRuns(options.out, environment))
+          warn(`its journal does not record this yet: ${howToRecover(run)}`);
+        isAllUndone = swept.forHuman.length + stuck.length === 0;
+        return isAllUndone ? exitCodes.held : exitCodes.notUndone;
+      } finally {
+        await lock.release(isAllUndone);
+      }
+    },
+    id,
+  );
 }
 
 /** No tag on the platform tells whether such a fault is undone. */
@@ -134,11 +135,11 @@ function tellOfLeases(
   say: (text: string, line: object) => void,
 ): Swept["forHuman"] {
   if (typeof left === "string") {
-    process.stderr.write(`could not search for Leases that probes may have left: ${left}\n`);
+    warn(`could not search for Leases that probes may have left: ${left}`);
     return [];
   }
   const { leases, only } = left;
-  if (only) process.stderr.write(`${whereLeasesWereLookedFor(only)}\n`);
+  if (only) warn(whereLeasesWereLookedFor(only));
   for (const { name, namespace, run } of leases.filter(({ failure }) => failure === undefined)) {
     say(`deleted the Lease ${name} in namespace ${namespace}, left by a probe of run ${run}`, {
       type: "lease",
@@ -202,4 +203,63 @@ function conclude(
         ? `${done}; ${nothing} any more`
         : nothing;
   say(text, { type: "swept", undone: undone.length, human: forHuman.length, elsewhere: elsewhere.length });
+}
+
+/** Further runs are only counted. */
+const mostRuns = 10;
+
+/**
+ * What dead runs left behind apart from faults: their watchdogs' Secrets, which are deleted, and their probes' keys in
+ * etcd.
+ *
+ * @param isUndone whether all faults are undone: until then a watchdog may need its Secret
+ * @returns what a human has to delete
+ */
+async function clearRemains(
+  world: World,
+  isUndone: boolean,
+  say: (text: string, line: object) => void,
+): Promise<Swept["forHuman"]> {
+  const stuck = isUndone ? tellOfSecrets(await deleteLeftSecrets(world), world, say) : [];
+  try {
+    const left = await findLeftKeys(world);
+    for (const { run, count, todo } of left.slice(0, mostRuns))
+      warn(
+        `run ${run} has keys in etcd (${count}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
+      );
+    if (left.length > mostRuns) warn(`${left.length - mostRuns} more runs have keys in etcd`);
+  } catch (error) {
+    warn(`could not search for keys that probes may have left in etcd: ${messageOf(error)}`);
+  }
+  return stuck;
+}
+
+function tellOfSecrets(
+  left: Awaited<ReturnType<typeof deleteLeftSecrets>>,
+  { environment }: World,
+  say: (text: string, line: object) => void,
+): Swept["forHuman"] {
+  if (typeof left === "string") {
+    warn(
+      `could not search for Secrets that watchdogs may have left in namespace ${environment.watchdog?.job.namespace}: ${left}`,
+    );
+    return [];
+  }
+  return left.flatMap(({ name, namespace, run, failure }) => {
+    if (failure !== undefined)
+      return [
+        {
+          what: `Secret ${namespace}/${name}`,
+          why: `the watchdog of run ${run} left it, and it could not be deleted: ${failure}`,
+          todo: kubectl(environment, "-n", namespace, "delete", "secret", name),
+        },
+      ];
+    say(`deleted the Secret ${name} in namespace ${namespace}, left by the watchdog of run ${run}`, {
+      type: "secret",
+      name,
+      namespace,
+      run,
+    });
+    return [];
+  });
 }

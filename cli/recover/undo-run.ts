@@ -1,11 +1,12 @@
 import { noticeWords } from "../../reports/words/live.ts";
+import { visible } from "../../reports/words/untrusted.ts";
 import { messageOf, realClock } from "../../runner/core/index.ts";
 import { keepReceipt, signEnd } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { tellWhatIsLeft } from "../../runner/notifying/index.ts";
-import { connect } from "../../runner/platform/index.ts";
 import {
   deleteLeftovers,
+  freeDeadLock,
   lockStore,
   probesAreSilent,
   readLeftRun,
@@ -14,9 +15,11 @@ import {
   type LeftRun,
   type Lock,
   type RecoverInput,
+  type Undone,
 } from "../../runner/recovery/index.ts";
+import { withWorld } from "../platform/connect.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
-import { mask } from "../terminal/secrets.ts";
+import { mask } from "../terminal/output.ts";
 import { version } from "../version.js";
 
 export interface UndoInput extends ChosenEnvironment {
@@ -38,42 +41,37 @@ export interface UndoInput extends ChosenEnvironment {
 export async function undoRun({ run, environment, by, onUndone, note }: UndoInput): Promise<readonly string[]> {
   const kinds = await loadKinds();
   const { started, folder } = run;
-  const world = connect(environment, {
-    run: started.run,
-    version: version(),
-    clock: realClock,
-    mask,
-    variables: process.env,
-  });
-  try {
-    const store = lockStore(environment, world, realClock);
-    const lock = await takeLock({
-      environment,
-      store,
-      run: started.run,
-      folder,
-      clock: realClock,
-      restoring: true,
-      undoing: true,
-      note,
-    });
-    const input = { run, world, kinds, clock: realClock, by, onUndone, note };
-    const left: string[] = [];
-    try {
-      left.push(...(await recover(input)));
-    } finally {
-      await letGo(lock, folder, environment, note);
-    }
-    await probesAreSilent(run, realClock);
-    // Somebody else may have deleted it meanwhile.
-    left.push(...(await deleteLeftovers({ ...input, run: await readLeftRun(folder) })));
-    // Undoing is retried: only the last attempt ends the journal.
-    if (left.length === 0)
-      await Promise.all([signEnd(folder, environment, note), keepReceipt(folder, process.env, note)]);
-    return left;
-  } finally {
-    await world.close();
-  }
+  return withWorld(
+    environment,
+    async (world) => {
+      const store = lockStore(environment, world, realClock);
+      const lock = await takeLock({
+        environment,
+        store,
+        run: started.run,
+        folder,
+        clock: realClock,
+        restoring: true,
+        undoing: true,
+        note,
+      });
+      const input = { run, world, kinds, clock: realClock, by, onUndone, note };
+      const left: string[] = [];
+      try {
+        left.push(...(await recover(input)));
+      } finally {
+        await letGo(lock, folder, environment, note);
+      }
+      await probesAreSilent(run, realClock);
+      // Somebody else may have deleted it meanwhile.
+      left.push(...(await deleteLeftovers({ ...input, run: await readLeftRun(folder) })));
+      // Undoing is retried: only the last attempt ends the journal.
+      if (left.length === 0)
+        await Promise.all([signEnd(folder, environment, note), keepReceipt(folder, process.env, note)]);
+      return left;
+    },
+    started.run,
+  );
 }
 
 /** While something is still broken the lock keeps other runs out. Never throws. */
@@ -92,4 +90,24 @@ async function letGo(
     note(`the notifications could not be sent: ${messageOf(error)}`);
   }
   await (isBroken ? lock.leave() : lock.release());
+}
+
+/** Releases the lock that a run died holding, if it can be reached from here; otherwise it expires. Never throws. */
+export async function freeLockOf({ started }: Pick<LeftRun, "started">, note: (text: string) => void): Promise<void> {
+  return withWorld(
+    started.environment,
+    async (world) => {
+      try {
+        await freeDeadLock(lockStore(started.environment, world, realClock), started.run, realClock);
+      } catch (error) {
+        note(`the lock of environment ${started.environment.name} could not be read: ${messageOf(error)}`);
+      }
+    },
+    started.run,
+  );
+}
+
+/** How an undo went, in one line. */
+export function undoneText(what: string, { verified, said }: Undone): string {
+  return `${verified ? "undone" : "NOT UNDONE"}: ${what}: ${visible(said)}`;
 }

@@ -1,10 +1,33 @@
-import { exitCodes, ExpectedError, realClock, roughTime } from "../../runner/core/index.ts";
-import { Hearing, readLeftRun, watchOver } from "../../runner/recovery/index.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
+import { existsSync } from "node:fs";
+import { mkdtemp, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { exitCodes, ExpectedError, messageOf, privateFile, realClock, roughTime } from "../../runner/core/index.ts";
+import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
+import { journalFileName } from "../../runner/journal/index.ts";
+import { connectInCluster } from "../../runner/platform/index.ts";
+import {
+  Hearing,
+  journalText,
+  lockStore,
+  NotBegun,
+  openFaults,
+  ownJob,
+  readLeftRun,
+  sharedSecret,
+  untilDone,
+  untilGone,
+  watchOver,
+  type SharedSecret,
+} from "../../runner/recovery/index.ts";
 import { stepInside, watchPlatform } from "../inside.ts";
-import { undoAllFaults, say } from "./undo-all-faults.ts";
 import type { OptionsOf } from "../options.ts";
+import { withWorld } from "../platform/connect.ts";
+import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
+import { mask, print } from "../terminal/output.ts";
+import { version } from "../version.js";
 import type { watchdog } from "./command.ts";
+import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
 
 /**
  * `firedrill watchdog`: the dead-man's switch of a run. It listens to the harness on its standard input; when that ends
@@ -17,10 +40,7 @@ export async function watchdogCommand(
   folder: string | undefined,
   options: OptionsOf<typeof watchdog>,
 ): Promise<number> {
-  if (options.secret !== undefined) {
-    const { clusterWatchdog } = await import("./cluster-watchdog.ts");
-    return clusterWatchdog(options.secret);
-  }
+  if (options.secret !== undefined) return clusterWatchdog(options.secret);
   if (folder === undefined) throw new ExpectedError("give the run's folder, or --secret in a pod");
   const chosen = await chooseEnvironment(options);
   if (!chosen) throw new ExpectedError("specify the run's platform with --env or --lab");
@@ -44,4 +64,157 @@ export async function watchdogCommand(
   };
   const ended = await watchOver({ hearing, clock: realClock, left: () => readLeftRun(folder), kill });
   return ended === "farewell" ? exitCodes.held : undoAllFaults(folder, chosen, isOver);
+}
+
+/** How often the harness gets a heartbeat, and how long a harness that lost its lock may take to undo. Milliseconds. */
+const signEveryMs = 5_000;
+const undoesWithinMs = 90_000;
+
+/**
+ * `firedrill watchdog --secret`: the dead-man's switch of a run elsewhere, in a pod. It follows the harness through the
+ * renewals of the environment's lock, and reads its undo records from the Secret.
+ *
+ * @param name `<namespace>/<name>` of the Secret
+ * @returns the exit code: 0 when nothing is left
+ */
+async function clusterWatchdog(name: string): Promise<number> {
+  const [namespace, secretName, ...more] = name.split("/");
+  if (!namespace || !secretName || more.length > 0)
+    throw new ExpectedError(`--secret is "${name}"; give <namespace>/<name>`);
+  const connection = await connectInCluster({
+    userAgent: `firedrill/${version()} watchdog`,
+    clock: realClock,
+    mask,
+    changed: () => {},
+    variables: process.env,
+  });
+  try {
+    const secret = sharedSecret({ namespace, name: secretName }, connection);
+    const exitCode = await follow(secret);
+    if (exitCode === exitCodes.held) await leaveToCluster(secret);
+    return exitCode;
+  } finally {
+    await connection.close();
+  }
+}
+
+/** A harness that is still alive deletes the Secret itself. */
+async function leaveToCluster(secret: SharedSecret): Promise<void> {
+  const job = ownJob(process.env);
+  if (!job) return;
+  try {
+    await secret.goWith(job);
+  } catch (error) {
+    say(`${secret.where} will outlive this Job, until somebody runs firedrill recover --sweep: ${messageOf(error)}`);
+  }
+}
+
+async function follow(secret: SharedSecret): Promise<number> {
+  const shared = await secret.read();
+  if (!shared) {
+    say(`${secret.where} is gone: nothing is left to do`);
+    return exitCodes.held;
+  }
+  const environment = environmentSchema.parse(shared.environment);
+  const isOver = await withWorld(
+    environment,
+    async (world) => {
+      await secret.markReady(sign());
+      const signs = setInterval(() => {
+        secret.markReady(sign()).catch((error: unknown) => say(`the heartbeat could not be sent: ${messageOf(error)}`));
+      }, signEveryMs);
+      say(`watching run ${shared.run}`);
+      try {
+        const how = await untilGone(lockStore(environment, world, realClock), shared.run, realClock, say);
+        // A broken or expired lock says nothing about what the run has broken.
+        return how === "ended" && (await isUndone(secret));
+      } finally {
+        clearInterval(signs);
+      }
+    },
+    shared.run,
+  );
+  return isOver ? exitCodes.held : undoFrom(secret, environment);
+}
+
+function sign(): string {
+  return new Date(realClock.wall()).toISOString();
+}
+
+/**
+ * Whether a harness that lost its lock undoes everything itself: it stops in that case, and gets some time to do so.
+ */
+async function isUndone(secret: SharedSecret): Promise<boolean> {
+  const untilMs = realClock.now() + undoesWithinMs;
+  for (;;) {
+    const shared = await secret.read();
+    const started = shared?.entries.find((entry) => entry.type === "run.started");
+    if (!shared || !started || openFaults(shared.entries, started).length === 0) return true;
+    if (realClock.now() > untilMs) return false;
+    await realClock.sleep(signEveryMs);
+  }
+}
+
+async function undoFrom(secret: SharedSecret, environment: Environment): Promise<number> {
+  const entries = (await secret.read())?.entries ?? [];
+  if (!entries.some(({ type }) => type === "fault.intent")) {
+    say("the harness is gone, and had broken nothing");
+    return exitCodes.held;
+  }
+  const folder = await mkdtemp(join(tmpdir(), "firedrill-watchdog-"));
+  await writeFile(join(folder, journalFileName), journalText(entries), privateFile);
+  return undoAllFaults(folder, { environment, file: secret.where });
+}
+
+/**
+ * Undoes what a run has left, retrying until nothing is left.
+ *
+ * @param folder with the run's journal
+ * @param isOver whether the platform itself is gone for good
+ * @throws ExpectedError when the journal or the platform is gone
+ */
+async function undoAllFaults(
+  folder: string,
+  chosen: ChosenEnvironment,
+  isOver = (): boolean => false,
+): Promise<number> {
+  await untilDone(realClock, () => {
+    if (isOver())
+      throw new ExpectedError(`${chosen.environment.name} has ended, and what was broken on it is gone with it`);
+    return undoOnce(folder, chosen);
+  });
+  return exitCodes.held;
+}
+
+/** @returns whether nothing is left */
+async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<boolean> {
+  if (!existsSync(join(folder, journalFileName)))
+    throw new ExpectedError(`${folder} no longer has a journal: undo by ownership tags with firedrill recover --sweep`);
+  try {
+    const run = await readLeftRun(folder);
+    const left = [...run.open, ...run.leftovers];
+    if (left.length === 0) {
+      await freeLockOf(run, say);
+      return true;
+    }
+    say(`the harness of run ${run.started.run} is gone; undoing ${left.map(({ id }) => id).join(", ")}`);
+    const notBack = await undoRun({
+      ...chosen,
+      run,
+      by: "firedrill watchdog",
+      note: say,
+      onUndone: ({ of, id }, undone) => say(undoneText(`${of} ${id}`, undone)),
+    });
+    return notBack.length === 0;
+  } catch (error) {
+    if (error instanceof NotBegun) return true;
+    // Somebody else recovers it, or the platform can't be reached yet. Whatever it is, the fault is still there.
+    say(messageOf(error));
+    return false;
+  }
+}
+
+/** Goes to watchdog.log in the run's folder, or to the pod's log. */
+function say(line: string): void {
+  print(`${new Date(realClock.wall()).toISOString()} ${line}`);
 }

@@ -1,7 +1,7 @@
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { commands, declarationOf } from "../commands.ts";
-import { flagOf, type Command, type Group } from "../options.ts";
+import { flagOf, type AnyCommand, type Group } from "../options.ts";
 
 /**
  * `firedrill completion`: a shell script that completes commands, options and the names of drills, faults and probes,
@@ -34,7 +34,7 @@ complete -o default -F _firedrill firedrill
 }
 
 /** What may follow a command, and each of its subcommands. */
-function wordsAfter(path: string, declared: Command | Group): [path: string, words: string[]][] {
+function wordsAfter(path: string, declared: AnyCommand | Group): [path: string, words: string[]][] {
   if ("commands" in declared)
     return [
       [path, Object.keys(declared.commands)],

@@ -1,6 +1,6 @@
 import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { nearest, suggestOne } from "../../scenarios/problem.ts";
+import { nearest, suggestOne } from "../../scenarios/nearest.ts";
 import { explanationsOf } from "./explanation.ts";
 import type { SchemaKind } from "./command.ts";
 

@@ -5,10 +5,9 @@ import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
-import { orSayHowToGrant } from "../permissions/granting.ts";
-import { shellWords } from "../terminal/shell-words.ts";
-import { terminalColumns } from "../terminal/terminal-columns.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { withHowToGrant } from "../permissions/granting.ts";
+import { shellWords } from "../terminal/arguments.ts";
+import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { list } from "./command.ts";
 
@@ -25,7 +24,8 @@ export async function listCommand(
     what === "drills"
       ? await drills()
       : Object.entries((await loadKinds())[what]).map(([name, { summary }]) => ({ name, summary }));
-  process.stdout.write(json ? `${JSON.stringify(found, null, 2)}\n` : listText(found, terminalColumns(process.stdout)));
+  if (json) printJson(found);
+  else process.stdout.write(listText(found, terminalColumns(process.stdout)));
   return exitCodes.held;
 }
 
@@ -40,12 +40,11 @@ async function listFitting(
     throw new ExpectedError(
       "specify the platform to check the drills against with --env or --lab; firedrill init writes an environment file",
     );
-  const all = await orSayHowToGrant(() => fittingDrills(chosen.environment), chosen.environment);
-  process.stdout.write(
-    json
-      ? `${JSON.stringify(all, null, 2)}\n`
-      : visibleLines(fittingText(all, chosen.environment.name, terminalColumns(process.stdout))),
+  const all = await fittingDrills(chosen.environment).catch((error: unknown) =>
+    withHowToGrant(error, chosen.environment),
   );
+  if (json) printJson(all);
+  else process.stdout.write(visibleLines(fittingText(all, chosen.environment.name, terminalColumns(process.stdout))));
   return exitCodes.held;
 }
 

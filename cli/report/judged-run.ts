@@ -1,9 +1,11 @@
-import { readFile } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ZodError } from "zod";
+import { loadFormats, type Style } from "../../reports/format.ts";
 import { inWords } from "../../reports/words/report.ts";
-import { ExpectedError } from "../../runner/core/index.ts";
+import { ExpectedError, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import { judgeRun, reportSchema, type JudgedRun } from "../../runner/judging/index.ts";
+import { terminalColumns } from "../terminal/output.ts";
 
 /** Judges the run in a folder and puts it into words; see {@link judgeRun}. */
 export async function reportOf(
@@ -44,4 +46,58 @@ export function parseReport(text: string): JudgedRun {
 
 export function isNoReport(error: unknown): boolean {
   return error instanceof SyntaxError || error instanceof ZodError;
+}
+
+export interface WrittenReports {
+  readonly paths: readonly string[];
+  /** Why a file could not be written, one line each. */
+  readonly failures: readonly string[];
+}
+
+/**
+ * Writes a report of every format but time series, `report.<extension>` each. A file that can't be written doesn't stop
+ * the others.
+ *
+ * @param folder created if it is missing
+ */
+export async function writeReports(folder: string, run: JudgedRun): Promise<WrittenReports> {
+  const paths: string[] = [];
+  const failures: string[] = [];
+  await mkdir(folder, privateFolder);
+  for (const { extension, timeSeries, render } of Object.values(await loadFormats())) {
+    if (extension === null || timeSeries) continue;
+    const path = join(folder, `report.${extension}`);
+    try {
+      replaceFile(path, render(run));
+      paths.push(path);
+    } catch (error) {
+      failures.push(`${path} could not be written: ${messageOf(error)}`);
+    }
+  }
+  return { paths, failures };
+}
+
+/**
+ * The short text that a run ends with, and where the rest is.
+ *
+ * @param out where it will be printed: only a terminal gets colours
+ */
+export async function closingText(run: JudgedRun, out: NodeJS.WriteStream, paths: readonly string[]): Promise<string> {
+  const formats = await loadFormats();
+  return `\n${formats["text"]!.render(run, await styleFor(out))}\n${paths.map((path) => `${path}\n`).join("")}`;
+}
+
+/** Colours on a terminal; undefined elsewhere. */
+export async function styleFor(out: NodeJS.WriteStream): Promise<Style | undefined> {
+  if (!out.isTTY) return undefined;
+  const columns = terminalColumns(out);
+  const { default: chalk } = await import("chalk");
+  return {
+    held: (text) => chalk.green(text),
+    broken: (text) => chalk.red(text),
+    inconclusive: (text) => chalk.yellow(text),
+    strong: (text) => chalk.bold(text),
+    faint: (text) => chalk.dim(text),
+    ...(columns === undefined ? {} : { columns }),
+  };
 }

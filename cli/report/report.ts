@@ -6,12 +6,11 @@ import { loadFormats, type Format } from "../../reports/format.ts";
 import { ExpectedError, messageOf, writeNamedFile } from "../../runner/core/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { reportOf } from "./judged-run.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
-import { closingText, styleFor, writeReports } from "./write-reports.ts";
+import { closingText, reportOf, styleFor, writeReports } from "./judged-run.ts";
+import { warn } from "../terminal/output.ts";
 import { out as runs, type OptionsOf } from "../options.ts";
 import type { report } from "./command.ts";
-import { suggestOne } from "../../scenarios/problem.ts";
+import { suggestOne } from "../../scenarios/nearest.ts";
 
 /**
  * `firedrill report`: judges a run again from its journal and the histories beside it, and writes its reports again, or
@@ -30,7 +29,7 @@ export async function reportCommand(run: string, { format, out }: OptionsOf<type
       `--format is ${JSON.stringify(format)}; ${suggestOne(String(format), Object.keys(formats))}`,
     );
   const { run: judged, problems } = await reportOf(folder, { observations: chosen?.timeSeries === true });
-  for (const problem of problems) process.stderr.write(`${visibleLines(problem)}\n`);
+  for (const problem of problems) warn(problem);
   if (chosen === undefined) await writeAll(folder.endsWith(".ndjson") ? dirname(folder) : folder, out, judged);
   else await writeOne(chosen, out, judged);
   return judged.verdict.exitCode;
@@ -39,7 +38,7 @@ export async function reportCommand(run: string, { format, out }: OptionsOf<type
 async function writeAll(folder: string, out: string | undefined, judged: JudgedRun): Promise<void> {
   const { paths, failures } = await writeReports(out ?? folder, judged);
   process.stdout.write(await closingText(judged, process.stdout, [...paths, join(folder, journalFileName)]));
-  for (const failure of failures) process.stderr.write(`${failure}\n`);
+  for (const failure of failures) warn(failure);
 }
 
 async function writeOne({ render, lines }: Format, out: string | undefined, judged: JudgedRun): Promise<void> {

@@ -5,26 +5,16 @@ import { runDrill } from "../../runner/execution/index.ts";
 import { isRunId, runId } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { changesByProbes, onlyLooks, seedOf, type Prepared } from "../../runner/planning/index.ts";
-import { givenApproval } from "../approval/given-approval.ts";
-import { thisProgram } from "../processes/child.ts";
-import { confirmBreaking } from "../terminal/confirm.ts";
+import { comeFirst, interruptSignal, thisProgram } from "../terminal/processes.ts";
 import { chooseDrill } from "../drills/drill.ts";
-import { drillOrigin } from "./drill-origin.ts";
+import { drillOrigin, tellRun, thisHost } from "./record.ts";
 import { counterpartsFor, earlierRunsOf, expectationsFor } from "./expected.ts";
-import { platformWords } from "../processes/drill-words.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
-import { thisHost } from "./host.ts";
-import { orSayHowToGrant } from "../permissions/granting.ts";
-import { interruptSignal } from "./interrupt.ts";
+import { platformWords, shellWords } from "../terminal/arguments.ts";
+import { chooseEnvironment, needsConfirming, ownLab } from "../platform/environment-file.ts";
 import { journalLines, liveOutput, type LiveOutput } from "../live/output.ts";
-import { inOwnLab, labFor, ownLab } from "../platform/own-lab.ts";
-import { planText } from "../plan/plan.ts";
-import { comeFirst } from "./priority.ts";
-import { shellWords } from "../terminal/shell-words.ts";
-import { tellRun } from "./tell-run.ts";
-import { terminalColumns } from "../terminal/terminal-columns.ts";
+import { approvalRule } from "../../runner/environment/index.ts";
+import { terminalColumns, warn } from "../terminal/output.ts";
 import { noteOwnRecord } from "../trust/agreements.ts";
-import { orSayWhatFits } from "./what-fits-instead.ts";
 import { whoRuns } from "./who-runs.ts";
 import type { OptionsOf } from "../options.ts";
 import type { run } from "./command.ts";
@@ -40,64 +30,66 @@ type RunOptions = OptionsOf<typeof run>;
 export async function runCommand(name: string, options: RunOptions): Promise<number> {
   const kinds = await loadKinds();
   const drill = await chooseDrill(name, kinds, options);
+  const { scenario } = drill;
   const chosen = await chooseEnvironment(options);
-  if (!chosen) return inOwnLab({ quiet: options.json === true, ...labFor(drill.scenario, kinds) });
+  if (!chosen) {
+    const { inOwnLab, labFor } = await import("../platform/own-lab.ts");
+    return inOwnLab({ quiet: options.json === true, ...labFor(scenario, kinds) });
+  }
   const { environment, file } = chosen;
   comeFirst();
   const seed = seedFor(options);
-  const approval = await givenApproval(options, environment, drill.scenario);
-  const id = idFor(drill.scenario.name, options);
+  const approval =
+    options.approval === undefined && !approvalRule(environment)
+      ? undefined
+      : await (await import("../approval/given-approval.ts")).givenApproval(options, environment, scenario);
+  const id = idFor(scenario.name, options);
   noteOwnRecord(join(options.out, id), environment);
   let live: LiveOutput | undefined;
-  const earlier = earlierRunsOf({ scenario: drill.scenario, out: options.out });
+  const earlier = earlierRunsOf({ scenario, out: options.out });
   const drillFile = await drillOrigin(drill.read);
-  const judged = await orSayHowToGrant(
-    () =>
-      orSayWhatFits(
-        () =>
-          runDrill({
-            ...drill,
-            kinds,
-            environment,
-            seed,
-            id,
-            out: options.out,
-            command: commandAgain(name, options, seed),
-            approved: options.plan,
-            approval,
-            by: whoRuns(environment, process.env),
-            drillFile,
-            allowProtected: options.allowProtected,
-            // A temporary lab ends with the run.
-            watchdog:
-              options.watchdog === false || ownLab()
-                ? undefined
-                : [...thisProgram(), "watchdog", ...platformWords(options)],
-            interrupt: interruptSignal("still undoing; firedrill will then exit"),
-            compareWith: counterpartsFor({ scenario: drill.scenario, environment }, earlier),
-            expect: expectationsFor({ scenario: drill.scenario, environment, kinds, out: options.out }, earlier),
-            async confirm(prepared: Prepared, stop: AbortSignal) {
-              if (!onlyLooks(drill.scenario, changesByProbes(drill.scenario, kinds)))
-                await confirmBreaking(
-                  environment,
-                  options,
-                  planText(drill.scenario, environment, prepared, { columns: terminalColumns(process.stdout) }),
-                  stop,
-                );
-              live = options.json ? journalLines(process.stdout) : await liveOutput(process.stdout, options);
-            },
-            onEntry(entry) {
-              live?.onEntry(entry);
-              if (entry.type === "run.ended") live?.end();
-            },
-            say: (line) => void process.stderr.write(`${line}\n`),
-            host: thisHost(),
-          }),
-        { scenario: drill.scenario, environment, kinds, platform: platformWords(options) },
-      ),
+  const judged = await runDrill({
+    ...drill,
+    kinds,
     environment,
-    [name, ...options.set.flatMap((set) => ["--set", set]), "--env", file],
-  );
+    seed,
+    id,
+    out: options.out,
+    command: commandAgain(name, options, seed),
+    approved: options.plan,
+    approval,
+    by: whoRuns(environment, process.env),
+    drillFile,
+    allowProtected: options.allowProtected,
+    // A temporary lab ends with the run.
+    watchdog:
+      options.watchdog === false || ownLab() ? undefined : [...thisProgram(), "watchdog", ...platformWords(options)],
+    interrupt: interruptSignal("still undoing; firedrill will then exit"),
+    compareWith: counterpartsFor({ scenario, environment }, earlier),
+    expect: expectationsFor({ scenario, environment, kinds, out: options.out }, earlier),
+    async confirm(prepared: Prepared, stop: AbortSignal) {
+      if (needsConfirming(environment, options) && !onlyLooks(scenario, changesByProbes(scenario, kinds))) {
+        const { planText } = await import("../plan/plan.ts");
+        const { confirmBreaking } = await import("../terminal/confirm.ts");
+        await confirmBreaking(
+          environment,
+          planText(scenario, environment, prepared, { columns: terminalColumns(process.stdout) }),
+          stop,
+        );
+      }
+      live = options.json ? journalLines(process.stdout) : await liveOutput(process.stdout, options);
+    },
+    onEntry(entry) {
+      live?.onEntry(entry);
+      if (entry.type === "run.ended") live?.end();
+    },
+    say: warn,
+    host: thisHost(),
+  }).catch(async (error: unknown) => {
+    const rights = [name, ...options.set.flatMap((set) => ["--set", set]), "--env", file];
+    const { withHints } = await import("./hints.ts");
+    return withHints(error, { scenario, environment, kinds, platform: platformWords(options), rights });
+  });
   // With --json, standard output belongs to the journal.
   await tellRun(judged, environment, options.out, options.json ? process.stderr : process.stdout);
   return judged.verdict.exitCode;

@@ -2,13 +2,11 @@ import { basename, join } from "node:path";
 import { findRunOf, type OpenSlot } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { connect } from "../../runner/platform/index.ts";
 import { howToRecover, isAlive, lockStore, NotBegun, type LeftRun } from "../../runner/recovery/index.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { readRun } from "../recover/recover.ts";
-import { mask } from "../terminal/secrets.ts";
-import { version } from "../version.js";
 import { quoted } from "../../scenarios/shell.ts";
+import { withWorld } from "../platform/connect.ts";
 
 /**
  * What became of a slot whose scheduler died before it had ended.
@@ -43,11 +41,8 @@ function todoFor(left: LeftRun | NotBegun, underWay: boolean, run: string, out: 
  */
 async function isUnderWay(run: string, environment: Environment): Promise<boolean> {
   if (environment.lock?.lease) return false;
-  const world = connect(environment, { version: version(), clock: realClock, mask, variables: process.env });
-  try {
+  return withWorld(environment, async (world) => {
     const held = await lockStore(environment, world, realClock).read();
     return held !== undefined && held.run === run && isAlive(held, realClock);
-  } finally {
-    await world.close();
-  }
+  });
 }

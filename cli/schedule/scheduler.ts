@@ -12,12 +12,11 @@ import { platformKey } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { namedIn, readGameday, type Gameday, type GamedaySlot } from "../../scenarios/gameday.ts";
 import { requireDrillApprovals, unapproved } from "../approval/approval-state.ts";
-import { thisProgram } from "../processes/child.ts";
-import { platformWords } from "../processes/drill-words.ts";
+import { interruptSignal, thisProgram } from "../terminal/processes.ts";
+import { platformWords } from "../terminal/arguments.ts";
 import { candidates, scenarioOf } from "../gameday/drills.ts";
 import { platformOfDay } from "../gameday/platform.ts";
-import { interruptSignal } from "../run/interrupt.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { print, visibleLines } from "../terminal/output.ts";
 import { whatItLeft } from "./interrupted.ts";
 import { runSlotDrills } from "./slot-run.ts";
 import { lockState } from "./state-lock.ts";
@@ -49,8 +48,7 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
   requireDrillApprovals(chosen.environment);
   const kinds = await loadKinds();
   const out = resolve(options.out);
-  const note = (text: string): void =>
-    void process.stdout.write(`${new Date(realClock.wall()).toISOString()} ${visibleLines(text)}\n`);
+  const note = (text: string): void => print(`${new Date(realClock.wall()).toISOString()} ${visibleLines(text)}`);
   const tagged = schedule.some(({ draw }) => draw && "tag" in draw.of)
     ? await candidates(kinds, chosen.environment)
     : [];

@@ -2,13 +2,12 @@ import { lackText } from "../../reports/words/gate.ts";
 import { lacksOf } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { discover } from "../../runner/planning/index.ts";
-import { connect, otherPlatform } from "../../runner/platform/index.ts";
+import { otherPlatform } from "../../runner/platform/index.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
-import { mask } from "../terminal/secrets.ts";
-import { version } from "../version.js";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { print } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
+import { withWorld } from "../platform/connect.ts";
 
 /**
  * `firedrill status --health`: what keeps the platform from being healthy. Touches nothing.
@@ -21,8 +20,7 @@ export async function healthCommand(options: OptionsOf<typeof status>): Promise<
   const chosen = await chooseEnvironment(options);
   if (!chosen) throw new ExpectedError("specify the platform to check with --env or --lab");
   const { environment } = chosen;
-  const world = connect(environment, { version: version(), clock: realClock, mask, variables: process.env });
-  try {
+  return withWorld(environment, async (world) => {
     const { inventory, identity } = await discover(world, realClock, {
       kubernetes: environment.kubernetes !== undefined,
       namespaces: "readable",
@@ -30,13 +28,13 @@ export async function healthCommand(options: OptionsOf<typeof status>): Promise<
     const others = otherPlatform(environment, identity);
     if (others.length > 0) throw new Refused(others);
     const lacks = lacksOf(inventory);
-    if (options.json) process.stdout.write(`${JSON.stringify({ environment: environment.name, lacks })}\n`);
+    if (options.json) print(JSON.stringify({ environment: environment.name, lacks }));
     else
-      process.stdout.write(
-        `${visibleLines(lacks.length === 0 ? `${environment.name} is healthy` : lacks.map((lack) => `${lackText(lack)}${lack.mayBeMeant ? " (may be intentional)" : ""}`).join("\n"))}\n`,
+      print(
+        lacks.length === 0
+          ? `${environment.name} is healthy`
+          : lacks.map((lack) => `${lackText(lack)}${lack.mayBeMeant ? " (may be intentional)" : ""}`).join("\n"),
       );
     return lacks.length === 0 ? exitCodes.held : exitCodes.inconclusive;
-  } finally {
-    await world.close();
-  }
+  });
 }

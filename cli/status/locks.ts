@@ -2,9 +2,10 @@ import { hostname } from "node:os";
 import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { breakLock, endsAt, isAlive, isOver, type LockRecord } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { heldLocks, withStores } from "../platform/lock-stores.ts";
+import { heldLocks, withStores } from "../platform/locks.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
+import { print, printJson } from "../terminal/output.ts";
 
 /**
  * `firedrill status --locks`: shows who holds the lock of an environment, and breaks one.
@@ -22,21 +23,13 @@ export async function locksCommand(options: OptionsOf<typeof status>): Promise<n
         throw new ExpectedError(`run ${run} holds no lock here; firedrill status --locks lists the current locks`);
       const { where } = one.store;
       await breakLock(one.store, run, realClock);
-      process.stdout.write(
-        `broken: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(one.record.folder)}\n`,
-      );
+      print(`broken: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(one.record.folder)}`);
       return exitCodes.held;
     }
     if (options.json)
-      process.stdout.write(
-        `${JSON.stringify(
-          held.map(({ store, record }) => ({ ...record, where: store.where, state: stateOf(record) })),
-          null,
-          2,
-        )}\n`,
-      );
-    else if (held.length === 0) process.stdout.write("no environment is locked\n");
-    else for (const { store, record } of held) process.stdout.write(`${textOf(record, store.where)}\n`);
+      printJson(held.map(({ store, record }) => ({ ...record, where: store.where, state: stateOf(record) })));
+    else if (held.length === 0) print("no environment is locked");
+    else for (const { store, record } of held) print(textOf(record, store.where));
     return exitCodes.held;
   });
 }

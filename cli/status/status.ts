@@ -1,22 +1,40 @@
-import { basename, dirname, resolve } from "node:path";
-import { nextSlots, readRecords, stateOf, type Broken, type Status } from "../../runner/campaigns/index.ts";
-import { exitCodes, realClock } from "../../runner/core/index.ts";
-import { isOver, leftRuns } from "../../runner/recovery/index.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
-import { stepInside } from "../inside.ts";
-import { heldLocks, holdsIn, withStores } from "../platform/lock-stores.ts";
-import { ownRuns } from "./own-runs.ts";
-import { isUnderWay, lives } from "./running.ts";
-import { stateLockStore } from "../schedule/state-lock.ts";
-import { terminalColumns } from "../terminal/terminal-columns.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+import {
+  lastRun,
+  nextSlots,
+  readRecords,
+  stateOf,
+  type Breaking,
+  type Broken,
+  type LastRun,
+  type Status,
+} from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { journalFileName, partsOfRunName, readJournal } from "../../runner/journal/index.ts";
+import {
+  checkCluster,
+  findTaggedResources,
+  isOver,
+  leftRuns,
+  nameOf,
+  requireAccount,
+  runNames,
+  type LockRecord,
+} from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { brokenBy } from "./broken-by.ts";
-import { lastRuns } from "./last-runs.ts";
-import { platformTags } from "./platform-tags.ts";
-import { statusText } from "./text.ts";
+import { stepInside } from "../inside.ts";
+import { follow, newProgress } from "../live/progress.ts";
 import type { OptionsOf } from "../options.ts";
+import { withWorld } from "../platform/connect.ts";
+import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
+import { heldLocks, holdsIn, isUnderWay, lives, ownRuns, runningNow, withStores } from "../platform/locks.ts";
+import { judgedOnce, summedRun } from "../history/summaries.ts";
+import { stateLockStore } from "../schedule/state-lock.ts";
+import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import type { status as declared } from "./command.ts";
+import { statusText } from "./text.ts";
 
 /**
  * `firedrill status`: the next slots, the last verdicts, and whether anything is broken right now. Touches nothing.
@@ -73,11 +91,8 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
     broken,
     unknown: marks.unknown,
   };
-  process.stdout.write(
-    options.json
-      ? `${JSON.stringify(status, null, 2)}\n`
-      : visibleLines(statusText(status, terminalColumns(process.stdout))),
-  );
+  if (options.json) printJson(status);
+  else process.stdout.write(visibleLines(statusText(status, terminalColumns(process.stdout))));
   if (broken.length > 0) return exitCodes.notUndone;
   return status.unknown.length > 0 ? exitCodes.inconclusive : exitCodes.held;
 }
@@ -91,4 +106,71 @@ async function scheduleStatus(folder: string): Promise<NonNullable<Status["sched
     next: nextSlots(records, realClock.wall()),
     open: stateOf(records).open.map(({ claimed }) => claimed.slot),
   };
+}
+
+/**
+ * The newest run of each drill that has one, newest first. Only those are read: journals are long.
+ *
+ * @param held locks known in addition to those of this machine
+ */
+async function lastRuns(out: string, held: readonly LockRecord[]): Promise<LastRun[]> {
+  const found = new Map<string, LastRun>();
+  const judged = await judgedOnce(out);
+  const isRunning = await runningNow(held);
+  for (const name of await runNames(out)) {
+    const drill = partsOfRunName(name)?.drill;
+    if (drill === undefined || found.has(drill)) continue;
+    try {
+      const { summary, hasEnded } = await judged.of(name, summedRun);
+      const running = !hasEnded && (await isRunning(join(out, name), summary.run));
+      found.set(drill, { ...lastRun(summary), ...(running && { running }) });
+    } catch (error) {
+      // One that crashed during start-up says nothing of its drill.
+      if (!(error instanceof ExpectedError)) throw error;
+    }
+  }
+  await judged.keep();
+  return [...found.values()];
+}
+
+/** What a run that is under way has broken, and what of that is not back yet, by its journal. */
+function brokenBy({ run, folder, host }: LockRecord): Breaking[] {
+  if (host !== hostname() || !existsSync(join(folder, journalFileName))) return [];
+  const progress = newProgress();
+  for (const entry of readJournal(folder).entries) follow(progress, entry);
+  return [...progress.faults].flatMap(([fault, { says, stays, state, targets }]) => {
+    const isBroken = stays ? state !== "undone" : targets.some((name) => progress.missing.has(name));
+    return isBroken ? [{ run, fault, says }] : [];
+  });
+}
+
+/**
+ * What carries firedrill's ownership tags on a platform, as `firedrill recover --sweep` would find it. Only looks.
+ *
+ * @param underWay live runs, whose tags are not leftovers
+ * @throws Refused when this is another account or cluster
+ */
+async function platformTags(
+  { environment, file }: ChosenEnvironment,
+  underWay: readonly string[],
+): Promise<{ broken: Broken[]; unknown: string[] }> {
+  return withWorld(environment, async (world) => {
+    await requireAccount(world);
+    const { seen, unseen } = await findTaggedResources(world, () => checkCluster(world));
+    const here = seen.filter(
+      ({ mark: { note, run } }) =>
+        !underWay.includes(run) && (note === undefined || note.environment === environment.name),
+    );
+    const faults = Map.groupBy(
+      here,
+      ({ mark: { run, fault } }) => `fault ${fault || "(unknown)"} of run ${run || "(unknown)"}`,
+    );
+    return {
+      broken: [...faults].map(([what, things]) => ({
+        what: `${what} has left its ownership tags on ${things.map(nameOf).join(", ")}`,
+        todo: `firedrill recover --sweep --env ${quoted(file)}`,
+      })),
+      unknown: unseen.map(({ what, why }) => `${what} could not be searched: ${why}`),
+    };
+  });
 }

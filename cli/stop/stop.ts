@@ -3,10 +3,12 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { ActNames } from "../../reports/words/live.ts";
 import { exitCodes, ExpectedError, realClock, type ExitCode } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import { journalFileName, readJournal } from "../../runner/journal/index.ts";
 import {
   askToStop,
   endsAt,
+  holdText,
   isAlive,
   NotBegun,
   whyNot,
@@ -14,12 +16,13 @@ import {
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { heldLocks, withStores } from "../platform/lock-stores.ts";
-import { ownRuns } from "../status/own-runs.ts";
-import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
-import { undoneText } from "../recover/undone-text.ts";
-import { userAtHost } from "../run/who-runs.ts";
 import type { OptionsOf } from "../options.ts";
+import { heldLocks, holdsIn, ownRuns, withStores, type LockOptions } from "../platform/locks.ts";
+import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
+import { undoneText } from "../recover/undo-run.ts";
+import { userAtHost } from "../run/who-runs.ts";
+import { platformWords, shellWords } from "../terminal/arguments.ts";
+import { mask, print } from "../terminal/output.ts";
 import type { stop as declared } from "./command.ts";
 
 /** How often to check whether the run has ended. */
@@ -41,8 +44,8 @@ export async function stopCommand(options: OptionsOf<typeof declared>): Promise<
         `run ${options.run} is not under way here; firedrill status --locks shows those that are`,
       );
     if (held.length === 0) {
-      process.stdout.write(
-        `nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover\n`,
+      print(
+        `nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover`,
       );
       return exitCodes.held;
     }
@@ -77,15 +80,13 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
   // No signal: the run polls for this request, and the process id in a lock may belong to another process by now.
   await askToStop(store, userAtHost(), realClock);
   const here = record.host === hostname();
-  process.stdout.write(
-    `asked run ${record.run} (process ${record.pid} on ${record.host}) to stop and undo its faults\n`,
-  );
+  print(`asked run ${record.run} (process ${record.pid} on ${record.host}) to stop and undo its faults`);
   for (;;) {
     const now = await store.read();
     if (now?.run !== record.run || now.pid !== record.pid) return outcome(record, here);
     const dead = here ? !isAlive(now, realClock) : realClock.wall() > endsAt(now);
     if (dead && here) {
-      process.stdout.write(`run ${record.run} had died\n`);
+      print(`run ${record.run} had died`);
       if (!existsSync(record.folder)) throw new ExpectedError(whyNot(now, store, realClock), exitCodes.notUndone);
       const left = await readRun(record.folder);
       return left instanceof NotBegun ? tellNotBegun(left, [store]) : recoverRun(left, {});
@@ -103,7 +104,7 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
 /** How the run ended according to its journal, if that can be read from here. */
 async function outcome({ run, folder, host }: LockRecord, here: boolean): Promise<ExitCode> {
   if (!here || !existsSync(join(folder, journalFileName)) || journalNotOurs(folder) !== undefined) {
-    process.stdout.write(`run ${run} has ended${here ? "" : `; its report is on ${host} in ${folder}`}\n`);
+    print(`run ${run} has ended${here ? "" : `; its report is on ${host} in ${folder}`}`);
     return exitCodes.held;
   }
   const entries = [...readJournal(folder).entries];
@@ -115,11 +116,83 @@ async function outcome({ run, folder, host }: LockRecord, here: boolean): Promis
   ];
   const names = new ActNames();
   for (const entry of entries) names.hear(entry);
-  for (const { fault, verified, said } of undone)
-    process.stdout.write(`${undoneText(names.called(fault), { verified, said })}\n`);
+  for (const { fault, verified, said } of undone) print(undoneText(names.called(fault), { verified, said }));
   const end = entries.findLast((entry) => entry.type === "run.ended");
-  process.stdout.write(
-    `run ${run} has ended${end ? ` (${end.outcome}: ${end.reason})` : ""}; its report is in ${folder}\n`,
-  );
+  print(`run ${run} has ended${end ? ` (${end.outcome}: ${end.reason})` : ""}; its report is in ${folder}`);
   return undone.every(({ verified }) => verified) ? exitCodes.held : exitCodes.notUndone;
+}
+
+/**
+ * `firedrill stop --hold`: stops the current run in an environment, and blocks new ones.
+ *
+ * @returns the exit code, as for `firedrill stop`
+ * @throws ExpectedError when it is unclear which environment is meant, or the hold can't be set
+ */
+export async function holdCommand(reason: string, options: LockOptions): Promise<number> {
+  if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
+  return withStores(options, async (stores, environment) => {
+    const store = environment ? stores[0]! : await lockOfRun(stores);
+    const earlier = await store.readHold();
+    const hold = { reason: mask.text(reason), by: userAtHost(), since: new Date(realClock.wall()).toISOString() };
+    await store.setHold(hold);
+    if (!(await store.readHold()))
+      throw new ExpectedError(
+        `the hold can't be written next to ${store.where}; name a lock in the environment file: ${sharedLock}`,
+      );
+    print(
+      `on hold: ${holdText(hold)}; nothing will start until you run: ${shellWords(["firedrill", "stop", "--release", ...platformWords(options)])}`,
+    );
+    if (earlier) print(`it was already on hold: ${holdText(earlier)}`);
+    if (!environment?.lock?.lease) print(howFarItHolds(environment));
+    const record = await store.read();
+    if (!record) return exitCodes.held;
+    const exitCode = await stop({ store, record });
+    // A run of an earlier version deletes its Lease, with all that is in it.
+    if (environment?.lock?.lease && !(await store.readHold())) await store.setHold(hold);
+    return exitCode;
+  });
+}
+
+const sharedLock = "lock: { lease: { namespace: firedrill } }";
+
+function howFarItHolds(environment: Environment | undefined): string {
+  const file = environment?.lock?.file;
+  const whom =
+    file === undefined
+      ? "the hold only applies to this machine"
+      : `the hold only applies to this machine, unless others share ${file}`;
+  return `${whom}; to hold CI and all other machines, give the environment file a shared lock: ${sharedLock}`;
+}
+
+/** If no environment is named, uses that of the run that `firedrill stop` would stop. */
+async function lockOfRun(stores: readonly LockStore[]): Promise<LockStore> {
+  const held = await heldLocks(stores);
+  if (held.length === 0)
+    throw new ExpectedError("nothing is running here, so specify the environment to hold with --env or --lab");
+  return theOneMeant(held, await ownRuns()).store;
+}
+
+/**
+ * `firedrill stop --release`: lets drills start again.
+ *
+ * @throws ExpectedError when it is unclear which environment is meant, or the hold can't be removed
+ */
+export async function releaseCommand(options: LockOptions): Promise<number> {
+  return withStores(options, async (stores, environment) => {
+    const holds = await holdsIn(stores);
+    if (holds.length > 1)
+      throw new ExpectedError(
+        `several environments are on hold; choose one with --env or --lab:${holds.map(({ hold }) => `\n  ${holdText(hold)}`).join("")}`,
+      );
+    const [one] = holds;
+    await one?.store.setHold(undefined);
+    if (one) print(`released: ${holdText(one.hold)}`);
+    else
+      print(
+        environment
+          ? `${environment.name} is not on hold`
+          : "nothing is on hold on this machine; for an environment with a shared lock, add --env",
+      );
+    return exitCodes.held;
+  });
 }

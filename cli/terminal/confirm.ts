@@ -2,21 +2,9 @@ import { createInterface } from "node:readline";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 
-/**
- * A lab needs no confirmation; any other platform is only broken once a human, or --yes, confirms.
- *
- * @param what what would be broken, for the human; ends in a newline
- * @param stop ends the question, as Ctrl-C does
- * @throws ExpectedError when nobody confirms
- */
-export async function confirmBreaking(
-  environment: Environment,
-  { yes = false }: { readonly yes?: boolean },
-  what: string,
-  stop?: AbortSignal,
-): Promise<void> {
-  if (yes || environment.enter) return;
-  await askForName(environment, "go on", `breaking environment ${environment.name}`, what, stop);
+/** Asks before something is broken; see {@link askForName}. */
+export function confirmBreaking(environment: Environment, what: string, stop?: AbortSignal): Promise<void> {
+  return askForName(environment, "go on", `breaking environment ${environment.name}`, what, stop);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { ExpectedError } from "../../runner/core/index.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
-import { shellWords } from "../terminal/shell-words.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { shellWords } from "../terminal/arguments.ts";
+import { visibleLines } from "../terminal/output.ts";
 import { isAgreed, isOwnRecord } from "./agreements.ts";
 import { programsOf, type Program } from "./programs.ts";
 import { referencesIn, secretsSentBy, whatIsReached } from "./secrets-sent.ts";

@@ -10,7 +10,7 @@ import {
   type Environment,
 } from "../../runner/environment/index.ts";
 import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
-import { shellWords } from "../terminal/shell-words.ts";
+import { shellWords } from "../terminal/arguments.ts";
 
 /** A program that an environment file would run, directly or through a file that it names. */
 export interface Program {

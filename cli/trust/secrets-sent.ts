@@ -1,7 +1,7 @@
 import { ExpectedError } from "../../runner/core/index.ts";
 import { addressesIn, inCluster, readEnvironment, type Environment } from "../../runner/environment/index.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
-import { mask } from "../terminal/secrets.ts";
+import { mask } from "../terminal/output.ts";
 import { isOwn, type Program } from "./programs.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { askForName } from "../terminal/confirm.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
-import { visibleLines } from "../terminal/visible-lines.ts";
+import { visibleLines } from "../terminal/output.ts";
 import { agree, revoke } from "./agreements.ts";
 import { programsOf } from "./programs.ts";
 import { secretsSentBy, whatIsReached } from "./secrets-sent.ts";

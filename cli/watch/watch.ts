@@ -2,23 +2,24 @@ import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { constants, setPriority } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
+import { judgeDay, progressOf, readDay } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
-import { followJournal, isRunId, journalFileName, type Entry } from "../../runner/journal/index.ts";
+import { followJournal, isRunId, journalFileName, partsOfRunName, type Entry } from "../../runner/journal/index.ts";
 import { recordedHistories } from "../../runner/judging/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { thisProgram } from "../processes/child.ts";
-import { platformWords } from "../processes/drill-words.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
-import { reportOf } from "../report/judged-run.ts";
+import { readGateProgress } from "../gate/record.ts";
 import { liveOutput } from "../live/output.ts";
-import { closingText } from "../report/write-reports.ts";
-import { campaignNow } from "./campaign.ts";
-import { currentRun } from "./current-run.ts";
+import type { OptionsOf } from "../options.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { recordsIn, withStores } from "../platform/locks.ts";
+import { closingText, reportOf } from "../report/judged-run.ts";
+import { platformWords } from "../terminal/arguments.ts";
+import { print } from "../terminal/output.ts";
+import { thisProgram } from "../terminal/processes.ts";
+import type { watch } from "./command.ts";
 import { serveWall } from "./server.ts";
 import { createWall, type Wall } from "./wall.ts";
-import type { OptionsOf } from "../options.ts";
-import type { watch } from "./command.ts";
 
 type WatchOptions = OptionsOf<typeof watch>;
 
@@ -97,8 +98,8 @@ async function onPage(
     return `asking run ${run} to stop and undo its faults`;
   };
   const server = await serveWall({ port, token, stop });
-  process.stdout.write(
-    `watching ${fixed ?? `${environment === undefined ? "the newest run" : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}/\n\ntoken for the stop button: ${token}\n`,
+  print(
+    `watching ${fixed ?? `${environment === undefined ? "the newest run" : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}/\n\ntoken for the stop button: ${token}`,
   );
 
   let changed = true;
@@ -176,4 +177,64 @@ async function folderOf(run: string | undefined, out: string): Promise<string> {
       `there is no run ${run}: it is not in ${out}, and is not a folder with a ${journalFileName}`,
     );
   return found;
+}
+
+/**
+ * The run to show: the newest in the folder of runs or, for a named environment, the one that holds its lock on this
+ * machine, wherever its folder is. A finished run stays until a newer one begins.
+ *
+ * @param now the folder of the run being shown
+ * @param environment its name, when the user gave one
+ * @returns undefined where there is none yet
+ */
+async function currentRun(now: string | undefined, out: string, environment?: string): Promise<string | undefined> {
+  const held = environment === undefined ? [] : await withStores({}, recordsIn);
+  const underWay = held
+    .filter(({ record }) => record.environment === environment && existsSync(join(record.folder, journalFileName)))
+    .toSorted((a, b) => (a.record.since < b.record.since ? 1 : -1));
+  if (underWay[0]) return underWay[0].record.folder;
+  const newest = (await runNames(out)).find((name) => isRunId(name) && existsSync(join(out, name, journalFileName)));
+  return newest === undefined || (now !== undefined && newest <= basename(now)) ? now : resolve(out, newest);
+}
+
+/**
+ * What the drills in a folder of runs are part of at the moment, and which comes next; empty when no game day and no
+ * gate is under way.
+ */
+async function campaignNow(out: string): Promise<string> {
+  // By their names: there may be thousands of runs, and this is asked each second.
+  for (const name of (await runNames(out)).filter((one) =>
+    ["gate", "gameday"].includes(partsOfRunName(one)?.drill ?? ""),
+  )) {
+    const folder = join(out, name);
+    if (existsSync(join(folder, "day.ndjson"))) return dayNow(folder);
+    const gate = readGateProgress(folder);
+    if (gate) {
+      const next = gate.next === null ? "" : `; next: ${gate.next}`;
+      return existsSync(join(folder, "gate.json"))
+        ? ""
+        : `Gate ${gate.suite}: ${gate.done} of ${gate.all} runs done${next}`;
+    }
+  }
+  return "";
+}
+
+async function dayNow(folder: string): Promise<string> {
+  try {
+    const entries = await readDay(folder);
+    const { day, drills } = judgeDay(entries);
+    const started = entries[0];
+    if (day.outcome !== null || started?.type !== "day.started") return "";
+    const { next, cutOff } = progressOf(entries);
+    const { steps } = started;
+    const coming = steps
+      .slice(cutOff && cutOff.step >= next ? cutOff.step + 1 : next)
+      .find(({ kind }) => kind === "drill");
+    const step = Math.min(steps.length, (cutOff?.step ?? next) + 1);
+    return `Game day ${day.title}: step ${step} of ${steps.length}, ${drills.filter(({ state }) => state === "run").length} of ${drills.length} drills done${coming?.kind === "drill" ? `; next: ${coming.title}` : ""}`;
+  } catch (error) {
+    // It has only just begun, and its first line is incomplete.
+    if (error instanceof ExpectedError) return "";
+    throw error;
+  }
 }

@@ -1,5 +1,5 @@
 import { formatDuration } from "../../scenarios/duration.ts";
-import { suggest } from "../../scenarios/problem.ts";
+import { suggest } from "../../scenarios/nearest.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isWall } from "../../scenarios/values.ts";
 import {

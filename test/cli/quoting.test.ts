@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { forCiLog, guardLog, tellCi } from "../../cli/terminal/ci-log.ts";
-import { optionIn, shellWords } from "../../cli/terminal/shell-words.ts";
+import { forCiLog, guardLog, tellCi } from "../../cli/terminal/output.ts";
+import { optionIn, shellWords } from "../../cli/terminal/arguments.ts";
 import { drillCommand } from "../../reports/forecast/words.ts";
 import { escaped } from "../../reports/words/untrusted.ts";
 import type { Risk } from "../../runner/forecast/index.ts";
@@ -59,7 +59,7 @@ describe("text from the platform", () => {
 
   it("is quoted in each command that is printed to be pasted", () => {
     const bare =
-      /(firedrill recover|(firedrill|kubectl|aws|etcdctl) [^`;]*--(out|env|break|run|set|prefix|namespace|[\w-]+-name)) ([\w.]+=)?\$\{(?!quoted\(|shellWords\(|runId \? quoted)/;
+      /(firedrill recover|(firedrill|kubectl|aws|etcdctl) [^`;]*--(out|env|break-lock|run|set|prefix|namespace|[\w-]+-name)) ([\w.]+=)?\$\{(?!quoted\(|shellWords\(|runId \? quoted)/;
     // What emit writes is made of names that it has checked or chosen.
     const lines = globSync("{cli,runner,reports}/**/*.ts", { cwd: root, exclude: ["cli/emit/**"] }).flatMap((file) =>
       readFileSync(join(root, file), "utf8")

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { baselineText } from "../../cli/gate/baseline-text.ts";
+import { baselineText } from "../../cli/gate/baseline.ts";
 import { reportOf } from "../../cli/report/judged-run.ts";
-import { labStatusText } from "../../cli/lab/lab-status-text.ts";
+import { labStatusText } from "../../cli/lab/lab.ts";
 import { statusText } from "../../cli/status/text.ts";
 import { planText } from "../../cli/plan/plan.ts";
 import { listText } from "../../cli/reference/list.ts";

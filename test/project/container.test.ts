@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
-import { ownRights } from "../../cli/emit/rbac.ts";
+import { ownRights } from "../../cli/emit/kubernetes.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
 

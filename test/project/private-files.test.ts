@@ -4,13 +4,13 @@ import { join } from "node:path";
 
 const root = join(import.meta.dirname, "../..");
 const makes =
-  /\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*'r')[^)]/;
+  /\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*"r")[^)]/;
 /** What makes no files, or none of a run. */
 const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = [
-  [/^cli\/emit\/command\.ts$/, /mkdir|writeFile/, "manifests to be committed and applied"],
-  [/^cli\/import\/command\.ts$/, /mkdir|writeFile/, "drills to be committed"],
-  [/^cli\/approval\/command\.ts$/, /mkdir|writeFile/, "an approval is for others"],
-  [/^cli\/(step-summary|gate\/output)\.ts$/, /appendFile(Sync)?\(summary/, "a file of the CI system"],
+  [/^cli\/emit\/emit\.ts$/, /mkdir|writeFile/, "manifests to be committed and applied"],
+  [/^cli\/import\/import\.ts$/, /mkdir|writeFile/, "drills to be committed"],
+  [/^cli\/approval\/approve\.ts$/, /mkdir|writeFile/, "an approval is for others"],
+  [/^cli\/(run\/record|gate\/output)\.ts$/, /appendFile(Sync)?\(summary/, "a file of the CI system"],
   [/./, /\bopen\((name\)|.*constants\.O_RDONLY)/, "files that are read"],
   [/^runner\/core\/own-files\.ts$/, /openSync\(|writeFileSync\(file,/, "private unless its caller says otherwise"],
   [/./, /\b(file|this\.#file)\.appendFile\(/, "a file that is open"],
@@ -18,10 +18,12 @@ const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = 
 
 const found = globSync("{cli,runner}/**/*.ts", { cwd: root }).flatMap((file) => {
   const text = readFileSync(join(root, file), "utf8");
-  if (!/from 'node:fs(\/promises)?'/.test(text)) return [];
-  return text
-    .split("\n")
-    .flatMap((line, index) => (makes.test(line) ? [{ file, line, at: `${file}:${index + 1} ${line.trim()}` }] : []));
+  if (!/from "node:fs(\/promises)?"/.test(text)) return [];
+  // A call whose options begin on its first line continues on the next.
+  return text.split("\n").flatMap((first, index, all) => {
+    const line = /, \{$/.test(first) ? first + all[index + 1] : first;
+    return makes.test(first) ? [{ file, line, at: `${file}:${index + 1} ${first.trim()}` }] : [];
+  });
 });
 
 describe("what a run writes", () => {
@@ -39,8 +41,8 @@ describe("what a run writes", () => {
 
   it("never goes where a link leads: a file is new, added to in place, or written by replaceFile or writeNamedFile", () => {
     const inOwnFolder =
-      /^(runner\/(core\/own-files|journal\/chain|platform\/clients\/commands)|cli\/(cluster-watchdog|evidence\/folder|approval\/ssh-signature))\.ts$/;
-    const isSafe = /mkdir|'wx'|appendHere|O_RDONLY|open\(name\)|file\.appendFile\(|\(summary/;
+      /^(runner\/(core\/own-files|journal\/receipts|platform\/machines\/commands)|cli\/(recover\/watchdog|evidence\/folder|approval\/ssh-signature))\.ts$/;
+    const isSafe = /mkdir|"wx"|appendHere|O_RDONLY|open\(name\)|file\.appendFile\(|\(summary/;
     assert.deepEqual(
       found.filter(({ file, line }) => !inOwnFolder.test(file) && !isSafe.test(line)).map(({ at }) => at),
       [],

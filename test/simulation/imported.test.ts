@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { convert } from "../../cli/import/convert.ts";
+import { convert } from "../../cli/import/import.ts";
 import { drillText } from "../../cli/import/drill-text.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";

@@ -1,5 +1,5 @@
 import { matchesGlob } from "../../../scenarios/glob.ts";
-import { suggestOne } from "../../../scenarios/problem.ts";
+import { suggestOne } from "../../../scenarios/nearest.ts";
 import { ExpectedError } from "../../core/index.ts";
 import type { GateDrill } from "./result.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { drillsFor } from "../../../cli/drills/drills-for.ts";
+import { drillsFor } from "../../../cli/drills/fitting-drills.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parametersHere, type ThingsHere } from "../../../cli/drills/parameters-here.ts";
+import { parametersHere, type ThingsHere } from "../../../cli/drills/fitting-drills.ts";
 
 const group = (name: string, desired: number): ThingsHere["groups"][number] => ({
   name,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { commandName } from "../../../cli/during/command-name.ts";
+import { commandName } from "../../../cli/during/followed-command.ts";
 import { createMask, maskForProgram } from "../../../runner/core/mask.ts";
 
 describe("what is recorded of a command", () => {

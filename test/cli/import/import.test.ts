@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { convert } from "../../../cli/import/convert.ts";
+import { convert } from "../../../cli/import/import.ts";
 import { drillText } from "../../../cli/import/drill-text.ts";
 import { lengthMs } from "../../../cli/import/experiment.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";

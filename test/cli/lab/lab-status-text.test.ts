@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { labStatusText } from "../../../cli/lab/lab-status-text.ts";
+import { labStatusText } from "../../../cli/lab/lab.ts";
 import type { LabStatus } from "../../../lab/index.ts";
 
 const lab = (apiServer: NonNullable<LabStatus["kubernetes"]>["apiServer"]): LabStatus => ({

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { asCloudFormation, asTerraform } from "../../../cli/permissions/iam-text.ts";
+import { asCloudFormation, asTerraform } from "../../../cli/permissions/permissions.ts";
 import { inPolicies, type Policy, type Statement } from "../../../runner/planning/iam/policy.ts";
 
 const statement = (Sid: string): Statement => ({

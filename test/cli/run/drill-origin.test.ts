@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { appendFileSync, chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { drillOrigin } from "../../../cli/run/drill-origin.ts";
+import { drillOrigin } from "../../../cli/run/record.ts";
 import { version } from "../../../cli/version.js";
 import { findDrill } from "../../../scenarios/find.ts";
 

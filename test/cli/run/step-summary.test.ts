@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeSummary } from "../../../cli/run/step-summary.ts";
+import { writeSummary } from "../../../cli/run/record.ts";
 import { heldRun } from "../../reports/sample-runs.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { hostname } from "node:os";
-import { isBelow } from "../../../cli/status/own-runs.ts";
+import { isBelow } from "../../../cli/platform/locks.ts";
 import { theOneMeant } from "../../../cli/stop/stop.ts";
 
 const held = (run: string, folder: string, host = hostname()) => ({

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ownPlace } from "../../../cli/platform/own-place.ts";
+import { ownPlace } from "../../../cli/platform/environment-file.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
 import type { Inventory } from "../../../runner/core/inventory.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";

@@ -2,43 +2,37 @@ import { ExpectedError, NothingSelected, Refused } from "../../runner/core/index
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { canRun } from "../drills/drills-for.ts";
-import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
-import { shellWords } from "../terminal/shell-words.ts";
+import { canRun, fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
+import { shellWords } from "../terminal/arguments.ts";
+import { withHowToGrant } from "../permissions/granting.ts";
 
 /** How many drills are named in place of one that doesn't fit. */
 const mostNamed = 3;
 
+interface Attempt {
+  readonly scenario: Scenario;
+  readonly environment: Environment;
+  readonly kinds: Kinds;
+  /** As the command line names it. */
+  readonly platform: readonly string[];
+  /** The drill and its environment, as `firedrill permissions` takes them. */
+  readonly rights: readonly string[];
+}
+
 /**
- * Does something with a drill, and if the platform has nothing for it to hit, adds the drills that can run there to the
- * error.
- *
- * @param platform as the command line names it
+ * Rethrows the error of a plan or a run with what helps: the drills that can run on a platform that has nothing for this
+ * one to hit, or the commands that grant what was denied.
  */
-export async function orSayWhatFits<T>(
-  work: () => Promise<T>,
-  {
-    scenario,
-    environment,
-    kinds,
-    platform,
-  }: {
-    readonly scenario: Scenario;
-    readonly environment: Environment;
-    readonly kinds: Kinds;
-    readonly platform: readonly string[];
-  },
-): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!(error instanceof NothingSelected) && !(error instanceof Refused && !canRun(scenario, environment, kinds)))
-      throw error;
+export async function withHints(
+  error: unknown,
+  { scenario, environment, kinds, platform, rights }: Attempt,
+): Promise<never> {
+  if (error instanceof NothingSelected || (error instanceof Refused && !canRun(scenario, environment, kinds))) {
     const instead = await whatFitsInstead(scenario, environment, kinds, platform);
-    throw instead === undefined
-      ? error
-      : new ExpectedError(`${error.message}\n${instead}`, error.exitCode, { cause: error });
+    if (instead !== undefined)
+      error = new ExpectedError(`${error.message}\n${instead}`, error.exitCode, { cause: error });
   }
+  return withHowToGrant(error, environment, rights);
 }
 
 /** One line, with the most similar drills first; undefined if that can't be determined. */

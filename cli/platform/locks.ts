@@ -1,0 +1,147 @@
+import { existsSync } from "node:fs";
+import { stat } from "node:fs/promises";
+import { hostname } from "node:os";
+import { join, relative } from "node:path";
+import { ExpectedError, realClock } from "../../runner/core/index.ts";
+import { platformKey, type Environment } from "../../runner/environment/index.ts";
+import { journalFileName } from "../../runner/journal/index.ts";
+import {
+  isAlive,
+  isOver,
+  lockName,
+  locksOfMachine,
+  lockStore,
+  NotBegun,
+  readLeftRun,
+  type Hold,
+  type LockRecord,
+  type LockStore,
+} from "../../runner/recovery/index.ts";
+import { stepInside } from "../inside.ts";
+import { usualEnvironmentFile } from "../options.ts";
+import { userName } from "../run/who-runs.ts";
+import { warn } from "../terminal/output.ts";
+import { withWorld } from "./connect.ts";
+import { chooseEnvironment } from "./environment-file.ts";
+
+export interface LockOptions {
+  readonly env?: string;
+  readonly lab?: string;
+}
+
+/**
+ * Gives `work` the lock of the environment that the user names, or all locks of this machine when they
+ * name none.
+ */
+export async function withStores<T>(
+  options: LockOptions,
+  work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>,
+): Promise<T> {
+  const chosen = await chooseEnvironment(options);
+  if (!chosen) return work(locksOfMachine(process.env, realClock));
+  stepInside(chosen.environment, chosen.file);
+  return withWorld(
+    chosen.environment,
+    (world) => work([lockStore(chosen.environment, world, realClock)], chosen.environment),
+    "locks",
+  );
+}
+
+/** {@link recordsIn}, which also warns the user about locks held by another user. */
+export async function heldLocks(stores: readonly LockStore[]): Promise<{ store: LockStore; record: LockRecord }[]> {
+  for (const store of stores) {
+    const others = store.others?.();
+    if (others) warn(others.says);
+  }
+  return recordsIn(stores);
+}
+
+/** The locks among these that somebody holds. */
+export async function recordsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; record: LockRecord }[]> {
+  const read = await Promise.all(stores.map(async (store) => ({ store, record: await store.read() })));
+  return read.flatMap(({ store, record }) => (record ? [{ store, record }] : []));
+}
+
+/** The locks among these whose environment is on hold. */
+export async function holdsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; hold: Hold }[]> {
+  const read = await Promise.all(stores.map(async (store) => ({ store, hold: await store.readHold() })));
+  return read.flatMap(({ store, hold }) => (hold ? [{ store, hold }] : []));
+}
+
+/** Probe results are written every second or so: if a run is silent for this long, it or its machine is dead. */
+const silentMs = 15_000;
+
+/** Whether the holder of a lock is alive. One on another machine is only known by its renewals. */
+export function lives(record: LockRecord): boolean {
+  return isAlive(record, realClock) || (record.host !== hostname() && !isOver(record, realClock));
+}
+
+/** Whether the lock is held by a live run, as opposed to a process that undoes what the run left. */
+export function isUnderWay(record: LockRecord): boolean {
+  return lives(record) && !record.undoing && !record.left;
+}
+
+/**
+ * Tells whether a run whose journal has no end is still going on: by its lock; where that isn't on this machine, or is
+ * another user's, by its journal, which grows.
+ *
+ * @param more locks known in addition to those of this machine
+ */
+export async function runningNow(
+  more: readonly LockRecord[] = [],
+): Promise<(folder: string, run: string) => Promise<boolean>> {
+  const records = [...more, ...(await withStores({}, recordsIn)).map(({ record }) => record)];
+  return async (folder, run) => {
+    const record = records.find((one) => one.run === run);
+    if (record) return isUnderWay(record);
+    const { mtimeMs } = await stat(join(folder, journalFileName));
+    return Math.abs(realClock.wall() - mtimeMs) < silentMs && !(await wouldHoldLockHere(folder));
+  };
+}
+
+async function wouldHoldLockHere(folder: string): Promise<boolean> {
+  try {
+    const { environment, by } = (await readLeftRun(folder)).started;
+    return (
+      environment.lock === undefined &&
+      (by === undefined || (by.host === hostname() && by.user === userName(environment)))
+    );
+  } catch (error) {
+    if (error instanceof NotBegun) return false;
+    throw error;
+  }
+}
+
+interface Held {
+  readonly store: Pick<LockStore, "where">;
+  readonly record: Pick<LockRecord, "folder" | "host">;
+}
+
+/**
+ * Tells whether a run belongs to this working directory: its records are kept below it, or it is on the platform of its
+ * environment file.
+ *
+ * @param folders further folders where runs are kept
+ */
+export async function ownRuns(...folders: readonly string[]): Promise<(held: Held) => boolean> {
+  const lock = await lockHere();
+  return ({ store, record }) =>
+    isBelow(record, process.cwd(), ...folders) || (lock !== undefined && store.where.endsWith(lock));
+}
+
+/** Whether its records are below one of these folders of this machine. */
+export function isBelow({ folder, host }: Held["record"], ...folders: readonly string[]): boolean {
+  return host === hostname() && folders.some((one) => !relative(one, folder).startsWith(".."));
+}
+
+async function lockHere(): Promise<string | undefined> {
+  if (!existsSync(usualEnvironmentFile)) return undefined;
+  try {
+    const chosen = await chooseEnvironment({ env: usualEnvironmentFile });
+    return chosen && lockName(platformKey(chosen.environment));
+  } catch (error) {
+    // A mistake in the file must not keep anybody from stopping a run.
+    if (error instanceof ExpectedError) return undefined;
+    throw error;
+  }
+}

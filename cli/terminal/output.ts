@@ -1,0 +1,182 @@
+import type { Writable } from "node:stream";
+import { visible, visibleJson } from "../../reports/words/untrusted.ts";
+import { createMask, exitCodes, ExpectedError, messageOf, type Mask } from "../../runner/core/index.ts";
+
+/** The one mask of this process: all that it writes goes through it. */
+export const mask = createMask();
+
+/** The variables in which the AWS SDK and other tools look for secrets by default. */
+const wellKnown = [
+  "AWS_SECRET_ACCESS_KEY",
+  "AWS_SESSION_TOKEN",
+  "AWS_CONTAINER_AUTHORIZATION_TOKEN",
+  "ETCDCTL_PASSWORD",
+];
+
+/** Masks the well-known variables that hold secrets, before anybody reads them. */
+export function hideVariables(variables: NodeJS.ProcessEnv): void {
+  for (const name of wellKnown) {
+    try {
+      mask.add(variables[name] ?? "", { of: `the variable ${name}` });
+    } catch (error) {
+      // Nothing uses it yet: the error is reported when something does.
+      if (!(error instanceof ExpectedError)) throw error;
+    }
+  }
+}
+
+/**
+ * From now on everything written to the stream is masked, whether by a command, a library or a stack trace. Each write
+ * is checked on its own, so a secret split across two writes would get through.
+ *
+ * @returns a function that restores the stream
+ */
+export function maskStream(stream: Pick<NodeJS.WriteStream, "write">, through: Mask): () => void {
+  const write = stream.write.bind(stream) as (chunk: unknown, ...rest: unknown[]) => boolean;
+  const masking = (chunk: unknown, ...rest: unknown[]): boolean => {
+    if (typeof chunk === "string") return write(through.text(chunk), ...rest);
+    const bytes = chunk as Uint8Array;
+    const text = Buffer.from(bytes).toString();
+    const safe = through.text(text);
+    return write(safe === text ? bytes : safe, ...rest);
+  };
+  stream.write = masking;
+  return () => {
+    stream.write = write;
+  };
+}
+
+/**
+ * Multi-line text for a terminal or a log, in which a name or an error from the platform can't move the cursor, or
+ * reverse or hide the text next to it.
+ */
+export function visibleLines(text: string): string {
+  return text.split("\n").map(visible).join("\n");
+}
+
+/** Prints text and a newline on standard output. Masked first: an escaped secret would not be found. */
+export function print(text: string): void {
+  process.stdout.write(`${visibleLines(mask.text(text))}\n`);
+}
+
+/** The same on standard error. */
+export function warn(text: string): void {
+  process.stderr.write(`${visibleLines(mask.text(text))}\n`);
+}
+
+/** Prints a value as indented JSON. */
+export function printJson(value: unknown): void {
+  process.stdout.write(`${visibleJson(mask.text(JSON.stringify(value, null, 2)))}\n`);
+}
+
+/** Runs what writes to a path. @throws ExpectedError that names the path when it fails */
+export async function writing(path: string, write: () => unknown, remedy = ""): Promise<void> {
+  try {
+    await write();
+  } catch (error) {
+    throw new ExpectedError(`${path} can't be written: ${messageOf(error)}${remedy}`, undefined, { cause: error });
+  }
+}
+
+/** The terminal's width; undefined without a terminal, where lines may have any length. */
+export function terminalColumns({ isTTY, columns }: NodeJS.WriteStream): number | undefined {
+  return isTTY && columns > 0 ? columns : undefined;
+}
+
+type Stream = Pick<NodeJS.WriteStream, "write">;
+
+/** Each stream's original write function, from before it was guarded. */
+const unguarded = new WeakMap<Stream, Stream["write"]>();
+
+/**
+ * Text that no CI system takes for a command: `::add-mask::` and `##[error]` of GitHub, `##vso[…]` of Azure,
+ * `##teamcity[…]`, the sections of GitLab. One character is escaped as in JSON, so JSON keeps its meaning.
+ */
+export function forCiLog(text: string): string {
+  return text
+    .replaceAll(/^([^\S\r\n]*):(?=:[a-z][\w-]*(?:\s|::))/gim, "$1\\u003a")
+    .replaceAll(/#(?=#(?:vso|teamcity)?\[)/gi, "\\u0023")
+    .replaceAll(/(?<=section_(?:start|end)):(?=\d+:)/g, "\\u003a");
+}
+
+/**
+ * From now on, all text written to the stream goes through {@link forCiLog}: nearly every line has names or messages
+ * from the platform.
+ */
+export function guardLog(stream: Stream): void {
+  const write = stream.write.bind(stream) as (chunk: unknown, ...rest: unknown[]) => boolean;
+  unguarded.set(stream, write);
+  // Masked first: an escaped secret would not be found. Bytes are the output of the command of `firedrill during`,
+  // which is the user's own.
+  stream.write = (chunk: unknown, ...rest: unknown[]) =>
+    write(typeof chunk === "string" ? forCiLog(mask.text(chunk)) : chunk, ...rest);
+}
+
+/** Writes a command that is meant for the CI system. Secrets are still masked. */
+export function tellCi(stream: Stream, command: string): void {
+  (unguarded.get(stream) ?? stream.write.bind(stream))(command);
+}
+
+/**
+ * Runs a command with the guards that all commands share: secrets are masked in its output, a CI system finds no
+ * commands in it, it keeps going when nobody reads its output any more, and errors are reported.
+ *
+ * @returns its exit code, or that of the error
+ */
+export async function runGuarded(command: () => Promise<number>): Promise<number> {
+  hideVariables(process.env);
+  for (const stream of [process.stdout, process.stderr]) {
+    maskStream(stream, mask);
+    guardLog(stream);
+  }
+  surviveLostOutput({ output: process.stdout, errors: process.stderr });
+  // Without this Node itself would print the error unmasked, and exit with a code that means a broken SLO.
+  process.on("uncaughtException", (error) => process.exit(reportDefect(error)));
+  try {
+    return await command();
+  } catch (error) {
+    return report(error);
+  }
+}
+
+/** Reports an error. Only unexpected ones get a stack trace. */
+function report(error: unknown): number {
+  const foreseen = error instanceof ExpectedError || (error instanceof Error && "exitCode" in error);
+  if (!foreseen) return reportDefect(error);
+  process.stderr.write(`${visibleLines(messageOf(error))}\n`);
+  return (error as { exitCode: number }).exitCode;
+}
+
+function reportDefect(error: unknown): number {
+  process.stderr.write(`firedrill: this is a bug in firedrill; please report it with the lines below\n`);
+  process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
+  return exitCodes.inconclusive;
+}
+
+/** The error codes of a stream whose reader went away: `head` has seen enough, or a terminal was closed. */
+const readerGone: ReadonlySet<string> = new Set(["EPIPE", "EIO", "ECONNRESET", "ERR_STREAM_DESTROYED"]);
+
+/**
+ * Lets a command finish when nobody reads its output any more: what it broke must still be undone and judged. A reader
+ * that went away is not reported; anything else, such as a full disk, is reported once on the other stream.
+ */
+function surviveLostOutput(streams: { readonly output: Writable; readonly errors: Writable }): void {
+  const { output, errors } = streams;
+  for (const [stream, other, name] of [
+    [output, errors, "standard output"],
+    [errors, output, "standard error"],
+  ] as const) {
+    stream.on("error", (error: NodeJS.ErrnoException) => {
+      stream.write = drop;
+      if (!readerGone.has(error.code ?? ""))
+        other.write(`firedrill: ${name} can't be written any more, and is incomplete: ${error.message}\n`);
+    });
+  }
+}
+
+/** Discards what is written, like a stream with room to spare, and calls the callback. */
+function drop(_chunk: unknown, ...rest: unknown[]): boolean {
+  const done = rest.find((each) => typeof each === "function");
+  if (done) process.nextTick(done);
+  return true;
+}

@@ -1,0 +1,112 @@
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { constants, getPriority, setPriority } from "node:os";
+import { delimiter, join } from "node:path";
+import { createInterface } from "node:readline";
+import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { warn } from "./output.ts";
+
+/** The command that starts this program again: Node, its options, and the script. */
+export function thisProgram(): string[] {
+  return [process.execPath, ...process.execArgv, process.argv[1]!];
+}
+
+/** How a process ended. */
+export interface ChildEnd {
+  /** Null when it was killed. */
+  readonly code: number | null;
+  readonly killedBy: NodeJS.Signals | null;
+}
+
+/**
+ * Waits until a process has exited and its output has been read. When `stop` aborts, it is sent `signal` once and is
+ * still waited for.
+ *
+ * @throws the system's error when it could not be started
+ */
+export async function childEnd(child: ChildProcess, stop: AbortSignal, signal: NodeJS.Signals): Promise<ChildEnd> {
+  const tell = (): void => void child.kill(signal);
+  stop.addEventListener("abort", tell, { once: true });
+  if (stop.aborted) tell();
+  try {
+    const [code, killedBy] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
+    return { code, killedBy };
+  } finally {
+    stop.removeEventListener("abort", tell);
+  }
+}
+
+/** As in shells: above 128 for a killed process. */
+export function exitNumber({ code, killedBy }: ChildEnd): number {
+  return code ?? 128 + constants.signals[killedBy!];
+}
+
+/** How many of a failed process's last lines are quoted. */
+const mostSaid = 8;
+
+interface EndedProgram {
+  readonly code: number | null;
+  readonly signal: string | null;
+  /** Its last lines on standard error. */
+  readonly said: readonly string[];
+}
+
+/** Runs a program to its end, line by line. When `stop` aborts, it is signalled once and still waited for. */
+export async function followProgram(
+  [file = "", ...args]: readonly string[],
+  { onOutput, onError }: { onOutput(line: string): void; onError(line: string): void },
+  stop: AbortSignal,
+): Promise<EndedProgram> {
+  const child = spawn(file, args, { stdio: ["ignore", "pipe", "pipe"] });
+  const said: string[] = [];
+  createInterface({ input: child.stdout }).on("line", onOutput);
+  createInterface({ input: child.stderr }).on("line", (line) => {
+    said.push(line);
+    if (said.length > mostSaid) said.shift();
+    onError(line);
+  });
+  try {
+    const { code, killedBy } = await childEnd(child, stop, "SIGINT");
+    return { code, signal: killedBy, said: said.filter((line) => line.trim() !== "") };
+  } catch (error) {
+    return { code: exitCodes.inconclusive, signal: null, said: [messageOf(error)] };
+  }
+}
+
+/** Where a program is, also in the folders that ordinary users' paths leave out; undefined when it isn't installed. */
+export function findProgram(name: string): string | undefined {
+  const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/bin", "/bin", "/usr/sbin", "/sbin"];
+  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+}
+
+/**
+ * Aborts at the first SIGINT or SIGTERM. Later ones change nothing: what was broken is being undone.
+ *
+ * @param meanwhile printed on each further signal
+ */
+export function interruptSignal(meanwhile: string): AbortSignal {
+  const controller = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.on(signal, () => {
+      if (controller.signal.aborted) warn(meanwhile);
+      controller.abort(new ExpectedError(`interrupted by ${signal}`, exitCodes.interrupted));
+    });
+  }
+  return controller.signal;
+}
+
+/**
+ * Raises this process's priority where allowed: a harness that waits for a CPU sees nothing, and what it didn't see
+ * can't be held. An ordinary user isn't allowed to, and then nothing changes.
+ */
+export function comeFirst(): void {
+  const wanted = constants.priority.PRIORITY_ABOVE_NORMAL;
+  if (getPriority() <= wanted) return;
+  try {
+    setPriority(wanted);
+  } catch (error) {
+    const code = (error as { info?: { code?: string } }).info?.code;
+    if (code !== "EACCES" && code !== "EPERM") throw error;
+  }
+}
