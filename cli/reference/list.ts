@@ -3,9 +3,7 @@ import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
-import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
-import { withHowToGrant } from "../permissions/granting.ts";
+import type { FittingDrill } from "../drills/fitting-drills.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
@@ -35,6 +33,10 @@ async function listFitting(
   platform: Pick<ListOptions, "env" | "lab">,
 ): Promise<ExitCode> {
   if (what !== "drills") throw new ExpectedError("--fits only applies to drills: firedrill list drills --fits");
+  // The plain lists load nothing that reaches a platform.
+  const { chooseEnvironment } = await import("../platform/environment-file.ts");
+  const { fittingDrills } = await import("../drills/fitting-drills.ts");
+  const { withHowToGrant } = await import("../permissions/granting.ts");
   const chosen = await chooseEnvironment(platform);
   if (!chosen)
     throw new ExpectedError(

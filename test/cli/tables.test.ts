@@ -29,7 +29,7 @@ import { sampleScenario } from "../runner/sample-scenario.ts";
 
 const storedIn = (folder: string): string[] =>
   readdirSync(join(import.meta.dirname, "..", folder))
-    .filter((name) => !name.endsWith(".json"))
+    .filter((name) => !/\.(json|yaml)$/.test(name))
     .map((name) => join(import.meta.dirname, "..", folder, name));
 
 const zone = "eu-west-1a";
