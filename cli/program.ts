@@ -45,6 +45,7 @@ export function makeProgram(choose: (work: Work) => void, only?: readonly string
   const program = new Parser("firedrill")
     .version(version())
     .helpCommand(true)
+    .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError(false)
     .configureOutput({ writeOut: printer(process.stdout), writeErr: printer(process.stderr), outputError() {} });
   // Without any command of its own, the parser would not show the help.
