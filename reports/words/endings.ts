@@ -199,7 +199,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "undelivered":
       return `${note.to} could not be notified of ${note.about === "broken" ? "what is not undone" : `the ${note.about}`}: ${note.why}`;
     case "stalls":
-      return `firedrill itself stalled and could not observe: ${count(note.times, "time")}, ${time(note.longestMs)} at the longest, ${time(note.totalMs)} in all`;
+      return `firedrill itself stalled and could not observe: ${note.times === 1 ? `once, for ${time(note.totalMs)}` : `${note.times} times, ${time(note.longestMs)} at the longest, ${time(note.totalMs)} in all`}`;
     case "calls": {
       const actions = Object.entries(calls!.byAction).sort((a, b) => b[1] - a[1]);
       return `${count(

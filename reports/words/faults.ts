@@ -76,9 +76,9 @@ export function actsOf({ faults, responses }: RunFacts): (FaultFacts & { readonl
   ];
 }
 
-/** An id such as `zone` reads badly in a sentence: it is left out if there is only one fault. */
-function inProse({ called }: { readonly called: string }, run: RunFacts): string {
-  return actsOf(run).length === 1 ? "the fault" : called;
+/** An id such as `zone` reads badly in a sentence: it is quoted, or left out if there is only one fault. */
+function inProse(fault: FaultFacts, run: RunFacts): string {
+  return actsOf(run).length === 1 ? "the fault" : `${"to" in fault ? "response" : "fault"} “${fault.id}”`;
 }
 
 /**
@@ -115,7 +115,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
     case "unnoticed":
       return `there is no sign that fault ${doubt.fault} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
     case "idle-responses":
-      return `${listedInProse(doubt.responses.map((id) => `response ${id}`))} had nothing to fix, as no check failed (probe ${listed(doubt.probes)}); hit something that the probes depend on`;
+      return `${listedInProse(doubt.responses.map((id) => `response “${id}”`))} had nothing to fix, as no check failed (probe ${listed(doubt.probes)}); hit something that the probes depend on`;
     case "left-missing": {
       const all = [
         ...(doubt.absent?.map(absenceInWords) ?? doubt.missing),

@@ -80,7 +80,7 @@ export function recoveryTime({ whole, forGood, steps }: Recovery): string | null
 
 /** What is said of a target in place of {@link recoveryTime}, when there is nothing to say. */
 export function unseenWay({ forGood }: Recovery): string {
-  return forGood === undefined ? notBack : `not seen to go, and nothing comes in its place: ${forGood}`;
+  return forGood === undefined ? notBack : `not seen to disappear, and it has no replacement: ${forGood}`;
 }
 
 export const notBack = "not seen to come back";

@@ -38,4 +38,4 @@ limits: { zones: 1, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: groups-stay, slo: every member takes new connections again, because: is still cut off }
+  - { sabotage: groups-stay, slo: every member takes new connections again, because: still does not answer }

@@ -28,7 +28,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
         says: `the disruption budget ${namespace}/${name} blocks every drain`,
         evidence: [
           { object, field: "spec", value: says },
-          { object, field: "status.disruptionsAllowed", value: `0, with all ${pods} pods healthy` },
+          { object, field: "status.disruptionsAllowed", value: "0, though every pod is healthy" },
         ],
         leads: "Nodes with its pods can neither be drained nor upgraded.",
         fix: "Allow one pod to be unavailable, and add a replica if you cannot spare one.",

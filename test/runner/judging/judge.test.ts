@@ -439,7 +439,7 @@ describe("a judged run", () => {
     assert.deepEqual(
       notes.map(({ text }) => text),
       [
-        "firedrill itself stalled and could not observe: 1 time, 310 ms at the longest, 310 ms in all",
+        "firedrill itself stalled and could not observe: once, for 310 ms",
         "ec2: throttled",
         "stop condition: writes was bad for 60s",
       ],

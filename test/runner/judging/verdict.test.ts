@@ -182,7 +182,7 @@ describe("a drill with a response", () => {
     assert.deepEqual([value, exitCode], ["inconclusive", 4]);
     assert.equal(
       headline,
-      "Inconclusive: Response shift had nothing to fix, as no check failed (probe writes); hit something that the probes depend on.",
+      "Inconclusive: Response “shift” had nothing to fix, as no check failed (probe writes); hit something that the probes depend on.",
     );
   });
 

@@ -261,7 +261,7 @@ describe("the waterfall of a pod", () => {
     assert.equal(recoveryTime(found!), "gone for good after 86 ms ± 14 ms: no workload replaces it");
     const [stays] = recoveries([], [{ atMs: 0, targets: [alone] }]);
     assert.equal(recoveryTime(stays!), null);
-    assert.equal(unseenWay(stays!), "not seen to go, and nothing comes in its place: no workload replaces it");
+    assert.equal(unseenWay(stays!), "not seen to disappear, and it has no replacement: no workload replaces it");
   });
 
   it("tells of a pod that lived through its fault when it was ready again", () => {
