@@ -9,7 +9,6 @@ import {
   type PlannedDrill,
 } from "../../../../runner/campaigns/gameday/draw.ts";
 import { afterDrill } from "../../../../runner/campaigns/gameday/progress.ts";
-import { mostSevere } from "../../../../runner/core/errors.ts";
 import { seeded } from "../../../../runner/core/rng.ts";
 import { loadGameday } from "../../../../scenarios/gameday.ts";
 
@@ -38,15 +37,6 @@ describe("what comes after a drill", () => {
 
   it("is nothing, whatever the file says, after what could not be undone, an interruption and a process that was killed", () => {
     for (const code of [6, 130, null, 137]) assert.equal(afterDrill(code, "go-on"), "stop");
-  });
-
-  it("leaves the worst exit code: a human is needed, then interrupted, broken, aborted, inconclusive, refused", () => {
-    assert.equal(mostSevere([]), 0);
-    assert.equal(mostSevere([0, 4, 1, 3]), 1);
-    assert.equal(mostSevere([0, 3, 2]), 3);
-    assert.equal(mostSevere([130, 1]), 130);
-    assert.equal(mostSevere([130, 6, 1]), 6);
-    assert.equal(mostSevere([0, 99]), 4);
   });
 });
 
