@@ -106,7 +106,7 @@ describe("the import-direction check", () => {
       "an SDK outside its place",
       "runner/faults/a.ts",
       `import { EC2 } from '@aws-sdk/client-ec2';`,
-      /only runner\/platform\/clients\/ may import "@aws-sdk\/client-ec2"/,
+      /only runner\/platform\/ may import "@aws-sdk\/client-ec2"/,
     ],
     [
       "OpenTelemetry outside its place",
@@ -119,9 +119,9 @@ describe("the import-direction check", () => {
       "an SDK loaded when needed",
       "cli/a.ts",
       `export const load = () => import('@aws-sdk/client-ec2');`,
-      /only runner\/platform\/clients\//,
+      /only runner\/platform\//,
     ],
-    ["an SDK re-exported", "reports/a.ts", `export * from '@aws-sdk/client-ec2';`, /only runner\/platform\/clients\//],
+    ["an SDK re-exported", "reports/a.ts", `export * from '@aws-sdk/client-ec2';`, /only runner\/platform\//],
     [
       "a package nobody declared",
       "runner/core/a.ts",
