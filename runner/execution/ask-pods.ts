@@ -12,7 +12,7 @@ import {
   type WatchedPod,
   type WayToPods,
 } from "../core/index.ts";
-import type { EntryBodies, RunNote } from "../journal/index.ts";
+import type { EntryBodies, Journal, RunNote } from "../journal/index.ts";
 import { podsAtRisk, workloadKey } from "../kinds/index.ts";
 import type { PodsClient, PodSays } from "../platform/index.ts";
 
@@ -300,4 +300,20 @@ function groupsAtRisk(planned: readonly Target[], targets: readonly AskedTarget[
   const hit = new Set(planned.flatMap(({ id, machine = id, addresses = [] }) => [machine, ...addresses]));
   const atRisk = targets.filter(({ machine = "", address }) => hit.has(machine) || hit.has(address));
   return new Set((atRisk.length > 0 ? atRisk : targets).map(({ workload }) => workload));
+}
+
+/** A fault may silence thousands, and one is proof enough. */
+const mostSilences = 20;
+
+/** Records which of the services being asked stop answering: for some faults that is the only evidence. */
+export function noteSilence(answers: PodAnswers, journal: Pick<Journal, "append" | "runTime">): () => void {
+  const silent = new Set<string>();
+  let told = 0;
+  return answers.onChange(({ uid, notYetMs, seenMs }) => {
+    if (answers.of(uid)?.answers !== false) return void silent.delete(uid);
+    if (silent.has(uid)) return;
+    silent.add(uid);
+    if ((told += 1) <= mostSilences)
+      journal.append("silent", { id: uid, notYet: journal.runTime(notYetMs), seen: journal.runTime(seenMs) });
+  });
 }

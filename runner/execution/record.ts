@@ -1,3 +1,4 @@
+import type { Clock } from "../core/index.ts";
 import type { Ending, Journal, JournalWords, Outcome, RunNote } from "../journal/index.ts";
 
 /** Where a run writes its facts, and who puts them into words. */
@@ -19,4 +20,40 @@ export class Stop extends Error {
     this.outcome = outcome;
     this.because = because;
   }
+}
+
+const lookEveryMs = 1_000;
+/** Less may be a short sleep, which is only counted once several add up. */
+const leastJumpMs = 2_000;
+
+/**
+ * Writes down when the machine has slept, and when its clock was set. Deadlines count the sleep; what the probes would
+ * have seen is unknown.
+ *
+ * @returns a function that ends it
+ */
+export function noteSleep({ clock, ...recording }: Recording & { readonly clock: Clock }): () => void {
+  let knownMs = clock.slept();
+  let aheadMs = clock.wall() - clock.now();
+  let takeBack = (): void => {};
+  const look = (): void => {
+    const sleptMs = clock.slept() - knownMs;
+    knownMs += sleptMs;
+    if (sleptMs > 0) noteFact(recording, { code: "slept", forMs: sleptMs });
+    const [nowMs, wallMs] = [clock.now(), clock.wall()];
+    const clockSetMs = Math.round(wallMs - nowMs - aheadMs);
+    // A process that stalled between the two readings would take that for a jump.
+    if (clock.now() - nowMs > leastJumpMs / 2) return;
+    aheadMs += clockSetMs;
+    if (Math.abs(clockSetMs) >= leastJumpMs) noteFact(recording, { code: "clock-set", byMs: clockSetMs });
+  };
+  const lookOn = (): void => {
+    look();
+    takeBack = clock.schedule(clock.now() + lookEveryMs, lookOn);
+  };
+  lookOn();
+  return () => {
+    takeBack();
+    look();
+  };
 }

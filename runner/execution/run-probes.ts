@@ -36,14 +36,12 @@ import {
   type RequestWindow,
   type World,
 } from "../platform/index.ts";
-import { startStream, type RunningStream } from "./ask-repeatedly.ts";
-import { PodAsker } from "./ask-pods.ts";
+import { startStream, StreamState, type RunningStream } from "./ask-repeatedly.ts";
+import { noteSilence, PodAsker } from "./ask-pods.ts";
 import { followCluster } from "./follow-cluster.ts";
 import { followHeartbeats } from "./heartbeats.ts";
-import { noteSilence } from "./note-silence.ts";
 import { watchPlatform } from "./platform-watch.ts";
 import { noteFact } from "./record.ts";
-import { StreamState } from "./stream-state.ts";
 import type { TakenByOthers } from "./taken-by-others.ts";
 import { arrivalsAt } from "./traffic/arrivals.ts";
 import { startLoads } from "./traffic/load.ts";

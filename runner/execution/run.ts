@@ -20,13 +20,11 @@ import type { Kinds } from "../kinds/index.ts";
 import type { Prepared } from "../planning/index.ts";
 import type { World } from "../platform/index.ts";
 import { Injector } from "./inject.ts";
-import { noteSleep } from "./note-sleep.ts";
-import { observeOthers } from "./observe-others.ts";
-import { noteFact, Stop, type Recording } from "./record.ts";
+import { noteFact, noteSleep, Stop, type Recording } from "./record.ts";
+import { observeOthers, takenByOthers } from "./taken-by-others.ts";
 import { ReturnWatch } from "./return-watch.ts";
 import { startWatching, type Watching } from "./run-probes.ts";
-import type { StreamState } from "./stream-state.ts";
-import { takenByOthers } from "./taken-by-others.ts";
+import type { StreamState } from "./ask-repeatedly.ts";
 
 /** How often the engine looks at what the probes say, in milliseconds. */
 const lookEveryMs = 50;

@@ -1,9 +1,10 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import type { Inventory, Target } from "../core/index.ts";
+import type { Clock, Inventory, Target } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { EntryBodies, Journal, Milestone } from "../journal/index.ts";
 import { breaksNothing, workOfCommand, workOfOthers } from "../judging/index.ts";
 import { podTarget, targetOf } from "../kinds/index.ts";
+import type { Recording } from "./record.ts";
 
 /** More would make the journal large, and no report shows them. */
 const mostFollowed = 300;
@@ -62,4 +63,29 @@ export function takenByOthers({
       journal.append("others.took", taken);
     },
   };
+}
+
+/**
+ * Measures while others work. The journal records this as a fault without targets, from which all times count.
+ *
+ * @param stopping aborts when the run has to end
+ * @throws the reason of `stopping`
+ */
+export async function observeOthers(
+  {
+    journal,
+    words,
+    scenario,
+    clock,
+  }: Recording & { readonly scenario: Pick<Scenario, "observe">; readonly clock: Clock },
+  stopping: AbortSignal,
+): Promise<void> {
+  const { id, kind } = workOfOthers;
+  const forMs = scenario.observe ?? 0;
+  journal.append("fault.intent", { fault: id, kind, says: words.measuring(forMs), sum: "", targets: [], undo: null });
+  try {
+    await clock.sleep(forMs, stopping);
+  } finally {
+    journal.append("fault.injected", { fault: id });
+  }
 }

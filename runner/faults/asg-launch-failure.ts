@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { ExpectedError, shortName, type Group } from "../core/index.ts";
-import { defineFault, matchGroups, pickFrom, requireTargets, type FaultContext } from "../kinds/index.ts";
+import { defineFault, pickGroupNames, type FaultContext } from "../kinds/index.ts";
 import { codeOf, type Activity, type AutoScalingClient, type Ec2Client } from "../platform/index.ts";
 import {
   alreadyTagged,
@@ -20,7 +20,7 @@ import {
   undoWithinMs,
   type Standing,
 } from "../recovery/index.ts";
-import { requireToUndo } from "./shared/undo-rights.ts";
+import { requireToUndo } from "./shared/undo-records.ts";
 
 const template = z.strictObject({ id: z.string(), version: z.string() });
 /** Stored on our template, which is created before any group points to it. */
@@ -58,17 +58,11 @@ export default defineFault({
   },
 
   async plan(spec, context) {
-    const { inventory, rng, world } = context;
-    const select = spec.select ?? {};
-    const candidates = matchGroups(inventory.groups, select).map((group) => ({ group, zone: group.zones[0] ?? "" }));
-    const picked = pickFrom(candidates, select.pick ?? "all", rng).map(({ group }) => group);
-    requireTargets(picked, spec.select, spec.id, "Auto Scaling Group", inventory.groups);
+    const { world } = context;
+    const picked = pickGroupNames(spec, context);
     const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
     const { live, marked } = await waitOutStaleTags(context, async () => {
-      const now = await liveGroups(
-        picked.map(({ name }) => name),
-        world,
-      );
+      const now = await liveGroups(picked, world);
       return { ...now, marked: [...now.marked, ...(await notTheirOwn(ec2, now.live))] };
     });
     const groups = live.flatMap(({ name, launchTemplate: original }) =>

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { shortName } from "../core/index.ts";
-import { defineFault, matchGroups, pickFrom, requireTargets } from "../kinds/index.ts";
+import { defineFault, pickGroupNames } from "../kinds/index.ts";
 import { liveGroups, waitOutStaleTags, undoWithinMs } from "../recovery/index.ts";
 import {
   noRoomToSuspend,
@@ -13,7 +13,7 @@ import {
   suspensionFromTags,
   suspensionPermissions,
   suspensionRecord,
-} from "./shared/suspension.ts";
+} from "./shared/aws/suspension.ts";
 
 type Process = (typeof processNames)[number];
 
@@ -33,17 +33,9 @@ export default defineFault<{ processes: readonly Process[] }>({
   permissions: { iam: suspensionPermissions },
 
   async plan(spec, context) {
-    const { inventory, rng, world } = context;
-    const select = spec.select ?? {};
-    const candidates = matchGroups(inventory.groups, select).map((group) => ({ group, zone: group.zones[0] ?? "" }));
-    const picked = pickFrom(candidates, select.pick ?? "all", rng).map(({ group }) => group);
-    requireTargets(picked, spec.select, spec.id, "Auto Scaling Group", inventory.groups);
-    const { live, marked } = await waitOutStaleTags(context, () =>
-      liveGroups(
-        picked.map(({ name }) => name),
-        world,
-      ),
-    );
+    const { world } = context;
+    const picked = pickGroupNames(spec, context);
+    const { live, marked } = await waitOutStaleTags(context, () => liveGroups(picked, world));
     const names = live.map(({ name }) => shortName(name)).join(", ");
     const undo = planSuspension(live, spec.processes, { fault: spec.id, lastsMs: spec.for ?? 0 });
     const changes = undo.groups.some(({ suspends }) => suspends.length > 0);

@@ -42,9 +42,8 @@ import {
   readLeft,
   withoutMarks,
 } from "../recovery/index.ts";
-import { objectName } from "./shared/object-name.ts";
-import { podNames } from "./shared/pod-killing.ts";
-import { readPod, seenToEnd } from "./shared/pod-sightings.ts";
+import { objectName } from "./shared/undo-records.ts";
+import { podNames, readPod, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 const podRefs = z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() }));
 /** Stored on the object. */

@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { positiveDuration } from "../../scenarios/values.ts";
-import { changesMachines } from "./shared/machine-change.ts";
-import { identityLibrary } from "./shared/processes.ts";
+import { changesMachines } from "./shared/machines/change.ts";
+import { identityLibrary } from "./shared/machines/processes.ts";
 
 interface Skew {
   readonly ahead?: number;

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { FaultSpec } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { ExpectedError, type Target } from "../core/index.ts";
 import {
@@ -8,11 +9,25 @@ import {
   withTargets,
   type CommandSettings,
 } from "../environment/index.ts";
-import { defineFault, inventoryRules, type FaultContext, type PlanContext } from "../kinds/index.ts";
+import {
+  defineFault,
+  inventoryRules,
+  machineSelects,
+  machinesIn,
+  matchMachines,
+  pickFrom,
+  pickPods,
+  podTarget,
+  requireTargets,
+  selectsPods,
+  targetOf,
+  type FaultContext,
+  type PlanContext,
+} from "../kinds/index.ts";
 import { type CommandsClient, type World } from "../platform/index.ts";
 import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from "../recovery/index.ts";
-import { anySelects, chooseAny } from "./shared/any-targets.ts";
-import { changeKey } from "./shared/machine-change.ts";
+import { changeKey } from "./shared/machines/change.ts";
+import { hasNotBegun } from "./shared/undo-records.ts";
 
 /** Stored in the marker of a command that was started. */
 const left = z.strictObject({
@@ -38,7 +53,7 @@ export default defineFault<{ run: string }>({
   undoneBy: "running its undo command from the environment file",
   example: { run: "power-off", for: "2m", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({ run: z.string().min(1).describe("Its name under `commands` in the environment file") }),
-  selects: anySelects,
+  selects: [...machineSelects, "namespace", "labels", "owner", "node"],
   needs: ["commands"],
   permissions: { iam: [], rbac: inventoryRules, either: true },
 
@@ -142,7 +157,7 @@ export default defineFault<{ run: string }>({
   undoWithinMs: (undoRecord) => (undoRecord ? record.parse(undoRecord).timeoutMs : 60_000) + graceMs,
   async undo(undoRecord, context) {
     const { fault, command: name, targets, marks, undo } = record.parse(undoRecord);
-    if (marks && Object.keys(marks).length === 0) return notBegun;
+    if (hasNotBegun({ marks })) return notBegun;
     const { world, signal, note } = context;
     const command = commandNamed(name, world, fault);
     const client = await world.commands();
@@ -205,7 +220,7 @@ function commandNamed(
 
 /** What the drill selects, or else what the environment file says the command hits. */
 function targetsOf(
-  spec: Parameters<typeof chooseAny>[0] & { readonly run: string },
+  spec: FaultSpec & { readonly run: string },
   { run, hits }: CommandSettings,
   context: PlanContext,
 ): Target[] {
@@ -245,4 +260,18 @@ async function isInForce(
   if (exitCode > 1)
     throw new Error(`${text} exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`);
   return { took: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}${said && `: ${said}`}` };
+}
+
+/**
+ * Resolves a selection: to pods if it uses pod keys, otherwise to machines.
+ *
+ * @throws ExpectedError when it matches nothing
+ */
+function chooseAny({ id, select = {} }: Pick<FaultSpec, "id" | "select">, context: PlanContext): Target[] {
+  if (selectsPods(select) || select.node !== undefined) return pickPods({ id, select }, context).map(podTarget);
+  const { inventory, rng } = context;
+  const machines = machinesIn(inventory);
+  const picked = pickFrom(matchMachines(machines, select), select.pick ?? "all", rng);
+  requireTargets(picked, select, id, "machine", inventory);
+  return picked.map((machine) => targetOf(machine, machines));
 }

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { clusterOf, defineFault, matchPods, pickFrom, podSelects, requireOnCluster } from "../kinds/index.ts";
-import { signalNames, type SignalName } from "./shared/container-processes.ts";
-import { planSignals, signalling } from "./shared/container-signalling.ts";
+import { defineFault, pickPods, podSelects } from "../kinds/index.ts";
+import { signalNames, type SignalName } from "./shared/kubernetes/container-processes.ts";
+import { planSignals, signalling } from "./shared/kubernetes/container-signalling.ts";
 
 /** A process hangs (STOP) or receives another signal. The pod stays. */
 export default defineFault<{ signal: SignalName; container?: string }>({
@@ -16,10 +16,9 @@ export default defineFault<{ signal: SignalName; container?: string }>({
   selects: podSelects,
   needs: ["kubernetes"],
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
-    requireOnCluster(picked, spec, "pod", inventory);
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickPods(spec, context);
     return planSignals(picked, spec, world);
   },
 });

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { percentage } from "../../scenarios/values.ts";
-import { changesMachines } from "./shared/machine-change.ts";
-import { loadsMachine, lowersLimit, perMille } from "./shared/pressure.ts";
+import { changesMachines } from "./shared/machines/change.ts";
+import { loadsMachine, lowersLimit, perMille } from "./shared/machines/pressure.ts";
 
 /** CPU starvation, as with a noisy neighbour or a limit that is too low. */
 export default changesMachines<{ take: number }>({

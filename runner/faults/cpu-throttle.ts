@@ -1,17 +1,7 @@
 import { z } from "zod";
 import { share } from "../../scenarios/select.ts";
 import { messageOf, type Pod } from "../core/index.ts";
-import {
-  clusterOf,
-  defineFault,
-  inNamespaces,
-  inventoryRules,
-  matchPods,
-  pickFrom,
-  podSelects,
-  podTarget,
-  requireOnCluster,
-} from "../kinds/index.ts";
+import { defineFault, inNamespaces, inventoryRules, pickPods, podSelects, podTarget } from "../kinds/index.ts";
 import {
   isConflict,
   isGone,
@@ -32,11 +22,17 @@ import {
   patiently,
   readLeft,
 } from "../recovery/index.ts";
-import { containerOf, isSameCpu, limitInForce, lowerCpu } from "./shared/container-cpu.ts";
-import { resizeFrom, untilInForce, type Resize } from "./shared/container-resizing.ts";
-import { isThrottled } from "./shared/container-throttling.ts";
-import { podNames } from "./shared/pod-killing.ts";
-import { readPod } from "./shared/pod-sightings.ts";
+import {
+  containerOf,
+  isSameCpu,
+  isThrottled,
+  limitInForce,
+  lowerCpu,
+  resizeFrom,
+  untilInForce,
+  type Resize,
+} from "./shared/kubernetes/cpu-limits.ts";
+import { podNames, readPod } from "./shared/kubernetes/pods.ts";
 
 const cpu = z.strictObject({ limit: z.string(), request: z.string().optional() });
 /** Stored on each pod before it is resized. */
@@ -80,10 +76,9 @@ export default defineFault<{ to: string; container?: string }>({
     looks: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
-    requireOnCluster(picked, spec, "pod", inventory);
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickPods(spec, context);
     const looks = await Promise.all(
       picked.map((pod) => look(pod, spec.container ?? pod.containers[0] ?? "", spec.to, world)),
     );

@@ -1,8 +1,6 @@
 import { z } from "zod";
-import { defineFault, podTarget } from "../kinds/index.ts";
-import { daemonSelects, pickDaemons } from "./shared/daemon-selection.ts";
-import { podKilling } from "./shared/pod-killing.ts";
-import { goneWithinMs, seenToEnd } from "./shared/pod-sightings.ts";
+import { defineFault, podSelects, podTarget } from "../kinds/index.ts";
+import { goneWithinMs, pickDaemons, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 /** Kills the daemons of some nodes, which also hits everything on those nodes that depends on them. */
 export default defineFault<{ graceSeconds?: number }>({
@@ -15,7 +13,7 @@ export default defineFault<{ graceSeconds?: number }>({
       .optional()
       .describe("Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod's grace period"),
   }),
-  selects: daemonSelects,
+  selects: podSelects,
   needs: ["kubernetes"],
   permissions: podKilling.permissions,
 

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { defineFault } from "../kinds/index.ts";
-import { planSignals, signalling } from "./shared/container-signalling.ts";
-import { daemonSelects, pickDaemons } from "./shared/daemon-selection.ts";
+import { defineFault, podSelects } from "../kinds/index.ts";
+import { planSignals, signalling } from "./shared/kubernetes/container-signalling.ts";
+import { pickDaemons } from "./shared/kubernetes/pods.ts";
 
 /**
  * The daemons of some nodes hang: they accept connections but never answer. That is worse than a crash, since nothing
@@ -15,7 +15,7 @@ export default defineFault<{ container?: string }>({
   schema: z.strictObject({
     container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),
   }),
-  selects: daemonSelects,
+  selects: podSelects,
   needs: ["kubernetes"],
 
   async plan(spec, { inventory, rng, world }) {

@@ -1,12 +1,10 @@
 import { z } from "zod";
 import {
-  clusterOf,
   defineFault,
   inNamespaces,
   inventoryRules,
-  matchWorkloads,
-  pickFrom,
-  requireOnCluster,
+  pickWorkloads,
+  workloadSelects,
   workloadTarget,
 } from "../kinds/index.ts";
 import { resources, type V1Deployment } from "../platform/index.ts";
@@ -21,7 +19,7 @@ import {
   patiently,
   readLeft,
 } from "../recovery/index.ts";
-import { requireAdmitted } from "./shared/undo-rights.ts";
+import { requireAdmitted } from "./shared/undo-records.ts";
 
 /** Stored on each Deployment by the patch that scales it. */
 const left = z.strictObject({ to: z.number(), original: z.number(), label: z.string().optional() });
@@ -49,21 +47,17 @@ export default defineFault<{ to: number }>({
   triesUndo: true,
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({ to: z.int().min(0).default(0).describe("The number of replicas") }),
-  selects: ["namespace", "labels", "owner", "names", "pick"],
+  selects: workloadSelects,
   needs: ["kubernetes"],
   permissions: { iam: [], rbac: [...inventoryRules, inNamespaces("apps", ["deployments"], ["get", "patch"])] },
 
-  async plan(spec, { inventory, rng }) {
-    const select = spec.select ?? {};
-    const matching = matchWorkloads(clusterOf(inventory, spec.id), select).filter(({ kind }) => kind === "deployment");
-    // Scaling to the current count would prove nothing.
-    const other = matching.filter(({ desired }) => desired !== spec.to);
-    const picked = pickFrom(
-      (other.length > 0 ? other : matching).map((one) => ({ ...one, zone: "" })),
-      select.pick ?? "all",
-      rng,
-    );
-    requireOnCluster(picked, spec, "Deployment", inventory);
+  async plan(spec, context) {
+    const picked = pickWorkloads(spec, context, "Deployment", (matching) => {
+      const deployments = matching.filter(({ kind }) => kind === "deployment");
+      // Scaling to the current count would prove nothing.
+      const other = deployments.filter(({ desired }) => desired !== spec.to);
+      return other.length > 0 ? other : deployments;
+    });
     const changed = picked.filter(({ desired }) => desired !== spec.to);
     return {
       targets: picked.map((one) => ({

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { changesMachines } from "./shared/machine-change.ts";
-import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "./shared/traced-calls.ts";
+import { changesMachines } from "./shared/machines/change.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "./shared/machines/traced-calls.ts";
 
 const errors = ["EIO", "ENOSPC", "EDQUOT", "EROFS"] as const;
 

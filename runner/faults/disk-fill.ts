@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { percentage } from "../../scenarios/values.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { changesMachines } from "./shared/machine-change.ts";
+import { changesMachines } from "./shared/machines/change.ts";
 
 /**
  * Sets $size, $used, $mount, $add (how much to allocate) and $left (how much stays free), all in KiB. The blocks

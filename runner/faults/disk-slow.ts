@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { positiveDuration } from "../../scenarios/values.ts";
-import { changesMachines } from "./shared/machine-change.ts";
-import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "./shared/traced-calls.ts";
+import { changesMachines } from "./shared/machines/change.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "./shared/machines/traced-calls.ts";
 
 /** A slow disk, for one process only. */
 export default changesMachines<HitCalls & { delay: number }>({

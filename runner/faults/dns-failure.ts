@@ -1,17 +1,21 @@
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { positiveDuration } from "../../scenarios/values.ts";
-import { changesMachines } from "./shared/machine-change.ts";
+import { changesMachines } from "./shared/machines/change.ts";
 import {
   checksDefaultRoute,
+  checksLanes,
   checksRules,
   countsHits,
+  countsLate,
+  endsLanes,
   makesRules,
   removesRules,
+  slowEffects,
+  startsLanes,
   type PacketEffects,
   type Packets,
-} from "./shared/packet-rules.ts";
-import { checksLanes, countsLate, endsLanes, slowEffects, startsLanes } from "./shared/slow-lane.ts";
+} from "./shared/machines/packet-rules.ts";
 
 interface Settings {
   readonly answers?: "none" | "error" | "nothing" | undefined;

@@ -2,13 +2,11 @@ import { z } from "zod";
 import { requestSchema, requestShape } from "../../scenarios/traffic.ts";
 import { ExpectedError, listed } from "../core/index.ts";
 import {
-  clusterOf,
   defineFault,
   inventoryRules,
   markHeader,
-  matchWorkloads,
-  pickFrom,
-  requireOnCluster,
+  pickWorkloads,
+  workloadSelects,
   workloadTarget,
 } from "../kinds/index.ts";
 import { trafficRefusals } from "../planning/index.ts";
@@ -26,8 +24,8 @@ import {
   waitUntil,
   webAclRule,
 } from "../recovery/index.ts";
-import { objectName } from "./shared/object-name.ts";
-import { requireWorkloads } from "./shared/standing-workloads.ts";
+import { objectName } from "./shared/undo-records.ts";
+import { requireWorkloads } from "./shared/kubernetes/pods.ts";
 
 /** Stored on the rule itself, so the rule never exists without its marks. */
 const left = z.strictObject({ acl: z.string(), id: z.string() });
@@ -63,15 +61,13 @@ export default defineFault<{ acl: string; url: string }>({
       "The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment",
     ),
   }),
-  selects: ["namespace", "labels", "owner", "names", "pick"],
+  selects: workloadSelects,
   needs: ["kubernetes"],
   permissions: { iam: ["wafv2:GetWebACL", "wafv2:ListWebACLs", "wafv2:UpdateWebACL"], rbac: inventoryRules },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const found = matchWorkloads(clusterOf(inventory, spec.id), select).map((one) => ({ ...one, zone: "" }));
-    const picked = pickFrom(found, select.pick ?? "all", rng);
-    requireOnCluster(picked, spec, "workload", inventory);
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickWorkloads(spec, context);
     const waf = await world.waf();
     const acls = await waf.acls();
     const acl = acls.find(({ name }) => name === spec.acl);

@@ -1,7 +1,11 @@
 import { z } from "zod";
-import { ExpectedError, type Target } from "../core/index.ts";
+import type { Select } from "../../scenarios/select.ts";
+import { ExpectedError, type Inventory, type Target } from "../core/index.ts";
 import {
   defineFault,
+  leaderOf,
+  machineSelects,
+  matchesLeadership,
   matchMembers,
   nodeInventoryRules,
   pickFrom,
@@ -9,10 +13,9 @@ import {
   requireInstances,
   targetOf,
 } from "../kinds/index.ts";
-import { matchPodMembers } from "./shared/etcd-pods.ts";
-import { podKilling } from "./shared/pod-killing.ts";
-import { seenToEnd } from "./shared/pod-sightings.ts";
-import { termination } from "./shared/termination.ts";
+import { inPod, type PodMember, type World } from "../platform/index.ts";
+import { podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
+import { termination } from "./shared/aws/termination.ts";
 
 /**
  * Kills etcd members, selected by their role in the cluster, along with the machine or pod that hosts them. For a
@@ -22,7 +25,7 @@ export default defineFault({
   summary: "kills etcd members with the instances or pods they run on",
   example: { select: { leader: true } },
   schema: z.strictObject({}),
-  selects: ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"],
+  selects: machineSelects,
   permissions: {
     ...termination.permissions,
     rbac: [...nodeInventoryRules, ...podKilling.permissions.rbac],
@@ -90,3 +93,45 @@ export default defineFault({
     return seen.flat();
   },
 });
+
+/**
+ * The members that run as pods and match a selection, before `pick`. Kubernetes is only queried if the environment has
+ * a cluster and some member has no machine of its own.
+ */
+async function matchPodMembers(
+  inventory: Inventory,
+  select: Select,
+  world: World,
+): Promise<{ members: PodMember[]; objections: string[] }> {
+  // A member that doesn't answer is down with its machine, and Kubernetes may be down with etcd.
+  const homeless =
+    inventory.etcd?.members.filter(({ instanceId, status }) => instanceId === undefined && status !== undefined) ?? [];
+  const { kubernetes } = world.environment;
+  // Roles and tags only apply to machines.
+  if (!kubernetes || homeless.length === 0 || select.role !== undefined || select.tags !== undefined)
+    return { members: [], objections: [] };
+  const cluster = await (await world.kubernetes()).cluster();
+  const leader = leaderOf(inventory);
+  const members = homeless
+    .flatMap((member) => inPod(member, cluster, inventory))
+    .filter(({ member }) => matchesLeadership(member, select, leader))
+    .filter(
+      ({ zone }) =>
+        (select.zone === undefined || zone === select.zone) &&
+        (select.notZone === undefined || zone !== select.notZone),
+    )
+    .filter(
+      ({ member, pod }) =>
+        select.names === undefined ||
+        select.names.some((name) => [member.name, member.id, pod.name, pod.uid].includes(name)),
+    );
+  const other = members.length > 0 && kubernetes.clusterUid !== undefined && kubernetes.clusterUid !== cluster.uid;
+  return {
+    members,
+    objections: other
+      ? [
+          `context ${kubernetes.context} points to Kubernetes cluster ${cluster.uid}, but the environment file expects ${kubernetes.clusterUid}`,
+        ]
+      : [],
+  };
+}

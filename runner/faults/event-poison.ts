@@ -1,15 +1,7 @@
 import { z } from "zod";
 import { ExpectedError, matchesPattern } from "../core/index.ts";
-import {
-  clusterOf,
-  defineFault,
-  inventoryRules,
-  matchWorkloads,
-  pickFrom,
-  requireOnCluster,
-  workloadTarget,
-} from "../kinds/index.ts";
-import { requireWorkloads } from "./shared/standing-workloads.ts";
+import { defineFault, inventoryRules, pickWorkloads, workloadSelects, workloadTarget } from "../kinds/index.ts";
+import { requireWorkloads } from "./shared/kubernetes/pods.ts";
 
 interface Settings {
   readonly topic: string;
@@ -33,15 +25,13 @@ export default defineFault<Partial<Settings> & Pick<Settings, "text" | "count">>
     text: z.string().default('{"this is": "no event').describe("The body of each event"),
     count: z.int().min(1).max(1_000).default(1).describe("How many to publish"),
   }),
-  selects: ["namespace", "labels", "owner", "names", "pick"],
+  selects: workloadSelects,
   needs: ["kubernetes", "events"],
   permissions: { iam: [], rbac: inventoryRules },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const found = matchWorkloads(clusterOf(inventory, spec.id), select).map((one) => ({ ...one, zone: "" }));
-    const picked = pickFrom(found, select.pick ?? "all", rng);
-    requireOnCluster(picked, spec, "workload", inventory);
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickWorkloads(spec, context);
     const { environment } = world;
     const topics = environment.events?.topics ?? [];
     const { topic = topics.find((one) => !one.includes("*")) ?? "", text, count } = spec;

@@ -18,13 +18,20 @@ import {
   undoWithinMs,
   waitOutStaleTags,
 } from "../recovery/index.ts";
-import { keyPermission, saysOfKeys } from "./shared/encrypted-volumes.ts";
-import { planRestarts, seenToRestart } from "./shared/restart-sightings.ts";
-import { beginsWithinMs, endExperiment, endsWithinMs, tellOf, whenChosen } from "./shared/fis-experiments.ts";
-import { drawsOf, stepsOf, whyRefused } from "./shared/fis-template.ts";
-import { objectName } from "./shared/object-name.ts";
-import { isReplaced, lostByStopping, startAgain, stoppedRecord } from "./shared/stopped-instances.ts";
-import { observeStates, protectedOnes } from "./shared/termination.ts";
+import { hasNotBegun, keyPermission, objectName, saysOfKeys } from "./shared/undo-records.ts";
+import { planRestarts, seenToRestart } from "./shared/aws/sightings.ts";
+import {
+  beginsWithinMs,
+  drawsOf,
+  endExperiment,
+  endsWithinMs,
+  stepsOf,
+  tellOf,
+  whenChosen,
+  whyRefused,
+} from "./shared/aws/fis.ts";
+import { isReplaced, lostByStopping, startAgain, stoppedRecord } from "./shared/aws/stopped-instances.ts";
+import { observeStates, protectedOnes } from "./shared/aws/termination.ts";
 
 /** Stored on each instance that may be chosen. */
 const left = z.strictObject({ template: z.string() });
@@ -207,7 +214,7 @@ export default defineFault<{ template: string }>({
   async undo(undoRecord, context) {
     const known = record.parse(undoRecord);
     const { fault, template, instances, marks, own } = known;
-    if (marks && Object.keys(marks).length === 0) return notBegun;
+    if (hasNotBegun({ marks })) return notBegun;
     const fis = await context.world.fis();
     const experiments = await ownIds(
       own,

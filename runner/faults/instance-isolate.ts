@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { shortName } from "../core/index.ts";
-import { defineFault, matchMachines, pickFrom, requireInstances, targetOf, type FaultContext } from "../kinds/index.ts";
+import { defineFault, machineSelects, pickInstances, targetOf, type FaultContext } from "../kinds/index.ts";
 import { codeOf, type Ec2Client, type NetworkInterface } from "../platform/index.ts";
 import {
   alreadyTagged,
@@ -16,7 +16,7 @@ import {
   removeOnceFree,
   undoWithinMs,
 } from "../recovery/index.ts";
-import { planDoors, seenIsolated } from "./shared/etcd-sightings.ts";
+import { planDoors, seenIsolated } from "./shared/aws/sightings.ts";
 
 /** Stored on our security group, which is created before any interface is moved to it. */
 const left = z.strictObject({
@@ -32,6 +32,7 @@ const record = left.extend({
   own: z.array(z.string()).optional(),
 });
 type Isolation = z.output<typeof record>;
+type Interface = Isolation["interfaces"][number];
 
 /** Blocks new connections to and from these machines. */
 export default defineFault({
@@ -41,7 +42,7 @@ export default defineFault({
   triesUndo: true,
   example: { for: "1m", select: { role: "etcd", follower: true, pick: 1 } },
   schema: z.strictObject({}),
-  selects: ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"],
+  selects: machineSelects,
   permissions: {
     iam: [
       "ec2:DescribeInstances",
@@ -56,16 +57,14 @@ export default defineFault({
   },
 
   async plan(spec, context) {
-    const { inventory, rng, world } = context;
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchMachines(inventory, select), select.pick ?? "all", rng);
-    requireInstances(picked, spec, inventory);
+    const { inventory, world } = context;
+    const picked = pickInstances(spec, context);
     const ec2 = await world.ec2();
     const nameOf = (id: string | undefined): string =>
       shortName(picked.find((instance) => instance.id === id)?.name ?? "");
     const { found, marked } = await waitOutStaleTags(context, async () => {
       const interfaces = await ec2.networkInterfaces({ "attachment.instance-id": picked.map(({ id }) => id) });
-      return { found: interfaces, marked: await notTheirOwn(ec2, interfaces, nameOf) };
+      return { found: interfaces, marked: await unrestorableGroups(ec2, interfaces, nameOf) };
     });
     const vpcs = [...new Set(found.map(({ vpc }) => vpc))];
     const toUndo = {
@@ -131,48 +130,42 @@ export default defineFault({
 
   undoWithinMs,
   async undo(undoRecord, context) {
-    const { fault, vpc, own: known, interfaces } = record.parse(undoRecord);
-    const { world, run, signal } = context;
+    const isolation = record.parse(undoRecord);
+    const { interfaces } = isolation;
+    const { world, signal } = context;
     const ec2 = await world.ec2();
-    const ids = await ownIds(
-      known,
-      async () => [
-        ...(await ec2.securityGroups({ "group-name": [nameFor(fault, run)], "vpc-id": [vpc] }, signal)),
-        ...(await ec2.securityGroups(ownershipFilter(fault, context), signal)),
-      ],
-      context,
-    );
-    const said = new Map<string, string>();
-    const changed = new Map<string, string>();
-    const restore = (inUse: boolean): Promise<void> =>
-      restoreInterfaces(ec2, interfaces, { own: ids, inUse, said, changed }, signal);
-    if (ids.length === 0) {
+    const own = await findOwnGroups(isolation, ec2, context);
+    const outcomes = new Map<string, Outcome>();
+    const restore = async (inUse: boolean): Promise<void> => {
+      const live = await ec2.networkInterfaces({ "network-interface-id": interfaces.map(({ id }) => id) }, signal);
+      for (const one of interfaces) {
+        const current = live.find(({ id }) => id === one.id)?.groups;
+        const { said } = outcomes.get(one.id) ?? {};
+        outcomes.set(one.id, await restoreInterface(one, { current, said }, { ec2, own, inUse, signal }));
+      }
+    };
+    const summary = (last: string) => [...[...outcomes.values()].flatMap(({ said }) => said ?? []), last].join("; ");
+    if (own.length === 0) {
       await restore(false);
-      return [...said.values(), "this run created no security group: nothing was cut off"].join("; ");
+      return summary("this run created no security group: nothing was cut off");
     }
     await removeOnceFree(
       {
-        ids,
+        ids: own,
         restore,
         remove: (id) => ec2.deleteSecurityGroup(id, signal),
-        otherwise: `the security groups of ${interfaces.map(({ name, id }) => `${name} (${id})`).join(", ")} are not restored: something still uses ours (${ids.join(", ")})`,
-        async strangers() {
-          const under = (await ec2.networkInterfaces({ "group-id": ids }, signal)).filter(
-            ({ id }) => !interfaces.some((one) => one.id === id),
-          );
-          return under.length === 0
-            ? undefined
-            : `someone has attached ${under.map(({ id }) => id).join(", ")} to our security group ${ids.join(", ")}, which allows no traffic; move it to other groups and delete ours`;
-        },
+        otherwise: `the security groups of ${interfaces.map(({ name, id }) => `${name} (${id})`).join(", ")} are not restored: something still uses ours (${own.join(", ")})`,
+        strangers: () => othersUsing(own, interfaces, ec2, signal),
       },
       context,
     );
-    for (const what of changed.values()) context.notAsBefore?.(what);
-    // EC2 deleted our group, so nothing was using it.
-    for (const { id, name } of interfaces)
-      if (!said.has(id) && !changed.has(id))
-        context.hadEnded?.(`the security groups of ${name} were restored by someone else`);
-    return [...said.values(), "deleted our security group"].join("; ");
+    for (const { id, name } of interfaces) {
+      const { said, differs } = outcomes.get(id)!;
+      if (differs) context.notAsBefore?.(differs);
+      // EC2 deleted our group although we never took it off this interface.
+      else if (!said) context.hadEnded?.(`the security groups of ${name} were restored by someone else`);
+    }
+    return summary("deleted our security group");
   },
 
   fromTags(fault, things) {
@@ -205,7 +198,7 @@ export default defineFault({
 /**
  * Groups that belong to a run or no longer exist: the undo would leave the machine cut off, or could not restore them.
  */
-async function notTheirOwn(
+async function unrestorableGroups(
   ec2: Ec2Client,
   interfaces: readonly NetworkInterface[],
   nameOf: (instance: string | undefined) => string,
@@ -216,11 +209,8 @@ async function notTheirOwn(
     groups.flatMap((id) => {
       const group = there.find((one) => one.id === id);
       const what = `security group ${id} of ${nameOf(instance)}`;
-      return (
-        (group
-          ? alreadyTagged(what, group.tags)
-          : `${what} does not exist: EC2 is still reporting stale data; try again in a few minutes`) ?? []
-      );
+      if (!group) return `${what} does not exist: EC2 is still reporting stale data; try again in a few minutes`;
+      return alreadyTagged(what, group.tags) ?? [];
     }),
   );
 }
@@ -230,51 +220,77 @@ function nameFor(fault: string, run: FaultContext["run"]): string {
   return `firedrill ${run.id} ${fault}`;
 }
 
-interface Restoring {
-  readonly own: readonly string[];
-  /** EC2 says our group is still in use, so an interface that looks restored is stale data from before the change. */
-  readonly inUse: boolean;
-  /** By interface. */
-  readonly said: Map<string, string>;
-  /** Changes made by others, by interface. */
-  readonly changed: Map<string, string>;
+function findOwnGroups({ fault, vpc, own }: Isolation, ec2: Ec2Client, context: FaultContext): Promise<string[]> {
+  const { run, signal } = context;
+  const search = async () => [
+    ...(await ec2.securityGroups({ "group-name": [nameFor(fault, run)], "vpc-id": [vpc] }, signal)),
+    ...(await ec2.securityGroups(ownershipFilter(fault, context), signal)),
+  ];
+  return ownIds(own, search, context);
 }
 
-/** Only touches interfaces that still have our group: changes that others have made since are kept. */
-async function restoreInterfaces(
+/** What a human must do if interfaces that we did not isolate keep our group from being deleted. */
+async function othersUsing(
+  own: readonly string[],
+  isolated: readonly Interface[],
   ec2: Ec2Client,
-  interfaces: Isolation["interfaces"],
-  { own, inUse, said, changed }: Restoring,
   signal: AbortSignal,
-): Promise<void> {
-  changed.clear();
-  const there = await ec2.networkInterfaces({ "network-interface-id": interfaces.map(({ id }) => id) }, signal);
-  for (const { id, name } of interfaces)
-    if (!there.some((one) => one.id === id)) changed.set(id, `${name} no longer has interface ${id}`);
-  for (const now of there) {
-    const { name, groups } = interfaces.find(({ id }) => id === now.id)!;
-    const others = now.groups.filter((id) => !own.includes(id));
-    const isOurs = others.length < now.groups.length;
-    const isAsBefore = !isOurs && sameGroups(others, groups);
-    if (!isOurs && !isAsBefore) {
-      const what = `${name} has security groups that someone else assigned (${others.join(", ")}): left unchanged`;
-      // This may be what remains after we removed our group from someone else's selection.
-      if (!said.has(now.id)) said.set(now.id, what);
-      changed.set(now.id, said.get(now.id)!);
-    }
-    if (!isOurs && !(isAsBefore && inUse)) continue;
-    const isTheirs = others.length > 0 && isOurs;
-    const lost = await setGroups(ec2, { ...now, name }, isTheirs ? others : groups, signal);
-    said.set(
-      now.id,
-      isTheirs
-        ? `${name} keeps the groups that someone else assigned (${others.join(", ")}), without our group`
-        : `restored the security groups of ${name}`,
-    );
-    if (lost.length === 0) continue;
-    said.set(now.id, `${said.get(now.id)}, except ${lost.join(", ")}, which someone has deleted`);
-    changed.set(now.id, said.get(now.id)!);
+): Promise<string | undefined> {
+  const using = await ec2.networkInterfaces({ "group-id": own }, signal);
+  const others = using.map(({ id }) => id).filter((id) => !isolated.some((one) => one.id === id));
+  if (others.length === 0) return undefined;
+  return `someone has attached ${others.join(", ")} to our security group ${own.join(", ")}, which allows no traffic; move it to other groups and delete ours`;
+}
+
+/** The result of the undo for one interface. */
+interface Outcome {
+  /** What was done to it, or why it was left alone. */
+  readonly said: string | undefined;
+  /** How it differs from its original state. */
+  readonly differs?: string;
+}
+
+interface Attempt {
+  readonly ec2: Ec2Client;
+  readonly own: readonly string[];
+  /** EC2 says our group is still in use, so an interface that looks restored may be stale data. */
+  readonly inUse: boolean;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Takes our group off an interface, and keeps what others have assigned since.
+ *
+ * @param current its groups as EC2 reports them; undefined if it is gone
+ * @param said the outcome of the previous attempt
+ */
+async function restoreInterface(
+  one: Interface,
+  { current, said }: { readonly current: readonly string[] | undefined; readonly said: string | undefined },
+  attempt: Attempt,
+): Promise<Outcome> {
+  const { id, name, groups: original } = one;
+  if (!current) return { said, differs: `${name} no longer has interface ${id}` };
+  const others = current.filter((group) => !attempt.own.includes(group));
+  const hasOurs = others.length < current.length;
+  const isOriginal = sameGroups(others, original);
+
+  if (!hasOurs && !isOriginal) {
+    // If an earlier attempt left it like this, its outcome still applies.
+    const what =
+      said ?? `${name} has security groups that someone else assigned (${others.join(", ")}): left unchanged`;
+    return { said: what, differs: what };
   }
+  if (!hasOurs && !attempt.inUse) return { said };
+
+  const keepsOthers = hasOurs && others.length > 0;
+  const deleted = await setGroups(one, keepsOthers ? others : original, attempt);
+  const done = keepsOthers
+    ? `${name} keeps the groups that someone else assigned (${others.join(", ")}), without our group`
+    : `restored the security groups of ${name}`;
+  const what = deleted.length === 0 ? done : `${done}, except ${deleted.join(", ")}, which someone has deleted`;
+  const isRestored = deleted.length === 0 && (isOriginal || !keepsOthers);
+  return isRestored ? { said: what } : { said: what, differs: what };
 }
 
 /**
@@ -283,10 +299,9 @@ async function restoreInterfaces(
  * @returns the groups that no longer exist; the others are restored
  */
 async function setGroups(
-  ec2: Ec2Client,
-  { id, name }: { readonly id: string; readonly name: string },
+  { id, name }: Interface,
   groups: readonly string[],
-  signal: AbortSignal,
+  { ec2, signal }: Attempt,
 ): Promise<string[]> {
   try {
     await ec2.setInterfaceGroups(id, groups, signal);

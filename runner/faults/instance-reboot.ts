@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { shortName } from "../core/index.ts";
-import { defineFault, matchMachines, pickFrom, requireInstances, targetOf } from "../kinds/index.ts";
-import { planRestarts, seenToRestart } from "./shared/restart-sightings.ts";
+import { defineFault, machineSelects, pickInstances, targetOf } from "../kinds/index.ts";
+import { planRestarts, seenToRestart } from "./shared/aws/sightings.ts";
 
 /** EC2 gives the OS a few minutes to shut down, then does a hard reset. */
 const hardAfterMs = 5 * 60_000;
@@ -13,14 +13,13 @@ export default defineFault({
     "Whatever runs on them has to come back up by itself. EC2 reports them as running throughout, so the reboot is detected through an etcd member on them, or on the machines themselves if the environment says how to reach them.",
   example: { select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({}),
-  selects: ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"],
+  selects: machineSelects,
   looksFromNodes: true,
   permissions: { iam: ["ec2:DescribeInstances", "ec2:RebootInstances"] },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchMachines(inventory, select), select.pick ?? "all", rng);
-    requireInstances(picked, spec, inventory);
+  async plan(spec, context) {
+    const { inventory, world } = context;
+    const picked = pickInstances(spec, context);
     const targets = picked.map((instance) => ({
       ...targetOf(instance, inventory),
       survives: true as const,

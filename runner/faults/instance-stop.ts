@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { shortName } from "../core/index.ts";
-import { defineFault, matchMachines, pickFrom, requireInstances, targetOf } from "../kinds/index.ts";
+import { defineFault, machineSelects, pickInstances, targetOf } from "../kinds/index.ts";
 import {
   alreadyTagged,
   awsCommand,
@@ -12,9 +12,9 @@ import {
   readLeft,
   undoWithinMs,
 } from "../recovery/index.ts";
-import { keyPermission, saysOfKeys } from "./shared/encrypted-volumes.ts";
-import { isReplaced, lostByStopping, startAgain, stoppedRecord } from "./shared/stopped-instances.ts";
-import { observeStates, protectedOnes } from "./shared/termination.ts";
+import { hasNotBegun, keyPermission, saysOfKeys } from "./shared/undo-records.ts";
+import { isReplaced, lostByStopping, startAgain, stoppedRecord } from "./shared/aws/stopped-instances.ts";
+import { observeStates, protectedOnes } from "./shared/aws/termination.ts";
 
 /** Stored on each instance. All get the same tags, in one call. */
 const left = z.strictObject({});
@@ -26,7 +26,7 @@ export default defineFault({
   triesUndo: true,
   example: { for: "2m", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({}),
-  selects: ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"],
+  selects: machineSelects,
   permissions: {
     iam: [
       "ec2:DescribeInstances",
@@ -40,10 +40,8 @@ export default defineFault({
   },
 
   async plan(spec, context) {
-    const { inventory, rng, world } = context;
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchMachines(inventory, select), select.pick ?? "all", rng);
-    requireInstances(picked, spec, inventory);
+    const { inventory, world } = context;
+    const picked = pickInstances(spec, context);
     const ec2 = await world.ec2();
     const { live, marked } = await waitOutStaleTags(context, async () => {
       const now = await ec2.instances({ ids: picked.map(({ id }) => id) });
@@ -96,7 +94,7 @@ export default defineFault({
   undoWithinMs,
   async undo(undoRecord, context) {
     const known = stoppedRecord.parse(undoRecord);
-    if (known.marks && Object.keys(known.marks).length === 0) return notBegun;
+    if (hasNotBegun(known)) return notBegun;
     return (await startAgain(known, context)).join("; ");
   },
 

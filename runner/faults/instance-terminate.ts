@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { shortName } from "../core/index.ts";
-import { defineFault, matchInstances, pickFrom, requireInstances, targetOf } from "../kinds/index.ts";
-import { termination } from "./shared/termination.ts";
+import { defineFault, pickInstances, targetOf } from "../kinds/index.ts";
+import { termination } from "./shared/aws/termination.ts";
 
 type How = "crash" | "shutdown" | "orderly";
 
@@ -26,10 +26,9 @@ export default defineFault<{ how: How }>({
   selects: ["role", "zone", "notZone", "tags", "names", "pick"],
   permissions: { iam: [...termination.permissions.iam, "autoscaling:TerminateInstanceInAutoScalingGroup"] },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchInstances(inventory, select), select.pick ?? "all", rng);
-    requireInstances(picked, spec, inventory);
+  async plan(spec, context) {
+    const { inventory, world } = context;
+    const picked = pickInstances(spec, context);
     const orderly = spec.how === "orderly";
     const groupless = orderly ? picked.filter(({ group }) => group === undefined) : [];
     return {

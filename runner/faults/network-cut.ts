@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { changesMachines } from "./shared/machine-change.ts";
+import { changesMachines } from "./shared/machines/change.ts";
 import {
   neverOnNetwork,
   peersOf,
@@ -8,7 +8,7 @@ import {
   withOtherAddresses,
   type Peers,
   type PeersSelect,
-} from "./shared/network-peers.ts";
+} from "./shared/machines/network-peers.ts";
 import {
   checksRules,
   countsHits,
@@ -17,7 +17,7 @@ import {
   onPorts,
   removesRules,
   type PacketEffects,
-} from "./shared/packet-rules.ts";
+} from "./shared/machines/packet-rules.ts";
 
 interface Cut {
   readonly direction: "both" | "in" | "out";

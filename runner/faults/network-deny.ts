@@ -1,15 +1,12 @@
 import { z } from "zod";
 import type { FaultPlan, Pod, Target } from "../core/index.ts";
 import {
-  clusterOf,
   defineFault,
   inNamespaces,
   inventoryRules,
-  matchPods,
-  pickFrom,
+  pickPods,
   podSelects,
   podTarget,
-  requireOnCluster,
   type PlanContext,
   type Sighting,
 } from "../kinds/index.ts";
@@ -25,11 +22,17 @@ import {
   patiently,
   readLeft,
 } from "../recovery/index.ts";
-import { checksSchema, findCheck, neighboursOf, seenCut, type ConnectionCheck } from "./shared/connection-check.ts";
-import { whyNothingIsCut, type PolicyType } from "./shared/network-policies.ts";
-import { objectName } from "./shared/object-name.ts";
-import { podNames } from "./shared/pod-killing.ts";
-import { readPod } from "./shared/pod-sightings.ts";
+import {
+  checksSchema,
+  findCheck,
+  neighboursOf,
+  seenCut,
+  whyNothingIsCut,
+  type ConnectionCheck,
+  type PolicyType,
+} from "./shared/kubernetes/network-policies.ts";
+import { objectName } from "./shared/undo-records.ts";
+import { podNames, readPod } from "./shared/kubernetes/pods.ts";
 
 type Direction = "both" | "ingress" | "egress";
 const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = {
@@ -75,10 +78,9 @@ export default defineFault<{ direction: Direction }>({
     looks: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
-    requireOnCluster(picked, spec, "pod", inventory);
+  async plan(spec, context) {
+    const { inventory, world } = context;
+    const picked = pickPods(spec, context);
     const client = await world.kubernetes();
     const live = await Promise.all(
       picked.map(({ namespace, name }) => client.find<V1Pod>({ resource: resources.pods, namespace, name })),

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { share } from "../../scenarios/select.ts";
 import { positiveDuration } from "../../scenarios/values.ts";
-import { changesMachines } from "./shared/machine-change.ts";
+import { changesMachines } from "./shared/machines/change.ts";
 import {
   neverOnNetwork,
   othersThan,
@@ -12,17 +12,22 @@ import {
   withOtherAddresses,
   type Peers,
   type PeersSelect,
-} from "./shared/network-peers.ts";
+} from "./shared/machines/network-peers.ts";
 import {
   checksDefaultRoute,
+  checksLanes,
   checksRules,
   countsHits,
+  countsLate,
+  endsLanes,
   knocksAt,
   makesRules,
   onPorts,
   removesRules,
-} from "./shared/packet-rules.ts";
-import { checksLanes, countsLate, endsLanes, slowEffects, startsLanes, type Slowness } from "./shared/slow-lane.ts";
+  slowEffects,
+  startsLanes,
+  type Slowness,
+} from "./shared/machines/packet-rules.ts";
 
 interface Settings extends Slowness, Partial<Peers> {
   readonly ports?: readonly number[] | undefined;

@@ -24,9 +24,8 @@ import {
   patiently,
   readLeft,
 } from "../recovery/index.ts";
-import { askBudgets, evict, evictionRules } from "./shared/eviction.ts";
-import { podNames } from "./shared/pod-killing.ts";
-import { goneWithinMs, seenToEnd } from "./shared/pod-sightings.ts";
+import { askBudgets, evict, evictionRules } from "./shared/kubernetes/eviction.ts";
+import { goneWithinMs, podNames, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 /** Stored on each node that was not already cordoned, by the patch that cordons it. */
 const left = z.strictObject({});

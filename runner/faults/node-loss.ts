@@ -11,7 +11,7 @@ import {
   requireTargets,
   targetOf,
 } from "../kinds/index.ts";
-import { termination } from "./shared/termination.ts";
+import { termination } from "./shared/aws/termination.ts";
 
 /** A node's machine dies, with all its pods. The API is not notified: the node just stops renewing its lease. */
 export default defineFault({

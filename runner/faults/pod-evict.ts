@@ -1,19 +1,9 @@
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { positiveDuration } from "../../scenarios/values.ts";
-import {
-  clusterOf,
-  defineFault,
-  inventoryRules,
-  matchPods,
-  pickFrom,
-  podSelects,
-  podTarget,
-  requireOnCluster,
-} from "../kinds/index.ts";
-import { askBudgets, evict, evictionRules } from "./shared/eviction.ts";
-import { mirrorObjections, podNames, replacedBy } from "./shared/pod-killing.ts";
-import { goneWithinMs, seenToEnd } from "./shared/pod-sightings.ts";
+import { defineFault, inventoryRules, pickPods, podSelects, podTarget } from "../kinds/index.ts";
+import { askBudgets, evict, evictionRules } from "./shared/kubernetes/eviction.ts";
+import { goneWithinMs, mirrorObjections, podNames, replacedBy, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
 
@@ -33,10 +23,9 @@ export default defineFault<{ graceSeconds?: number; within: number }>({
   needs: ["kubernetes"],
   permissions: { iam: [], rbac: [...inventoryRules, ...evictionRules] },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
-    requireOnCluster(picked, spec, "pod", inventory);
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickPods(spec, context);
     const budgets = await askBudgets(
       picked.filter(({ mirror }) => !mirror),
       world,

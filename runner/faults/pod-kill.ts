@@ -1,15 +1,6 @@
 import { z } from "zod";
-import {
-  clusterOf,
-  defineFault,
-  matchPods,
-  pickFrom,
-  podSelects,
-  podTarget,
-  requireOnCluster,
-} from "../kinds/index.ts";
-import { mirrorObjections, podKilling } from "./shared/pod-killing.ts";
-import { goneWithinMs, seenToEnd } from "./shared/pod-sightings.ts";
+import { defineFault, pickPods, podSelects, podTarget } from "../kinds/index.ts";
+import { goneWithinMs, mirrorObjections, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 /** Pods are deleted, as with `kubectl delete`: disruption budgets don't apply. */
 export default defineFault<{ graceSeconds?: number }>({
@@ -26,10 +17,8 @@ export default defineFault<{ graceSeconds?: number }>({
   needs: ["kubernetes"],
   permissions: podKilling.permissions,
 
-  async plan(spec, { inventory, rng }) {
-    const select = spec.select ?? {};
-    const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
-    requireOnCluster(picked, spec, "pod", inventory);
+  async plan(spec, context) {
+    const picked = pickPods(spec, context);
     return {
       targets: picked.map(podTarget),
       says: podKilling.says(picked, spec.graceSeconds),

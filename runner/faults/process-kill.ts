@@ -1,18 +1,19 @@
 import { z } from "zod";
 import type { FaultPlan } from "../core/index.ts";
-import { defineFault, type InjectContext } from "../kinds/index.ts";
+import { defineFault, machineSelects, type InjectContext } from "../kinds/index.ts";
 import { MachineUnreachable } from "../platform/index.ts";
-import { changeKey, machineRef } from "./shared/machine-change.ts";
-import { choosePlaces, machineSelects, placeNames, refusalsOf } from "./shared/machine-targets.ts";
-import { notRunning, type HitProcesses } from "./shared/not-running.ts";
+import { changeKey } from "./shared/machines/change.ts";
+import { choosePlaces, placeNames, refusalsOf } from "./shared/machines/targets.ts";
 import {
   findsProcesses,
   identityLibrary,
+  notRunning,
   placedProcessSchema,
   processSchema,
+  type HitProcesses,
   type ProcessRef,
-} from "./shared/processes.ts";
-import { findsRestarters } from "./shared/restarts.ts";
+} from "./shared/machines/processes.ts";
+import { machineRef } from "./shared/undo-records.ts";
 
 const settingsSchema = z.object({ places: z.array(z.object({ target: z.string(), machine: machineRef })) });
 /** By target: which processes are selected, and the PID, start time and name of each at planning time. */
@@ -142,3 +143,64 @@ async function kill(
   spare([target], "it had already exited");
   note(`${name} exited before it could be killed`);
 }
+
+/**
+ * Shell functions that find what restarts a killed process; they need `processLibrary`. `restarter <pid> <all>` prints
+ * what would, if known, when all of these processes are killed at once.
+ *
+ * A unit or container is only restarted when its main process exits. Inits such as tini exit with their child.
+ */
+const restartLibrary = `
+name_of() { read -r name 2>/dev/null < "/proc/$1/comm" && echo "$name"; }
+is_among() { case " $2 " in *" \${1:-none} "*) ;; *) return 1 ;; esac; }
+first_inside() { [ "$(awk '/^NSpid:/ && NF > 2 { print $NF }' "/proc/$1/status" 2>/dev/null)" = 1 ]; }
+ends_container() {
+  first_inside "$1" && return
+  first=$(parent_of "$1") && first_inside "$first" || return 1
+  case $(name_of "$first") in tini | docker-init | dumb-init | catatonit) ;; *) return 1 ;; esac
+}
+by_container() {
+  ends_container "$1" || return 1
+  if grep -q kubepods "/proc/$1/cgroup"; then echo 'its kubelet'; return; fi
+  container=$(grep -oE '[0-9a-f]{64}' "/proc/$1/cgroup" | tail -n 1)
+  [ -n "$container" ] || return 1
+  for tool in docker podman nerdctl; do
+    said=$($tool inspect "$container" 2>/dev/null | tr -d ' \\n\\t') || continue
+    policy=$(echo "$said" | grep -oE '("RestartPolicy":\\{"Name"|restart\\.policy"):"(always|unless-stopped|on-failure)' | head -n 1)
+    if [ -n "$policy" ]; then echo "$tool (restart: \${policy##*\\"})"; return; fi
+  done
+  return 1
+}
+by_unit() {
+  unit=$(unit_of "$1")
+  [ -n "$unit" ] && is_among "$(systemctl show --property=MainPID --value "$unit" 2>/dev/null)" "$2" || return 1
+  case $(systemctl show --property=Restart --value "$unit") in always | on-failure | on-abnormal | on-abort) echo "$unit" ;; *) return 1 ;; esac
+}
+by_parent() {
+  parent=$(name_of "$(parent_of "$1")")
+  case $parent in runsv | s6-supervise | supervise | supervisord | supervise-daemo) echo "$parent" ;; *) return 1 ;; esac
+}
+restarter() { by_container "$1" || by_unit "$1" "$2" || by_parent "$1"; }`;
+
+/**
+ * For planning, after `findsProcesses`: reports what restarts them as the fact `restarter`.
+ *
+ * @param refuses whether to refuse if nothing is known to
+ */
+const findsRestarters = (refuses: boolean): string => `${restartLibrary}
+all=$(echo $(pids))
+restarters=
+for pid in $all; do
+  # It dies and is restarted with its parent.
+  if is_among "$(parent_of "$pid")" "$all"; then continue; fi
+  if one=$(restarter "$pid" "$all"); then
+    case $restarters in *"$one"*) ;; *) restarters="$restarters\${restarters:+, }$one" ;; esac
+  ${
+    refuses
+      ? `else
+    echo "refused: found nothing that would restart $(name_of "$pid") ($pid); if something does, name it with restartedBy"
+  `
+      : ""
+  }fi
+done
+[ -z "$restarters" ] || echo "fact: restarter $restarters"`;

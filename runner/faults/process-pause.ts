@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { positiveDuration } from "../../scenarios/values.ts";
-import { changesMachines } from "./shared/machine-change.ts";
-import { findsProcesses, processLibrary } from "./shared/processes.ts";
+import { changesMachines } from "./shared/machines/change.ts";
+import { findsProcesses, processLibrary } from "./shared/machines/processes.ts";
 
 const seconds = (ms: number): string => String(ms / 1000);
 

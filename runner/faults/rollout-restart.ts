@@ -2,13 +2,11 @@ import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import type { Target, Workload } from "../core/index.ts";
 import {
-  clusterOf,
   defineFault,
   inNamespaces,
   inventoryRules,
-  matchWorkloads,
-  pickFrom,
-  requireOnCluster,
+  pickWorkloads,
+  workloadSelects,
   workloadTarget,
 } from "../kinds/index.ts";
 import {
@@ -35,22 +33,18 @@ export default defineFault({
   description: "Works like `kubectl rollout restart`, and does not wait for the rollout to finish.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({}),
-  selects: ["namespace", "labels", "owner", "names", "pick"],
+  selects: workloadSelects,
   needs: ["kubernetes"],
   permissions: {
     iam: [],
     rbac: [...inventoryRules, inNamespaces("apps", ["deployments", "statefulsets", "daemonsets"], ["get", "patch"])],
   },
 
-  async plan(spec, { inventory, rng, world }) {
-    const select = spec.select ?? {};
-    const matching = matchWorkloads(clusterOf(inventory, spec.id), select).filter(({ kind }) => kind in resourceOf);
-    const picked = pickFrom(
-      matching.map((one) => ({ ...one, zone: "" })),
-      select.pick ?? "all",
-      rng,
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickWorkloads(spec, context, "Deployment, StatefulSet or DaemonSet", (matching) =>
+      matching.filter(({ kind }) => kind in resourceOf),
     );
-    requireOnCluster(picked, spec, "Deployment, StatefulSet or DaemonSet", inventory);
     const client = await world.kubernetes();
     const live = await Promise.all(picked.map((one) => client.find<Live>(placeOf(one))));
     return {

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
-import { changesMachines } from "./shared/machine-change.ts";
-import { findsProcesses } from "./shared/processes.ts";
+import { changesMachines } from "./shared/machines/change.ts";
+import { findsProcesses } from "./shared/machines/processes.ts";
 
 /** Finds the units, those that would restart them, and those that are stopped with them but not started with them. */
 const findsUnits = `

@@ -1,6 +1,14 @@
 import { z } from "zod";
 import { dataVolumes, shortName, type Volume } from "../core/index.ts";
-import { defineFault, matchMachines, pickFrom, requireInstances, targetOf, type FaultContext } from "../kinds/index.ts";
+import {
+  defineFault,
+  machineSelects,
+  matchMachines,
+  pickFrom,
+  requireInstances,
+  targetOf,
+  type FaultContext,
+} from "../kinds/index.ts";
 import { codeOf, type Ec2Client, type Ec2Instance } from "../platform/index.ts";
 import {
   alreadyTagged,
@@ -18,7 +26,7 @@ import {
   undoWithinMs,
   type Standing,
 } from "../recovery/index.ts";
-import { keyPermission, saysOfKeys } from "./shared/encrypted-volumes.ts";
+import { hasNotBegun, keyPermission, saysOfKeys } from "./shared/undo-records.ts";
 
 /** Stored on each volume, since a detached volume does not record where it was attached. */
 const left = z.strictObject({
@@ -46,7 +54,7 @@ export default defineFault({
   triesUndo: true,
   example: { for: "1m", select: { role: "etcd", follower: true, pick: 1 } },
   schema: z.strictObject({}),
-  selects: ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"],
+  selects: machineSelects,
   permissions: {
     iam: [
       "ec2:DescribeInstances",
@@ -134,7 +142,7 @@ export default defineFault({
   undoWithinMs,
   async undo(undoRecord, context) {
     const { fault, volumes, marks } = record.parse(undoRecord);
-    if (marks && Object.keys(marks).length === 0) return notBegun;
+    if (hasNotBegun({ marks })) return notBegun;
     const { world, clock, signal } = context;
     const ec2 = await world.ec2();
     const look = () => ec2.volumes({ ids: volumes.map(({ id }) => id), signal });

@@ -21,16 +21,17 @@ import {
   onceVisible,
   undoWithinMs,
 } from "../recovery/index.ts";
-import { planDoors, seenPartitioned } from "./shared/etcd-sightings.ts";
-import { noRoomForRules, rulesAgainst } from "./shared/partition-rules.ts";
+import { planDoors, seenPartitioned } from "./shared/aws/sightings.ts";
 import {
   describePartition,
+  noRoomForRules,
   partitionFromTags,
   partitionRecord,
   restoreByHand,
   restoreSubnets,
+  rulesAgainst,
   type PartitionRecord,
-} from "./shared/partition.ts";
+} from "./shared/aws/network-acls.ts";
 
 const cutOff = { survives: true, silenced: true, isCutOff: true } as const;
 
@@ -38,70 +39,6 @@ type Scope = "zone" | "all";
 
 /** By machine: where it has an interface that is not cut off. */
 const settingsSchema = z.object({ elsewhere: z.record(z.string(), z.string()) });
-
-/** The subnet's association with the ACL that it had at planning time; undefined while EC2 reports a different ACL. */
-async function tieOf(
-  ec2: Ec2Client,
-  { id, original }: PartitionRecord["subnets"][number],
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const [acl] = await ec2.networkAcls({ "association.subnet-id": [id] }, signal);
-  return acl?.id === original ? acl.associations.find(({ subnet }) => subnet === id)?.id : undefined;
-}
-
-/** The role under which `limits.bystanders` allows pods that are hit without their nodes. */
-const roleOfPods = "pods";
-
-/**
- * Pods with an address in these subnets whose node is not hit: those on Fargate, and those with a network interface of
- * their own.
- */
-function podsIn(
-  subnets: readonly Subnet[],
-  machines: readonly Target[],
-  { kubernetes, instances }: Inventory,
-): Target[] {
-  const ranges = new BlockList();
-  const familyOf = (address: string) => (address.includes(":") ? "ipv6" : "ipv4");
-  for (const [address = "", bits] of subnets.flatMap(({ cidrs }) => cidrs.map((cidr) => cidr.split("/"))))
-    ranges.addSubnet(address, Number(bits), familyOf(address));
-  // Pods of a dead node linger with their addresses.
-  const isAlive = ({ ready, instanceId }: Node): boolean =>
-    ready && (instances.find(({ id }) => id === instanceId)?.state ?? "running") === "running";
-  const isHit = ({ instanceId, name }: Node): boolean =>
-    machines.some(({ id, node }) => id === instanceId || node === name);
-  const elsewhere = new Set(kubernetes?.nodes.filter((node) => isAlive(node) && !isHit(node)).map(({ name }) => name));
-  return (kubernetes?.pods ?? [])
-    .filter(({ node = "", phase }) => elsewhere.has(node) && phase !== "Succeeded" && phase !== "Failed")
-    .filter(({ address, addresses = address === undefined ? [] : [address] }) =>
-      addresses.some((one) => ranges.check(one, familyOf(one))),
-    )
-    .map((pod) => ({ ...podTarget(pod), roles: [roleOfPods], ...cutOff }));
-}
-
-/** What else is in these subnets besides the known machines: NAT gateways, load balancers, databases, … */
-async function othersIn(subnets: readonly string[], { instances }: Inventory, ec2: Ec2Client): Promise<string[]> {
-  try {
-    const all = await ec2.networkInterfaces({ "subnet-id": subnets }, undefined, true).catch((error: unknown) => {
-      if (codeOf(error) !== "UnknownParameter") throw error;
-      return ec2.networkInterfaces({ "subnet-id": subnets });
-    });
-    const others = all.filter(({ instance }) => !instances.some(({ id }) => id === instance));
-    const names = [...new Set(others.map(({ id, instance, description }) => instance ?? description ?? id))].sort();
-    return names.length === 0 ? [] : [`also in these subnets and cut off: ${names.join(", ")}`];
-  } catch (error) {
-    if (!isDenied(error)) throw error;
-    return [
-      "what else is in these subnets, such as NAT gateways, load balancers and databases, is unknown: ec2:DescribeNetworkInterfaces is not allowed",
-    ];
-  }
-}
-
-/** The leader's current zone; undefined if there is no leader, or it is not in the named zone. */
-function zoneOfLeader(inventory: Inventory, named: ZoneChoice | undefined): string | undefined {
-  const [leader] = matchMembers(inventory, { leader: true });
-  return named === undefined || named === leader?.zone ? leader?.zone : undefined;
-}
 
 /** A zone loses its network. Network ACLs are stateless: open connections break at once, in both directions. */
 export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, string>> }>({
@@ -333,3 +270,67 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
 
   byHand: (undoRecord, environment) => restoreByHand(partitionRecord.parse(undoRecord), environment),
 });
+
+/** The subnet's association with the ACL that it had at planning time; undefined while EC2 reports a different ACL. */
+async function tieOf(
+  ec2: Ec2Client,
+  { id, original }: PartitionRecord["subnets"][number],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const [acl] = await ec2.networkAcls({ "association.subnet-id": [id] }, signal);
+  return acl?.id === original ? acl.associations.find(({ subnet }) => subnet === id)?.id : undefined;
+}
+
+/** The role under which `limits.bystanders` allows pods that are hit without their nodes. */
+const roleOfPods = "pods";
+
+/**
+ * Pods with an address in these subnets whose node is not hit: those on Fargate, and those with a network interface of
+ * their own.
+ */
+function podsIn(
+  subnets: readonly Subnet[],
+  machines: readonly Target[],
+  { kubernetes, instances }: Inventory,
+): Target[] {
+  const ranges = new BlockList();
+  const familyOf = (address: string) => (address.includes(":") ? "ipv6" : "ipv4");
+  for (const [address = "", bits] of subnets.flatMap(({ cidrs }) => cidrs.map((cidr) => cidr.split("/"))))
+    ranges.addSubnet(address, Number(bits), familyOf(address));
+  // Pods of a dead node linger with their addresses.
+  const isAlive = ({ ready, instanceId }: Node): boolean =>
+    ready && (instances.find(({ id }) => id === instanceId)?.state ?? "running") === "running";
+  const isHit = ({ instanceId, name }: Node): boolean =>
+    machines.some(({ id, node }) => id === instanceId || node === name);
+  const elsewhere = new Set(kubernetes?.nodes.filter((node) => isAlive(node) && !isHit(node)).map(({ name }) => name));
+  return (kubernetes?.pods ?? [])
+    .filter(({ node = "", phase }) => elsewhere.has(node) && phase !== "Succeeded" && phase !== "Failed")
+    .filter(({ address, addresses = address === undefined ? [] : [address] }) =>
+      addresses.some((one) => ranges.check(one, familyOf(one))),
+    )
+    .map((pod) => ({ ...podTarget(pod), roles: [roleOfPods], ...cutOff }));
+}
+
+/** What else is in these subnets besides the known machines: NAT gateways, load balancers, databases, … */
+async function othersIn(subnets: readonly string[], { instances }: Inventory, ec2: Ec2Client): Promise<string[]> {
+  try {
+    const all = await ec2.networkInterfaces({ "subnet-id": subnets }, undefined, true).catch((error: unknown) => {
+      if (codeOf(error) !== "UnknownParameter") throw error;
+      return ec2.networkInterfaces({ "subnet-id": subnets });
+    });
+    const others = all.filter(({ instance }) => !instances.some(({ id }) => id === instance));
+    const names = [...new Set(others.map(({ id, instance, description }) => instance ?? description ?? id))].sort();
+    return names.length === 0 ? [] : [`also in these subnets and cut off: ${names.join(", ")}`];
+  } catch (error) {
+    if (!isDenied(error)) throw error;
+    return [
+      "what else is in these subnets, such as NAT gateways, load balancers and databases, is unknown: ec2:DescribeNetworkInterfaces is not allowed",
+    ];
+  }
+}
+
+/** The leader's current zone; undefined if there is no leader, or it is not in the named zone. */
+function zoneOfLeader(inventory: Inventory, named: ZoneChoice | undefined): string | undefined {
+  const [leader] = matchMembers(inventory, { leader: true });
+  return named === undefined || named === leader?.zone ? leader?.zone : undefined;
+}

@@ -11,8 +11,8 @@ import {
   suspensionFromTags,
   suspensionPermissions,
   suspensionRecord,
-} from "./shared/suspension.ts";
-import { termination } from "./shared/termination.ts";
+} from "./shared/aws/suspension.ts";
+import { termination } from "./shared/aws/termination.ts";
 
 /** A zone without power: its machines are gone, and none can be started there. */
 export default defineFault({

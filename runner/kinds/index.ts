@@ -1,5 +1,4 @@
 /** What faults and probes are, and how they select their targets. `loadKinds` finds all of them. */
-export { drillWithFault, drillWithProbe } from "./example-drill.ts";
 export {
   defineFault,
   undoMs,
@@ -7,38 +6,50 @@ export {
   type Fault,
   type FaultContext,
   type InjectContext,
-  type TaggedResource,
   type ObserveContext,
   type Permissions,
   type PlanContext,
   type RbacRule,
   type Sighting,
+  type TaggedResource,
 } from "./fault.ts";
-export { isNodeOf, podsAtRisk, workloadKey } from "./at-risk.ts";
-export { markHeader } from "./drill-mark.ts";
-export { matchGroups } from "./group-selection.ts";
-export { loadKinds, needsOf, withDefaults, type Kinds } from "./kinds.ts";
+export { drillWithFault, drillWithProbe, loadKinds, needsOf, withDefaults, type Kinds } from "./kinds.ts";
 export {
   clusterOf,
+  isNodeOf,
+  isOwnPod,
+  labelSelectorOf,
   matchNodes,
   matchPods,
   matchWorkloads,
   nodeTarget,
+  pickPods,
+  pickWorkloads,
+  podsAtRisk,
   podSelects,
   podTarget,
   requireOnCluster,
   selectsPods,
+  staysAnnotations,
+  watchdogLabels,
+  workloadKey,
+  workloadSelects,
   workloadTarget,
 } from "./pod-selection.ts";
 export {
   defineProbe,
+  markHeader,
+  standsAt,
+  vantageSchema,
   type EventFates,
   type Foresight,
+  type HitTarget,
   type OpenProbe,
   type Probe,
   type ProbeContext,
   type ProbeStream,
   type Prospect,
+  type Standing,
   type TrafficDemand,
   type Turn,
 } from "./probe.ts";
@@ -59,18 +70,21 @@ export {
 export {
   describeSelect,
   leaderOf,
+  machineSelects,
   machinesIn,
   matchesLeadership,
   matchesNode,
+  matchGroups,
   matchInstances,
   matchMachines,
   matchMembers,
+  membersAstray,
   pickFrom,
+  pickGroupNames,
+  pickInstances,
   requireInstances,
   requireTargets,
   targetOf,
+  whatIsThere,
+  type Selectable,
 } from "./select.ts";
-export { Strikes, type HitTarget } from "./strikes.ts";
-export { standsAt, vantageSchema, type Standing } from "./vantage.ts";
-export { isOwnPod, staysAnnotations, watchdogLabels } from "./own-pods.ts";
-export { membersAstray, whatIsThere, type Selectable } from "./what-is-there.ts";

@@ -7,16 +7,49 @@ import {
   NothingSelected,
   type Cluster,
   type Inventory,
+  type Labels,
   type Node,
   type Pod,
+  type TagPatterns,
   type Target,
+  type WatchedNode,
   type Workload,
 } from "../core/index.ts";
-import { requireTargets } from "./select.ts";
-import { isOwnPod } from "./own-pods.ts";
+import { wayLabels } from "../platform/index.ts";
+import type { PlanContext } from "./fault.ts";
+import { pickFrom, requireTargets } from "./select.ts";
 
 /** The keys that select pods; `zone` is their node's. */
 export const podSelects = ["namespace", "labels", "owner", "node", "zone", "notZone", "names", "pick"] as const;
+
+/** The keys that select workloads. */
+export const workloadSelects = ["namespace", "labels", "owner", "names", "pick"] as const;
+
+/** @throws ExpectedError when a fault selects too few pods */
+export function pickPods(spec: Pick<FaultSpec, "id" | "select">, { inventory, rng }: PlanContext): Pod[] {
+  const select = spec.select ?? {};
+  const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
+  requireOnCluster(picked, spec, "pod", inventory);
+  return picked;
+}
+
+/**
+ * @param what the kinds of workload that the fault can hit, in words
+ * @param narrow keeps those of the matching workloads that it can hit
+ * @throws ExpectedError when a fault selects too few workloads
+ */
+export function pickWorkloads(
+  spec: FaultSpec,
+  { inventory, rng }: PlanContext,
+  what = "workload",
+  narrow = (matching: Workload[]) => matching,
+): Workload[] {
+  const select = spec.select ?? {};
+  const candidates = narrow(matchWorkloads(clusterOf(inventory, spec.id), select)).map((one) => ({ ...one, zone: "" }));
+  const picked = pickFrom(candidates, select.pick ?? "all", rng);
+  requireOnCluster(picked, spec, what, inventory);
+  return picked;
+}
 
 /** Whether a selection can only mean pods. */
 export function selectsPods({ namespace, labels, owner }: Select): boolean {
@@ -166,4 +199,77 @@ export function workloadTarget({ namespace, name, uid, ref }: Workload, takes: n
     workload: ref,
     takes,
   };
+}
+
+/** The labels of the watchdog's Job and pod. */
+export const watchdogLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "watchdog" };
+
+/** For pods that restore what is broken: keeps autoscalers from evicting them when scaling nodes down. */
+export const staysAnnotations = {
+  "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+  "karpenter.sh/do-not-disrupt": "true",
+};
+
+/**
+ * Whether a pod is a run's watchdog, or one of our pods for reaching a node. No fault may hit it, and it may come and
+ * go between a plan and its run. A pod with unknown labels is not ours.
+ */
+export function isOwnPod({ labels = {} }: { readonly labels?: Labels | undefined }): boolean {
+  return [watchdogLabels, wayLabels].some((own) => matchesPatterns(labels, own));
+}
+
+/** Whether a fault on the target hits this node, for example because the target is its machine. */
+export function isNodeOf(
+  { kind, id, node }: Target,
+  { uid, instanceId, name }: Pick<WatchedNode, "uid" | "instanceId" | "name">,
+): boolean {
+  if (kind !== "node" && kind !== "instance") return false;
+  return uid === id || instanceId === id || (kind === "instance" && name === node);
+}
+
+type AnyPod = Pick<Pod, "namespace" | "workload" | "uid" | "node">;
+
+/** What a pod's replacement has in common with it. */
+export function workloadKey({
+  namespace,
+  workload,
+  uid,
+}: {
+  readonly namespace?: string | undefined;
+  readonly workload?: string | undefined;
+  readonly uid?: string;
+}): string {
+  return `${namespace} ${workload ?? uid}`;
+}
+
+/**
+ * Whether the faults may take a pod down: it is hit, its workload is hit, or its workload has a pod on a node that is
+ * hit. True for all pods if it is unknown what will be hit.
+ *
+ * @param pods the current pods
+ */
+export function podsAtRisk(
+  targets: readonly Target[],
+  nodes: readonly Pick<WatchedNode, "uid" | "instanceId" | "name">[],
+  pods: Iterable<AnyPod>,
+): (pod: AnyPod) => boolean {
+  const lost = new Set(
+    nodes.filter((node) => targets.some((target) => isNodeOf(target, node))).map(({ name }) => name),
+  );
+  const inCluster = targets.filter(({ kind }) => kind === "pod" || kind === "workload");
+  if (lost.size === 0 && inCluster.length === 0) return () => true;
+  const keys = new Set(
+    inCluster.map(({ namespace = "", workload, id }) => workloadKey({ namespace, workload, uid: id })),
+  );
+  for (const pod of pods) if (lost.has(pod.node ?? "")) keys.add(workloadKey(pod));
+  return (pod) => keys.has(workloadKey(pod)) || lost.has(pod.node ?? "");
+}
+
+/**
+ * The label selector that lets the API filter as much as possible. It has no `*`, so patterns must be checked again
+ * afterwards.
+ */
+export function labelSelectorOf(labels: TagPatterns | undefined): string | undefined {
+  const parts = Object.entries(labels ?? {}).map(([key, value]) => (value.includes("*") ? key : `${key}=${value}`));
+  return parts.length === 0 ? undefined : parts.join(",");
 }

@@ -1,4 +1,4 @@
-import type { z } from "zod";
+import { z } from "zod";
 import type { probeBase, ProbeSpec } from "../../scenarios/schema.ts";
 import type {
   Answer,
@@ -15,7 +15,6 @@ import type { Environment, EnvironmentPart } from "../environment/index.ts";
 import type { JournalSink, Milestone } from "../journal/index.ts";
 import type { Change, PlatformWatch, RequestWindow, Sender, World } from "../platform/index.ts";
 import type { FaultContext, Permissions } from "./fault.ts";
-import type { HitTarget } from "./strikes.ts";
 
 /** One series of observations. A probe has one, named as in the drill, or several, such as one per member. */
 export interface ProbeStream {
@@ -247,3 +246,42 @@ export interface TrafficDemand {
   readonly hosts: readonly string[];
   readonly perSecond: number;
 }
+
+/** What a fault has hit or is about to hit. Until the call returns, or if the injection failed, that is uncertain. */
+export type HitTarget = Target & {
+  readonly isUnsure?: true;
+  /**
+   * The clock time when that call was sent; the target was unaffected until then. Absent if it had no call of its own.
+   */
+  readonly sentMs?: number;
+  /** The clock time when the undo began; the target may have been restored at any time since. */
+  readonly undoingMs?: number;
+  /** The clock time when the fault was undone or, if it has no undo, completed. Absent while it is in force. */
+  readonly restoredMs?: number;
+};
+
+/** Where a probe runs, according to the drill: firedrill can't detect that itself. */
+export const vantageSchema = z.union(
+  [z.literal("outside"), z.strictObject({ zone: z.string().min(1) }), z.strictObject({ node: z.string().min(1) })],
+  { error: "give outside, { zone: eu-west-1a } or { node: worker-1 }" },
+);
+type Vantage = z.output<typeof vantageSchema>;
+
+export interface Standing extends ProbeSpec {
+  readonly from?: Vantage;
+  readonly via?: string;
+  readonly proxy?: string;
+}
+
+/** Describes where a probe sends its requests from; undefined for other probes. */
+export function standsAt(spec: ProbeSpec): string | undefined {
+  const { from, via, proxy } = spec as Standing;
+  if (from === undefined) return undefined;
+  const place =
+    from === "outside" ? "outside the platform" : "zone" in from ? `in zone ${from.zone}` : `on node ${from.node}`;
+  if (via === "node-local") return `${place}, through the node-local proxies`;
+  return proxy === undefined ? place : `${place}, through the proxy ${proxy}`;
+}
+
+/** The header that carries the run id on a drill's requests, so that a rule against them affects no other traffic. */
+export const markHeader = "x-firedrill-run";

@@ -2,23 +2,45 @@ import type { FaultSpec } from "../../scenarios/schema.ts";
 import type { Pick as Choice, Select } from "../../scenarios/select.ts";
 import {
   ExpectedError,
+  listed,
+  matchesPattern,
   matchesPatterns,
   NothingSelected,
   shortName,
   type EtcdMember,
+  type Group,
   type Instance,
   type Inventory,
   type Rng,
   type Target,
 } from "../core/index.ts";
-import { whatIsThere, type Selectable } from "./what-is-there.ts";
+import type { PlanContext } from "./fault.ts";
+
+/** The keys of `select` that choose machines. */
+export const machineSelects = ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"] as const;
+
+/** @throws ExpectedError when a fault selects too few EC2 instances */
+export function pickInstances(spec: FaultSpec, { inventory, rng }: PlanContext): Instance[] {
+  const select = spec.select ?? {};
+  const picked = pickFrom(matchMachines(inventory, select), select.pick ?? "all", rng);
+  requireInstances(picked, spec, inventory);
+  return picked;
+}
+
+/** @throws ExpectedError when a fault selects too few Auto Scaling Groups */
+export function pickGroupNames({ id, select }: FaultSpec, { inventory, rng }: PlanContext): string[] {
+  const groups = matchGroups(inventory.groups, select ?? {}).map(({ name, zones }) => ({ name, zone: zones[0] ?? "" }));
+  const picked = pickFrom(groups, select?.pick ?? "all", rng);
+  requireTargets(picked, select, id, "Auto Scaling Group", inventory.groups);
+  return picked.map(({ name }) => name);
+}
 
 /**
  * The running instances that match a selection, sorted by name, before `pick`.
  *
  * @param select with zones already resolved
  */
-export function matchInstances(inventory: Inventory, select: Select): Instance[] {
+export function matchInstances(inventory: Pick<Inventory, "instances">, select: Select): Instance[] {
   return inventory.instances
     .filter((instance) => instance.state === "running" && matches(instance, select))
     .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
@@ -186,4 +208,102 @@ export function matchesNode(
   if (zone !== undefined && node.zone !== zone) return false;
   if (notZone !== undefined && node.zone === notZone) return false;
   return matchesPatterns(node.labels, labels);
+}
+
+/** The Auto Scaling Groups that match a selection, sorted by name, before `pick`. Zones must already be resolved. */
+export function matchGroups<T extends Group>(groups: readonly T[], select: Select): T[] {
+  return groups
+    .filter((group) => matchesGroup(group, select))
+    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+}
+
+function matchesGroup({ name, roles, tags, zones }: Group, select: Select): boolean {
+  if (select.role !== undefined && !roles.includes(select.role)) return false;
+  if (typeof select.zone === "string" && !zones.includes(select.zone)) return false;
+  if (typeof select.notZone === "string" && zones.includes(select.notZone)) return false;
+  if (select.tags !== undefined && !matchesPatterns(tags, select.tags)) return false;
+  return (
+    select.names === undefined ||
+    select.names.some((wanted) => matchesPattern(name, wanted) || wanted === shortName(name))
+  );
+}
+
+/** Machines, pods, nodes, workloads and groups, as selections see them. */
+export interface Selectable {
+  readonly name: string;
+  readonly zone?: string;
+  readonly zones?: readonly string[];
+  readonly roles?: readonly string[];
+  readonly tags?: Readonly<Record<string, string>>;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly namespace?: string;
+  readonly node?: string | undefined;
+  /** For a pod. */
+  readonly workload?: string | undefined;
+  /** For a workload. */
+  readonly ref?: string;
+}
+
+const tagsOf = (tags: Selectable["tags"], asked: Selectable["tags"] = {}): string[] =>
+  Object.entries(tags ?? {}).flatMap(([key, value]) => (key in asked ? [`${key}=${value}`] : []));
+
+/** The values that a selection could use for each key. */
+const valuesOf: {
+  readonly [K in keyof Select]?: (one: Selectable, select: Select) => readonly (string | undefined)[];
+} = {
+  role: ({ roles }) => roles ?? [],
+  zone: ({ zone, zones }) => zones ?? [zone],
+  namespace: ({ namespace }) => [namespace],
+  owner: ({ workload, ref }) => [workload ?? ref],
+  node: ({ node }) => [node],
+  tags: ({ tags }, { tags: asked }) => tagsOf(tags, asked),
+  labels: ({ labels }, { labels: asked }) => tagsOf(labels, asked),
+};
+
+/**
+ * Describes what exists when a selection matches nothing, with the values available for its keys: `there are peer-1,
+ * peer-2 and 7 more (role: etcd; zone: eu-west-1a, eu-west-1b)`.
+ *
+ * @param there an inventory stands for its machines
+ */
+export function whatIsThere(select: Select = {}, there: Inventory | readonly Selectable[]): string {
+  const all = "instances" in there ? runningIn(there) : there;
+  if (all.length === 0)
+    return "instances" in there
+      ? (membersAstray(there) ?? `there is no machine: ${howToList}`)
+      : "there are none at all";
+  const offers = (Object.keys(valuesOf) as (keyof typeof valuesOf)[]).flatMap((key) => {
+    if (select[key] === undefined) return [];
+    const values = all
+      .flatMap((one) => valuesOf[key]!(one, select))
+      .filter((value) => value !== undefined && value !== "");
+    return [values.length === 0 ? `none has a ${key}` : `${key}: ${distinct(values)}`];
+  });
+  return `${namesOf(all)}${offers.length > 0 ? ` (${offers.join("; ")})` : ""}`;
+}
+
+const howToList = "add machines that no API reports to the environment file, under machines";
+
+/**
+ * Why no etcd member can be hit through its machine: none of their machines is known. Undefined if one is, or if there
+ * are no members.
+ */
+export function membersAstray(inventory: Inventory): string | undefined {
+  const members = inventory.etcd?.members ?? [];
+  if (members.length === 0 || members.some(({ instanceId }) => instanceId !== undefined)) return undefined;
+  const hosts = members.map(({ name, endpoint, clientUrls: [url = ""] }) => `${name} at ${endpoint ?? url}`);
+  const machines = runningIn(inventory);
+  return `etcd has ${distinct(hosts)}, but not on any known machine${machines.length > 0 ? `; ${namesOf(machines)}` : ""}; ${howToList}, with these addresses`;
+}
+
+function runningIn({ machines, instances }: Inventory): readonly Selectable[] {
+  return (machines ?? instances).filter(({ state }) => state === "running");
+}
+
+function namesOf(all: readonly Selectable[]): string {
+  return `there ${all.length === 1 ? "is" : "are"} ${distinct(all.map(({ name }) => shortName(name)))}`;
+}
+
+function distinct(values: readonly (string | undefined)[]): string {
+  return listed([...new Set(values)].map(String), 4);
 }

@@ -3,10 +3,9 @@ import type { Select } from "../../scenarios/select.ts";
 import { ExpectedError, messageOf, shortName, type Answer, type Group, type GroupMember } from "../core/index.ts";
 import { defineProbe, describeSelect, matchGroups } from "../kinds/index.ts";
 import { membersThere, unitsOf, type PlatformView } from "../platform/index.ts";
-import { namesOf } from "./shared/few-names.ts";
-import { GroupSizes } from "./shared/group-sizes.ts";
+import { namesOf } from "./shared/counts.ts";
+import { GroupSizes, requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
 import { eachProspect } from "./shared/prospects.ts";
-import { withoutKilled } from "./shared/terminated-targets.ts";
 
 /** Does every group have its desired number of instances, counting only those that really exist? */
 export default defineProbe({
@@ -35,12 +34,9 @@ export default defineProbe({
     ),
 
   async open(spec, context) {
-    const { name, platform, hit, world } = context;
+    const { name, hit } = context;
     const select: Select = spec.select ?? {};
-    if (!platform)
-      throw new ExpectedError(
-        `probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`,
-      );
+    const platform = requirePlatform(context);
     const first = platform.latest();
     if (first) requireGroups(first.groups, select, name);
     const sizes = new GroupSizes(context);

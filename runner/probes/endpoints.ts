@@ -3,11 +3,9 @@ import type { Select } from "../../scenarios/select.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { ExpectedError, type Answer, type Endpoint, type WatchedSlice, type WatchScope } from "../core/index.ts";
 import { defineProbe, describeSelect, heartbeatRule, inCluster, inNamespaces } from "../kinds/index.ts";
-import { namesOf } from "./shared/few-names.ts";
-import { answerOf, countOf } from "./shared/pod-tally.ts";
-import { Standings, type Standing } from "./shared/standing.ts";
-import { podsIfAllowed, requireKubernetes } from "./shared/watched-select.ts";
-import { watchedStream } from "./shared/watched-stream.ts";
+import { namesOf } from "./shared/counts.ts";
+import { answerOf, countOf, Standings, type Standing } from "./shared/kubernetes/standing.ts";
+import { podsIfAllowed, requireKubernetes, watchedStream } from "./shared/watches.ts";
 
 /** Where would a Service send its requests? */
 export default defineProbe<{ atLeast: number }>({

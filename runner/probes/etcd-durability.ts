@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { messageOf, type Answer } from "../core/index.ts";
+import { messageOf, type Answer, type Clock } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 import type { EtcdMemberClient } from "../platform/index.ts";
-import { askAny, dialTimeoutMs, folderUndo, ownKeys } from "./shared/etcd-keys.ts";
+import { dialTimeoutMs, folderUndo, ownKeys } from "./shared/etcd/keys.ts";
 
 const hedgeMs = 200;
 /** The whole ledger is read on every check. It stops growing at this size, but is still checked. */
@@ -55,9 +55,8 @@ export default defineProbe({
     const append = async (entry: number): Promise<string> => {
       if (entry > mostEntries) return "";
       try {
-        await askAny(
-          { members: inTurn(entry), first: 0, hedgeMs, timeoutMs: timeoutMs * 0.4, clock },
-          (member, leftMs) => heard(member, own.put(member, keyOf(entry), run.id, leftMs)),
+        await askAny({ members: inTurn(entry), hedgeMs, timeoutMs: timeoutMs * 0.4, clock }, (member, leftMs) =>
+          heard(member, own.put(member, keyOf(entry), run.id, leftMs)),
         );
         acknowledged.add(entry);
         return "";
@@ -75,9 +74,8 @@ export default defineProbe({
       const leftMs = timeoutMs - (clock.now() - startMs);
       let found: Set<string>;
       try {
-        const keys = await askAny(
-          { members: inTurn(first), first: 0, hedgeMs, timeoutMs: leftMs * 0.9, clock },
-          (member, ms) => heard(member, member.keys(own.folder, ms)),
+        const keys = await askAny({ members: inTurn(first), hedgeMs, timeoutMs: leftMs * 0.9, clock }, (member, ms) =>
+          heard(member, member.keys(own.folder, ms)),
         );
         found = new Set(keys);
       } catch (error) {
@@ -103,3 +101,56 @@ export default defineProbe({
   },
   ...folderUndo,
 });
+
+interface Failover {
+  readonly members: readonly EtcdMemberClient[];
+
+  /** How long to wait for a member before also asking the next. */
+  readonly hedgeMs: number;
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+}
+
+/**
+ * Asks like a client with failover: one member, then the next if that fails or is silent, until one answers.
+ *
+ * @throws Error with the last failure, when all have failed or time is up
+ */
+function askAny<T>(
+  { members, hedgeMs, timeoutMs, clock }: Failover,
+  ask: (member: EtcdMemberClient, leftMs: number) => Promise<T>,
+): Promise<T> {
+  const deadlineMs = clock.now() + timeoutMs;
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  let asked = 0;
+  let failed = 0;
+  let takeBack = (): void => {};
+  const askNext = (): void => {
+    takeBack();
+    const leftMs = deadlineMs - clock.now();
+    if (leftMs <= 0) return reject(new Error("no answer"));
+    if (asked === members.length) {
+      takeBack = clock.schedule(deadlineMs, () => reject(new Error("no answer")));
+      return;
+    }
+    const member = members[asked]!;
+    asked += 1;
+    const turn = asked;
+    takeBack = clock.schedule(clock.now() + Math.min(hedgeMs, leftMs), askNext);
+    ask(member, leftMs).then(
+      (answer) => {
+        takeBack();
+        resolve(answer);
+      },
+      (error: unknown) => {
+        failed += 1;
+        if (failed === members.length) {
+          takeBack();
+          reject(new Error(messageOf(error)));
+        } else if (turn === asked) askNext();
+      },
+    );
+  };
+  askNext();
+  return promise;
+}

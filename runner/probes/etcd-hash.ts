@@ -2,8 +2,8 @@ import { z } from "zod";
 import { messageOf, type Answer } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 import type { EtcdHash } from "../platform/index.ts";
-import { EtcdVoters } from "./shared/etcd-voters.ts";
-import { namesOf } from "./shared/few-names.ts";
+import { EtcdVoters } from "./shared/etcd/voters.ts";
+import { namesOf } from "./shared/counts.ts";
 
 /** Do all members hold the same data? */
 export default defineProbe({

@@ -1,10 +1,9 @@
 import { z } from "zod";
 import { scheduleOnceRead, slackMs, type Answer } from "../core/index.ts";
-import { defineProbe } from "../kinds/index.ts";
-import { EtcdVoters, type VoterAnswer } from "./shared/etcd-voters.ts";
-import { namesOf } from "./shared/few-names.ts";
-import { agreedOn } from "./shared/leadership.ts";
-import { MemberHistory } from "./shared/member-history.ts";
+import type { Detail } from "../journal/index.ts";
+import { defineProbe, type ProbeContext } from "../kinds/index.ts";
+import { agreedOn, EtcdVoters, type VoterAnswer } from "./shared/etcd/voters.ts";
+import { namesOf } from "./shared/counts.ts";
 import { eachProspect } from "./shared/prospects.ts";
 
 /** Is every member up, following the same leader and caught up? */
@@ -71,4 +70,128 @@ function followOne(answers: readonly VoterAnswer[]): boolean {
     status ? [{ id: voter.id, leader: status.leader, term: status.term }] : [],
   );
   return agreedOn(votes, answers.length) !== undefined;
+}
+
+/** `behind`: it answers, but lacks entries or has no leader. */
+type MemberState = "up" | "behind" | "down";
+
+/** A round of requests, one to each member. */
+interface Round {
+  readonly startMs: number;
+  /** The highest log index known to be committed when the round began; a member that lacks it is behind. */
+  readonly committed: number;
+  readonly term: number;
+  /** When the last answer arrived: silence is only detected some time after it starts. */
+  arrivedMs: number;
+}
+
+interface Known {
+  state: MemberState;
+  /** The start of the newest round whose answer has been processed. */
+  newestMs: number;
+  /**
+   * The last time the state is known to have held; for a member that is down, according to connection attempts to its
+   * port.
+   */
+  trueAtMs: number;
+  readonly absence: Absence;
+}
+
+/** What has been reported about a member since it went down. */
+interface Absence {
+  /** Each distinct reason: it may time out first and refuse connections later. */
+  readonly whys: Set<string>;
+  /** How often its process was seen to start, and since when it has been running. */
+  starts: number;
+  runsMs: number | undefined;
+}
+
+/**
+ * Requests queued at an open port are answered as soon as the member can, so its silence is confirmed to within this
+ * time.
+ */
+const answerMs = 200;
+/** The most restarts that are reported for a crash-looping process. */
+const mostStarts = 20;
+
+/** Tracks each member's state over time, and reports each change. */
+export class MemberHistory {
+  readonly #context: Pick<ProbeContext, "milestone" | "clock">;
+  readonly #maxLag: number;
+  readonly #known = new Map<string, Known>();
+  #committed = 0;
+  #term = 0;
+
+  constructor(context: Pick<ProbeContext, "milestone" | "clock">, maxLag: number) {
+    this.#context = context;
+    this.#maxLag = maxLag;
+  }
+
+  begin(startMs: number): Round {
+    return { startMs, committed: this.#committed, term: this.#term, arrivedMs: startMs };
+  }
+
+  /** Takes a member's answer for that round, and returns the state that it shows. */
+  saw(round: Round, answer: VoterAnswer): MemberState {
+    const { voter, status, why, isReplaced = false } = answer;
+    const lag = status ? Math.max(0, round.committed - status.raftIndex) : 0;
+    const state = status ? this.#stateOf(round, status, lag) : "down";
+    if (status) {
+      round.arrivedMs = this.#context.clock.now();
+      this.#committed = Math.max(this.#committed, status.raftIndex);
+      this.#term = Math.max(this.#term, status.term);
+    }
+    const before = this.#known.get(voter.id);
+    if (before && round.startMs < before.newestMs) return state;
+    const absence =
+      before?.state === "down" && state === "down"
+        ? before.absence
+        : { whys: new Set<string>(), starts: 0, runsMs: undefined };
+    const notYet = before?.trueAtMs ?? null;
+    if (before?.state !== state) {
+      const detail: Detail = status
+        ? { role: roleOf(voter, status), term: status.term, raftIndex: status.raftIndex, lag }
+        : { why };
+      this.#tell(voter.name, state, detail, notYet, round.arrivedMs);
+    } else if (state === "down" && (isReplaced || absence.runsMs === undefined) && !absence.whys.has(why)) {
+      this.#tell(voter.name, state, { why }, notYet, this.#context.clock.now());
+    }
+    absence.whys.add(why);
+    const trueAtMs = state === "down" ? this.#sawDown(round, answer, absence) : round.startMs;
+    this.#known.set(voter.id, { state, newestMs: round.startMs, trueAtMs, absence });
+    return state;
+  }
+
+  /**
+   * Reports that its process has restarted or exited again, as seen by connecting to its port.
+   *
+   * @returns the last time it is known not to have answered
+   */
+  #sawDown({ startMs }: Round, { voter, why }: VoterAnswer, absence: Absence): number {
+    const { shutMs, openMs } = voter.client?.knocks?.() ?? {};
+    if (shutMs === undefined) return startMs;
+    if (openMs !== undefined && absence.runsMs === undefined && absence.starts < mostStarts) {
+      this.#tell(voter.name, "starting", {}, shutMs, openMs);
+      absence.runsMs = openMs;
+      absence.starts += 1;
+    } else if (openMs === undefined && absence.runsMs !== undefined) {
+      this.#tell(voter.name, "down", { why }, absence.runsMs, shutMs);
+      absence.runsMs = undefined;
+    }
+    return Math.min(startMs, openMs === undefined ? shutMs : Math.max(shutMs, this.#context.clock.now() - answerMs));
+  }
+
+  #tell(subject: string, state: string, detail: Detail, notYet: number | null, seen: number): void {
+    this.#context.milestone({ facet: "member", subject, state, detail, notYet, seen, source: "etcd" });
+  }
+
+  #stateOf(round: Round, status: { leader: string | undefined; term: number }, lag: number): MemberState {
+    const follows = status.leader !== undefined && status.term >= round.term;
+    return follows && lag <= this.#maxLag ? "up" : "behind";
+  }
+}
+
+function roleOf(voter: VoterAnswer["voter"], { leader }: NonNullable<VoterAnswer["status"]>): string {
+  if (leader === undefined) return "without a leader";
+  return leader === voter.id ? "leader" : "follower";
 }

@@ -3,8 +3,7 @@ import { duration } from "../../scenarios/schema.ts";
 import { messageOf, scheduleOnceRead, slackMs, type Answer } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 import { noRoute } from "../platform/index.ts";
-import { EtcdVoters, type Voter } from "./shared/etcd-voters.ts";
-import { agreedOn, LeaderHistory, mostVotes, type Vote } from "./shared/leadership.ts";
+import { agreedOn, EtcdVoters, LeaderHistory, mostVotes, type Vote, type Voter } from "./shared/etcd/voters.ts";
 import { majorityProspect } from "./shared/prospects.ts";
 
 /**

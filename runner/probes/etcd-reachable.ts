@@ -2,7 +2,7 @@ import { z } from "zod";
 import { ExpectedError, type Answer } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 import type { EtcdMemberClient } from "../platform/index.ts";
-import { namesOf } from "./shared/few-names.ts";
+import { namesOf } from "./shared/counts.ts";
 
 /** Does every member accept new connections? Open ones may survive whatever blocks new ones. */
 export default defineProbe({

@@ -3,8 +3,8 @@ import { duration } from "../../scenarios/schema.ts";
 import { slackMs } from "../core/index.ts";
 import { defineProbe, type ProbeContext, type ProbeStream } from "../kinds/index.ts";
 import type { EtcdFleet } from "../platform/index.ts";
-import { throughAnyMember } from "./shared/any-member.ts";
-import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "./shared/etcd-keys.ts";
+import { throughAnyMember } from "./shared/etcd/any-member.ts";
+import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "./shared/etcd/keys.ts";
 import { majorityProspect, refusalProspect } from "./shared/prospects.ts";
 
 /** Can a client write? */

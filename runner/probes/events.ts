@@ -1,9 +1,8 @@
 import { z } from "zod";
 import { positiveDuration, rate } from "../../scenarios/values.ts";
-import { ExpectedError, matchesPattern } from "../core/index.ts";
-import { defineProbe } from "../kinds/index.ts";
-import { valueOfWindow, type World } from "../platform/index.ts";
-import { EventFlow } from "./event-flow/event-flow.ts";
+import { ExpectedError, matchesPattern, withDeadline, type Answer, type Clock } from "../core/index.ts";
+import { defineProbe, type EventFates } from "../kinds/index.ts";
+import { valueOfWindow, type EventLog, type Outcome, type Sender, type World } from "../platform/index.ts";
 
 const schema = z.strictObject({
   topic: z
@@ -108,4 +107,152 @@ function check(
     throw new ExpectedError(
       `probe ${name}: every is ${everyMs}ms, and ${perSecond}/s is less than one event per window; set every to ${Math.ceil(1_000 / perSecond)}ms or more, or raise the rate`,
     );
+}
+
+interface EventFlowInput {
+  readonly log: Pick<EventLog, "publish" | "inHand">;
+  /** Whether the events are read back from a consumer's output. */
+  readonly isConsumed: boolean;
+  readonly topic: string;
+  /** The body to publish, with `{id}` and `{key}` placeholders. */
+  readonly text: string;
+  /** The unique prefix of these events' ids. */
+  readonly prefix: string;
+  readonly keys: number;
+  /** An acknowledged event that hasn't arrived after this long is overdue. */
+  readonly overdueMs: number;
+  /** After this long it is lost. */
+  readonly lostMs: number;
+  readonly clock: Clock;
+  /** Receives the outcomes of events, a few times per second. */
+  record(fates: EventFates): void;
+}
+
+const recordEveryMs = 250;
+const lookEveryMs = 20;
+/** Events in flight at the end of the run normally arrive within this time. */
+const soonMs = 1_000;
+
+/** Tracks numbered events from publishing until they are read back. Event n has the key n modulo `keys`. */
+class EventFlow {
+  readonly #input: EventFlowInput;
+  /** Published but not yet acknowledged: when each was sent. */
+  readonly #sent = new Map<number, number>();
+  /** Acknowledged but not yet arrived: when each was acknowledged, oldest first. */
+  readonly #owed = new Map<number, number>();
+  /** Arrived before the acknowledgement did. */
+  readonly #early = new Set<number>();
+  /** The latest event of each key that has arrived. */
+  readonly #newest: number[] = [];
+  #next = 0;
+  #lastAckMs = -Infinity;
+  #lastArrivalMs = -Infinity;
+  #published: number[] = [];
+  #arrived: number[] = [];
+  #takeBack: (() => void) | undefined;
+
+  constructor(input: EventFlowInput) {
+    this.#input = input;
+  }
+
+  /** Each send publishes the next event. A response after the request was abandoned still counts for the event. */
+  readonly sender: Sender = {
+    send: (done) => {
+      let isOver = false;
+      this.#publish((outcome) => void (isOver || done(outcome)));
+      return () => void (isOver = true);
+    },
+    close: () => {},
+  };
+
+  /** Takes an event that was read back, ignoring those that aren't ours. */
+  arrived(text: string): void {
+    const { prefix, keys, clock } = this.#input;
+    const at = text.indexOf(prefix);
+    const n = at < 0 ? NaN : Number.parseInt(text.slice(at + prefix.length, at + prefix.length + 12), 10);
+    if (!(n < this.#next)) return;
+    const nowMs = clock.now();
+    this.#lastArrivalMs = nowMs;
+    if (!this.#owed.delete(n) && this.#sent.has(n)) this.#early.add(n);
+    this.#newest[n % keys] = Math.max(n, this.#newest[n % keys] ?? n);
+    this.#arrived.push(n, nowMs);
+    this.#recordSoon();
+  }
+
+  /** Whether events are getting through right now. Lost events will never arrive, so they don't count here. */
+  delivery(): Answer {
+    const { overdueMs, lostMs, keys, clock } = this.#input;
+    const nowMs = clock.now();
+    for (const [n, ackedMs] of this.#owed) {
+      if (nowMs - ackedMs <= overdueMs) break;
+      const isLost = nowMs - ackedMs > lostMs && this.#newest[n % keys]! > n;
+      if (!isLost) return { value: "bad", why: "events are overdue" };
+    }
+    return nowMs - this.#lastArrivalMs <= overdueMs
+      ? { value: "good" }
+      : { value: "unknown", why: "no events are in flight" };
+  }
+
+  /**
+   * Waits for all acknowledged events, at most until they count as lost. If any are missing, one more event per key
+   * shows whether anything is consuming at all.
+   */
+  async finish(): Promise<void> {
+    const { keys, lostMs, clock, log, isConsumed } = this.#input;
+    const untilMs = Math.max(clock.now(), this.#lastAckMs) + lostMs;
+    await this.#until(() => this.#owed.size + this.#sent.size === 0, clock.now() + soonMs);
+    if (this.#owed.size > 0) {
+      for (let key = 0; key < keys; key += 1) this.#publish(() => {});
+      await this.#until(() => this.#owed.size === 0, untilMs);
+    }
+    const readUntilMs = clock.now();
+    // If we can't check, missing events count as lost.
+    const inHand =
+      isConsumed && this.#owed.size > 0
+        ? await withDeadline(clock, soonMs, "the log", () => log.inHand()).catch(() => undefined)
+        : undefined;
+    for (const [n, sentMs] of this.#sent) this.#published.push(n, sentMs, -1);
+    this.#sent.clear();
+    this.#takeBack?.();
+    this.#record({ readUntilMs, lostMs, ...(inHand === undefined ? {} : { inHand }) });
+  }
+
+  #publish(done: (outcome: Outcome) => void): void {
+    const { log, topic, text, prefix, keys, clock } = this.#input;
+    const n = this.#next++;
+    const key = `${n % keys}`;
+    const sentMs = clock.now();
+    this.#sent.set(n, sentMs);
+    log.publish({ topic, key, text: text.replaceAll("{id}", `${prefix}${n}`).replaceAll("{key}", key) }, (why) => {
+      const nowMs = clock.now();
+      // Already recorded at the end of the run.
+      if (!this.#sent.delete(n)) return;
+      this.#published.push(n, sentMs, why === undefined ? nowMs - sentMs : -1);
+      const isHere = this.#early.delete(n);
+      if (why === undefined) {
+        this.#lastAckMs = nowMs;
+        if (!isHere) this.#owed.set(n, nowMs);
+      }
+      this.#recordSoon();
+      done(why ?? "ok");
+    });
+  }
+
+  async #until(isOver: () => boolean, untilMs: number): Promise<void> {
+    const { clock } = this.#input;
+    while (!isOver() && clock.now() < untilMs) await clock.sleep(lookEveryMs);
+  }
+
+  #recordSoon(): void {
+    const { clock } = this.#input;
+    this.#takeBack ??= clock.schedule(clock.now() + recordEveryMs, () => this.#record());
+  }
+
+  #record(ended?: EventFates["ended"]): void {
+    this.#takeBack = undefined;
+    const { keys, record } = this.#input;
+    record({ keys, published: this.#published, arrived: this.#arrived, ...(ended && { ended }) });
+    this.#published = [];
+    this.#arrived = [];
+  }
 }

@@ -4,9 +4,9 @@ import { percentage, rate } from "../../scenarios/values.ts";
 import { ExpectedError, type Answer } from "../core/index.ts";
 import { defineProbe, inCluster, vantageSchema } from "../kinds/index.ts";
 import { hostsOfRequest, valueOfWindow, type RequestWindow, type Sender } from "../platform/index.ts";
-import { matchingNodes } from "./shared/watched-select.ts";
-import { nodeSenders } from "./traffic/node-proxies.ts";
-import { requireRequests } from "./traffic/requests-in-window.ts";
+import { matchingNodes } from "./shared/watches.ts";
+import { nodeSenders } from "./shared/kubernetes/node-proxies.ts";
+import { requireRequests } from "./shared/counts.ts";
 
 const schema = z.strictObject({
   ...requestShape,

@@ -1,2 +1,2 @@
 /** One file per probe, named after its kind. `shared/` holds code that several of them use. */
-export { labelSelectorOf } from "./shared/watched-select.ts";
+export {};

@@ -2,10 +2,9 @@ import { z } from "zod";
 import { ExpectedError, messageOf, shortName, type Answer, type Instance } from "../core/index.ts";
 import { defineProbe, describeSelect, matchInstances } from "../kinds/index.ts";
 import type { PlatformView } from "../platform/index.ts";
-import { namesOf } from "./shared/few-names.ts";
-import { GroupSizes } from "./shared/group-sizes.ts";
+import { namesOf } from "./shared/counts.ts";
+import { GroupSizes, requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
 import { eachProspect } from "./shared/prospects.ts";
-import { withoutKilled } from "./shared/terminated-targets.ts";
 
 /** Is every machine that was running at the start still running, or replaced? */
 export default defineProbe({
@@ -26,19 +25,16 @@ export default defineProbe({
     eachProspect(new Set(matchInstances(foresight.inventory, select).map(({ id }) => id)), foresight, () => false),
 
   async open(spec, context) {
-    const { name, platform, hit, world } = context;
+    const { name, hit } = context;
     const select = spec.select ?? {};
-    if (!platform)
-      throw new ExpectedError(
-        `probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`,
-      );
+    const platform = requirePlatform(context);
     const first = platform.latest() ?? { instances: [], groups: [] };
     const inPlace = ({ zone }: Instance): boolean =>
       (select.zone === undefined || zone === select.zone) && (select.notZone === undefined || zone !== select.notZone);
     const before = first.instances.filter(
       (instance) => ["pending", "running"].includes(instance.state) && inPlace(instance),
     );
-    const selected = new Set(matchInstances({ ...nothing, instances: first.instances }, select).map(({ id }) => id));
+    const selected = new Set(matchInstances(first, select).map(({ id }) => id));
     if (selected.size === 0)
       throw new ExpectedError(`probe ${name}: select ${describeSelect(select)} matches no running instance`);
     const sizes = new GroupSizes(context);
@@ -68,8 +64,6 @@ export default defineProbe({
     return { streams: [{ name, indirect: true, ask }], close: async () => {} };
   },
 });
-
-const nothing = { groups: [], volumes: [], etcd: undefined };
 
 /**
  * The selected machines that are no longer running and have no replacement: a new machine of the same group or, since

@@ -11,7 +11,7 @@ import {
   type KubernetesRequest,
 } from "../platform/index.ts";
 import { annotationOf, environmentKey, ownershipTagKeys } from "../recovery/index.ts";
-import { requireKubernetes, requireNamespace } from "./shared/watched-select.ts";
+import { requireKubernetes, requireNamespace } from "./shared/watches.ts";
 
 const openDeadlineMs = 10_000;
 const cleanDeadlineMs = 5_000;

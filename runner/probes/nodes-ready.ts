@@ -1,19 +1,11 @@
 import { z } from "zod";
 import type { Select } from "../../scenarios/select.ts";
 import type { WatchedNode } from "../core/index.ts";
-import { defineProbe, heartbeatRule, inCluster, matchesNode } from "../kinds/index.ts";
-import { answerOf, countOf } from "./shared/pod-tally.ts";
+import { defineProbe, heartbeatRule, inCluster, labelSelectorOf, matchesNode } from "../kinds/index.ts";
+import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "./shared/counts.ts";
+import { answerOf, countOf, Standings } from "./shared/kubernetes/standing.ts";
 import { eachProspect } from "./shared/prospects.ts";
-import { Standings } from "./shared/standing.ts";
-import {
-  atLeastSchema,
-  labelSelectorOf,
-  matchingNodes,
-  requireKubernetes,
-  wantedOfThoseThere,
-  type AtLeast,
-} from "./shared/watched-select.ts";
-import { watchedStream } from "./shared/watched-stream.ts";
+import { matchingNodes, requireKubernetes, watchedStream } from "./shared/watches.ts";
 
 /** Are as many nodes ready as when the run began? */
 export default defineProbe<{ atLeast?: AtLeast }>({

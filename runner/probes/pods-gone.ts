@@ -1,8 +1,7 @@
 import { z } from "zod";
 import { defineProbe, inCluster, inNamespaces } from "../kinds/index.ts";
-import { Standings } from "./shared/standing.ts";
-import { requireKubernetes, requireNamespace } from "./shared/watched-select.ts";
-import { watchedStream } from "./shared/watched-stream.ts";
+import { Standings } from "./shared/kubernetes/standing.ts";
+import { requireKubernetes, requireNamespace, watchedStream } from "./shared/watches.ts";
 
 /**
  * Are the killed pods really gone? A pod stuck in Terminating keeps its volumes, its name and its place on the node.

@@ -17,20 +17,14 @@ import {
   heartbeatRule,
   inCluster,
   inNamespaces,
+  labelSelectorOf,
   matchPods,
   type ProbeContext,
 } from "../kinds/index.ts";
-import { answerOf, isAlive, PodTally, type Count } from "./shared/pod-tally.ts";
+import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "./shared/counts.ts";
+import { answerOf, isAlive, PodTally, type Count } from "./shared/kubernetes/standing.ts";
 import { podsProspect } from "./shared/prospects.ts";
-import {
-  atLeastSchema,
-  labelSelectorOf,
-  requireKubernetes,
-  wantedOfThoseThere,
-  type AtLeast,
-} from "./shared/watched-select.ts";
-import { wantedSince } from "./shared/wanted-since.ts";
-import { watchedStream } from "./shared/watched-stream.ts";
+import { requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
 
 /** Are enough pods ready, not counting killed ones? */
 export default defineProbe<{ atLeast?: AtLeast }>({

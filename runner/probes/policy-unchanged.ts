@@ -1,19 +1,20 @@
 import { z } from "zod";
 import type { Select } from "../../scenarios/select.ts";
 import { ExpectedError, messageOf, type Answer, type Instance } from "../core/index.ts";
-import {
-  defineProbe,
-  describeSelect,
-  inNamespaces,
-  matchInstances,
-  selectsPods,
-  type ProbeContext,
-} from "../kinds/index.ts";
+import { defineProbe, describeSelect, inNamespaces, selectsPods, type ProbeContext } from "../kinds/index.ts";
 import { resources, type V1NetworkPolicy, type World } from "../platform/index.ts";
 import { annotationOf, ownershipTagKeys } from "../recovery/index.ts";
-import { readBuckets, readerOfRoles, type Things } from "./shared/access-policies.ts";
-import { flatFields } from "./shared/flat-fields.ts";
-import { fieldDrift, isOfExperiment, packetDrift, packetPolicies } from "./shared/packet-policies.ts";
+import {
+  fieldDrift,
+  flatFields,
+  isOfExperiment,
+  packetDrift,
+  packetPolicies,
+  readBuckets,
+  readerOfRoles,
+  type Things,
+} from "./shared/aws/policies.ts";
+import { machinesOf } from "./shared/aws/instances.ts";
 
 const pauseMs = 250;
 /** A stopped AWS FIS experiment restores the network soon, but not at once. */
@@ -168,12 +169,6 @@ async function comparePackets(
       return () => packetDrift(before, now, new Set([...own(), ...(isOurs() ? ofExperiments : [])]));
     },
   };
-}
-
-/** The machines that match a selection; a pending one already has its rules. */
-function machinesOf(instances: readonly Instance[], select: Select): Instance[] {
-  const there = instances.map((one) => (one.state === "pending" ? { ...one, state: "running" } : one));
-  return matchInstances({ instances: there, groups: [], volumes: [], etcd: undefined }, select);
 }
 
 /** @throws ExpectedError when there are none, as there would be nothing to compare */

@@ -11,8 +11,17 @@ import {
   type Permissions,
   type ProbeContext,
 } from "../kinds/index.ts";
-import { knockedIn, knockingScript, type FarEnd, type Knocked } from "./shared/knocking.ts";
-import { farSide, nearSide, PlaceChoice, type Neighbour, type Place } from "./shared/wall-sides.ts";
+import {
+  farSide,
+  knockedIn,
+  knockingScript,
+  nearSide,
+  PlaceChoice,
+  type FarEnd,
+  type Knocked,
+  type Neighbour,
+  type Place,
+} from "./shared/walls.ts";
 
 type Spec = z.output<typeof outOfReachSchema>;
 

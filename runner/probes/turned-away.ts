@@ -4,7 +4,7 @@ import { rate } from "../../scenarios/values.ts";
 import type { Answer, Clock } from "../core/index.ts";
 import { defineProbe, markHeader } from "../kinds/index.ts";
 import { hostsOfRequest, valueOfWindow, type RequestWindow, type Sender } from "../platform/index.ts";
-import { requireRequests } from "./traffic/requests-in-window.ts";
+import { requireRequests } from "./shared/counts.ts";
 
 const schema = z.strictObject({
   url: requestShape.url,

@@ -10,8 +10,8 @@ import {
   type Volume,
 } from "../core/index.ts";
 import { defineProbe, describeSelect, matchInstances } from "../kinds/index.ts";
-import { namesOf } from "./shared/few-names.ts";
-import { withoutKilled } from "./shared/terminated-targets.ts";
+import { namesOf } from "./shared/counts.ts";
+import { requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
 
 /** Is every data volume attached to a running machine? */
 export default defineProbe({
@@ -27,12 +27,10 @@ export default defineProbe({
     volumesOf(inventory.instances, select, name);
   },
 
-  async open(spec, { name, platform, hit, world }) {
+  async open(spec, context) {
+    const { name, hit } = context;
     const select = spec.select ?? {};
-    if (!platform)
-      throw new ExpectedError(
-        `probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`,
-      );
+    const platform = requirePlatform(context);
     const known = volumesOf(platform.latest()?.instances ?? [], select, name);
 
     const ask = async (signal: AbortSignal): Promise<Answer> => {
@@ -69,7 +67,7 @@ export default defineProbe({
  * @throws ExpectedError when there are none
  */
 function volumesOf(instances: readonly Instance[], select: Select, probe: string): Map<string, string> {
-  const selected = matchInstances({ instances, groups: [], volumes: [], etcd: undefined }, select);
+  const selected = matchInstances({ instances }, select);
   const found = new Map(
     selected.flatMap((instance) =>
       dataVolumes(instance).map(({ id, device }) => [id, `${id} (${device}) of ${shortName(instance.name)}`]),

@@ -8,21 +8,18 @@ import {
   type WatchedWorkload,
   type WatchScope,
 } from "../core/index.ts";
-import { defineProbe, describeSelect, heartbeatRule, inCluster, inNamespaces } from "../kinds/index.ts";
-import { namesOf } from "./shared/few-names.ts";
-import { answerOf, PodTally, type Count } from "./shared/pod-tally.ts";
-import { podsProspect } from "./shared/prospects.ts";
 import {
-  atLeastSchema,
-  countText,
+  defineProbe,
+  describeSelect,
+  heartbeatRule,
+  inCluster,
+  inNamespaces,
   labelSelectorOf,
-  podsIfAllowed,
-  requireKubernetes,
-  wantedOf,
-  type AtLeast,
-} from "./shared/watched-select.ts";
-import { wantedSince } from "./shared/wanted-since.ts";
-import { watchedStream } from "./shared/watched-stream.ts";
+} from "../kinds/index.ts";
+import { atLeastSchema, countText, namesOf, wantedOf, type AtLeast } from "./shared/counts.ts";
+import { answerOf, PodTally, type Count } from "./shared/kubernetes/standing.ts";
+import { podsProspect } from "./shared/prospects.ts";
+import { podsIfAllowed, requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
 
 /**
  * Does every workload have the replicas that it wanted at the start, according to both its controller and its pods'

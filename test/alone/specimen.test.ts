@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { labStatus } from "../../lab/index.ts";
-import { knockedIn, knockingScript } from "../../runner/probes/shared/knocking.ts";
+import { knockedIn, knockingScript } from "../../runner/probes/shared/walls.ts";
 import type { Asked, Said } from "../e2e/ask-through-proxy.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit, root } from "../e2e/firedrill.ts";

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
-import { drillWithFault } from "../../runner/kinds/example-drill.ts";
+import { drillWithFault, loadKinds } from "../../runner/kinds/kinds.ts";
 import type { Fault } from "../../runner/kinds/fault.ts";
-import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { targetPolicyRefusals } from "../../runner/planning/target-policy.ts";
 import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";

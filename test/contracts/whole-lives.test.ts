@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 import { someTargets } from "./some-targets.ts";
 import { liveThrough, type Life } from "./whole-life.ts";

@@ -10,7 +10,7 @@ import { connectEtcd } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
-import { EtcdVoters } from "../../runner/probes/shared/etcd-voters.ts";
+import { EtcdVoters } from "../../runner/probes/shared/etcd/voters.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { writeCertificates } from "./certificates.ts";
 import { someEtcds } from "./etcds.ts";

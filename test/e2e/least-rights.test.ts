@@ -12,7 +12,7 @@ import { createMask } from "../../runner/core/mask.ts";
 import type { UndoRecord } from "../../runner/core/plan.ts";
 import { seeded } from "../../runner/core/rng.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
-import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { InjectContext } from "../../runner/kinds/fault.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { examine } from "../../runner/planning/doctor.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { goOn, lookInto, sending } from "../../runner/faults/shared/container-processes.ts";
+import { goOn, lookInto, sending } from "../../runner/faults/shared/kubernetes/container-processes.ts";
 import type { KubernetesClient } from "../../runner/platform/index.ts";
 
 /** Two containers of a pod that see each other's processes: each has mounts of its own, as its runtime gives it. */

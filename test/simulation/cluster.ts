@@ -1,6 +1,6 @@
 import type { Clock } from "../../runner/core/clock.ts";
 import type { Rng } from "../../runner/core/rng.ts";
-import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import { chaosKinds, chaosResource } from "../../runner/platform/kubernetes/chaos-mesh.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
 import { addNode, fill } from "./cluster-objects.ts";

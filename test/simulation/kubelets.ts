@@ -1,4 +1,4 @@
-import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
 import type { Happenings } from "./happenings.ts";
 import type { DrawnCluster } from "./life.ts";

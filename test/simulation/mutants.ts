@@ -17,20 +17,20 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a fault is injected before its undo record is on disk",
-    file: "runner/execution/inject.ts",
-    code: "      await journal.commit();\n      signal.throwIfAborted();\n      // A disk",
-    instead: "      signal.throwIfAborted();\n      // A disk",
+    file: "runner/execution/injection.ts",
+    code: "await journal.commit(); // The disk",
+    instead: "// The disk",
   },
   {
     name: "an undo skips one of its machines",
-    file: "runner/faults/shared/stopped-instances.ts",
+    file: "runner/faults/shared/aws/stopped-instances.ts",
     code: "things: which,",
     instead: "things: which.slice(1),",
   },
   {
     name: "what an injection learns is not written down",
-    file: "runner/execution/inject.ts",
-    code: '              journal.append("fault.amended", { fault: spec.id, undo: record });',
+    file: "runner/execution/injection.ts",
+    code: 'journal.append("fault.amended", { fault: this.spec.id, undo: record });',
     instead: "",
   },
   {
@@ -42,14 +42,14 @@ export const mutants: readonly Mutant[] = [
   {
     name: "what could not be undone is forgotten at the end of a run",
     file: "runner/execution/inject.ts",
-    code: "    if (undone.verified) return void strikes?.restored();",
-    instead: "    return;",
+    code: "if (verified) return;",
+    instead: "return;",
   },
   {
     name: "an injection that failed is taken for one that has done nothing",
-    file: "runner/execution/inject.ts",
-    code: "    if (undo) this.#open.push(open);\n    try {",
-    instead: "    try {",
+    file: "runner/execution/injection.ts",
+    code: "this.isOpen = Boolean(plan.undo);",
+    instead: "",
   },
   {
     name: "an outage ends with the last bad answer, not with the first good one",
@@ -204,7 +204,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "what a call is about to kill counts as gone",
-    file: "runner/kinds/strikes.ts",
+    file: "runner/execution/injection.ts",
     code: 'const isUnsure = this.#ended !== "injected" && ',
     instead: "const isUnsure = false && ",
   },
@@ -216,7 +216,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "requests for all nodes go through the proxy of the first",
-    file: "runner/probes/traffic/node-proxies.ts",
+    file: "runner/probes/shared/kubernetes/node-proxies.ts",
     code: "sender: senderFrom(node, index, name)",
     instead: "sender: senderFrom(nodes[0]!, index, name)",
   },
@@ -247,30 +247,30 @@ export const mutants: readonly Mutant[] = [
   {
     name: "an undo waits until the injection of another fault has ended",
     file: "runner/execution/inject.ts",
-    code: "            allMarked,\n",
-    instead: "            allMarked: () => {},\n",
+    code: "injection.inject(allMarked)",
+    instead: "injection.inject(() => {})",
   },
   {
     name: "an eviction that is refused goes on when the run is to end",
-    file: "runner/faults/shared/eviction.ts",
+    file: "runner/faults/shared/kubernetes/eviction.ts",
     code: "const { clock, signal, note, stopping = signal } = context;",
     instead: "const { clock, signal, note } = context;\n  const stopping = signal;",
   },
   {
     name: "a partition lifts what people have denied in a subnet's own network ACL",
-    file: "runner/faults/shared/partition-rules.ts",
+    file: "runner/faults/shared/aws/network-acls.ts",
     code: "[...denials, ...behind]",
     instead: '[...denials, ...behind.filter(({ action }) => action === "allow")]',
   },
   {
     name: "nobody asks which machines are protected from termination",
-    file: "runner/faults/shared/termination.ts",
+    file: "runner/faults/shared/aws/termination.ts",
     code: '...(await protectedOnes(instances, ["disableApiTermination", "disableApiStop"], world)), ',
     instead: "",
   },
   {
     name: "a machine that was stopped and started again counts as lost",
-    file: "runner/faults/shared/stopped-instances.ts",
+    file: "runner/faults/shared/aws/stopped-instances.ts",
     code: "        context.lives?.([id]);\n",
     instead: "",
   },
@@ -282,7 +282,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a signal is sent to a first process that has no handler for it",
-    file: "runner/faults/shared/container-processes.ts",
+    file: "runner/faults/shared/kubernetes/container-processes.ts",
     code: "if (heard === undefined || (heard >> BigInt(constants.signals[`SIG${name}`] - 1)) & 1n) return undefined;",
     instead: "if (heard === undefined || constants.signals.SIGTERM) return undefined;",
   },
@@ -319,13 +319,13 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a pod counts as ready as long as Kubernetes reports it so",
-    file: "runner/probes/shared/pod-tally.ts",
+    file: "runner/probes/shared/kubernetes/standing.ts",
     code: "this.#standings.pod(pod!)",
     instead: 'pod!.ready ? "ready" : "not ready"',
   },
   {
     name: "a frozen container that was started again counts as frozen until the undo",
-    file: "runner/probes/shared/standing.ts",
+    file: "runner/probes/shared/kubernetes/standing.ts",
     code: "answer.restartedMs > struckMs) return true;",
     instead: "answer.restartedMs > struckMs) return false;",
   },
@@ -344,9 +344,9 @@ export const mutants: readonly Mutant[] = [
   {
     name: "the time of a fault stands still while the machine sleeps",
     file: "runner/execution/inject.ts",
-    code: "      await clock.sleep(spec.for, AbortSignal.any([this.#input.stopping, failed.signal]));\n",
+    code: "await clock.sleep(spec.for, signal);",
     instead:
-      "      const sleptMs = clock.slept();\n      await clock.sleep(spec.for, AbortSignal.any([this.#input.stopping, failed.signal]));\n      await clock.sleep(clock.slept() - sleptMs, AbortSignal.any([this.#input.stopping, failed.signal]));\n",
+      "const sleptMs = clock.slept(); await clock.sleep(spec.for, signal); await clock.sleep(clock.slept() - sleptMs, signal);",
   },
   {
     name: "the watchdog takes a harness that has slept with its machine for one that hangs",

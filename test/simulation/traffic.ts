@@ -1,6 +1,6 @@
 import type { Clock } from "../../runner/core/clock.ts";
 import type { Rng } from "../../runner/core/rng.ts";
-import { delayKeys } from "../../runner/faults/shared/mesh-delay.ts";
+import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { HttpClient } from "../../runner/platform/http/client.ts";
 import type { Outcome } from "../../runner/platform/http/outcome.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";

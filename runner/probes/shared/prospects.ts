@@ -1,8 +1,7 @@
 import type { Select } from "../../../scenarios/select.ts";
 import { count, type Target } from "../../core/index.ts";
 import { leaderOf, matchPods, type Foresight, type Prospect } from "../../kinds/index.ts";
-import { namesOf } from "./few-names.ts";
-import { wantedOfThoseThere, type AtLeast } from "./watched-select.ts";
+import { namesOf, wantedOfThoseThere, type AtLeast } from "./counts.ts";
 
 /**
  * Predicts the outcome for something that needs an etcd majority.

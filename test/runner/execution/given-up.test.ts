@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { journalWords } from "../../../reports/words/endings.ts";
 import type { Cluster, Pod, Target } from "../../../runner/core/index.ts";
-import { failedJobs, failedRefreshes } from "../../../runner/execution/given-up.ts";
+import { failedJobs, failedRefreshes } from "../../../runner/execution/return-watch.ts";
 import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import type { KubernetesClient } from "../../../runner/platform/index.ts";
 import { startQueryServer, type Said } from "../platform/monitoring/query-server.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { watchForStalls } from "../../../runner/execution/stalls.ts";
+import { watchForStalls } from "../../../runner/execution/inject.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 describe("a process that stands still", () => {

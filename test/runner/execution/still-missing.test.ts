@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { absenceInWords } from "../../../reports/words/endings.ts";
 import type { Group, Inventory } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
-import { stillMissing } from "../../../runner/execution/still-missing.ts";
+import type { Target } from "../../../runner/core/plan.ts";
+import { stillMissing } from "../../../runner/execution/return-watch.ts";
 import { samplePlatform } from "../sample-platform.ts";
 
 const machine: Target = {

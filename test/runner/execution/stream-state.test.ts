@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { StreamState } from "../../../runner/execution/stream-state.ts";
+import { StreamState } from "../../../runner/execution/ask-repeatedly.ts";
 
 describe("a streak of good answers", () => {
   const stream = (...goodAnswersMs: readonly number[]): StreamState => {

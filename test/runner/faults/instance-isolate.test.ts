@@ -48,12 +48,13 @@ describe("instance-isolate", () => {
     );
   });
 
-  it("removes only its own group where somebody else has added one", async () => {
+  it("removes only its own group where someone else has added one, and reports that the originals are not back", async () => {
     const one = underTest(instanceIsolate);
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.interfaces.get("eni-2")!.groups = [...one.aws.interfaces.get("eni-2")!.groups, "sg-other"];
-    assert.match(await one.undo(plan), /keeps the groups that someone else assigned \(sg-other\)/);
+    await one.undo(plan);
+    assert.deepEqual(one.missed, ["peer-2 keeps the groups that someone else assigned (sg-other), without our group"]);
     assert.deepEqual(one.aws.interfaces.get("eni-2")!.groups, ["sg-other"]);
   });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import meshLatency from "../../../runner/faults/mesh-latency.ts";
-import { delayKeys } from "../../../runner/faults/shared/mesh-delay.ts";
+import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { underTest } from "./fault-under-test.ts";
 

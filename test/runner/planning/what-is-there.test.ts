@@ -3,7 +3,7 @@ import type { Inventory } from "../../../runner/core/inventory.ts";
 import networkCut from "../../../runner/faults/network-cut.ts";
 import podKill from "../../../runner/faults/pod-kill.ts";
 import processPause from "../../../runner/faults/process-pause.ts";
-import { whatIsThere } from "../../../runner/kinds/what-is-there.ts";
+import { whatIsThere } from "../../../runner/kinds/select.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { noteSilence } from "../../../runner/execution/note-silence.ts";
+import { noteSilence } from "../../../runner/execution/ask-pods.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
 import endpoints from "../../../runner/probes/endpoints.ts";
 import nodesReady from "../../../runner/probes/nodes-ready.ts";

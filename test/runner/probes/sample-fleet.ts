@@ -10,7 +10,7 @@ import { openFile } from "../../../runner/journal/journal-file.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { UndoRecord } from "../../../runner/core/plan.ts";
-import type { HitTarget } from "../../../runner/kinds/strikes.ts";
+import type { HitTarget } from "../../../runner/kinds/index.ts";
 import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { EventFates, OpenProbe, ProbeContext } from "../../../runner/kinds/probe.ts";
 import type { World } from "../../../runner/platform/world.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { journalWords } from "../../../reports/words/endings.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";
-import type { HitTarget } from "../../../runner/kinds/strikes.ts";
+import type { HitTarget } from "../../../runner/kinds/index.ts";
 import type { RegisteredTarget } from "../../../runner/platform/aws/load-balancing.ts";
 import type { AskablePod } from "../../../runner/platform/kubernetes/pod-probing.ts";
 import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";

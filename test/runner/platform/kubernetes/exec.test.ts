@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { WebSocketServer } from "ws";
 import { isPassing, KubernetesFailure } from "../../../../runner/platform/kubernetes/failure.ts";
 import { clientOn, type KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
-import { connects } from "../../../../runner/faults/shared/connection-check.ts";
-import { lookInto } from "../../../../runner/faults/shared/container-processes.ts";
+import { connects } from "../../../../runner/faults/shared/kubernetes/network-policies.ts";
+import { lookInto } from "../../../../runner/faults/shared/kubernetes/container-processes.ts";
 import { connectTo, kubeconfigFor } from "./server.ts";
 
 /** The channel on which the server says how a command ended. */

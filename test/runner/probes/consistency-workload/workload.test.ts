@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { EtcdFailure } from "../../../../runner/platform/etcd/failure.ts";
-import { outcomeOf } from "../../../../runner/probes/consistency-workload/ask.ts";
-import { Workload } from "../../../../runner/probes/consistency-workload/workload.ts";
+import { outcomeOf } from "../../../../runner/probes/shared/etcd/workload-client.ts";
+import { Workload } from "../../../../runner/probes/shared/etcd/workload.ts";
 import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
 import { checkEtcd } from "../../../../runner/consistency/etcd/check.ts";
 import type { HistoryHead, HistoryRecord, OperationRecord } from "../../../../runner/consistency/records.ts";

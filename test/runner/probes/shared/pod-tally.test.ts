@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { PodTally } from "../../../../runner/probes/shared/pod-tally.ts";
+import { PodTally } from "../../../../runner/probes/shared/kubernetes/standing.ts";
 import { rawPod } from "../../fake-kubernetes-api.ts";
 import { podTarget, sampleClusterApi } from "../sample-cluster.ts";
 import { watchCluster } from "../../../../runner/platform/kubernetes/watches.ts";
-import type { HitTarget } from "../../../../runner/kinds/strikes.ts";
+import type { HitTarget } from "../../../../runner/kinds/index.ts";
 
 it("of hundreds of pods only those are looked at again of which there is news", async () => {
   const { clock, api } = sampleClusterApi();

@@ -1,0 +1,342 @@
+import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import {
+  DeadlineExceeded,
+  messageOf,
+  withDeadline,
+  type Clock,
+  type Inventory,
+  type PlannedFault,
+  type Target,
+  type UndoRecord,
+} from "../core/index.ts";
+import type { Journal, JournalWords } from "../journal/index.ts";
+import type { Fault, InjectContext, Kinds } from "../kinds/index.ts";
+import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
+import { actFor, type World } from "../platform/index.ts";
+import { undoFault } from "../recovery/index.ts";
+import { watchEffect, type EffectWatch } from "./effect-watch.ts";
+import { noteFact, Stop } from "./record.ts";
+
+const injectDeadlineMs = 30_000;
+/** Undoing waits for the injection, so once the run is stopping, an injection may only take this much longer. */
+const stoppedDeadlineMs = 5_000;
+
+export interface InjectionInput {
+  readonly scenario: Scenario;
+  readonly world: World;
+  readonly kinds: Kinds;
+  readonly journal: Journal;
+  readonly words: JournalWords;
+  readonly clock: Clock;
+  readonly run: { readonly id: string; readonly drill: string };
+  /** No injection starts once this aborts. */
+  readonly stopping: AbortSignal;
+}
+
+/** Checks that are repeated during an injection. Each throws Refused. */
+export interface LateChecks {
+  /** The plan is still up to date. */
+  requireFreshPlan(): void;
+  /** No other fault in force has tagged anything in this undo record. */
+  requireUnmarked(record: UndoRecord): void;
+}
+
+/** The life of one planned fault: {@link recordIntent}, then {@link inject}, then {@link undo}. */
+export class Injection {
+  readonly spec: FaultSpec;
+  readonly plan: PlannedFault;
+  readonly kind: Fault;
+  readonly strikes: Strikes;
+  /** The latest undo record. */
+  record: UndoRecord;
+  /** Something may be broken, and its undo has not begun. */
+  isOpen = false;
+  /** From the end of the injection until the undo begins. */
+  inForce: { readonly fromMs: number; toMs: number } | undefined;
+  effect: EffectWatch | undefined;
+  readonly #input: InjectionInput;
+  readonly #checks: LateChecks;
+  #beganMs = 0;
+  /** When the injection timed out, with a call in flight whose outcome will never be known. */
+  #cutShortMs: number | undefined;
+  #stopFollowing: (() => Promise<void>) | undefined;
+
+  constructor(spec: FaultSpec, plan: PlannedFault, input: InjectionInput, checks: LateChecks) {
+    this.spec = spec;
+    this.plan = plan;
+    this.kind = input.kinds.faults[spec.kind]!;
+    this.strikes = new Strikes(plan.targets, () => input.clock.now());
+    this.record = plan.undo ?? {};
+    this.#input = input;
+    this.#checks = checks;
+  }
+
+  /**
+   * Puts the undo record on disk. Touches nothing on the platform.
+   *
+   * @throws if the fault must not be injected after all
+   */
+  async recordIntent(inventory: Inventory, signal: AbortSignal): Promise<void> {
+    const { journal } = this.#input;
+    const { spec, plan, kind } = this;
+    const sum = kind.responds ? null : quorumSum(takenAtOnce(plan), inventory);
+    const observed = plan.unobservable ?? (kind.observe ? true : undefined);
+    journal.append("fault.intent", {
+      fault: spec.id,
+      kind: spec.kind,
+      says: plan.says,
+      sum: sum ? describeSum(sum) : "",
+      targets: plan.targets,
+      undo: plan.undo,
+      ...(observed !== undefined && { observed }),
+      ...(kind.responds && { respondsTo: spec.after! }),
+    });
+    try {
+      await journal.commit();
+      // The disk may have been slow.
+      signal.throwIfAborted();
+      this.#checks.requireFreshPlan();
+    } catch (error) {
+      // The record is written, but nothing has been touched: it must not be undone.
+      const said = "nothing to undo: it was not injected";
+      if (plan.undo) journal.append("fault.undone", { fault: spec.id, verified: true, said });
+      throw error;
+    }
+  }
+
+  /**
+   * Breaks what was planned, and starts to check that it takes effect.
+   *
+   * @throws Stop if that fails; the fault still has to be undone
+   */
+  async inject(allMarked: () => void): Promise<void> {
+    const { journal, clock, words } = this.#input;
+    const { spec, plan, kind, strikes } = this;
+    const fault = spec.id;
+    this.#beganMs = clock.now();
+    this.isOpen = Boolean(plan.undo);
+    try {
+      await this.#withinDeadline((deadline) =>
+        actFor({ fault, during: "inject" }, () => kind.inject(plan, this.#context(deadline, allMarked))),
+      );
+    } catch (error) {
+      strikes.end("failed");
+      if (error instanceof DeadlineExceeded) this.#cutShortMs = clock.now();
+      journal.append("fault.failed", { fault, error: messageOf(error) });
+      throw new Stop("failed", { code: "not-injected", fault, why: messageOf(error) }, words);
+    }
+    strikes.end("injected");
+    if (!plan.undo) strikes.restored();
+    this.inForce = { fromMs: clock.now(), toMs: Infinity };
+    journal.append("fault.injected", { fault, ...strikes.recorded((ms) => journal.runTime(ms)) });
+    this.#watchEffect();
+    this.#follow();
+  }
+
+  /**
+   * Restores what the fault changed, and records the result.
+   *
+   * @param responses the drill's responses to this fault
+   */
+  async undo(responses: readonly Injection[]): Promise<{ readonly verified: boolean; readonly said: string }> {
+    const { journal, scenario, world, clock, run } = this.#input;
+    const { spec, strikes } = this;
+    this.isOpen = false;
+    if (this.inForce) this.inForce.toMs = clock.now();
+    const isSeen = this.effect?.isSeen();
+    await this.effect?.undo();
+    // A response that took effect after this point would have nothing to respond to.
+    for (const response of responses) await response.effect?.stop();
+    strikes.undoing();
+    const undone = await undoFault({
+      id: spec.id,
+      fault: this.kind,
+      record: this.record,
+      world,
+      clock,
+      run,
+      timeoutMs: scenario.recovery.undoTimeout,
+      ...(this.inForce && { injection: { beganMs: this.#beganMs, isSeen } }),
+      cutShortMs: this.#cutShortMs,
+      note: this.#note,
+      lives: (ids) => strikes.lives(ids),
+    });
+    await this.#stopFollowing?.();
+    journal.append("fault.undone", { fault: spec.id, ...undone });
+    if (undone.verified) strikes.restored();
+    return undone;
+  }
+
+  readonly #note = (text: string): void => this.#input.journal.append("note", { text });
+
+  #context(deadline: AbortSignal, allMarked: () => void): InjectContext {
+    const { journal, world, clock, run, stopping } = this.#input;
+    return {
+      world,
+      clock,
+      run,
+      kind: this.spec.kind,
+      signal: deadline,
+      stopping,
+      allMarked,
+      amend: async (record) => {
+        deadline.throwIfAborted();
+        this.#checks.requireUnmarked(record);
+        this.record = record;
+        journal.append("fault.amended", { fault: this.spec.id, undo: record });
+        await journal.commit();
+      },
+      note: this.#note,
+      output: (text) => noteFact(this.#input, { code: "output", text }),
+      spare: (ids, why) => this.strikes.spare(ids, why),
+      strike: async (ids, call) => {
+        this.#checks.requireFreshPlan();
+        return this.strikes.strike(ids, call);
+      },
+    };
+  }
+
+  /** @throws DeadlineExceeded when the injection takes too long, which is sooner once the run is stopping */
+  async #withinDeadline(inject: (deadline: AbortSignal) => Promise<void>): Promise<void> {
+    const { clock, stopping } = this.#input;
+    const what = `injection of ${this.spec.id}`;
+    const late = new AbortController();
+    let cancel = (): void => {};
+    const onStop = (): void => {
+      cancel = clock.schedule(clock.now() + stoppedDeadlineMs, () =>
+        late.abort(new DeadlineExceeded(`${what}, which the end of the run has cut short`, stoppedDeadlineMs)),
+      );
+    };
+    if (stopping.aborted) onStop();
+    else stopping.addEventListener("abort", onStop, { once: true });
+    try {
+      await withDeadline(clock, injectDeadlineMs + (this.plan.waitsMs ?? 0), what, inject, late.signal);
+    } finally {
+      cancel();
+      stopping.removeEventListener("abort", onStop);
+    }
+  }
+
+  #watchEffect(): void {
+    const { spec, plan, kind } = this;
+    const targets = this.strikes.hit();
+    const isAllSpared = plan.targets.length > 0 && targets.length === 0;
+    if (!kind.observe || plan.unobservable !== undefined || isAllSpared) return;
+    const untilMs = spec.for === undefined ? undefined : this.#input.clock.now() + spec.for;
+    this.effect = watchEffect({ ...this.#input, id: spec.id, fault: kind, plan: { ...plan, targets }, untilMs });
+  }
+
+  /** Records the progress of a fault that an external tool carries out, until it is undone. */
+  #follow(): void {
+    const { world, clock } = this.#input;
+    const undone = new AbortController();
+    const { signal } = undone;
+    const following = this.kind
+      .follow?.(this.record, { world, clock, signal, note: (text) => void (signal.aborted || this.#note(text)) })
+      .catch((error: unknown) => {
+        if (signal.aborted) return;
+        noteFact(this.#input, { code: "not-watched", what: "fault", name: this.spec.id, why: messageOf(error) });
+      });
+    this.#stopFollowing = async () => {
+      undone.abort(new Error("the fault is undone"));
+      await following;
+    };
+  }
+}
+
+/**
+ * What one injection has hit so far, each target from the time of its own call. Times are clock times, in milliseconds.
+ */
+export class Strikes {
+  readonly #targets: readonly Target[];
+  readonly #now: () => number;
+  readonly #hits = new Map<string, { fromMs: number; toMs: number | undefined }>();
+  readonly #spared = new Map<string, string>();
+  readonly #alive = new Set<string>();
+  #ended: "injected" | "failed" | undefined;
+  #undoingMs: number | undefined;
+  #restoredMs: number | undefined;
+
+  constructor(targets: readonly Target[], now: () => number) {
+    this.#targets = targets;
+    this.#now = now;
+  }
+
+  async strike<T>(ids: readonly string[], call: () => Promise<T>): Promise<T> {
+    const fromMs = this.#now();
+    for (const id of ids) this.#hits.set(id, { fromMs, toMs: undefined });
+    try {
+      const result = await call();
+      for (const id of ids) this.#hits.set(id, { fromMs, toMs: this.#now() });
+      return result;
+    } catch (error) {
+      for (const id of ids) this.#hits.delete(id);
+      throw error;
+    }
+  }
+
+  spare(ids: readonly string[], why = ""): void {
+    for (const id of ids) this.#spared.set(id, why);
+  }
+
+  /** These were presumed lost but survived after all. */
+  lives(ids: readonly string[]): void {
+    for (const id of ids) this.#alive.add(id);
+  }
+
+  /**
+   * Ends the injection: everything not spared counts as hit. If it failed, targets without a completed call are only
+   * possibly hit.
+   */
+  end(how: "injected" | "failed"): void {
+    this.#ended = how;
+  }
+
+  undoing(): void {
+    this.#undoingMs = this.#now();
+  }
+
+  /** Ends the fault: surviving targets can answer again. */
+  restored(): void {
+    this.#restoredMs = this.#now();
+  }
+
+  /** The targets that currently count as hit. */
+  hit(): HitTarget[] {
+    const hit = this.#targets.filter(
+      ({ id }) => !this.#spared.has(id) && (this.#ended !== undefined || this.#hits.has(id)),
+    );
+    return hit.map((target) => {
+      const { fromMs: sentMs, toMs } = this.#hits.get(target.id) ?? {};
+      const isUnsure = this.#ended !== "injected" && toMs === undefined;
+      return {
+        ...target,
+        ...(isUnsure ? { isUnsure } : {}),
+        ...(sentMs === undefined ? {} : { sentMs }),
+        ...(this.#undoingMs === undefined ? {} : { undoingMs: this.#undoingMs }),
+        ...(this.#restoredMs === undefined ? {} : { restoredMs: this.#restoredMs }),
+        ...(this.#alive.has(target.id) ? { survives: true } : {}),
+      };
+    });
+  }
+
+  /** For the journal; empty parts are left out. */
+  recorded(runTime: (clockMs: number) => number): {
+    spared?: string[];
+    why?: Record<string, string>;
+    hits?: Record<string, [number, number]>;
+  } {
+    const spared = this.#targets.flatMap(({ id }) => (this.#spared.has(id) ? [id] : []));
+    const why = spared.flatMap((id) => (this.#spared.get(id) ? [[id, this.#spared.get(id)!] as const] : []));
+    const hits = [...this.#hits].flatMap(([id, { fromMs, toMs }]) =>
+      toMs === undefined || this.#spared.has(id)
+        ? []
+        : [[id, [runTime(fromMs), runTime(toMs)] as [number, number]] as const],
+    );
+    return {
+      ...(spared.length > 0 ? { spared } : {}),
+      ...(why.length > 0 ? { why: Object.fromEntries(why) } : {}),
+      ...(hits.length > 0 ? { hits: Object.fromEntries(hits) } : {}),
+    };
+  }
+}

@@ -1,0 +1,194 @@
+import { quoted } from "../../../../scenarios/shell.ts";
+import {
+  dataVolumes,
+  fewAtOnce,
+  messageOf,
+  shortName,
+  type FaultPlan,
+  type Instance,
+  type Inventory,
+} from "../../../core/index.ts";
+import type { InjectContext, ObserveContext, Sighting } from "../../../kinds/index.ts";
+import { codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
+
+/** What a group must be able to do to replace a terminated machine. */
+const replacing = ["Launch", "Terminate", "HealthCheck", "ReplaceUnhealthy"];
+
+/** Shared by the faults that call TerminateInstances. There is nothing to undo. */
+export const termination = {
+  permissions: { iam: ["ec2:DescribeInstances", "ec2:DescribeInstanceAttribute", "ec2:TerminateInstances"] },
+
+  says(
+    instances: readonly Instance[],
+    { groups, instances: all }: Pick<Inventory, "groups" | "instances">,
+    call = "TerminateInstances without an OS shutdown",
+  ): string {
+    // The machines of a group often share its name.
+    const isShared = ({ id, name }: Instance): boolean =>
+      all.some((other) => other.id !== id && other.name === name && other.state === "running");
+    const names = (some: readonly Instance[]): string =>
+      some.map((one) => `${shortName(one.name)}${isShared(one) ? ` ${one.id}` : ""}`).join(", ");
+    const orphans = instances.filter((instance) => instance.group === undefined);
+    const paused = instances.flatMap((instance) => {
+      const processes =
+        groups
+          .find(({ name }) => name === instance.group)
+          ?.suspended.filter((process) => replacing.includes(process)) ?? [];
+      return processes.length > 0 ? [{ instance, processes: processes.join(", ") }] : [];
+    });
+    const healing = [
+      ...(orphans.length > 0 ? [`nothing replaces ${names(orphans)}: no Auto Scaling Group`] : []),
+      ...[...Map.groupBy(paused, ({ processes }) => processes)].map(
+        ([processes, some]) =>
+          `nothing replaces ${names(some.map(({ instance }) => instance))} while ${processes} of ${some.length === 1 ? "its Auto Scaling Group" : "their Auto Scaling Groups"} is suspended`,
+      ),
+    ];
+    const heals =
+      instances.length === 1 ? "its Auto Scaling Group replaces it" : "their Auto Scaling Groups replace them";
+    return `kill ${names(instances)} (${call}, not undone: ${healing.join("; ") || heals})`;
+  },
+
+  /** Why these instances can't be terminated, or would take data with them. */
+  async objections(instances: readonly Instance[], world: World): Promise<string[]> {
+    return [
+      ...(await protectedOnes(instances, ["disableApiTermination", "disableApiStop"], world)),
+      ...volumesLostToo(instances),
+    ];
+  },
+
+  /** All in one call. Instances that can't be terminated are spared; the others are still killed. */
+  async inject(
+    { targets }: Pick<FaultPlan, "targets">,
+    { world, signal, strike, spare }: InjectContext,
+    { shutdown = false } = {},
+  ): Promise<void> {
+    const ec2 = await world.ec2();
+    const kill = (ids: readonly string[]): Promise<readonly string[]> =>
+      strike(ids, () => ec2.terminate(ids, { shutdown, signal }));
+    const ids = targets.map(({ id }) => id);
+    try {
+      const before = await kill(ids);
+      if (before.length > 0) spare(before, "it was already terminated");
+    } catch (error) {
+      if (!spares(error)) throw error;
+      // If one machine can't be terminated, the call fails for its whole zone but still succeeds for other zones.
+      await Promise.all(
+        ids.map(async (id) => {
+          try {
+            await kill([id]);
+          } catch (reason) {
+            if (!spares(reason)) throw reason;
+            spare([id], messageOf(reason));
+          }
+        }),
+      );
+    }
+  },
+
+  /**
+   * Terminates each through its group. The group would ignore termination protection, so protected machines are spared
+   * here.
+   */
+  async injectInOrder(
+    { targets }: Pick<FaultPlan, "targets">,
+    { world, signal, strike, spare }: InjectContext,
+  ): Promise<void> {
+    const autoScaling = await world.autoScaling();
+    const kept = await protectionsOf(targets, ["disableApiTermination", "disableApiStop"], world);
+    for (const {
+      instance: { id },
+      protection,
+    } of kept)
+      spare([id], `it is protected from ${protections[protection].from}`);
+    await Promise.all(
+      targets.map(async ({ id }) => {
+        if (kept.some(({ instance }) => instance.id === id)) return;
+        try {
+          await strike([id], () => autoScaling.terminate(id, signal));
+        } catch (error) {
+          // It has left its group, or the group is already terminating it.
+          if (codeOf(error) !== "ValidationError") throw error;
+          spare([id], messageOf(error));
+        }
+      }),
+    );
+  },
+
+  observe: ({ targets }: Pick<FaultPlan, "targets">, context: ObserveContext): Promise<Sighting[]> =>
+    observeStates(targets, context),
+} as const;
+
+/** Protected, or already gone. */
+function spares(error: unknown): boolean {
+  return ["OperationNotPermitted", "InvalidInstanceID.NotFound"].includes(codeOf(error));
+}
+
+/** Checks which machines are no longer running. */
+export async function observeStates(
+  targets: FaultPlan["targets"],
+  { world, signal }: ObserveContext,
+): Promise<Sighting[]> {
+  const machines = targets.filter(({ kind }) => kind === "instance");
+  const now = await (await world.ec2()).instances({ ids: machines.map(({ id }) => id), signal });
+  return machines.map(({ id, name }) => {
+    const state = now.find((instance) => instance.id === id)?.state ?? "gone";
+    return { id, took: !["pending", "running"].includes(state), says: `${name} is ${state}` };
+  });
+}
+
+/** How many requests run in parallel. */
+const atOnce = 5;
+
+const protections: Readonly<Record<Protection, { readonly from: string; readonly lift: string }>> = {
+  disableApiTermination: { from: "termination", lift: "--no-disable-api-termination" },
+  disableApiStop: { from: "being stopped, and so from termination", lift: "--no-disable-api-stop" },
+};
+
+/** Each instance with each of these attributes that protects it. */
+async function protectionsOf<T extends { readonly id: string }>(
+  instances: readonly T[],
+  by: readonly Protection[],
+  world: World,
+): Promise<{ readonly instance: T; readonly protection: Protection }[]> {
+  const ec2 = await world.ec2();
+  const found: { readonly instance: T; readonly protection: Protection }[] = [];
+  const questions = instances.flatMap((instance) => by.map((protection) => ({ instance, protection })));
+  const failures = await fewAtOnce(questions, atOnce, async (question) => {
+    try {
+      if (await ec2.isProtected(question.instance.id, question.protection)) found.push(question);
+    } catch (error) {
+      // The machine is gone, or the service doesn't support this protection; the real call will show.
+      if (!codeOf(error).startsWith("Invalid")) throw error;
+    }
+  });
+  // The same goes if we are not allowed to ask.
+  const others = failures.filter((error) => !isDenied(error));
+  if (others.length > 0) throw others[0];
+  return found;
+}
+
+/** An objection for each that is protected by one of these attributes. */
+export async function protectedOnes(
+  instances: readonly Instance[],
+  by: readonly Protection[],
+  world: World,
+): Promise<string[]> {
+  return (await protectionsOf(instances, by, world)).map(({ instance: { id, name }, protection }) => {
+    const { from, lift } = protections[protection];
+    return `${shortName(name)} is protected from ${from}; select other instances, or remove the protection with: aws ec2 modify-instance-attribute --instance-id ${id} ${lift}`;
+  });
+}
+
+/** Data volumes that would go with their instance. The first volume is the root's, and may go. */
+function volumesLostToo(instances: readonly Instance[]): string[] {
+  return instances.flatMap((instance) =>
+    dataVolumes(instance)
+      .filter((volume) => volume.deleteOnTermination)
+      .map(
+        (volume) =>
+          `${shortName(instance.name)}: its data volume ${volume.id} (${volume.device}) has DeleteOnTermination: true and would ` +
+          `be deleted with ${instance.id}; set it to false with: aws ec2 modify-instance-attribute --instance-id ${instance.id} ` +
+          `--block-device-mappings ${quoted(JSON.stringify([{ DeviceName: volume.device, Ebs: { DeleteOnTermination: false } }]))}`,
+      ),
+  );
+}

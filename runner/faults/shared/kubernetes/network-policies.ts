@@ -1,0 +1,323 @@
+import { z } from "zod";
+import { quoted } from "../../../../scenarios/shell.ts";
+import { messageOf, shortName, type Inventory, type Labels, type Pod } from "../../../core/index.ts";
+import { isOwnPod, type ObserveContext, type Sighting } from "../../../kinds/index.ts";
+import {
+  isGone,
+  KubernetesFailure,
+  resources,
+  type KubernetesClient,
+  type MachineRef,
+  type V1Container,
+  type V1NetworkPolicy,
+  type V1Pod,
+  type World,
+} from "../../../platform/index.ts";
+import { machineRef, refOfMachine } from "../undo-records.ts";
+
+export type PolicyType = "Ingress" | "Egress";
+type Selector = NonNullable<V1NetworkPolicy["spec"]>["podSelector"];
+
+/** A pod, as policies select it. */
+interface Selected {
+  readonly namespace: string;
+  readonly name: string;
+  readonly labels: Labels;
+}
+
+/**
+ * Why a deny-all policy would change nothing for a pod. Policies are additive: what another policy allows stays open,
+ * and if the existing ones allow nothing, the pod is already cut off.
+ *
+ * @param types the directions to cut
+ * @param policies all policies in the pod's namespace
+ */
+export function whyNothingIsCut(
+  { namespace, name, labels }: Selected,
+  types: readonly PolicyType[],
+  policies: readonly V1NetworkPolicy[],
+): string | undefined {
+  const selecting = policies.filter(
+    ({ metadata, spec }) => metadata?.namespace === namespace && selects(spec?.podSelector, labels),
+  );
+  const governing = types.map((type) => ({
+    type,
+    those: selecting.filter((policy) => typesOf(policy).includes(type)),
+  }));
+  for (const { type, those } of governing) {
+    const open = those.filter(({ spec }) => ((type === "Ingress" ? spec?.ingress : spec?.egress) ?? []).length > 0);
+    if (open.length === 0) continue;
+    const names = open.map(({ metadata }) => metadata?.name).join(", ");
+    const other = types.find(
+      (one) => one !== type && governing.some(({ type: its, those: none }) => its === one && none.length === 0),
+    );
+    const remedy =
+      other === undefined
+        ? "use another fault, such as pod-kill"
+        : `cut ${other.toLowerCase()} only (direction: ${other.toLowerCase()})`;
+    return `${type} of ${name} is allowed by network policy ${names} in ${namespace}, and policies are additive: another one cannot block it; ${remedy}`;
+  }
+  if (governing.some(({ those }) => those.length === 0)) return undefined;
+  return `${name} is already cut off by network policy ${[...new Set(selecting.map(({ metadata }) => metadata?.name))].join(", ")} in ${namespace}: nothing would change`;
+}
+
+/** The default is Ingress, plus Egress if there are egress rules. */
+function typesOf({ spec }: V1NetworkPolicy): readonly string[] {
+  return spec?.policyTypes ?? (spec?.egress ? ["Ingress", "Egress"] : ["Ingress"]);
+}
+
+function selects(selector: Selector, labels: Labels): boolean {
+  const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
+  return (
+    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
+    matchExpressions.every(({ key, operator, values = [] }) => {
+      const value = labels[key];
+      if (operator === "Exists") return value !== undefined;
+      if (operator === "DoesNotExist") return value === undefined;
+      const isIn = value !== undefined && values.includes(value);
+      return operator === "In" ? isIn : !isIn;
+    })
+  );
+}
+
+/** A connection that works before the cut: from a container to an address, or to the API server if none is given. */
+const checkSchema = z.object({
+  namespace: z.string(),
+  pod: z.string(),
+  container: z.string(),
+  to: z.object({ host: z.string(), port: z.number() }).optional(),
+  /**
+   * For images with no tool to connect with: the pod's uid and its node's machine, whose tools run in the pod's network
+   * namespace.
+   */
+  onNode: z.object({ uid: z.string(), machine: machineRef }).optional(),
+});
+export type ConnectionCheck = z.output<typeof checkSchema>;
+/** By pod uid: one check for each direction that can be verified. */
+export const checksSchema = z.record(z.string(), z.array(checkSchema));
+
+/** How many other pods to try as the client: images differ in which tools they have. */
+const mostNeighbours = 6;
+const noTool = 127;
+
+/**
+ * Uses whatever tool the image has. Without an address, it uses the API server's from the pod's environment. Some
+ * versions of nc stay connected as long as the other end does, so being killed by the timeout counts as success.
+ */
+const script = `h=\${1:-$KUBERNETES_SERVICE_HOST} p=\${2:-$KUBERNETES_SERVICE_PORT}
+has() { command -v "$1" > /dev/null 2>&1; }
+if has nc; then
+  ends=; ! timeout 7 true 2> /dev/null || ends='timeout 7'
+  $ends nc -w 2 "$h" "$p" < /dev/null > /dev/null
+  code=$?; case $code in 124 | 137 | 143) exit 0 ;; *) exit $code ;; esac
+elif has timeout && has bash; then timeout 2 bash -c "exec 3<> '/dev/tcp/$h/$p'"
+elif has curl; then curl -sk -m 2 -o /dev/null "http://$h:$p/"
+else exit ${noTool}
+fi`;
+
+/** Whether the connection works; a string explains why that can't be checked. */
+export async function connects(
+  client: KubernetesClient,
+  { to, ...from }: Omit<ConnectionCheck, "onNode">,
+  signal?: AbortSignal,
+): Promise<boolean | string> {
+  const address = to ? [to.host, String(to.port)] : [];
+  try {
+    const { exitCode, output } = await client.exec(
+      { ...from, command: ["/bin/sh", "-c", script, "sh", ...address], isLook: true },
+      { signal },
+    );
+    if (exitCode === undefined || exitCode === 126 || exitCode === noTool)
+      return `${from.pod} has no shell with nc, bash or curl`;
+    if (exitCode !== 0 && output.includes("usage")) return `${from.pod} has an incompatible version of nc`;
+    return exitCode === 0;
+  } catch (error) {
+    signal?.throwIfAborted();
+    if (error instanceof KubernetesFailure && error.status === 403) return "these credentials may not create pods/exec";
+    if (isGone(error)) return `${from.pod} is gone`;
+    return messageOf(error);
+  }
+}
+
+/**
+ * Runs as root on a node, and finds a process of the pod by its cgroup. Only a host name or address is accepted from
+ * the pod's environment, and it is never run as code.
+ */
+export function scriptOnNode(uid: string, to: ConnectionCheck["to"]): string {
+  return `for groups in $(grep -l -e ${quoted(uid)} -e ${quoted(uid.replaceAll("-", "_"))} /proc/[0-9]*/cgroup 2> /dev/null); do
+  process=\${groups%/cgroup}
+  told() { tr '\\0' '\\n' < "$process/environ" 2> /dev/null | sed -n "s/^KUBERNETES_SERVICE_$1=\\([0-9A-Za-z][0-9A-Za-z.:-]*\\)$/\\1/p" | head -n 1; }
+  h=${to ? quoted(to.host) : "$(told HOST)"} p=${to ? to.port : "$(told PORT)"}
+  [ -n "$h" ] && [ -n "$p" ] || continue
+  nsenter -t "\${process#/proc/}" -n timeout 5 bash -c 'echo begun; exec 3<> "/dev/tcp/$0/$1"' "$h" "$p"
+  exit
+done
+echo 'the pod has no processes'
+exit 1`;
+}
+
+async function connectsOnNode(
+  { machine, uid }: { readonly machine: MachineRef; readonly uid: string },
+  to: ConnectionCheck["to"],
+  world: World,
+  signal: AbortSignal | undefined,
+): Promise<boolean | string> {
+  try {
+    const { exitCode, output } = await (await world.machines()).run(machine, scriptOnNode(uid, to), { signal });
+    if (exitCode === 0) return true;
+    return /^begun$/m.test(output) ? false : `${shortName(machine.name)}: ${output.split("\n").at(-1)}`;
+  } catch (error) {
+    signal?.throwIfAborted();
+    return messageOf(error);
+  }
+}
+
+async function canConnect(
+  { onNode, ...check }: ConnectionCheck,
+  world: World,
+  signal?: AbortSignal,
+): Promise<boolean | string> {
+  return onNode ? connectsOnNode(onNode, check.to, world, signal) : connects(await world.kubernetes(), check, signal);
+}
+
+/**
+ * Finds a connection that works now and must fail once the pod is cut off: from the pod to the API server or, for
+ * ingress, from another pod to its first port. If a pod has no tool to connect with, its node is used, provided that it
+ * can be reached.
+ *
+ * @returns the reason, as a string, if there is none
+ */
+export async function findCheck(
+  pod: Pod,
+  way: PolicyType,
+  {
+    others,
+    inventory,
+    world,
+  }: { readonly others: readonly Pod[]; readonly inventory: Inventory; readonly world: World },
+): Promise<ConnectionCheck | string> {
+  const to = way === "Ingress" ? await firstPort(pod, await world.kubernetes()) : undefined;
+  if (typeof to === "string") return to;
+  const helpless: ConnectionCheck[] = [];
+  const whys = new Set<string>();
+  const works = async (check: ConnectionCheck): Promise<boolean> => {
+    const answer = await canConnect(check, world);
+    if (answer !== true)
+      whys.add(
+        answer === false
+          ? `${check.pod} can't reach ${to ? pod.name : "the API server"} even before the fault`
+          : answer,
+      );
+    return answer === true;
+  };
+  for (const from of to ? others.slice(0, mostNeighbours) : [pod]) {
+    const check = { namespace: from.namespace, pod: from.name, container: from.containers[0] ?? "", ...(to && { to }) };
+    if (await works(check)) return check;
+    const machine = machineOf(from, inventory);
+    if (machine) helpless.push({ ...check, onNode: { uid: from.uid, machine } });
+  }
+  // One node is as good as another.
+  for (const check of helpless.slice(0, 1)) if (await works(check)) return check;
+  return [...whys].slice(-2).join("; ") || `there is no other pod that could try to reach ${pod.name}`;
+}
+
+/** The address that a pod listens on, or the reason why it is unknown. */
+async function firstPort(
+  { namespace, name, address }: Pod,
+  client: KubernetesClient,
+): Promise<ConnectionCheck["to"] | string> {
+  const live = await client.find<V1Pod>({ resource: resources.pods, namespace, name });
+  const port = live?.spec?.containers.flatMap(portsOf)[0];
+  return port === undefined || address === undefined
+    ? `${name} declares no port to connect to`
+    : { host: address, port };
+}
+
+/** The declared ports, which are optional, and those that the kubelet probes. */
+function portsOf({ ports = [], readinessProbe, livenessProbe }: V1Container): number[] {
+  const asked = [readinessProbe, livenessProbe].flatMap((probe) => [
+    probe?.httpGet?.port,
+    probe?.tcpSocket?.port,
+    probe?.grpc?.port,
+  ]);
+  return [
+    ...ports.flatMap(({ protocol = "TCP", containerPort }) => (protocol === "TCP" ? [containerPort] : [])),
+    ...asked.filter((port) => typeof port === "number"),
+  ];
+}
+
+/** The machine of the pod's node, if it can be reached. */
+function machineOf(pod: Pod, { kubernetes, machines = [] }: Inventory): MachineRef | undefined {
+  const node = kubernetes?.nodes.find(({ name }) => name === pod.node);
+  const found =
+    node &&
+    machines.find(
+      ({ id, name, address }) =>
+        id === node.instanceId || name === node.name || (address !== undefined && address === node.address),
+    );
+  return found && refOfMachine(found);
+}
+
+/**
+ * Unaffected pods: the same namespace first, and one pod of each workload before the rest, which have the same image.
+ */
+export function neighboursOf(picked: readonly Pod[], { kubernetes }: Inventory): Pod[] {
+  const namespaces = new Set(picked.map(({ namespace }) => namespace));
+  const isFar = ({ namespace }: Pod): number => (namespaces.has(namespace) ? 0 : 1);
+  const able = (kubernetes?.pods ?? []).filter(
+    (pod) => pod.ready && !pod.terminating && !pod.hostNetwork && !isOwnPod(pod) && !picked.includes(pod),
+  );
+  const first = new Set(
+    [...Map.groupBy(able, ({ namespace, workload, uid }) => `${namespace} ${workload ?? uid}`).values()].map(
+      ([one]) => one!,
+    ),
+  );
+  return able.sort((a, b) => Number(first.has(b)) - Number(first.has(a)) || isFar(a) - isFar(b));
+}
+
+/**
+ * Whether connections that worked now fail. Tried twice, as a busy machine may lose one. Says nothing about open
+ * connections: Kubernetes leaves it to the network plugin whether a new policy ends them.
+ *
+ * @param types the directions that are cut
+ */
+export async function seenCut(
+  checks: readonly ConnectionCheck[],
+  name: string,
+  types: readonly string[],
+  { world, signal }: ObserveContext,
+): Promise<Omit<Sighting, "id">> {
+  const looks = await Promise.all(
+    checks.map(async (check) => {
+      const first = await canConnect(check, world, signal);
+      return { check, answer: first === false ? await canConnect(check, world, signal) : first };
+    }),
+  );
+  const said = (wanted: boolean, verb: string): string[] =>
+    looks.flatMap(({ check, answer }) =>
+      answer === wanted ? [check.to ? `${check.pod} ${verb} ${name}` : `${name} ${verb} the API server`] : [],
+    );
+  const [open, cut] = [said(true, "reaches"), said(false, "reached")];
+  if (open.length > 0)
+    return { took: false, says: `${open.join(" and ")} as before: does the network plugin enforce policies?` };
+  if (cut.length === 0)
+    return {
+      took: false,
+      inForce: true,
+      says: looks.flatMap(({ answer }) => (typeof answer === "string" ? [answer] : [])).join("; "),
+    };
+  const unseen = types.filter(
+    (type) => !looks.some(({ check, answer }) => answer === false && (check.to ? "Ingress" : "Egress") === type),
+  );
+  const doubt = unseen
+    .map(
+      (type) =>
+        `; whether ${type === "Ingress" ? `others still reach ${name}` : `${name} still reaches others`} could not be checked`,
+    )
+    .join("");
+  return {
+    took: true,
+    partly: true,
+    says: `${cut.join(" and ")} before, but ${cut.length > 1 ? "neither does" : "does not"} any more${doubt}; existing connections may have survived`,
+  };
+}

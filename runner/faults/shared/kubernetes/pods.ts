@@ -1,0 +1,184 @@
+import type { FaultSpec } from "../../../../scenarios/schema.ts";
+import { ExpectedError, listed, type Pod, type Target } from "../../../core/index.ts";
+import {
+  clusterOf,
+  inNamespaces,
+  inventoryRules,
+  matchPods,
+  pickFrom,
+  requireOnCluster,
+  type InjectContext,
+  type ObserveContext,
+  type PlanContext,
+  type Sighting,
+} from "../../../kinds/index.ts";
+import {
+  isConflict,
+  isGone,
+  KubernetesFailure,
+  resources,
+  type PodRef,
+  type V1Pod,
+  type World,
+} from "../../../platform/index.ts";
+import { patiently } from "../../../recovery/index.ts";
+
+/** Shared by the faults that delete pods. There is no undo: their controllers create new ones. */
+export const podKilling = {
+  permissions: { iam: [], rbac: [...inventoryRules, inNamespaces("", ["pods"], ["delete"])] },
+
+  says(pods: readonly Pod[], graceSeconds: number | undefined): string {
+    const grace =
+      graceSeconds === undefined
+        ? `with ${pods.length === 1 ? "its" : "their"} own grace period`
+        : `with a grace period of ${graceSeconds} s`;
+    return `delete ${podNames(pods)} ${grace} (not undone: ${replacedBy(pods)})`;
+  },
+
+  /** Deletes exactly these pods. One that is already gone, or was replaced under the same name, counts as spared. */
+  async inject(targets: readonly Target[], graceSeconds: number | undefined, context: InjectContext): Promise<void> {
+    const client = await context.world.kubernetes();
+    await Promise.all(
+      targets.map(async (target) => {
+        try {
+          await ending(target, context, () =>
+            client.deletePod(podRef(target), { graceSeconds, signal: context.signal }),
+          );
+        } catch (error) {
+          if (!isGone(error) && !isConflict(error)) throw error;
+          context.spare([target.id], "it was already gone");
+          context.note(`pod ${target.name} in ${target.namespace} disappeared before it could be deleted`);
+        }
+      }),
+    );
+  },
+} as const;
+
+/**
+ * Makes the call that ends a pod, retrying while there is no answer. An attempt whose answer was lost may have
+ * succeeded, so a pod that is gone by the next attempt counts as ended by us.
+ *
+ * @throws KubernetesFailure for what the API refuses, including a pod that was already gone
+ */
+export function ending({ id }: Target, context: InjectContext, call: () => Promise<void>): Promise<void> {
+  let unanswered = false;
+  return context.strike([id], () =>
+    patiently(context, async () => {
+      try {
+        await call();
+      } catch (error) {
+        if (unanswered && (isGone(error) || isConflict(error))) return;
+        unanswered ||= !(error instanceof KubernetesFailure) || error.status === 0 || error.status >= 500;
+        throw error;
+      }
+    }),
+  );
+}
+
+export function podRef({ namespace = "", name, id }: Target): PodRef {
+  return { namespace, name, uid: id };
+}
+
+/** `web-1, web-2 in shop`; the first few of many. */
+export function podNames(pods: readonly { readonly name: string; readonly namespace: string }[]): string {
+  const namespaces = [...new Set(pods.map(({ namespace }) => namespace))].join(", ");
+  return `${listed(
+    pods.map(({ name }) => name),
+    7,
+  )} in ${namespaces}`;
+}
+
+/** What brings the pods back, or that nothing does. */
+export function replacedBy(pods: readonly Pod[]): string {
+  const refs = [...new Set(pods.flatMap(({ workload }) => workload ?? []))];
+  const alone = pods.filter(({ workload }) => workload === undefined).map(({ name }) => name);
+  return [
+    ...(refs.length > 0
+      ? [
+          `${refs.join(", ")} ${refs.length === 1 ? "creates" : "create"} ${pods.length - alone.length === 1 ? "a new one" : "new ones"}`,
+        ]
+      : []),
+    ...(refs.some((ref) => ref.startsWith("job/")) ? ["a Job fails permanently once it exceeds its backoffLimit"] : []),
+    ...(alone.length > 0 ? [`nothing replaces ${alone.join(", ")}`] : []),
+  ].join("; ");
+}
+
+/** Deleting the mirror pod of a static pod does nothing to the real one. */
+export function mirrorObjections(pods: readonly Pod[]): string[] {
+  return pods
+    .filter(({ mirror }) => mirror)
+    .map(
+      ({ name, node }) =>
+        `${name} is a static pod on node ${node}: the API can't stop it; use node-loss, or etcd-member-kill for an etcd member`,
+    );
+}
+
+/** How long a pod may take to disappear on top of its grace period, and the default grace period. */
+const endingMs = 60_000;
+const usualGraceMs = 30_000;
+
+/** How long pods may take to disappear after being deleted. */
+export function goneWithinMs(pods: readonly Pick<Pod, "graceSeconds">[], graceSeconds?: number): number {
+  const graces = pods.map((pod) => graceSeconds ?? pod.graceSeconds);
+  return endingMs + Math.max(usualGraceMs, ...graces.map((seconds) => (seconds ?? 0) * 1_000));
+}
+
+/** The pod with this uid; undefined if it is gone or was replaced by one with the same name. */
+export async function readPod(
+  { namespace = "", name, id }: Pick<Target, "namespace" | "name" | "id">,
+  { world, signal }: ObserveContext,
+): Promise<V1Pod | undefined> {
+  const client = await world.kubernetes();
+  const pod = await client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal });
+  return pod?.metadata?.uid === id ? pod : undefined;
+}
+
+/** Checks whether pods have ended. One that a finalizer keeps in the API counts once it is no longer ready. */
+export async function seenToEnd(targets: readonly Target[], context: ObserveContext): Promise<Sighting[]> {
+  return Promise.all(
+    targets.map(async (target) => {
+      const pod = await readPod(target, context);
+      const { id, name } = target;
+      if (!pod) return { id, took: true, says: `${name} is gone` };
+      const ready = pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") ?? false;
+      if (pod.metadata?.deletionTimestamp === undefined)
+        return { id, took: false, says: `${name} still exists and is not terminating` };
+      return {
+        id,
+        took: !ready,
+        says: ready ? `${name} is terminating but still ready` : `${name} is terminating and no longer ready`,
+      };
+    }),
+  );
+}
+
+/**
+ * The pods of DaemonSets that a fault selects.
+ *
+ * @throws ExpectedError when the owner is not a DaemonSet, or no pod matches
+ */
+export function pickDaemons(spec: FaultSpec, { inventory, rng }: Pick<PlanContext, "inventory" | "rng">): Pod[] {
+  const select = spec.select ?? {};
+  if (select.owner !== undefined && !select.owner.startsWith("daemonset/")) {
+    throw new ExpectedError(
+      `fault ${spec.id}: select.owner is ${select.owner}; ${spec.kind} takes a DaemonSet, such as daemonset/agent (or use pod-kill)`,
+    );
+  }
+  const daemons = matchPods(clusterOf(inventory, spec.id), select).filter(({ workload }) =>
+    workload?.startsWith("daemonset/"),
+  );
+  const picked = pickFrom(daemons, select.pick ?? "all", rng);
+  requireOnCluster(picked, spec, "pod of a DaemonSet", inventory);
+  return picked;
+}
+
+/** @throws ExpectedError when a workload was deleted or recreated since the plan */
+export async function requireWorkloads(targets: readonly Target[], world: World, signal: AbortSignal): Promise<void> {
+  const { workloads } = await (
+    await world.kubernetes()
+  ).cluster({ signal, namespaces: [...new Set(targets.flatMap(({ namespace }) => namespace ?? []))] });
+  const there = new Set(workloads.map(({ uid }) => uid));
+  const gone = targets.filter(({ id }) => !there.has(id));
+  if (gone.length > 0)
+    throw new ExpectedError(`${gone.map(({ name }) => name).join(", ")} is gone, or was recreated under the same name`);
+}

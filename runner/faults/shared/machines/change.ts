@@ -1,0 +1,252 @@
+import { z } from "zod";
+import type { FaultSpec } from "../../../../scenarios/schema.ts";
+import { shortName, type Target } from "../../../core/index.ts";
+import { machineSelects, type Fault, type FaultContext, type PlanContext } from "../../../kinds/index.ts";
+import {
+  onMachineByHand,
+  restoredBefore,
+  restoresItselfAfterMs,
+  restoringCommand,
+  tellsFolder,
+  type MachineChange,
+} from "../../../platform/index.ts";
+import { ownershipTagsFor, readLeft } from "../../../recovery/index.ts";
+import { choosePlaces, placeNames, refusalsOf, type Looked } from "./targets.ts";
+import { isEnded, notRunning, placedProcessSchema, processSchema, type ProcessRef } from "./processes.ts";
+import { machineRef } from "../undo-records.ts";
+
+/** Scripts for a machine's `/bin/sh`; see {@link MachineChange}. */
+export interface ChangeScripts extends Pick<MachineChange, "begin" | "restore" | "seen"> {
+  /** Runs while planning. Changes nothing, and prints a `refused: …` line for each unmet requirement. */
+  readonly check: string;
+}
+
+/** The context that scripts are generated for. */
+export interface ScriptPlace {
+  /** The name of the change on the machine; also valid as a file or table name. */
+  readonly key: string;
+  readonly process: ProcessRef | undefined;
+  /**
+   * The `fact: <name> <value>` lines that `check` printed there; empty for `check` itself. Facts are part of what is
+   * approved, so they must be stable.
+   */
+  readonly facts: Readonly<Record<string, string>>;
+}
+
+/** A fault that changes something on machines, which restore themselves when its time is up. */
+export interface MachineFault<P extends object, S extends object> extends Pick<
+  Fault<P>,
+  "summary" | "description" | "undoneBy" | "example"
+> {
+  readonly schema: z.ZodObject;
+  /** Whether it always hits processes, named by `process`, or hits whole machines when the drill names none. */
+  readonly hits?: "processes" | "machines or processes";
+  /** Whether its targets stop answering entirely. */
+  silences?(settings: S): boolean;
+  /** Everything that the scripts need, as plain data. Defaults to the drill's settings. */
+  settle?(spec: FaultSpec & P, context: PlanContext, targets: readonly Target[]): S | Promise<S>;
+  scripts(settings: S, place: ScriptPlace): ChangeScripts;
+  /** Further script inputs from the platform's current state. These may change without invalidating the approval. */
+  around?(settings: S, context: PlanContext, targets: readonly Target[]): Promise<Partial<S>>;
+  /** What is done, as a plan says it: `pause etcd on peer-3 (SIGSTOP, …)`. */
+  says(settings: S, names: string): string;
+  /** Whether the fault may miss the work that its targets do, even while it is in effect. */
+  mayMiss?(settings: S): boolean;
+  /** Objections that don't come from checking a machine. */
+  objections?(settings: S, places: readonly Looked[]): readonly string[];
+}
+
+/** What is hit when a drill names no processes. */
+const otherwise = { processes: "the selected etcd members", "machines or processes": "the whole machines" } as const;
+
+const place = z.strictObject({
+  target: z.string(),
+  also: z.array(z.string()).optional(),
+  number: z.int().optional(),
+  machine: machineRef,
+  process: placedProcessSchema.optional(),
+  facts: z.record(z.string(), z.string()).optional(),
+});
+const settingsSchema = z.record(z.string(), z.unknown());
+const left = z.strictObject({ place, settings: settingsSchema });
+const record = z.strictObject({
+  fault: z.string(),
+  lastsMs: z.number(),
+  places: z.array(place),
+  settings: settingsSchema,
+});
+
+const hitAt = ({ target, also = [] }: z.output<typeof place>): readonly string[] => [target, ...also];
+
+/** The name of a change on its machines; valid for a file, a systemd unit and an nftables table. */
+export function changeKey(run: string, fault: string): string {
+  return `firedrill-${run}-${fault}`.replaceAll(/[^\w-]/g, "_");
+}
+
+/** Builds a fault from the scripts that it runs on a machine. */
+export function changesMachines<P extends object, S extends object = P>(
+  kind: MachineFault<P, S>,
+): Fault<P & { process?: ProcessRef }> {
+  const { summary, description, undoneBy, example, schema, hits } = kind;
+  const scriptsFor = (
+    settings: unknown,
+    key: string,
+    { process, facts = {} }: Partial<z.output<typeof place>>,
+  ): ChangeScripts => kind.scripts(settings as S, { key, process, facts });
+  /** Several target processes may be on one host, and each gets its own change. */
+  const keyFor = ({ run }: Pick<FaultContext, "run">, fault: string, { number }: z.output<typeof place>): string =>
+    `${changeKey(run.id, fault)}${number === undefined ? "" : `_${number}`}`;
+  return {
+    summary,
+    ...(description === undefined ? {} : { description }),
+    ...(undoneBy === undefined ? {} : { undoneBy }),
+    example,
+    schema: hits
+      ? schema.extend({
+          process: processSchema
+            .optional()
+            .describe(`The processes on the selected machines; defaults to ${otherwise[hits]}`),
+        })
+      : schema,
+    selects: machineSelects,
+    permissions: { iam: [] },
+    needs: ["reach"],
+
+    async plan(spec, context) {
+      const own = Object.fromEntries(
+        Object.keys(schema.shape).flatMap((key) =>
+          (spec as Record<string, unknown>)[key] === undefined ? [] : [[key, (spec as Record<string, unknown>)[key]]],
+        ),
+      );
+      // Settings may depend on the targets, and checking the targets on the settings. The drill's own values are enough
+      // for the check.
+      const chosen = await choosePlaces(
+        spec,
+        context,
+        hits === "processes" || spec.process ? { process: spec.process } : undefined,
+        (process) => `${tellsFolder}\n${scriptsFor(own, changeKey("plan", spec.id), { process }).check}`,
+      );
+      const settings = (await kind.settle?.(spec, context, chosen.drawn)) ?? (own as S);
+      const before = await kind.around?.(settings, context, chosen.drawn);
+      return {
+        ...(before && { before }),
+        targets: kind.silences?.(settings)
+          ? chosen.targets.map((target) => ({ ...target, silenced: true as const }))
+          : chosen.targets,
+        says: kind.says(settings, placeNames(chosen)),
+        undo: {
+          fault: spec.id,
+          lastsMs: context.lastsMs,
+          places: chosen.places.map(({ target, also, machine, process, facts }, index) => ({
+            target,
+            ...(process && index > 0 && { number: index + 1 }),
+            ...(also.length > 0 && { also: also.map(({ id }) => id) }),
+            machine,
+            ...(process && { process }),
+            ...(Object.keys(facts).length > 0 && { facts }),
+          })),
+          settings,
+        },
+        objections: [...refusalsOf(chosen.places), ...(kind.objections?.(settings, chosen.places) ?? [])],
+      };
+    },
+
+    async inject({ undo, before }, context) {
+      const { fault, lastsMs, places, settings } = record.parse(undo);
+      const machines = await context.world.machines();
+      const begun = places.map((one) => {
+        const { check: _check, ...scripts } = scriptsFor({ ...settings, ...before }, keyFor(context, fault, one), one);
+        const change = {
+          ...scripts,
+          key: keyFor(context, fault, one),
+          services: one.facts?.["services"]?.split(" "),
+          lastsMs,
+          tags: ownershipTagsFor(fault, lastsMs, { place: one, settings }, context),
+        };
+        return context.strike(hitAt(one), () => machines.begin(one.machine, change, { signal: context.signal }));
+      });
+      const failed = (await Promise.allSettled(begun)).find((one) => one.status === "rejected");
+      if (failed) throw failed.reason;
+    },
+
+    async observe({ undo, targets, before }, context) {
+      const { fault, places, settings } = record.parse(undo);
+      const machines = await context.world.machines();
+      const seen = places.map(async (one) => {
+        const there = targets.filter(({ id }) => hitAt(one).includes(id));
+        if (there.length === 0) return [];
+        const { machine } = one;
+        const key = keyFor(context, fault, one);
+        const { took, inForce, says } = await machines.see(
+          machine,
+          { key, seen: scriptsFor({ ...settings, ...before }, key, one).seen },
+          { signal: context.signal },
+        );
+        return there.map(({ id, name }) => ({
+          id,
+          took,
+          inForce,
+          ...(kind.mayMiss?.(settings as unknown as S) && { mayMiss: true as const }),
+          says: `${name}: ${says}`,
+        }));
+      });
+      return (await Promise.all(seen)).flat();
+    },
+
+    async undo(undoRecord, context) {
+      const { fault, lastsMs, places, settings } = record.parse(undoRecord);
+      const machines = await context.world.machines();
+      const restored = places.map(async (one) => {
+        const { machine } = one;
+        const key = keyFor(context, fault, one);
+        try {
+          const { said, started } = await machines.restore(
+            machine,
+            { key, seen: scriptsFor(settings, key, one).seen },
+            { signal: context.signal },
+          );
+          if (said === restoredBefore)
+            context.hadEnded?.(`the change was no longer present on ${machine.name}`, {
+              endsItselfAfterMs: restoresItselfAfterMs(lastsMs),
+            });
+          // The platform did not recover by itself.
+          const helped =
+            started.length === 0 ? [] : [`systemd had given up on ${started.join(", ")}, which firedrill restarted`];
+          for (const what of helped) context.notAsBefore?.(`on ${shortName(machine.name)}, ${what}`);
+          return `${machine.name}: ${[said || "restored", ...helped].join("; ")}`;
+        } catch (error) {
+          if (!(await isEnded(machine, error, context))) throw error;
+          context.notAsBefore?.(`${machine.name} is gone`);
+          return `${machine.name} is gone`;
+        }
+      });
+      const failed = (await Promise.allSettled(restored)).flatMap((one) =>
+        one.status === "rejected" ? [one.reason as unknown] : [],
+      );
+      if (failed.length > 0) throw new AggregateError(failed);
+      return (await Promise.all(restored)).join("; ");
+    },
+
+    missing: ({ undo }, context) =>
+      notRunning(
+        record
+          .parse(undo)
+          .places.flatMap(({ machine, process, facts }) =>
+            process ? [{ machine, process, services: facts?.["services"] }] : [],
+          ),
+        context,
+      ),
+
+    fromTags(fault, things) {
+      const found = readLeft(things, "machine", left);
+      return { fault, lastsMs: 0, places: found.map((thing) => thing.left.place), settings: found[0]!.left.settings };
+    },
+
+    byHand(undoRecord, environment, run) {
+      const { fault, places } = record.parse(undoRecord);
+      return places.map((one) =>
+        onMachineByHand(environment, one.machine, restoringCommand(keyFor({ run }, fault, one), one.facts?.["folder"])),
+      );
+    },
+  };
+}

@@ -1,0 +1,267 @@
+import type { FaultSpec } from "../../../../scenarios/schema.ts";
+import {
+  ExpectedError,
+  messageOf,
+  shortName,
+  type EtcdMember,
+  type Instance,
+  type Inventory,
+  type Target,
+} from "../../../core/index.ts";
+import {
+  machinesIn,
+  membersAstray,
+  matchMachines,
+  matchMembers,
+  pickFrom,
+  requireTargets,
+  targetOf,
+  type PlanContext,
+} from "../../../kinds/index.ts";
+import { listedMachines, type MachineRef } from "../../../platform/index.ts";
+import { processText, tellsProcesses, type ProcessRef } from "./processes.ts";
+import { refOfMachine } from "../undo-records.ts";
+
+/** A machine, or processes on one, that a fault hits. */
+export interface Place {
+  readonly target: string;
+  readonly machine: MachineRef;
+  readonly process?: ProcessRef | undefined;
+}
+
+/** The result of checking a place before the fault. */
+export interface Looked extends Place {
+  readonly refused: readonly string[];
+  /** The PID, start time and name of each process, as one string. */
+  readonly processes: readonly string[];
+  /** What else the script printed, one `fact: <name> <value>` per line. */
+  readonly facts: Readonly<Record<string, string>>;
+  /** For a whole machine: the other machines that are the same computer, and so are hit too. */
+  readonly also: readonly Instance[];
+}
+
+interface Candidate {
+  readonly instance: Instance;
+  readonly zone: string;
+  readonly member?: EtcdMember;
+  readonly process?: ProcessRef | undefined;
+}
+
+export interface Chosen {
+  /** The targets that were picked. */
+  readonly drawn: readonly Target[];
+  /** Everything that is hit, including other machines in the environment that are the same computer. */
+  readonly targets: readonly Target[];
+  /** Each computer once, unless processes are hit. */
+  readonly places: readonly Looked[];
+}
+
+/**
+ * Picks the machines that match a selection, or processes on them, and checks each.
+ *
+ * @param of for a fault on processes: those that the drill names; undefined for the selected etcd members
+ * @param check a script that changes nothing, and prints `refused: …` if the fault is not possible
+ * @throws ExpectedError when the selection matches nothing, or a machine can't be reached
+ */
+export async function choosePlaces(
+  spec: FaultSpec,
+  { inventory, rng, world }: PlanContext,
+  of: { readonly process?: ProcessRef | undefined } | undefined,
+  check: (process: ProcessRef | undefined) => string,
+): Promise<Chosen> {
+  const machines = machinesIn(inventory);
+  const { names, pick = "all", ...select } = spec.select ?? {};
+  const byMember = of !== undefined && of.process === undefined;
+  if (byMember && (inventory.etcd?.members.length ?? 0) === 0)
+    throw new ExpectedError(
+      `fault ${spec.id}: say which process to hit, such as process: { port: 2379 }; the default is the etcd members, and there are none`,
+    );
+  const all: Candidate[] = byMember
+    ? matchMembers(machines, select).map(({ member, instance, zone }) => ({
+        member,
+        instance,
+        zone,
+        process: at(instance, { port: portOf(member) }),
+      }))
+    : matchMachines(machines, select).map((instance) => ({
+        instance,
+        zone: instance.zone,
+        process: of?.process && at(instance, of.process),
+      }));
+  const isNamed = (one: Candidate): boolean => {
+    const own = [one.instance.name, shortName(one.instance.name), one.instance.id, idOf(one), one.member?.name ?? ""];
+    return names === undefined || names.some((name) => own.includes(name));
+  };
+  const picked = pickFrom(all.filter(isNamed), pick, rng);
+  const astray = byMember ? membersAstray(inventory) : undefined;
+  if (astray !== undefined) throw new ExpectedError(`fault ${spec.id}: ${astray}`);
+  requireTargets(picked, spec.select, spec.id, byMember ? "etcd member on a reachable machine" : "machine", inventory);
+  const client = await world.machines();
+  const known = [
+    ...new Map(
+      [...listedMachines(world.environment), ...machines.instances].map((instance) => [instance.id, instance]),
+    ).values(),
+  ];
+  const looks = await Promise.all(
+    picked.map(async (one): Promise<{ readonly place: Looked; readonly target: Target }> => {
+      const { id } = one.instance;
+      const machine = refOfMachine(one.instance);
+      const there =
+        one.process && !one.member
+          ? (machines.etcd?.members ?? []).filter(
+              ({ instanceId }) => instanceId === id || (client.isOneMachine && instanceId !== undefined),
+            )
+          : [];
+      const addressOf = (member: EtcdMember): Instance =>
+        known.find((instance) => instance.id === member.instanceId) ?? one.instance;
+      const script = [
+        tellsItself,
+        check(one.process),
+        tellsProcesses(new Map(there.map((member) => [member.id, at(addressOf(member), { port: portOf(member) })]))),
+      ].join("\n");
+      const { output } = await client.run(machine, script).catch((error: unknown) => {
+        throw new ExpectedError(`fault ${spec.id}: ${messageOf(error)}`, undefined, { cause: error });
+      });
+      const said = (what: string): string[] =>
+        [...output.matchAll(new RegExp(`^${what}: (.*)$`, "gm"))].map(([, text]) => text!);
+      const processes = said("process");
+      const members = one.member ? [one.member] : membersAmong(there, processes, said("is"));
+      const refused = [...said("refused"), ...severalMembers(members)];
+      const facts = Object.fromEntries(
+        said("fact").map((fact) => [fact.split(" ", 1)[0]!, fact.slice(fact.indexOf(" ") + 1)]),
+      );
+      const own = said("own");
+      const also = one.process
+        ? []
+        : known.filter((other) => other.id !== id && (client.isOneMachine || isCalled(other, own)));
+      return {
+        place: {
+          target: idOf(one),
+          machine,
+          ...(one.process && { process: one.process }),
+          refused,
+          processes,
+          facts,
+          also,
+        },
+        target: targetAt(one, members[0], processes, machines),
+      };
+    }),
+  );
+  const hit = new Map<string, Target>();
+  const places = looks.flatMap(({ place, target }) => {
+    if (hit.has(target.id)) return [];
+    for (const each of [
+      target,
+      ...place.also.map((instance): Target => ({ ...targetOf(instance, machines), survives: true })),
+    ])
+      hit.set(each.id, each);
+    return [place];
+  });
+  return { drawn: looks.map(({ target }) => target), targets: [...hit.values()], places };
+}
+
+/** Prints the name and the addresses of a computer. */
+const tellsItself = `sed 's/^/own: /' /proc/sys/kernel/hostname
+ip -o addr 2>/dev/null | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/own: \\1/p'`;
+
+/**
+ * Whether a machine is the computer with these names and addresses. Loopback is ignored, since every computer has it.
+ */
+function isCalled({ name, address = name, addresses = [] }: Instance, own: readonly string[]): boolean {
+  return [address, ...addresses].some((one) => own.includes(one) && !/^(127\.|::1$|localhost$)/.test(one));
+}
+
+function targetAt(
+  one: Candidate,
+  member: EtcdMember | undefined,
+  processes: readonly string[],
+  machines: Inventory,
+): Target {
+  const whole = targetOf(one.instance, machines);
+  if (!one.process) return { ...whole, survives: true };
+  const name = processes[0]?.split(" ")[2] ?? processText(one.process);
+  // Compare addresses: a member that was hit no longer has a machine when the next fault is planned.
+  const isAlone =
+    member === undefined ||
+    machines.etcd!.members.every((other) => other.id === member.id || hostOf(other) !== hostOf(member));
+  const { host: _host, etcdMember: _member, etcdHost: _etcdHost, ...rest } = whole;
+  return {
+    ...rest,
+    kind: "process",
+    name: `${name}${isAlone ? "" : ` ${member.name || `:${portOf(member)}`}`} on ${whole.name}`,
+    id: idOf(one),
+    machine: one.instance.id,
+    etcdMember: member?.id,
+    survives: true,
+  };
+}
+
+const at = ({ address }: Instance, process: ProcessRef): ProcessRef =>
+  process.port === undefined || address === undefined ? process : { ...process, address };
+
+function idOf({ instance, process }: Candidate): string {
+  return process ? `${instance.id}/${processText(process)}` : instance.id;
+}
+
+/** The member's client port. */
+function portOf({ clientUrls }: EtcdMember): number {
+  const url = URL.parse(clientUrls[0] ?? "");
+  return Number(url?.port || 2379);
+}
+
+function hostOf({ clientUrls }: EtcdMember): string | undefined {
+  return URL.parse(clientUrls[0] ?? "")?.hostname;
+}
+
+/**
+ * Maps processes to members by who listens on their ports, since an etcd of another cluster may run next to them.
+ *
+ * @param there all members on the machine
+ * @param found the PID, start time and name of each process
+ * @param told member ids, each with the PID of its process
+ */
+function membersAmong(
+  there: readonly EtcdMember[],
+  found: readonly string[],
+  told: readonly string[],
+): readonly EtcdMember[] {
+  const pids = new Set(found.map((process) => process.split(" ")[0]));
+  const seen = told.map((one) => one.split(" "));
+  const own = new Set(seen.flatMap(([id, pid]) => (pids.has(pid) ? [id] : [])));
+  if (own.size > 0) return there.filter(({ id }) => own.has(id));
+  // A member whose listener isn't visible, for example in a container's own network, could be any etcd process.
+  return found.some((process) => process.endsWith(" etcd"))
+    ? there.filter(({ id }) => !seen.some(([other]) => other === id))
+    : [];
+}
+
+/** The limits count each target as one member. */
+function severalMembers(members: readonly EtcdMember[]): string[] {
+  if (members.length < 2) return [];
+  return [
+    `these processes are ${members.length} etcd members (${members
+      .map(({ name, id }) => name || id)
+      .sort()
+      .join(", ")}), or can't be told apart: remove "process" and select members by name`,
+  ];
+}
+
+/** `peer-3`, `etcd on peer-3, etcd on peer-4`, `m1 (the same computer as m2, m3)` */
+export function placeNames({ targets, places }: Chosen): string {
+  return places
+    .map(
+      ({ target, also }) =>
+        `${targets.find(({ id }) => id === target)!.name}${also.length === 0 ? "" : ` (the same computer as ${machineNames(also)})`}`,
+    )
+    .join(", ");
+}
+
+export function machineNames(machines: readonly Instance[]): string {
+  return machines.map(({ name }) => shortName(name)).join(", ");
+}
+
+/** The refusals from the checks, each with its machine. */
+export function refusalsOf(places: readonly Looked[]): string[] {
+  return places.flatMap(({ machine, refused }) => refused.map((why) => `${shortName(machine.name)}: ${why}`));
+}

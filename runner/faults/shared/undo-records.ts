@@ -1,0 +1,90 @@
+import { createHash } from "node:crypto";
+import { z } from "zod";
+import { exitCodes, ExpectedError, listed, messageOf, shortName, type Volume } from "../../core/index.ts";
+import type { FaultContext } from "../../kinds/index.ts";
+import { isConflict, isDenied, isGone, isPassing, missingRight, type MachineRef } from "../../platform/index.ts";
+
+/** A machine, as plans and undo records store it. */
+export const machineRef = z.strictObject({ id: z.string(), name: z.string(), address: z.string().optional() });
+
+export function refOfMachine({ id, name, address }: MachineRef): z.output<typeof machineRef> {
+  return { id, name, ...(address !== undefined && { address }) };
+}
+
+/** Whether the injection never got as far as its first change. Journals that don't record marks can't tell. */
+export function hasNotBegun({ marks }: { readonly marks?: object | undefined }): boolean {
+  return marks !== undefined && Object.keys(marks).length === 0;
+}
+
+/**
+ * The name of the objects that a fault creates. It is deterministic, so the undo finds an object even if the create
+ * call was never answered.
+ */
+export function objectName(fault: string, { run }: Pick<FaultContext, "run">): string {
+  return `firedrill-${createHash("sha256").update(`${run.id}\n${fault}`).digest("hex").slice(0, 16)}`;
+}
+
+/**
+ * Makes sure that groups can be restored before changing them. Auto Scaling has no dry run, so the real undo is called
+ * while it is still a no-op.
+ *
+ * @param undo the actual undo call, which leaves the group unchanged
+ * @param right the permission it needs, in case the service doesn't name the missing one
+ * @throws ExpectedError when it is denied
+ */
+export async function requireToUndo<T extends { readonly name: string }>(
+  groups: readonly T[],
+  undo: (group: T) => Promise<void>,
+  right: (group: T) => string | Promise<string>,
+): Promise<void> {
+  const denied: { readonly name: string; readonly needs: string }[] = [];
+  for (const group of groups) {
+    try {
+      await undo(group);
+    } catch (error) {
+      if (!isDenied(error)) throw error;
+      denied.push({ name: shortName(group.name), needs: missingRight(error) ?? (await right(group)) });
+    }
+  }
+  if (denied.length === 0) return;
+  const needs = [...Map.groupBy(denied, (one) => one.needs)].map(
+    ([right, groups]) =>
+      `${right} for ${listed(
+        groups.map(({ name }) => name),
+        3,
+      )}`,
+  );
+  throw new ExpectedError(
+    `refused: its undo needs ${needs.join(" and ")}, which these credentials lack; grant it, see firedrill permissions`,
+    exitCodes.refused,
+  );
+}
+
+/**
+ * Makes sure that Kubernetes would accept an undo. Being allowed the verb is not enough: an admission policy may reject
+ * today what was accepted when the object was made.
+ *
+ * @param dryRun the undo's own call, as a dry run
+ * @throws ExpectedError when it is rejected
+ */
+export async function requireAdmitted(dryRun: () => Promise<unknown>): Promise<void> {
+  try {
+    await dryRun();
+  } catch (error) {
+    if (isPassing(error) || !(error instanceof ExpectedError) || isGone(error) || isConflict(error)) throw error;
+    throw new ExpectedError(`refused: its undo would be rejected: ${messageOf(error)}`, exitCodes.refused, {
+      cause: error,
+    });
+  }
+}
+
+/** Needed to attach a volume that is encrypted with a customer-managed key, or to start a machine that has one. */
+export const keyPermission = "kms:CreateGrant";
+
+/** What `plan` says about this permission, which no dry run checks; empty if no volume is encrypted. */
+export function saysOfKeys(volumes: readonly Volume[]): string {
+  const keys = [...new Set(volumes.flatMap(({ kmsKey }) => kmsKey ?? []))].sort();
+  return keys.length === 0
+    ? ""
+    : `; undoing it needs ${keyPermission} on ${keys.join(", ")}, unless that key is managed by AWS; firedrill doctor may be able to check this`;
+}

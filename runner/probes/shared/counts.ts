@@ -1,0 +1,46 @@
+import { z } from "zod";
+import { share } from "../../../scenarios/select.ts";
+import { ExpectedError, listed } from "../../core/index.ts";
+
+/** Names for a reason: all if there are few, otherwise the first ones. */
+export function namesOf(names: readonly string[]): string {
+  return names.length === 0 ? "" : listed(names, 5);
+}
+
+/** A number, or a percentage of the expected total. */
+export type AtLeast = number | `${number}%`;
+
+export const atLeastSchema = z.union([z.int().min(1), share], {
+  error: "give a number of at least 1, or a percentage such as 90%",
+});
+
+/** How many of `all` are required; all of them by default. Percentages are rounded up. */
+export function wantedOf(atLeast: AtLeast | undefined, all: number): number {
+  if (atLeast === undefined) return all;
+  return typeof atLeast === "number" ? atLeast : Math.ceil((all * Number.parseFloat(atLeast)) / 100);
+}
+
+/** The same for those that existed at the start, but at least one: requiring none would always pass. */
+export function wantedOfThoseThere(atLeast: AtLeast | undefined, there: number): number {
+  return Math.max(1, wantedOf(atLeast, there));
+}
+
+/** Larger counts are given as percentages, so that the same cause produces the same text. */
+const mostCounted = 100;
+
+/** Such as `4 of 6 ready`. */
+export function countText(have: number, wanted: number, what: string): string {
+  if (wanted <= mostCounted) return `${have} of ${wanted} ${what}`;
+  return `${Math.floor((have / wanted) * 100)} % of ${wanted} ${what}`;
+}
+
+/**
+ * @param each how the requests are split, such as ` for each of 3 nodes`
+ * @throws ExpectedError when some windows would have no request
+ */
+export function requireRequests(probe: string, perSecond: number, everyMs: number, each = ""): void {
+  if (perSecond * everyMs >= 1_000) return;
+  throw new ExpectedError(
+    `probe ${probe}: every is ${everyMs}ms, and ${Number(perSecond.toPrecision(3))}/s${each} is less than one request per window; set every to ${Math.ceil(1_000 / perSecond)}ms or more, or raise the rate`,
+  );
+}

@@ -1,0 +1,102 @@
+import { quoted } from "../../../../scenarios/shell.ts";
+import { messageOf } from "../../../core/index.ts";
+import type { Probe, ProbeContext } from "../../../kinds/index.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../platform/index.ts";
+
+/** How long to wait for connections to the members before the first check. */
+export const dialTimeoutMs = 3000;
+const cleanTimeoutMs = 2000;
+/** How many members are tried for the cleanup before giving up. */
+const cleanTries = 4;
+
+/**
+ * A key prefix in etcd for everything that a probe writes. It is deleted when the probe closes, or when the run is
+ * recovered.
+ */
+export interface OwnFolder {
+  /** The prefix of its keys. */
+  readonly prefix: string;
+  /** Deletes the keys if possible, and records whether that worked. */
+  clean(): Promise<void>;
+  /** Call this instead of `clean` if nothing was written. */
+  unused(): void;
+}
+
+/** Resolves once the prefix is recorded in the journal. */
+export async function ownFolder(
+  fleet: EtcdFleet,
+  { world, run, name, note, leaves }: Pick<ProbeContext, "world" | "run" | "name" | "note" | "leaves">,
+): Promise<OwnFolder> {
+  const prefix = `${world.environment.etcd?.prefix ?? ""}${run.id}/${name}/`;
+  const cleaned = await leaves(`keys below ${prefix} in etcd`, { prefix });
+  return {
+    prefix,
+    async clean() {
+      try {
+        await deleteBelow(fleet, prefix);
+        cleaned(true, `deleted the keys below ${prefix}`);
+      } catch (error) {
+        cleaned(false, messageOf(error));
+        note(
+          `${messageOf(error)}; delete them with: firedrill recover ${quoted(run.id)}, or etcdctl del --prefix ${quoted(prefix)}`,
+        );
+      }
+    },
+    unused: () => cleaned(true, "nothing was written"),
+  };
+}
+
+/** The undo of a probe with its own prefix, for when the process has died. */
+export const folderUndo: Required<Pick<Probe, "undo" | "byHand">> = {
+  async undo({ prefix }, { world }) {
+    const fleet = await world.etcd();
+    await fleet.warm(dialTimeoutMs);
+    await deleteBelow(fleet, String(prefix));
+    return `deleted the keys below ${String(prefix)}`;
+  },
+  byHand: ({ prefix }) => [`etcdctl del --prefix ${quoted(String(prefix))}`],
+};
+
+/** Writes individual keys under a probe's prefix. */
+export interface OwnKeys {
+  readonly folder: string;
+  /** As {@link EtcdMemberClient.put}; `key` is the part below the folder. */
+  put(member: EtcdMemberClient, key: string, value: string, timeoutMs: number): Promise<void>;
+  /** Deletes the keys if possible, once no write is in flight that could bring one back. */
+  close(): Promise<void>;
+}
+
+export async function ownKeys(fleet: EtcdFleet, context: Parameters<typeof ownFolder>[1]): Promise<OwnKeys> {
+  const own = await ownFolder(fleet, context);
+  const underWay = new Set<Promise<unknown>>();
+  return {
+    folder: own.prefix,
+    put(member, key, value, timeoutMs) {
+      const writing = member.put(own.prefix + key, value, timeoutMs);
+      const settled: Promise<unknown> = Promise.allSettled([writing]).then(() => underWay.delete(settled));
+      underWay.add(settled);
+      return writing;
+    },
+    async close() {
+      await Promise.all(underWay);
+      await own.clean();
+    },
+  };
+}
+
+/**
+ * Deletes all keys with this prefix, trying a few members in turn.
+ *
+ * @throws Error with each member's error
+ */
+async function deleteBelow({ members }: EtcdFleet, prefix: string): Promise<void> {
+  const whys: string[] = [];
+  for (const member of members.slice(0, cleanTries)) {
+    try {
+      return await member.deletePrefix(prefix, cleanTimeoutMs);
+    } catch (error) {
+      whys.push(`${member.name}: ${messageOf(error)}`);
+    }
+  }
+  throw new Error(`the keys below ${prefix} could not be deleted (${whys.join("; ")})`);
+}

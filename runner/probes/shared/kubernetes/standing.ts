@@ -1,0 +1,313 @@
+import type {
+  Answer,
+  Followed,
+  Heartbeats,
+  PodAnswer,
+  WatchedCollection,
+  WatchedNode,
+  WatchedPod,
+} from "../../../core/index.ts";
+import { isNodeOf, type HitTarget, type ProbeContext } from "../../../kinds/index.ts";
+import { countText } from "../counts.ts";
+
+/**
+ * The state of a node or pod. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it
+ * is back. `answers`, `silent`: we asked it directly. `unknown`: the reports on it are too old to count. `ready`, `not
+ * ready`: as Kubernetes reports it.
+ */
+export type Standing = "killed" | "away" | "answers" | "silent" | "unknown" | "ready" | "not ready";
+
+/** A heartbeat this soon after a fault may have been sent before it. */
+const underWayMs = 2_000;
+
+export type StandingContext = Pick<ProbeContext, "clock" | "hit" | "heartbeats" | "answers">;
+
+interface Hit {
+  readonly target: HitTarget;
+  /** It was unaffected until then. */
+  readonly struckMs: number;
+}
+
+/** The standing of nodes and pods, based on everything known about them. */
+export class Standings {
+  readonly #context: StandingContext;
+  readonly #nodes: ReadonlyMap<string, WatchedNode>;
+  readonly #podsOn: (node: string) => Iterable<string>;
+  #seen: readonly HitTarget[] = [];
+  readonly #struckMs = new Map<string, number>();
+  /** By target id: the pods that a node had when it was killed. Pods scheduled there later are not affected. */
+  readonly #lost = new Map<string, readonly string[]>();
+  #byPod: ReadonlyMap<string, readonly Hit[]> = new Map();
+  #byNode: ReadonlyMap<string, readonly Hit[]> = new Map();
+
+  /**
+   * @param nodes all of them, by uid: used to map machines to nodes
+   * @param podsOn the uids of the pods that a node has now
+   */
+  constructor(
+    context: StandingContext,
+    nodes: ReadonlyMap<string, WatchedNode>,
+    podsOn: (node: string) => Iterable<string> = () => [],
+  ) {
+    this.#context = context;
+    this.#nodes = nodes;
+    this.#podsOn = podsOn;
+  }
+
+  /**
+   * Updates what the faults have hit so far.
+   *
+   * @returns the targets that have changed
+   */
+  takeHits(): readonly HitTarget[] {
+    const hit = this.#context.hit();
+    if (hit.length === this.#seen.length && hit.every((one, index) => isSame(one, this.#seen[index]!))) return [];
+    const before = new Map(this.#seen.map((one) => [one.id, one]));
+    const news = hit.filter((one) => {
+      const last = before.get(one.id);
+      before.delete(one.id);
+      return !last || !isSame(one, last);
+    });
+    this.#seen = [...hit];
+    const ids = new Set(hit.map(({ id }) => id));
+    // Forget targets that were spared after all.
+    for (const known of [this.#struckMs, this.#lost]) for (const id of known.keys()) if (!ids.has(id)) known.delete(id);
+    const byPod: [string, Hit][] = [];
+    const byNode: [string, Hit][] = [];
+    for (const target of hit) {
+      const struckMs = target.sentMs ?? this.#struckMs.get(target.id) ?? this.#context.clock.now();
+      this.#struckMs.set(target.id, struckMs);
+      const one = { target, struckMs };
+      if (target.kind === "pod") {
+        byPod.push([target.id, one]);
+        continue;
+      }
+      const nodes = [...this.#nodes.values()].filter((node) => isNodeOf(target, node)).map(({ name }) => name);
+      for (const name of nodes) byNode.push([name, one]);
+      if (target.survives) continue;
+      const lost = this.#lost.get(target.id) ?? nodes.flatMap((name) => [...this.#podsOn(name)]);
+      this.#lost.set(target.id, lost);
+      for (const uid of lost) byPod.push([uid, one]);
+    }
+    this.#byPod = grouped(byPod);
+    this.#byNode = grouped(byNode);
+    return [...news, ...before.values()];
+  }
+
+  /** @param pod `ready`: as reported */
+  pod({
+    uid,
+    node = "",
+    ready,
+  }: {
+    readonly uid: string;
+    readonly node: string | undefined;
+    readonly ready: boolean;
+  }): Standing {
+    const hits = [
+      ...(this.#byPod.get(uid) ?? []),
+      ...(this.#byNode.get(node) ?? []).filter(({ target }) => target.survives),
+    ];
+    const answer = this.#context.answers?.of(uid);
+    const beat = this.#context.heartbeats?.of(node);
+    const sinceMs = this.#sinceMs(hits, ready, ({ target, struckMs }) =>
+      answer || target.kind === "pod" ? answeredBy(answer, target, struckMs) : isHeardSince(struckMs, beat),
+    );
+    if (typeof sinceMs === "string") return sinceMs;
+    // A node's kernel accepts connections, whatever has happened to its processes.
+    if (answer && (!beat?.isLate || answer.answers === false || (answer.isProof && answer.askedMs > beat.heardMs))) {
+      if (answer.answers === undefined || answer.askedMs < sinceMs) return "unknown";
+      return answer.answers ? "answers" : "silent";
+    }
+    return beat && (beat.isLate || beat.heardMs < sinceMs) ? "unknown" : "ready";
+  }
+
+  node({ name, ready, terminating }: WatchedNode): Standing {
+    const beat = this.#context.heartbeats?.of(name);
+    const hits = this.#byNode.get(name) ?? [];
+    const sinceMs = this.#sinceMs(hits, ready && !terminating, ({ struckMs }) => isHeardSince(struckMs, beat));
+    if (typeof sinceMs === "string") return sinceMs;
+    return beat && (beat.isLate || beat.heardMs < sinceMs) ? "unknown" : "ready";
+  }
+
+  /** Whether a node's heartbeat could prove that something is back. */
+  hasSilenced(): boolean {
+    return this.#seen.some(({ silenced }) => silenced);
+  }
+
+  /** Why something may be unknown. */
+  get why(): string {
+    return this.#seen.some(({ isUnsure }) => isUnsure)
+      ? "a fault is being injected"
+      : "too few are known to be ready: the reports on the others are too old";
+  }
+
+  /**
+   * The standing that the faults or Kubernetes dictate; otherwise, the time from which reports can be trusted again.
+   *
+   * @param isBack whether it is proven to have answered despite the fault; undefined if that can't be determined
+   */
+  #sinceMs(hits: readonly Hit[], ready: boolean, isBack: (hit: Hit) => boolean | undefined): Standing | number {
+    const harmful = hits.filter(({ target }) => !target.survives || target.silenced);
+    const sure = harmful.filter(({ target }) => !target.isUnsure);
+    if (sure.some(({ target }) => !target.survives)) return "killed";
+    if (!ready) return "not ready";
+    const inForce = sure.filter(({ target }) => target.restoredMs === undefined);
+    if (inForce.some((hit) => hit.target.undoingMs === undefined && isBack(hit) === false)) return "away";
+    if (sure.length < harmful.length || inForce.some((hit) => !isBack(hit))) return "unknown";
+    return Math.max(-Infinity, ...sure.map(({ target }) => target.restoredMs ?? -Infinity));
+  }
+}
+
+/**
+ * Whether a pod answers despite an active fault that should silence it: either someone ended the fault, or it never
+ * took effect.
+ */
+function answeredBy(answer: PodAnswer | undefined, { isCutOff }: HitTarget, struckMs: number): boolean | undefined {
+  if (!answer?.answers || answer.askedMs < struckMs) return false;
+  // The frozen process has exited, and a new one is answering.
+  if (!isCutOff && answer.restartedMs !== undefined && answer.restartedMs > struckMs) return true;
+  return answer.isNear ? undefined : answer.isProof || isCutOff === true;
+}
+
+function isHeardSince(struckMs: number, beat: ReturnType<Heartbeats["of"]>): boolean {
+  return beat !== undefined && !beat.isLate && beat.heardMs > struckMs + underWayMs;
+}
+
+function isSame(one: HitTarget, other: HitTarget): boolean {
+  return (
+    one === other ||
+    (one.id === other.id &&
+      one.isUnsure === other.isUnsure &&
+      one.undoingMs === other.undoingMs &&
+      one.restoredMs === other.restoredMs &&
+      one.survives === other.survives &&
+      one.sentMs === other.sentMs)
+  );
+}
+
+function grouped<T>(entries: readonly (readonly [string, T])[]): ReadonlyMap<string, readonly T[]> {
+  return new Map([...Map.groupBy(entries, ([key]) => key)].map(([key, all]) => [key, all.map(([, one]) => one)]));
+}
+
+/** How many are good, and how many are unknown. */
+export interface Count {
+  readonly good: number;
+  readonly unknown: number;
+}
+
+/** Good if enough are good, unknown if there may be enough, otherwise bad. */
+export function answerOf({ good, unknown }: Count, wanted: number, what: string, whyUnknown: string): Answer {
+  if (good >= wanted) return { value: "good" };
+  return good + unknown >= wanted
+    ? { value: "unknown", why: whyUnknown }
+    : { value: "bad", why: countText(good, wanted, what) };
+}
+
+export function countOf(standings: Iterable<Standing>): Count {
+  const count = { good: 0, unknown: 0 };
+  for (const one of standings) addStanding(count, one, 1);
+  return count;
+}
+
+function addStanding(count: { good: number; unknown: number }, standing: Standing, by: 1 | -1): void {
+  if (standing === "answers" || standing === "ready") count.good += by;
+  else if (standing === "unknown") count.unknown += by;
+}
+
+/** Neither finished nor terminating. */
+export function isAlive({ phase, terminating }: WatchedPod): boolean {
+  return !terminating && phase !== "Succeeded" && phase !== "Failed";
+}
+
+interface TallyInput {
+  readonly context: StandingContext & Pick<ProbeContext, "name">;
+  readonly pods: WatchedCollection<WatchedPod>;
+  readonly nodes: WatchedCollection<WatchedNode>;
+  /** The key that a pod counts towards; undefined if it doesn't count. */
+  keyOf(pod: WatchedPod): string | undefined;
+}
+
+/** Counts pods by standing, incrementally: there may be thousands of pods and changes. */
+export class PodTally {
+  /** Everything that the counts depend on. */
+  readonly collections: readonly Followed[];
+  readonly #input: TallyInput;
+  readonly #standings: Standings;
+  readonly #counted = new Map<string, { readonly key: string; readonly standing: Standing }>();
+  readonly #counts = new Map<string, { good: number; unknown: number }>();
+  /** Pods whose standing may have changed. */
+  #touched = new Set<string>();
+  readonly #ends: (() => void)[];
+
+  constructor(input: TallyInput) {
+    const { context, pods, nodes, keyOf } = input;
+    const { heartbeats, answers, name } = context;
+    this.#input = input;
+    this.#standings = new Standings(context, nodes.items, (node) =>
+      [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])),
+    );
+    answers?.ask(name, pods, (pod) => isAlive(pod) && keyOf(pod) !== undefined);
+    this.collections = [noticedLate(pods, context), ...[nodes, heartbeats, answers].filter((one) => one !== undefined)];
+    this.#ends = [
+      pods.onChange(({ before, after }) => this.#touched.addStanding((after ?? before)!.uid)),
+      nodes.onChange(({ before, after }) => void (before?.zone === after?.zone || this.#touchAll())),
+      heartbeats?.onChange(({ isTurn }) => void ((isTurn || this.#standings.hasSilenced()) && this.#touchAll())),
+      answers?.onChange(({ uid }) => this.#touched.addStanding(uid)),
+    ].filter((end) => end !== undefined);
+    this.#touchAll();
+  }
+
+  /** Why the standing of some pods is unknown. */
+  get why(): string {
+    return this.#standings.why;
+  }
+
+  /** The counts by key. */
+  counts(): ReadonlyMap<string, Count> {
+    const hit = this.#standings.takeHits();
+    if (hit.some(({ kind }) => kind !== "pod")) this.#touchAll();
+    for (const { id } of hit) this.#touched.addStanding(id);
+    const touched = this.#touched;
+    this.#touched = new Set();
+    for (const uid of touched) this.#recount(uid);
+    return this.#counts;
+  }
+
+  close(): void {
+    for (const end of this.#ends) end();
+  }
+
+  #touchAll(): void {
+    for (const uid of this.#input.pods.items.keys()) this.#touched.addStanding(uid);
+  }
+
+  #recount(uid: string): void {
+    const pod = this.#input.pods.items.get(uid);
+    const key = pod && isAlive(pod) ? this.#input.keyOf(pod) : undefined;
+    const before = this.#counted.get(uid);
+    if (before) addStanding(this.#counts.get(before.key)!, before.standing, -1);
+    if (key === undefined) return void this.#counted.delete(uid);
+    const count = this.#counts.get(key) ?? { good: 0, unknown: 0 };
+    this.#counts.set(key, count);
+    const standing = this.#standings.pod(pod!);
+    addStanding(count, standing, 1);
+    this.#counted.set(uid, { key, standing });
+  }
+}
+
+/**
+ * Backdates readiness changes: a kubelet only marks a pod unready after several failed checks. Pods that we ask
+ * ourselves are known sooner.
+ */
+function noticedLate(pods: WatchedCollection<WatchedPod>, { answers }: StandingContext): Followed {
+  return {
+    doubt: () => pods.doubt(),
+    settled: (signal) => pods.settled(signal),
+    onChange: (listener) =>
+      pods.onChange(({ before, after, notYetMs, ...rest }) => {
+        const isLate = before?.ready && after?.ready === false && !after.terminating && !answers?.of(after.uid);
+        listener({ ...rest, notYetMs: isLate ? notYetMs - after.noticedMs : notYetMs });
+      }),
+  };
+}
