@@ -149,6 +149,7 @@ export async function runDrill(
     openSink?: (path: string) => Promise<JournalSink>;
     environment?: object;
     allowProtected?: string;
+    faults?: Kinds["faults"];
     probes?: Kinds["probes"];
     world?: (clock: SimulatedClock) => Partial<World>;
   } = {},
@@ -156,7 +157,7 @@ export async function runDrill(
   const clock = simulatedClock();
   const interrupt = new AbortController();
   const own = serviceKinds(service);
-  const kinds = { ...own, probes: { ...own.probes, ...options.probes } };
+  const kinds = { faults: { ...own.faults, ...options.faults }, probes: { ...own.probes, ...options.probes } };
   const scenario = sampleScenario({
     probes: { p: { kind: "ping" } },
     faults: [{ id: "f", kind: "stop", at: 0 }],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Answer } from "../../../runner/core/answer.ts";
-import { startStream } from "../../../runner/execution/ask-repeatedly.ts";
+import { startStream, StreamState } from "../../../runner/execution/ask-repeatedly.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 type Seen = [start: number, end: number, value: string, why?: string];
@@ -41,7 +41,6 @@ describe("a probe", () => {
     await clock.advance(600_000);
     assert.equal(stream.seen.at(-1)?.[0], 600_080);
     assert.equal(stream.seen.length, 30_005);
-    await stream.stop();
   });
 
   it("is not held up by a question that takes long", async () => {
@@ -56,7 +55,6 @@ describe("a probe", () => {
       [20, 520, "good"],
     );
     assert.equal(stream.asked(), 31);
-    await stream.stop();
   });
 
   it("gives up on a question at its own deadline, even one that ignores its signal", async () => {
@@ -72,7 +70,6 @@ describe("a probe", () => {
       [[0, 1_000, "bad", "no answer within 1s"]],
     );
     assert.equal(aborted, 1);
-    await stream.stop();
   });
 
   it("calls the silence of an API that lists things unknown, however late the harness is itself", async () => {
@@ -105,7 +102,6 @@ describe("a probe", () => {
     await clock.advance(30);
     assert.deepEqual(stream.seen[0], [0, 0, "bad", "connection refused"]);
     assert.equal(stream.seen[1]?.[3]?.length, 120);
-    await stream.stop();
   });
 
   it("takes what is thrown before there is a promise for a bad answer too", async () => {
@@ -115,7 +111,6 @@ describe("a probe", () => {
     });
     await clock.advance(10);
     assert.deepEqual(stream.seen, [[0, 0, "bad", "closed"]]);
-    await stream.stop();
   });
 
   it("has as many questions under way as its deadline allows", async () => {
@@ -124,7 +119,6 @@ describe("a probe", () => {
     await clock.advance(5_000);
     assert.ok(stream.seen.length >= 400);
     assert.ok(stream.seen.every(([start, end, value]) => value === "bad" && end - start === 1_000));
-    await stream.stop();
   });
 
   it("is blind while the process stands still, and does not make up for it", async () => {
@@ -138,7 +132,6 @@ describe("a probe", () => {
       stream.seen.map(([start]) => start),
       [0, 20, 40, 550, 560, 580, 600],
     );
-    await stream.stop();
   });
 
   it("reads the answers that came while the process stood still before it gives up on them", async () => {
@@ -151,7 +144,6 @@ describe("a probe", () => {
       stream.seen.find(([start]) => start === 200),
       [200, 510, "good"],
     );
-    await stream.stop();
   });
 
   it("does not call silent what it may not have heard: the process stood still for most of the time", async () => {
@@ -164,7 +156,6 @@ describe("a probe", () => {
     clock.standStill(300);
     await clock.advance(100);
     assert.deepEqual(stream.seen.find(([start]) => start === 200)?.[2], "unknown");
-    await stream.stop();
   });
 
   it("does not call silent what was asked while the process stood still again and again", async () => {
@@ -183,7 +174,6 @@ describe("a probe", () => {
       "unknown",
       "firedrill stalled while it waited",
     ]);
-    await stream.stop();
   });
 
   it("calls silent what stayed unanswered although the process stood still for a while", async () => {
@@ -196,7 +186,6 @@ describe("a probe", () => {
     clock.standStill(100);
     await clock.advance(600);
     assert.equal(stream.seen.find(([start]) => start === 20)?.[2], "bad");
-    await stream.stop();
   });
 
   it("records what was under way at its stop as unknown, and asks no more", async () => {
@@ -255,5 +244,50 @@ describe("a probe", () => {
       [60, { ...told, unreadMs: 101 }],
       [161, told],
     ]);
+  });
+});
+
+describe("a streak of good answers", () => {
+  const stream = (...goodAnswersMs: readonly number[]): StreamState => {
+    const state = new StreamState("data", "data", { everyMs: 1_000, timeoutMs: 2_000 });
+    for (const atMs of goodAnswersMs) state.observe(atMs - 10, atMs, "good", "");
+    return state;
+  };
+
+  it("is as long as its answers tell, however long ago the last came", () => {
+    assert.equal(stream(1_000, 2_000, 3_000).isSteady(3_000, 9_000), false);
+    assert.equal(stream(1_000, 2_000, 3_000, 4_000).isSteady(3_000, 4_000), true);
+  });
+
+  it("counts from the first answer after a restart, as the judge counts from the first after a fault", () => {
+    const state = stream(1_000, 2_000);
+    state.restart();
+    for (const atMs of [2_600, 3_600, 4_600, 5_500]) state.observe(atMs - 10, atMs, "good", "");
+    assert.equal(state.isSteady(3_000, 5_500), false);
+    state.observe(5_590, 5_600, "good", "");
+    assert.equal(state.isSteady(3_000, 5_600), true);
+  });
+
+  it("begins anew with the first good answer after one that was not", () => {
+    for (const value of ["bad", "unknown"] as const) {
+      const state = stream(1_000, 2_000);
+      state.observe(2_500, 2_600, value, "away");
+      for (const atMs of [3_000, 4_000]) state.observe(atMs - 10, atMs, "good", "");
+      assert.equal(state.isSteady(1_500, 4_000), false, value);
+      state.observe(4_490, 4_500, "good", "");
+      assert.equal(state.isSteady(1_500, 4_500), true, value);
+    }
+  });
+
+  it("begins anew with an answer that was waited for for longer than just late", () => {
+    const pace = { everyMs: 100, timeoutMs: 1_000 };
+    const after = (silentMs: number): StreamState => {
+      const state = new StreamState("writes", "writes", pace);
+      for (const atMs of [1_000, 1_100, 1_200, 1_200 + silentMs, 1_300 + silentMs])
+        state.observe(Math.min(atMs - 5, 1_295), atMs, "good", "");
+      return state;
+    };
+    assert.equal(after(300).isSteady(600, 1_600), true);
+    assert.equal(after(600).isSteady(600, 1_900), false);
   });
 });

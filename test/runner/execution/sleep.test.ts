@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { watchForStalls } from "../../../runner/execution/inject.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
-import type { SimulatedClock } from "../simulated-clock.ts";
+import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 const minute = 60_000;
 const slos = [{ name: "it is never away for long", probe: "p", longestOutage: 10 * minute }];
@@ -84,5 +85,22 @@ describe("a run whose machine sleeps", () => {
     );
     assert.match(ran.of("run.ended")[0]!.reason, /^the recovery timeout of 5 min ran out/);
     assert.notEqual(judge(ran.entries).verdict.value, "held");
+  });
+});
+
+describe("a process that stands still", () => {
+  it("knows of it whichever of its timers comes first, and not of what was before it looked", async () => {
+    const clock = simulatedClock();
+    const stalls = watchForStalls(clock);
+    await clock.advance(10_000);
+    const lookedMs = clock.now();
+    clock.standStill(1_000);
+    assert.equal(stalls.since(lookedMs), false, "a busy machine is late by so much");
+    clock.standStill(5_000);
+    assert.equal(stalls.since(lookedMs), true);
+    await clock.advance(1_000);
+    assert.equal(stalls.since(lookedMs), true);
+    assert.equal(stalls.since(clock.now()), false);
+    stalls.end();
   });
 });

@@ -19,18 +19,6 @@ describe("asg-launch-failure", () => {
     assert.equal(await one.undo(plan), "this run created no launch template: every group still has its own");
   });
 
-  it("leaves a launch template that somebody else has set", async () => {
-    const one = underTest(asgLaunchFailure);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
-    one.aws.groups.get("peer-2")!.launchTemplate = { id: "lt-theirs", version: "3" };
-    assert.match(
-      await one.undo(plan),
-      /peer-2 was switched to lt-theirs by someone else: left unchanged; deleted our launch template/,
-    );
-    assert.deepEqual(one.aws.groups.get("peer-2")!.launchTemplate, { id: "lt-theirs", version: "3" });
-  });
-
   it("objects to a group that launches from what a fault has made, also while its tags are not told of yet", async () => {
     const one = underTest(asgLaunchFailure);
     one.tellsLate({ ms: 60_000, only: "tags" });

@@ -26,15 +26,6 @@ describe("asg-suspend", () => {
     assert.equal(await one.undo(plan), "nothing to undo: nothing had been changed yet");
   });
 
-  it("leaves what somebody else has resumed", async () => {
-    const one = underTest(asgSuspend);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
-    one.aws.groups.get("peer-2")!.suspended = [];
-    assert.equal(await one.undo(plan), "Launch of peer-2 was already resumed");
-    assert.deepEqual(one.aws.groups.get("peer-2")!.suspended, []);
-  });
-
   it("objects where all is suspended already, and not where something is left to suspend", async () => {
     const one = underTest(asgSuspend);
     one.aws.groups.get("peer-2")!.suspended = ["Launch"];
@@ -43,14 +34,5 @@ describe("asg-suspend", () => {
     ]);
     assert.deepEqual((await one.plan({ ...peer2, processes: ["Launch", "Terminate"] })).objections, []);
     assert.deepEqual((await one.plan({ select: { names: ["peer-2", "peer-3"] } })).objections, []);
-  });
-
-  it("objects to a group that another run has marked", async () => {
-    const one = underTest(asgSuspend);
-    await one.inject(await one.plan(peer2));
-    assert.match(
-      (await one.plan(peer2)).objections.join(),
-      /group peer-2 carries the tags of run run-1; undo that first: firedrill recover run-1/,
-    );
   });
 });

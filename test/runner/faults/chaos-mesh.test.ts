@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import chaosMesh from "../../../runner/faults/chaos-mesh.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
-import { underTest, type UnderTest } from "./fault-under-test.ts";
+import { injected, names, underTest, type UnderTest } from "./fault-under-test.ts";
 
 /** Against a controller that goes by the rules of the real one's source: see `fake-chaos-mesh.ts`. */
 describe("chaos-mesh", () => {
@@ -42,13 +42,10 @@ describe("chaos-mesh", () => {
       selector: { pods: { shop: ["web-1", "web-2"] } },
       duration: "180s",
     });
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took, says }) => [took, says]),
-      [
-        [true, "Chaos Mesh reports for web-1: Injected"],
-        [true, "Chaos Mesh reports for web-2: Injected"],
-      ],
-    );
+    assert.deepEqual(await one.seen(plan), [
+      [true, "Chaos Mesh reports for web-1: Injected"],
+      [true, "Chaos Mesh reports for web-2: Injected"],
+    ]);
   });
 
   it("waits until the controller says that all is injected, and that all is recovered", async () => {
@@ -91,9 +88,7 @@ describe("chaos-mesh", () => {
   });
 
   it("does not take what was forgotten by force for recovered", async () => {
-    const one = underTest(chaosMesh);
-    const plan = await one.plan(web);
-    await one.inject(plan);
+    const [one, plan] = await injected(chaosMesh, web);
     one.aws.kubernetes.chaosMesh.fails = { what: "Recover", why: "stuck" };
     objects(one)[0].metadata.annotations["chaos-mesh.chaos-mesh.org/cleanFinalizer"] = "forced";
     await assert.rejects(
@@ -115,10 +110,7 @@ describe("chaos-mesh", () => {
     const one = underTest(chaosMesh);
     const partition = { ...web, spec: { action: "partition", direction: "both" }, peers: { owner: "statefulset/db" } };
     const plan = await one.plan(partition);
-    assert.deepEqual(
-      plan.targets.map(({ name }) => name),
-      ["web-1", "web-2", "db-0"],
-    );
+    assert.deepEqual(names(plan), ["web-1", "web-2", "db-0"]);
     assert.match(plan.says, /into web-1, web-2 in shop, between them and db-0 in shop \(undone/);
     await one.inject(plan);
     assert.deepEqual(objects(one)[0].spec.target, { mode: "all", selector: { pods: { shop: ["db-0"] } } });
@@ -172,8 +164,7 @@ describe("chaos-mesh", () => {
   });
 
   it("refuses pods that other chaos is at work on, and a cluster without Chaos Mesh", async () => {
-    const one = underTest(chaosMesh);
-    await one.inject(await one.plan(web));
+    const [one] = await injected(chaosMesh, web);
     assert.match(
       (await one.plan(web)).objections.join(),
       /^NetworkChaos firedrill-\w+ in shop is already active on web-1, web-2 in shop; delete it, or wait until it ends$/,

@@ -7,7 +7,7 @@ import { inOwnFolder } from "../../../runner/environment/command-settings.ts";
 import command from "../../../runner/faults/command.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { underTest, type UnderTest } from "./fault-under-test.ts";
+import { injected, underTest, type UnderTest } from "./fault-under-test.ts";
 
 /** On a platform whose environment file names these commands. */
 function named(commands: object, more: object = {}): UnderTest {
@@ -124,9 +124,7 @@ describe("command", () => {
   });
 
   it("runs the undo of the environment file, whatever a journal says", async () => {
-    const one = underTest(command);
-    const plan = await one.plan(power);
-    await one.inject(plan);
+    const [one, plan] = await injected(command, power);
     const forged = { ...plan, undo: { ...plan.undo!, undo: "rm -rf /", marks: { x: {} } } };
     assert.equal(await one.undo(forged), "ran /ops/power.sh on i-2 i-3");
     assert.deepEqual(one.notes, [
@@ -135,9 +133,7 @@ describe("command", () => {
   });
 
   it("is not undone while it is still in force", async () => {
-    const one = underTest(command);
-    const plan = await one.plan(power);
-    await one.inject(plan);
+    const [one, plan] = await injected(command, power);
     one.aws.meddle = () => "ignored";
     await assert.rejects(one.undo(plan), /\/ops\/power\.sh on i-2 i-3 has finished, but power-off is still in effect/);
   });

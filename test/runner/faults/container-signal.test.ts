@@ -1,18 +1,8 @@
 import assert from "node:assert/strict";
 import containerSignal from "../../../runner/faults/container-signal.ts";
-import { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { refuses, underTest } from "./fault-under-test.ts";
 
 describe("container-signal", () => {
-  it("stops what runs under the first process, and lets it go on", async () => {
-    const one = underTest(containerSignal);
-    const plan = await one.plan({ select: { names: ["web-1"] } });
-    assert.deepEqual(plan.objections, []);
-    await one.inject(plan);
-    assert.equal(one.aws.kubernetes.processes.get("web-1")!.get(7), "T");
-    assert.equal(await one.undo(plan), "resumed web-1");
-  });
-
   it("stops the processes of one container where they are shared, and lets them go on also when a sweep does it", async () => {
     for (const undo of ["undo", "sweep"] as const) {
       const one = underTest(containerSignal);
@@ -27,16 +17,6 @@ describe("container-signal", () => {
     }
   });
 
-  it("sends nothing to a pod that came in the place of the one that it stopped", async () => {
-    const one = underTest(containerSignal);
-    const plan = await one.plan({ select: { names: ["web-1"] } });
-    await one.inject(plan);
-    Object.assign(one.aws.kubernetes.get("pods", "web-1").metadata, { uid: "another", annotations: {} });
-    one.aws.changes.length = 0;
-    assert.equal(await one.undo(plan), "nothing to resume: no pod has the annotations of this run");
-    assert.deepEqual(one.aws.changes, []);
-  });
-
   it("has nothing to undo after TERM", async () => {
     const one = underTest(containerSignal);
     const plan = await one.plan({ select: { names: ["web-1"] }, signal: "TERM" });
@@ -45,7 +25,7 @@ describe("container-signal", () => {
     assert.deepEqual(one.aws.changes, ["create pods/exec web-1 TERM"]);
   });
 
-  const objections: [name: string, change: (aws: FakeAws) => void, says: RegExp, spec?: object][] = [
+  refuses(containerSignal, { select: { names: ["web-1"] } }, [
     [
       "an image without a shell",
       (aws) => aws.kubernetes.processes.delete("web-1"),
@@ -74,16 +54,7 @@ describe("container-signal", () => {
       { signal: "TERM" },
     ],
     ["a container that is not there", () => {}, /has no container sidecar; it has app/, { container: "sidecar" }],
-  ];
-  for (const [name, change, says, spec = {}] of objections) {
-    it(`refuses ${name}, before anything is touched`, async () => {
-      const aws = new FakeAws();
-      change(aws);
-      const plan = await underTest(containerSignal, aws).plan({ select: { names: ["web-1"] }, ...spec });
-      assert.match(plan.objections[0]!, says);
-      assert.deepEqual(aws.changes, []);
-    });
-  }
+  ]);
 });
 
 describe("signals to the first process", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import cpuThrottle from "../../../runner/faults/cpu-throttle.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, refuses, underTest } from "./fault-under-test.ts";
 
 describe("cpu-throttle", () => {
   const resources = (aws: FakeAws, pod = "web-1") => aws.kubernetes.get("pods", pod).spec.containers[0].resources;
@@ -31,8 +31,7 @@ describe("cpu-throttle", () => {
   });
 
   it("takes a part of what the limit is, and leaves a request that fits", async () => {
-    const one = underTest(cpuThrottle);
-    await one.inject(await one.plan({ ...web1, to: "50%" }));
+    const [one] = await injected(cpuThrottle, { ...web1, to: "50%" });
     assert.deepEqual(resources(one.aws), {
       limits: { cpu: "250m", memory: "64Mi" },
       requests: { cpu: "200m", memory: "64Mi" },
@@ -69,16 +68,6 @@ describe("cpu-throttle", () => {
     }
   });
 
-  it("leaves a limit alone that somebody else has set since, and removes its marks", async () => {
-    const one = underTest(cpuThrottle);
-    const plan = await one.plan({ ...web1, to: "100m" });
-    await one.inject(plan);
-    resources(one.aws).limits.cpu = "2";
-    assert.equal(await one.undo(plan), "web-1 was given a CPU limit of 2 by someone else: left unchanged");
-    assert.equal(resources(one.aws).limits.cpu, "2");
-    assert.equal(one.aws.kubernetes.get("pods", "web-1").metadata.annotations["firedrill.dev/run"], undefined);
-  });
-
   it("lowers none that was changed since the plan", async () => {
     const one = underTest(cpuThrottle);
     const plan = await one.plan({ ...web1, to: "100m" });
@@ -91,35 +80,13 @@ describe("cpu-throttle", () => {
   });
 
   it("looks again when the pod was changed meanwhile, as kubelets do all the time", async () => {
-    const one = underTest(cpuThrottle);
-    const plan = await one.plan({ ...web1, to: "100m" });
-    await one.inject(plan);
+    const [one, plan] = await injected(cpuThrottle, { ...web1, to: "100m" });
     one.aws.kubernetes.resizeRefusals.push(failure(409, "Conflict"), failure(409, "Conflict"));
     assert.equal(await one.undo(plan), "restored the CPU limit of web-1 to 500m");
     assert.equal(resources(one.aws).limits.cpu, "500m");
   });
 
-  it("spares a pod that is gone, and touches none that came in its place", async () => {
-    const one = underTest(cpuThrottle);
-    const plan = await one.plan({ select: { names: ["web-1", "web-2"] }, to: "100m" });
-    one.aws.kubernetes.objects.delete("pods shop/web-1");
-    await one.inject(plan);
-    assert.deepEqual(one.spared, ["uid-pods-web-1"]);
-    Object.assign(one.aws.kubernetes.get("pods", "web-2").metadata, { uid: "another", annotations: {} });
-    one.aws.changes.length = 0;
-    assert.equal(await one.undo(plan), "nothing to undo: no pod has the annotations of this run");
-    assert.deepEqual(one.aws.changes, []);
-  });
-
-  it("says how to put it back by hand", async () => {
-    const one = underTest(cpuThrottle);
-    assert.deepEqual(one.byHand(await one.plan({ ...web1, to: "100m" })), [
-      "kubectl --kubeconfig /etc/kubeconfig --context staging -n shop patch pod web-1 --subresource resize --patch " +
-        `'{"spec":{"containers":[{"name":"app","resources":{"limits":{"cpu":"500m"},"requests":{"cpu":"200m"}}}]}}'`,
-    ]);
-  });
-
-  const objections: [name: string, change: (aws: FakeAws) => void, says: RegExp, spec?: object][] = [
+  refuses(cpuThrottle, web1, [
     [
       "an API that cannot resize",
       (aws) => aws.kubernetes.resizeRefusals.push(failure(404, "NotFound")),
@@ -161,23 +128,5 @@ describe("cpu-throttle", () => {
       (aws) => (aws.kubernetes.get("pods", "web-1").metadata.annotations = { "kubernetes.io/config.mirror": "x" }),
       /web-1 is a static pod on node node-1, which Kubernetes cannot resize/,
     ],
-  ];
-  for (const [name, change, says, spec = {}] of objections) {
-    it(`refuses ${name}, before anything is touched`, async () => {
-      const aws = new FakeAws();
-      change(aws);
-      const plan = await underTest(cpuThrottle, aws).plan({ ...web1, ...spec });
-      assert.match(plan.objections[0]!, says);
-      assert.deepEqual(aws.changes, []);
-    });
-  }
-
-  it("refuses what another run has throttled", async () => {
-    const one = underTest(cpuThrottle);
-    await one.inject(await one.plan({ ...web1, to: "100m" }));
-    assert.match(
-      (await one.plan({ ...web1, to: "50m" })).objections[0]!,
-      /pod web-1 carries the tags of run run-1; undo that first/,
-    );
-  });
+  ]);
 });

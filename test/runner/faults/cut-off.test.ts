@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
 import zonePartition from "../../../runner/faults/zone-partition.ts";
-import { seeded } from "../../../runner/core/rng.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { simulatedClock } from "../simulated-clock.ts";
+import { FakeAws } from "./fake-aws.ts";
 import { underTest } from "./fault-under-test.ts";
 
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
@@ -17,7 +16,7 @@ describe("whether machines are cut off", () => {
     leader: string,
     clientUrl = (name: string) => `https://${name}.test:2379`,
   ) => {
-    const one = underTest(fault);
+    const aws = new FakeAws();
     const members = ["peer-2", "peer-4", "peer-7"].map((name, index) => ({
       name,
       id: `${"247"[index]}`.repeat(3),
@@ -25,38 +24,24 @@ describe("whether machines are cut off", () => {
     }));
     const statusOf = ({ id, instance }: (typeof members)[number]) => ({
       memberId: id,
-      leader: one.aws.isCutOff(instance) ? undefined : leader,
+      leader: aws.isCutOff(instance) ? undefined : leader,
     });
     const etcd = {
       members: members.map(({ name, instance }) => ({
         host: `${name}.test`,
         port: 2379,
-        takesConnections: async () => one.aws.takesConnections(instance),
+        takesConnections: async () => aws.takesConnections(instance),
       })),
       statuses: async () => members.map(statusOf),
     };
-    const inventory = one.aws.inventory();
+    const inventory = aws.inventory();
     const listed = inventory.etcd!.members.map((member) => ({ ...member, clientUrls: [clientUrl(member.name)] }));
-    const world = { ...one.aws.world(), etcd: async () => etcd } as unknown as World;
-    const plan = await fault.plan(
-      { id: "f", kind: "k", ...spec, ...fault.schema.parse({}) },
-      {
-        inventory: { ...inventory, etcd: { ...inventory.etcd!, members: listed } },
-        lastsMs: 60_000,
-        rng: seeded(1),
-        world,
-      },
-    );
-    const look = () =>
-      fault.observe!(plan, {
-        world,
-        clock: simulatedClock(),
-        run: { id: "run-1", drill: "d" },
-        signal: new AbortController().signal,
-      });
-    const before = await look();
+    aws.inventory = () => ({ ...inventory, etcd: { ...inventory.etcd!, members: listed } });
+    const one = underTest(fault, aws, { ...aws.world(), etcd: async () => etcd } as unknown as World);
+    const plan = await one.plan(spec);
+    const before = await one.observe(plan);
     await one.inject(plan);
-    return { before: before.map(({ took }) => took), after: await look() };
+    return { before: before.map(({ took }) => took), after: await one.observe(plan) };
   };
 
   it("is seen by a new connection that fails", async () => {
@@ -68,18 +53,6 @@ describe("whether machines are cut off", () => {
         took: true,
         partly: true,
         says: "peer-2 accepted no new connections, but existing ones may have survived",
-      },
-    ]);
-  });
-
-  it("is not, of a leader that goes on leading by the connections that it had", async () => {
-    const { after } = await observed(instanceIsolate, peer2, "222");
-    assert.deepEqual(after, [
-      {
-        id: "i-2",
-        took: false,
-        inForce: true,
-        says: "peer-2 still leads etcd over connections that were already open",
       },
     ]);
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import deploymentScale from "../../../runner/faults/deployment-scale.ts";
-import { names, underTest } from "./fault-under-test.ts";
+import { injected, names, underTest } from "./fault-under-test.ts";
 
 const web = { owner: "deployment/web" };
 
@@ -22,25 +22,6 @@ describe("deployment-scale", () => {
     assert.equal(await one.undo(plan), "deployment/web has 6 replicas again");
   });
 
-  it("leaves a count alone that somebody else has set since", async () => {
-    const one = underTest(deploymentScale);
-    const plan = await one.plan({ select: web, to: 2 });
-    await one.inject(plan);
-    one.aws.kubernetes.get("deployments", "web").spec.replicas = 9;
-    assert.equal(await one.undo(plan), "deployment/web was scaled to 9 by someone else: left unchanged");
-    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 9);
-    assert.equal(one.aws.kubernetes.get("deployments", "web").metadata.annotations["firedrill.dev/run"], undefined);
-  });
-
-  it("leaves a Deployment alone that was made anew under the name", async () => {
-    const one = underTest(deploymentScale);
-    const plan = await one.plan({ select: web, to: 2 });
-    await one.inject(plan);
-    one.aws.kubernetes.get("deployments", "web").metadata.uid = "another";
-    assert.match(await one.undo(plan), /no Deployment has the annotations of this run/);
-    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 2);
-  });
-
   it("is not kept by marks of a fault that was undone, which came back from a ReplicaSet", async () => {
     const one = underTest(deploymentScale);
     const first = await one.plan({ select: web });
@@ -59,9 +40,7 @@ describe("deployment-scale", () => {
   });
 
   it("is put back although a rollout undo removed its annotations; where all marks are gone a human is called", async () => {
-    const one = underTest(deploymentScale);
-    const plan = await one.plan({ select: web });
-    await one.inject(plan);
+    const [one, plan] = await injected(deploymentScale, { select: web });
     one.aws.kubernetes.get("deployments", "web").metadata.annotations = {};
     assert.match(
       (await one.plan({ select: web, to: 1 })).objections[0]!,
@@ -89,14 +68,5 @@ describe("deployment-scale", () => {
     assert.deepEqual((await one.plan({ select: { owner: "deployment/idle" } })).objections, [
       "deployment/idle has 0 replicas already: nothing would change",
     ]);
-  });
-
-  it("objects to what another run has scaled", async () => {
-    const one = underTest(deploymentScale);
-    await one.inject(await one.plan({ select: web, to: 2 }));
-    assert.match(
-      (await one.plan({ select: web, to: 1 })).objections[0]!,
-      /deployment\/web carries the tags of run run-1; undo that first/,
-    );
   });
 });

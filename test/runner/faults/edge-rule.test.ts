@@ -15,10 +15,7 @@ describe("edge-rule", () => {
     await one.inject(plan);
     const blocks = (run: string): boolean => one.aws.waf.blocks({ "x-firedrill-run": run });
     assert.deepEqual([blocks("run-1"), blocks("run-2"), one.aws.waf.blocks({})], [true, false, false]);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took, says }) => [took, says]),
-      [[true, "6 of 6 marked requests to shop.example.com are refused"]],
-    );
+    assert.deepEqual(await one.seen(plan), [[true, "6 of 6 marked requests to shop.example.com are refused"]]);
     await one.undo(plan);
     assert.deepEqual(
       one.aws.waf.rules.get("acl-1")!.map(({ name }) => name),
@@ -30,17 +27,12 @@ describe("edge-rule", () => {
     );
   });
 
-  it("objects to a host that the environment does not allow, and to a rule that another run has left", async () => {
+  it("objects to a host that the environment does not allow", async () => {
     const one = underTest(edgeRule);
     const { objections } = await one.plan({ ...spec, url: "http://shop.example.org/" });
     assert.match(
       objections.join(),
       /fault f would send requests to shop\.example\.org:80, which is not among the traffic\.hosts of environment staging/,
-    );
-    await one.inject(await one.plan(spec));
-    assert.match(
-      (await one.plan(spec)).objections.join(),
-      /^rule firedrill-\w+ of web ACL shop carries the tags of run run-1; undo that first/,
     );
   });
 

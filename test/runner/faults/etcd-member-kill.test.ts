@@ -1,25 +1,23 @@
 import assert from "node:assert/strict";
 import etcdMemberKill from "../../../runner/faults/etcd-member-kill.ts";
-import type { Inventory } from "../../../runner/core/inventory.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { FakeAws } from "./fake-aws.ts";
 
 describe("etcd-member-kill, of members that run as pods", () => {
-  /** Member n (from 1) answers at an address of its own, and no machine is known for it. */
-  function inPods(aws: FakeAws): Inventory {
-    const inventory = aws.inventory();
-    const members = inventory.etcd!.members.map((member, index) => ({
+  /** No member has a known machine; member n (from 1) answers at `host(n)`. */
+  function plan(aws: FakeAws, select: object, host = (n: number) => `10.9.0.${n}`) {
+    const { etcd, ...rest } = aws.inventory();
+    const members = etcd!.members.map((member, index) => ({
       ...member,
       instanceId: undefined,
-      clientUrls: [`https://10.9.0.${index + 1}:2379`],
+      clientUrls: [`https://${host(index + 1)}:2379`],
     }));
-    return { ...inventory, kubernetes: undefined, etcd: { ...inventory.etcd!, members } };
-  }
-  const plan = (aws: FakeAws, select: object) =>
-    etcdMemberKill.plan(
+    const inventory = { ...rest, kubernetes: undefined, etcd: { ...etcd!, members } };
+    return etcdMemberKill.plan(
       { id: "f", kind: "etcd-member-kill", select },
-      { inventory: inPods(aws), lastsMs: 60_000, rng: seeded(1), world: aws.world() },
+      { inventory, lastsMs: 60_000, rng: seeded(1), world: aws.world() },
     );
+  }
   const etcdPod = (aws: FakeAws, n: number, more: { metadata?: object; spec?: object } = {}) => {
     aws.kubernetes.pod(
       `etcd-${n}`,
@@ -77,53 +75,6 @@ describe("etcd-member-kill, of members that run as pods", () => {
     );
   });
 
-  it("finds a pod by its name in the address that its member gives to clients", async () => {
-    const aws = new FakeAws();
-    etcdPod(aws, 1);
-    aws.kubernetes.get("pods", "etcd-1").status.podIP = "10.8.0.1";
-    const inventory = inPods(aws);
-    const members = inventory.etcd!.members.map((member, at) => ({
-      ...member,
-      clientUrls: [`https://etcd-${at + 1}.etcd.shop.svc:2379`],
-    }));
-    const spec = { id: "f", kind: "etcd-member-kill", select: { pick: "all" as const } };
-    const { targets } = await etcdMemberKill.plan(spec, {
-      inventory: { ...inventory, etcd: { ...inventory.etcd!, members } },
-      lastsMs: 60_000,
-      rng: seeded(1),
-      world: aws.world(),
-    });
-    assert.deepEqual(
-      targets.map(({ name, etcdMember }) => [name, etcdMember]),
-      [["etcd-1", "111"]],
-    );
-  });
-
-  it("finds a pod by any of its addresses, of IPv6 as well", async () => {
-    const aws = new FakeAws();
-    etcdPod(aws, 1);
-    const inventory = inPods(aws);
-    const members = inventory.etcd!.members.map((member, at) => ({
-      ...member,
-      clientUrls: [`https://[fd00::${at + 1}]:2379`],
-    }));
-    const found = async (addresses: object): Promise<readonly (string | undefined)[]> => {
-      Object.assign(aws.kubernetes.get("pods", "etcd-1").status, addresses);
-      const spec = { id: "f", kind: "etcd-member-kill", select: { leader: true } };
-      const { targets } = await etcdMemberKill.plan(spec, {
-        inventory: { ...inventory, etcd: { ...inventory.etcd!, members } },
-        lastsMs: 60_000,
-        rng: seeded(1),
-        world: aws.world(),
-      });
-      return targets.map(({ name, etcdMember }) => `${name} ${etcdMember}`);
-    };
-    assert.deepEqual(await found({ podIP: "10.9.0.1", podIPs: [{ ip: "10.9.0.1" }, { ip: "fd00::1" }] }), [
-      "etcd-1 111",
-    ]);
-    assert.deepEqual(await found({ podIP: "fd00::1", podIPs: [{ ip: "fd00::1" }] }), ["etcd-1 111"]);
-  });
-
   it("objects to a static pod whose machine is not known", async () => {
     const aws = new FakeAws();
     etcdPod(aws, 1, { metadata: { annotations: { "kubernetes.io/config.mirror": "x" } }, spec: { hostNetwork: true } });
@@ -146,4 +97,19 @@ describe("etcd-member-kill, of members that run as pods", () => {
       ["i-1"],
     );
   });
+
+  for (const [by, host, status] of [
+    ["its name", (n: number) => `etcd-${n}.etcd.shop.svc`, { podIP: "10.8.0.1" }],
+    ["its IPv6 address", (n: number) => `[fd00::${n}]`, { podIP: "fd00::1", podIPs: [{ ip: "fd00::1" }] }],
+    ["its second address", (n: number) => `[fd00::${n}]`, { podIPs: [{ ip: "10.9.0.1" }, { ip: "fd00::1" }] }],
+  ] as const) {
+    it(`finds a member's pod by ${by}`, async () => {
+      const aws = new FakeAws();
+      etcdPod(aws, 1);
+      Object.assign(aws.kubernetes.get("pods", "etcd-1").status, status);
+      assert.partialDeepStrictEqual((await plan(aws, { leader: true }, host)).targets, [
+        { name: "etcd-1", etcdMember: "111" },
+      ]);
+    });
+  }
 });

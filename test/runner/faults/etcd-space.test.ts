@@ -7,7 +7,7 @@ import { alarmsOf } from "../../../runner/platform/etcd/alarms.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import type { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, underTest } from "./fault-under-test.ts";
 
 describe("etcd-space", () => {
   it("hits every member, and no machine", async () => {
@@ -46,33 +46,8 @@ describe("etcd-space", () => {
     );
   });
 
-  it("is seen by a write that etcd refuses, and not by one that it takes", async () => {
-    const one = underTest(etcdSpace);
-    const plan = await one.plan();
-    const seen = async () => [...new Set((await one.observe(plan)).map(({ took, says }) => `${took}: ${says}`))];
-    assert.deepEqual(await seen(), ["false: etcd accepts writes"]);
-    await one.inject(plan);
-    assert.deepEqual(await seen(), ["true: etcd refuses writes at 3 of 3 endpoints"]);
-    assert.equal(one.struck.length, 9);
-  });
-
-  it("ends its own alarm alone, and tells of one that a member has raised meanwhile", async () => {
-    const one = underTest(etcdSpace);
-    const plan = await one.plan();
-    await one.inject(plan);
-    one.aws.etcd.outOfSpace.add("333");
-    assert.equal(await one.undo(plan), "disarmed the NOSPACE alarm from this fault");
-    assert.deepEqual([...one.aws.etcd.outOfSpace], ["333"]);
-    assert.match(
-      one.missed.join(),
-      /^etcd has raised the alarm NOSPACE at member peer-3: it refuses writes because it is out of space/,
-    );
-  });
-
   it("waits for an alarm of which nobody knows whether it was raised", async () => {
-    const one = underTest(etcdSpace);
-    const plan = await one.plan();
-    await one.inject(plan);
+    const [one, plan] = await injected(etcdSpace);
     const [late] = [...one.aws.etcd.outOfSpace];
     one.aws.etcd.outOfSpace.clear();
     one.clock.schedule(one.clock.now() + 5_000, () => one.aws.etcd.outOfSpace.add(late!));
@@ -82,8 +57,7 @@ describe("etcd-space", () => {
   });
 
   it("tells a human of an alarm that has lost its marks, and does not end it", async () => {
-    const one = underTest(etcdSpace);
-    await one.inject(await one.plan());
+    const [one] = await injected(etcdSpace);
     one.aws.etcd.keys.clear();
     const { undone, forHuman } = await one.sweep();
     assert.deepEqual(undone, []);

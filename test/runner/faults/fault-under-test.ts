@@ -19,6 +19,8 @@ export interface UnderTest {
   undo(plan: FaultPlan, run?: string): Promise<string>;
   /** One look at whether it took effect. */
   observe(plan: FaultPlan): Promise<readonly Sighting[]>;
+  /** The same, as `took` and `says` of each sighting. */
+  seen(plan: FaultPlan): Promise<[took: boolean, says: string][]>;
   /** What of it is not back. */
   missing(plan: FaultPlan): Promise<readonly string[]>;
   /** Without the plan, as when the journal is lost. */
@@ -68,6 +70,7 @@ export function underTest(
     },
     amend: async (record) => void amended.set(plan, new Map([...(amended.get(plan) ?? []), [run, record]])),
   });
+  const observe = (plan: FaultPlan) => clock.until(fault.observe!(plan, context("run-1", plan)));
   return {
     aws,
     clock,
@@ -93,7 +96,8 @@ export function underTest(
     inject: (plan, run = "run-1", also = {}) => clock.until(fault.inject(plan, { ...context(run, plan), ...also })),
     undo: (plan, run = "run-1") =>
       clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),
-    observe: (plan) => clock.until(fault.observe!(plan, context("run-1", plan))),
+    observe,
+    seen: async (plan) => (await observe(plan)).map(({ took, says }) => [took, says]),
     missing: (plan) => clock.until(fault.missing!(plan, context("run-1", plan))),
     sweep: () =>
       clock.until(
@@ -101,6 +105,32 @@ export function underTest(
       ),
     byHand: (plan) => fault.byHand!(plan.undo!, world.environment, context("run-1", plan).run),
   };
+}
+
+/** A fault that has been planned and injected. */
+// oxlint-disable-next-line typescript/no-explicit-any
+export async function injected(fault: Fault<any>, spec?: Record<string, unknown>): Promise<[UnderTest, FaultPlan]> {
+  const one = underTest(fault);
+  const plan = await one.plan(spec);
+  await one.inject(plan);
+  return [one, plan];
+}
+
+/** Adds a test for each change to the platform that makes the plan object. */
+export function refuses(
+  // oxlint-disable-next-line typescript/no-explicit-any
+  fault: Fault<any>,
+  spec: Record<string, unknown>,
+  rows: readonly [name: string, change: (aws: FakeAws) => unknown, objection: RegExp, more?: object][],
+): void {
+  for (const [name, change, objection, more] of rows) {
+    it(`refuses ${name}, before anything is touched`, async () => {
+      const { aws, plan } = underTest(fault);
+      change(aws);
+      assert.match((await plan({ ...spec, ...more })).objections.join("\n"), objection);
+      assert.deepEqual(aws.changes, []);
+    });
+  }
 }
 
 /**

@@ -34,14 +34,11 @@ describe("fis-experiment", () => {
     );
     await one.inject(plan);
     assert.deepEqual(one.spared, ["i-4"]);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took, says }) => [took, says]),
-      [
-        [false, "peer-4 is running"],
-        [true, "peer-5 is stopped"],
-        [true, "peer-6 is stopped"],
-      ],
-    );
+    assert.deepEqual(await one.seen(plan), [
+      [false, "peer-4 is running"],
+      [true, "peer-5 is stopped"],
+      [true, "peer-6 is stopped"],
+    ]);
   });
 
   const sums = async (selectionMode: string, aws = new FakeAws(), more: object = {}) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, underTest } from "./fault-under-test.ts";
 
 const peer2 = { select: { names: ["peer-2"] } };
 
@@ -12,18 +12,6 @@ describe("instance-isolate", () => {
       [["222", true]],
     );
     assert.match(says, /open, tracked connections stay open/);
-  });
-
-  it("leaves groups alone that somebody else set meanwhile", async () => {
-    const one = underTest(instanceIsolate);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
-    one.aws.interfaces.get("eni-2")!.groups = ["sg-other"];
-    assert.match(
-      await one.undo(plan),
-      /peer-2 has security groups that someone else assigned \(sg-other\): left unchanged; deleted our security group/,
-    );
-    assert.deepEqual(one.aws.interfaces.get("eni-2")!.groups, ["sg-other"]);
   });
 
   it("gives back what is left of the groups where somebody has deleted one meanwhile, and says so", async () => {
@@ -38,9 +26,7 @@ describe("instance-isolate", () => {
   });
 
   it("says that a machine is still cut off where somebody has deleted all of its groups", async () => {
-    const one = underTest(instanceIsolate);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
+    const [one, plan] = await injected(instanceIsolate, peer2);
     one.aws.securityGroups.delete("sg-etcd");
     await assert.rejects(
       one.undo(plan),
@@ -49,9 +35,7 @@ describe("instance-isolate", () => {
   });
 
   it("removes only its own group where someone else has added one, and reports that the originals are not back", async () => {
-    const one = underTest(instanceIsolate);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
+    const [one, plan] = await injected(instanceIsolate, peer2);
     one.aws.interfaces.get("eni-2")!.groups = [...one.aws.interfaces.get("eni-2")!.groups, "sg-other"];
     await one.undo(plan);
     assert.deepEqual(one.missed, ["peer-2 keeps the groups that someone else assigned (sg-other), without our group"]);

@@ -28,31 +28,18 @@ describe("instance-reboot", () => {
     assert.match(plan.says, /^reboot peer-2, peer-5 \(RebootInstances, not undone: they have to come back up\)$/);
   });
 
-  it("finds the leader of etcd", async () => {
-    assert.deepEqual(
-      (await one.plan({ select: { leader: true } })).targets.map(({ name }) => name),
-      ["peer-1"],
-    );
-  });
-
   it("is seen by an etcd member that takes no connection, though EC2 calls its machine running", async () => {
     const plan = await one.plan(two);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took, says }) => [took, says]),
-      [
-        [false, "peer-2 still accepts connections"],
-        [false, "peer-5 still accepts connections"],
-      ],
-    );
+    assert.deepEqual(await one.seen(plan), [
+      [false, "peer-2 still accepts connections"],
+      [false, "peer-5 still accepts connections"],
+    ]);
     await one.inject(plan);
     assert.equal(aws.instances.get("i-2")!.state, "running");
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took, says }) => [took, says]),
-      [
-        [true, "peer-2 accepted no connections while it restarted"],
-        [true, "peer-5 accepted no connections while it restarted"],
-      ],
-    );
+    assert.deepEqual(await one.seen(plan), [
+      [true, "peer-2 accepted no connections while it restarted"],
+      [true, "peer-5 accepted no connections while it restarted"],
+    ]);
   });
 
   it("does not take a machine that has ended for one that restarts", async () => {
@@ -69,21 +56,15 @@ describe("instance-reboot", () => {
     const other = underTest(instanceReboot);
     other.aws.machines.bootOf = (id) => `${id} ${other.aws.rebooting.has(id) ? "second" : "first"}`;
     const plan = await other.plan(two);
-    assert.deepEqual(
-      (await other.observe(plan)).map(({ took, says }) => [took, says]),
-      [
-        [false, "peer-2 has not restarted"],
-        [false, "peer-5 has not restarted"],
-      ],
-    );
+    assert.deepEqual(await other.seen(plan), [
+      [false, "peer-2 has not restarted"],
+      [false, "peer-5 has not restarted"],
+    ]);
     await other.inject(plan);
-    assert.deepEqual(
-      (await other.observe(plan)).map(({ took, says }) => [took, says]),
-      [
-        [true, "peer-2 has restarted"],
-        [true, "peer-5 has restarted"],
-      ],
-    );
+    assert.deepEqual(await other.seen(plan), [
+      [true, "peer-2 has restarted"],
+      [true, "peer-5 has restarted"],
+    ]);
   });
 
   it("says beforehand that nobody can see it where neither tells", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import instanceStop from "../../../runner/faults/instance-stop.ts";
 import volumeDetach from "../../../runner/faults/volume-detach.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, underTest } from "./fault-under-test.ts";
 
 const peer2 = { select: { names: ["peer-2"] } };
 
@@ -34,9 +34,7 @@ describe("instance-stop", () => {
   });
 
   it("tells that a machine lives on whose group has not noticed", async () => {
-    const one = underTest(instanceStop);
-    const plan = await one.plan({ select: { names: ["peer-2", "peer-3"] } });
-    await one.inject(plan);
+    const [one, plan] = await injected(instanceStop, { select: { names: ["peer-2", "peer-3"] } });
     one.aws.instances.get("i-3")!.state = "terminated";
     await one.undo(plan);
     assert.deepEqual(one.alive, ["i-2"]);
@@ -55,9 +53,7 @@ describe("instance-stop", () => {
   });
 
   it("does not start what its group has terminated meanwhile", async () => {
-    const one = underTest(instanceStop);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
+    const [one, plan] = await injected(instanceStop, peer2);
     one.aws.instances.get("i-2")!.state = "terminated";
     assert.match(await one.undo(plan), /^peer-2 was replaced by its group, or terminated: left unchanged$/);
     assert.deepEqual(one.aws.changes, ["CreateTags i-2", "StopInstances i-2"]);

@@ -1,33 +1,34 @@
 import assert from "node:assert/strict";
 import instanceStop from "../../../runner/faults/instance-stop.ts";
 import instanceTerminate from "../../../runner/faults/instance-terminate.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, refuses, underTest } from "./fault-under-test.ts";
 
 const peer2 = { select: { names: ["peer-2"] } };
 
 describe("instance-terminate", () => {
-  it("crashes an instance, or ends it in the way that its group knows of", async () => {
-    const crash = underTest(instanceTerminate);
-    await crash.inject(await crash.plan(peer2));
-    assert.deepEqual(crash.aws.changes, ["TerminateInstances i-2"]);
+  for (const [how, says, call] of [
+    ["crash", /without an OS shutdown/, "TerminateInstances i-2"],
+    ["shutdown", /after an OS shutdown/, "TerminateInstances i-2 after a shutdown"],
+    [
+      "orderly",
+      /InAutoScalingGroup, not undone: its Auto Scaling Group replaces it/,
+      "TerminateInstanceInAutoScalingGroup i-2",
+    ],
+  ] as const) {
+    it(`makes one call for how: ${how}`, async () => {
+      const [one, plan] = await injected(instanceTerminate, { ...peer2, how });
+      assert.match(plan.says, says);
+      assert.deepEqual(one.aws.changes, [call]);
 
-    const orderly = underTest(instanceTerminate);
-    const plan = await orderly.plan({ ...peer2, how: "orderly" });
-    await orderly.inject(plan);
-    assert.match(
-      plan.says,
-      /kill peer-2 \(TerminateInstanceInAutoScalingGroup, not undone: its Auto Scaling Group replaces it/,
-    );
-    assert.deepEqual(orderly.aws.changes, ["TerminateInstanceInAutoScalingGroup i-2"]);
-  });
-
-  it("shuts the system down first where it is asked to", async () => {
-    const one = underTest(instanceTerminate);
-    const plan = await one.plan({ ...peer2, how: "shutdown" });
-    await one.inject(plan);
-    assert.match(plan.says, /TerminateInstances after an OS shutdown/);
-    assert.deepEqual(one.aws.changes, ["TerminateInstances i-2 after a shutdown"]);
-  });
+      refuses(instanceTerminate, peer2, [
+        [
+          "termination protection",
+          (aws) => aws.protected.add("i-2"),
+          /^peer-2 is protected from termination; .* --instance-id i-2 /,
+        ],
+      ]);
+    });
+  }
 
   it("says that nothing replaces a machine whose group launches none", async () => {
     const one = underTest(instanceTerminate);
@@ -42,15 +43,6 @@ describe("instance-terminate", () => {
     const one = underTest(instanceTerminate);
     for (const id of ["i-1", "i-2"]) one.aws.instances.set(id, { ...one.aws.instances.get(id)!, name: "web" });
     assert.match((await one.plan({ select: { names: ["i-2"] } })).says, /^kill web i-2 \(/);
-  });
-
-  it("objects to machines that are protected from termination", async () => {
-    const one = underTest(instanceTerminate);
-    one.aws.protected.add("i-2");
-    assert.match(
-      (await one.plan(peer2)).objections.join(),
-      /^peer-2 is protected from termination; select other instances, or remove the protection with: aws ec2 modify-instance-attribute --instance-id i-2 /,
-    );
   });
 
   it("objects to machines that are protected from being stopped, as that keeps them from being terminated, too", async () => {

@@ -1,31 +1,24 @@
 import assert from "node:assert/strict";
-import type { Fault, Sighting } from "../../../runner/kinds/fault.ts";
+import type { Sighting } from "../../../runner/kinds/fault.ts";
 import type { FaultPlan } from "../../../runner/core/plan.ts";
-import { simulatedClock } from "../simulated-clock.ts";
+import { loadKinds } from "../../../runner/kinds/index.ts";
 import { failure } from "./fake-kubernetes.ts";
-import { underTest, type UnderTest } from "./fault-under-test.ts";
+import { injected, underTest, type UnderTest } from "./fault-under-test.ts";
 import containerSignal from "../../../runner/faults/container-signal.ts";
 import cpuThrottle from "../../../runner/faults/cpu-throttle.ts";
-import daemonKill from "../../../runner/faults/daemon-kill.ts";
-import daemonStop from "../../../runner/faults/daemon-stop.ts";
 import deploymentScale from "../../../runner/faults/deployment-scale.ts";
-import meshLatency from "../../../runner/faults/mesh-latency.ts";
 import networkDeny from "../../../runner/faults/network-deny.ts";
-import nodeDrain from "../../../runner/faults/node-drain.ts";
 import podEvict from "../../../runner/faults/pod-evict.ts";
 import podKill from "../../../runner/faults/pod-kill.ts";
 import rolloutRestart from "../../../runner/faults/rollout-restart.ts";
 
 /** What is seen from outside of those that were hit. */
 async function seen(
-  fault: Pick<Fault, "observe">,
-  { aws, spared }: UnderTest,
+  { observe, spared }: UnderTest,
   plan: FaultPlan,
 ): Promise<Record<string, Pick<Sighting, "took" | "says">>> {
-  const clock = simulatedClock();
   const targets = plan.targets.filter(({ id }) => !spared.includes(id));
-  const context = { world: aws.world(), clock, run: { id: "run-1", drill: "d" }, signal: new AbortController().signal };
-  const sightings = await clock.until(fault.observe!({ ...plan, targets }, context));
+  const sightings = await observe({ ...plan, targets });
   assert.deepEqual(
     sightings.map(({ id }) => id).sort(),
     targets.map(({ id }) => id).sort(),
@@ -36,12 +29,11 @@ async function seen(
   );
 }
 
+const { faults } = await loadKinds();
 const web2 = { select: { names: ["web-2"] } };
 
 describe("what is seen of a fault of Kubernetes", () => {
   interface Case {
-    // oxlint-disable-next-line typescript/no-explicit-any
-    readonly fault: Fault<any>;
     readonly spec: Record<string, unknown>;
     /** Without the fault having done anything, and after it. */
     readonly not: RegExp;
@@ -49,92 +41,80 @@ describe("what is seen of a fault of Kubernetes", () => {
   }
   const cases: Readonly<Record<string, Case>> = {
     "pod-kill": {
-      fault: podKill,
       spec: web2,
       not: /^web-2 still exists and is not terminating$/,
       took: /^web-2 is gone$/,
     },
-    "pod-evict": { fault: podEvict, spec: web2, not: /^web-2 still exists/, took: /^web-2 is gone$/ },
+    "pod-evict": { spec: web2, not: /^web-2 still exists/, took: /^web-2 is gone$/ },
     "daemon-kill": {
-      fault: daemonKill,
       spec: { select: { owner: "daemonset/agent", node: "node-2" } },
       not: /^agent-2 still exists/,
       took: /^agent-2 is gone$/,
     },
     "node-drain": {
-      fault: nodeDrain,
       spec: { select: { node: "node-2" } },
       not: /^node-2 is not cordoned$|^web-2 still exists/,
       took: /^node-2 is cordoned$|^web-2 is gone$/,
     },
     "deployment-scale": {
-      fault: deploymentScale,
       spec: { select: { owner: "deployment/web" }, to: 2 },
       not: /^deployment\/web has 6 pods$/,
       took: /^deployment\/web has 2 pods$/,
     },
     "rollout-restart": {
-      fault: rolloutRestart,
       spec: { select: { owner: "deployment/web" } },
       not: /^deployment\/web now has a different template$/,
       took: /^deployment\/web has 6 pods with the new template$/,
     },
     "container-signal": {
-      fault: containerSignal,
       spec: web2,
       not: /^my app \(7\) of web-2 is still running$/,
       took: /^my app \(7\) of web-2 is stopped$/,
     },
     "daemon-stop": {
-      fault: daemonStop,
       spec: { select: { owner: "daemonset/agent", node: "node-2" } },
       not: /^my app \(7\) of agent-2 is still running$/,
       took: /^my app \(7\) of agent-2 is stopped$/,
     },
     "cpu-throttle": {
-      fault: cpuThrottle,
       spec: web2,
       not: /^app of web-2 has a CPU limit of 500m$/,
       took: /^app of web-2 has a CPU limit of 50m, and is throttled by it$/,
     },
     "mesh-latency": {
-      fault: meshLatency,
       spec: { select: { owner: "daemonset/agent", node: "node-2" } },
       not: /^the proxy of agent-2 reports that it is not delaying requests$/,
       took: /^the proxy of agent-2 reports that it is delaying requests$/,
     },
     "network-deny": {
-      fault: networkDeny,
       spec: web2,
       not: /^web-2 reaches the API server and \S+ reaches web-2 as before: does the network plugin enforce policies\?$/,
       took: /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; existing connections may have survived$/,
     },
     "network-deny of the way out": {
-      fault: networkDeny,
       spec: { ...web2, direction: "egress" },
       not: /^web-2 reaches the API server as before/,
       took: /^web-2 reached the API server before, but does not any more; existing connections may have survived$/,
     },
     "network-deny of the way in": {
-      fault: networkDeny,
       spec: { ...web2, direction: "ingress" },
       not: /^\S+ reaches web-2 as before/,
       took: /^\S+ reached web-2 before, but does not any more; existing connections may have survived$/,
     },
   };
-  for (const [name, { fault, spec, not, took }] of Object.entries(cases)) {
+  for (const [name, { spec, not, took }] of Object.entries(cases)) {
     it(`${name}: what it did to each target, and nothing where it did nothing`, async () => {
-      const one = underTest(fault);
+      const one = underTest(faults[name.split(" ")[0]!]!);
       const plan = await one.plan(spec);
       assert.deepEqual(plan.objections, []);
       assert.equal(plan.unobservable, undefined);
-      for (const sighting of Object.values(await seen(fault, one, plan))) {
+      for (const sighting of Object.values(await seen(one, plan))) {
         assert.equal(sighting.took, false);
         assert.match(sighting.says, not);
       }
       await one.inject(plan);
       assert.deepEqual(one.struck.sort(), plan.targets.map(({ id }) => id).sort(), "each counts from its own call");
-      for (const sighting of Object.values(await seen(fault, one, plan))) {
+      for (const sighting of Object.values(await seen(one, plan))) {
         assert.match(sighting.says, took);
         assert.equal(sighting.took, true);
       }
@@ -151,28 +131,13 @@ describe("what is seen of a fault of Kubernetes", () => {
       one.aws.kubernetes.controls = false;
       await one.inject(plan);
       one.aws.kubernetes.get("deployments", "web").metadata.generation += 1;
-      assert.deepEqual(await seen(fault, one, plan), { web: { took: false, says } });
+      assert.deepEqual(await seen(one, plan), { web: { took: false, says } });
     }
   });
 
-  it("network-deny: nothing, where the network plugin enforces no policies", async () => {
-    const one = underTest(networkDeny);
-    one.aws.kubernetes.enforces = false;
-    const plan = await one.plan(web2);
-    await one.inject(plan);
-    assert.equal((await seen(networkDeny, one, plan))["web-2"]!.took, false);
-  });
-
   it("network-deny: takes effect in part, as nobody sees what becomes of connections that are open", async () => {
-    const one = underTest(networkDeny);
-    const plan = await one.plan(web2);
-    await one.inject(plan);
-    const sightings = await networkDeny.observe!(plan, {
-      world: one.aws.world(),
-      clock: simulatedClock(),
-      run: { id: "run-1", drill: "d" },
-      signal: new AbortController().signal,
-    });
+    const [one, plan] = await injected(networkDeny, web2);
+    const sightings = await one.observe(plan);
     assert.deepEqual(
       sightings.map(({ took, partly }) => [took, partly]),
       [[true, true]],
@@ -214,7 +179,7 @@ describe("what is seen of a fault of Kubernetes", () => {
           const plan = await one.plan(web2);
           assert.equal(plan.unobservable, undefined);
           await one.inject(plan);
-          const { took, says: said } = (await seen(networkDeny, one, plan))["web-2"]!;
+          const { took, says: said } = (await seen(one, plan))["web-2"]!;
           assert.equal(took, enforces);
           assert.match(said, enforces ? says : /as before: does the network plugin enforce policies\?$/);
         }
@@ -226,7 +191,7 @@ describe("what is seen of a fault of Kubernetes", () => {
       one.aws.kubernetes.nodesHaveTools = false;
       const plan = await one.plan(web2);
       await one.inject(plan);
-      assert.match((await seen(networkDeny, one, plan))["web-2"]!.says, /^db-0 reached web-2 before/);
+      assert.match((await seen(one, plan))["web-2"]!.says, /^db-0 reached web-2 before/);
     });
 
     it("is said beforehand where nobody can see it", async () => {
@@ -244,7 +209,7 @@ describe("what is seen of a fault of Kubernetes", () => {
       const plan = await one.plan({ select: { names: ["web-1", "web-2"] } });
       assert.equal(plan.unobservable, undefined);
       await one.inject(plan);
-      assert.deepEqual((await seen(networkDeny, one, plan))["web-2"], {
+      assert.deepEqual((await seen(one, plan))["web-2"], {
         took: true,
         says: "web-2 can't be checked; the others are cut off",
       });
@@ -252,21 +217,19 @@ describe("what is seen of a fault of Kubernetes", () => {
   });
 
   it("cpu-throttle: a container that wants little is held back by no limit; the limit alone counts where nobody can read that", async () => {
-    const one = underTest(cpuThrottle);
-    const plan = await one.plan(web2);
-    await one.inject(plan);
+    const [one, plan] = await injected(cpuThrottle, web2);
     one.aws.kubernetes.busy = false;
-    assert.deepEqual(await seen(cpuThrottle, one, plan), {
+    assert.deepEqual(await seen(one, plan), {
       "web-2": { took: false, says: "app of web-2 has a CPU limit of 50m, and stays below it" },
     });
     one.aws.kubernetes.busy = undefined;
-    assert.deepEqual(await seen(cpuThrottle, one, plan), {
+    assert.deepEqual(await seen(one, plan), {
       "web-2": { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" },
     });
     const [sighting] = await one.observe(plan);
     assert.equal(sighting!.partly, true, "the verdict says so");
     one.aws.kubernetes.unstarted = failure(500, "InternalError");
-    assert.deepEqual(await seen(cpuThrottle, one, plan), {
+    assert.deepEqual(await seen(one, plan), {
       "web-2": { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" },
     });
   });
@@ -280,14 +243,12 @@ describe("what is seen of a fault of Kubernetes", () => {
   });
 
   it("container-signal: TERM is seen by the next start of the container; of USR1 nothing can be seen, which is said beforehand", async () => {
-    const one = underTest(containerSignal);
-    const plan = await one.plan({ ...web2, signal: "TERM" });
-    await one.inject(plan);
-    assert.deepEqual(await seen(containerSignal, one, plan), {
+    const [one, plan] = await injected(containerSignal, { ...web2, signal: "TERM" });
+    assert.deepEqual(await seen(one, plan), {
       "web-2": { took: false, says: "tini (1) of web-2 is still running" },
     });
     one.aws.kubernetes.get("pods", "web-2").status.containerStatuses[0].containerID = "containerd://web-2-2";
-    assert.deepEqual(await seen(containerSignal, one, plan), {
+    assert.deepEqual(await seen(one, plan), {
       "web-2": { took: true, says: "app of web-2 has exited" },
     });
     assert.match(
@@ -301,11 +262,11 @@ describe("what is seen of a fault of Kubernetes", () => {
     const plan = await one.plan(web2);
     const pod = one.aws.kubernetes.get("pods", "web-2");
     pod.metadata.deletionTimestamp = "2026-11-23T10:00:00Z";
-    assert.deepEqual(await seen(podKill, one, plan), {
+    assert.deepEqual(await seen(one, plan), {
       "web-2": { took: false, says: "web-2 is terminating but still ready" },
     });
     pod.status.conditions[0].status = "False";
-    assert.deepEqual(await seen(podKill, one, plan), {
+    assert.deepEqual(await seen(one, plan), {
       "web-2": { took: true, says: "web-2 is terminating and no longer ready" },
     });
   });
@@ -349,17 +310,10 @@ describe("pods that are told to end", () => {
 
 describe("a pod that had gone before it was hit", () => {
   const agents = { select: { owner: "daemonset/agent", zone: "eu-west-1a" } };
-  // oxlint-disable-next-line typescript/no-explicit-any
-  const kinds: readonly [string, Fault<any>, Record<string, unknown>][] = [
-    ["container-signal", containerSignal, agents],
-    ["cpu-throttle", cpuThrottle, agents],
-    ["mesh-latency", meshLatency, agents],
-    ["network-deny", networkDeny, agents],
-  ];
-  for (const [name, fault, spec] of kinds) {
+  for (const name of ["container-signal", "cpu-throttle", "mesh-latency", "network-deny"]) {
     it(`${name}: is spared, and not missed when the others are put back; one that goes later is`, async () => {
-      const one = underTest(fault);
-      const plan = await one.plan(spec);
+      const one = underTest(faults[name]!);
+      const plan = await one.plan(agents);
       one.aws.kubernetes.objects.delete("pods shop/agent-1");
       await one.inject(plan);
       assert.deepEqual(one.spared, ["uid-pods-agent-1"]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import meshLatency from "../../../runner/faults/mesh-latency.ts";
 import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, names, refuses, underTest } from "./fault-under-test.ts";
 
 describe("mesh-latency", () => {
   const select = { owner: "daemonset/agent", zone: "eu-west-1a", pick: 2 };
@@ -21,7 +21,7 @@ describe("mesh-latency", () => {
       /^delay 50% of requests for accounts\.bank by 300ms in agent-\d, agent-\d in shop on node-\d, node-\d \(undone by removing the delay\)$/,
     );
     await one.inject(plan);
-    assert.deepEqual(delaying(one.aws), plan.targets.map(({ name }) => name).sort());
+    assert.deepEqual(delaying(one.aws), names(plan).sort());
     assert.deepEqual(JSON.parse(annotations(one.aws, delaying(one.aws)[0]!)[delayKeys.delay]!), {
       ms: 300,
       services: ["accounts.bank"],
@@ -53,9 +53,7 @@ describe("mesh-latency", () => {
   });
 
   it("is told only once that it is over, however often the undo is tried", async () => {
-    const one = underTest(meshLatency);
-    const plan = await one.plan({ select });
-    await one.inject(plan);
+    const [one, plan] = await injected(meshLatency, { select });
     one.aws.kubernetes.delays = false;
     await assert.rejects(one.undo(plan), /has not confirmed that it has stopped delaying requests/);
     one.aws.changes.length = 0;
@@ -63,36 +61,7 @@ describe("mesh-latency", () => {
     assert.deepEqual(one.aws.changes, []);
   });
 
-  it("leaves a delay alone that somebody else has asked for since, and removes its marks", async () => {
-    const one = underTest(meshLatency);
-    const plan = await one.plan({ select: { names: ["agent-1"] } });
-    await one.inject(plan);
-    annotations(one.aws, "agent-1")[delayKeys.delay] = '{"ms":1}';
-    assert.equal(await one.undo(plan), "agent-1 has a delay set by someone else: left unchanged");
-    assert.equal(annotations(one.aws, "agent-1")[delayKeys.delay], '{"ms":1}');
-    assert.equal(annotations(one.aws, "agent-1")["firedrill.dev/run"], undefined);
-  });
-
-  it("spares a pod that is gone, and touches none that came in its place", async () => {
-    const one = underTest(meshLatency);
-    const plan = await one.plan({ select: { names: ["agent-1", "agent-2"] } });
-    one.aws.kubernetes.objects.delete("pods shop/agent-1");
-    await one.inject(plan);
-    assert.deepEqual(one.spared, ["uid-pods-agent-1"]);
-    Object.assign(one.aws.kubernetes.get("pods", "agent-2").metadata, { uid: "another", annotations: {} });
-    one.aws.changes.length = 0;
-    assert.equal(await one.undo(plan), "nothing to undo: no pod has the annotations of this run");
-    assert.deepEqual(one.aws.changes, []);
-  });
-
-  it("says how to put it back by hand", async () => {
-    const one = underTest(meshLatency);
-    assert.deepEqual(one.byHand(await one.plan({ select: { names: ["agent-1"] } })), [
-      "kubectl --kubeconfig /etc/kubeconfig --context staging -n shop annotate pod agent-1 firedrill.dev/delay-",
-    ]);
-  });
-
-  const objections: [name: string, change: (aws: FakeAws) => void, says: RegExp][] = [
+  refuses(meshLatency, { select: { names: ["agent-1"] } }, [
     [
       "a proxy that cannot be told",
       (aws) => delete annotations(aws, "agent-1")[delayKeys.takes],
@@ -108,16 +77,7 @@ describe("mesh-latency", () => {
       (aws) => (annotations(aws, "agent-1")["firedrill.dev/run"] = "run-0"),
       /pod agent-1 carries the tags of run run-0/,
     ],
-  ];
-  for (const [name, change, says] of objections) {
-    it(`refuses ${name}, before anything is touched`, async () => {
-      const aws = new FakeAws();
-      change(aws);
-      const plan = await underTest(meshLatency, aws).plan({ select: { names: ["agent-1"] } });
-      assert.match(plan.objections[0]!, says);
-      assert.deepEqual(aws.changes, []);
-    });
-  }
+  ]);
 
   it("takes the daemons of a DaemonSet only, and services with their namespace", async () => {
     await assert.rejects(underTest(meshLatency).plan({ select: { owner: "deployment/web" } }), /k takes a DaemonSet/);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import networkDeny from "../../../runner/faults/network-deny.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, underTest } from "./fault-under-test.ts";
 
 describe("network-deny", () => {
   it("lets the pods go where the cluster forbids deleting its policy, and deletes that once it may", async () => {
@@ -17,9 +17,7 @@ describe("network-deny", () => {
   });
 
   it("cuts off only those that were picked, by a policy of its own", async () => {
-    const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ["web-1", "web-4"] }, direction: "ingress" });
-    await one.inject(plan);
+    const [one, plan] = await injected(networkDeny, { select: { names: ["web-1", "web-4"] }, direction: "ingress" });
     const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith("networkpolicies "))!;
     const [label, value] = Object.entries(policy.spec.podSelector.matchLabels)[0]!;
     const cut = [...one.aws.kubernetes.objects.values()]
@@ -105,9 +103,7 @@ describe("network-deny", () => {
   }
 
   it("names its own policy, and no other, to whoever has to delete it by hand", async () => {
-    const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ["web-1"] } });
-    await one.inject(plan);
+    const [one, plan] = await injected(networkDeny, { select: { names: ["web-1"] } });
     const own = [...one.aws.kubernetes.objects.keys()]
       .find((key) => key.startsWith("networkpolicies "))!
       .split("/")[1]!;
@@ -117,9 +113,7 @@ describe("network-deny", () => {
   });
 
   it("deletes its policy although the pods are gone meanwhile", async () => {
-    const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ["web-1"] } });
-    await one.inject(plan);
+    const [one, plan] = await injected(networkDeny, { select: { names: ["web-1"] } });
     one.aws.kubernetes.objects.delete("pods shop/web-1");
     await one.undo(plan);
     assert.equal(
@@ -129,9 +123,7 @@ describe("network-deny", () => {
   });
 
   it("leaves a policy of its name alone that is somebody else's", async () => {
-    const one = underTest(networkDeny);
-    const plan = await one.plan({ select: { names: ["web-1"] } });
-    await one.inject(plan);
+    const [one, plan] = await injected(networkDeny, { select: { names: ["web-1"] } });
     const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith("networkpolicies "))!;
     policy.metadata.annotations = {};
     await one.undo(plan);

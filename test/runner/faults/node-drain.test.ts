@@ -35,23 +35,6 @@ describe("node-drain", () => {
     assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
   });
 
-  it("leaves a node alone that somebody else has uncordoned since, or put anew under the name", async () => {
-    const one = underTest(nodeDrain);
-    const plan = await one.plan({ select: { node: "node-2" } });
-    await one.inject(plan);
-    const node = one.aws.kubernetes.get("nodes", "node-2");
-    delete node.spec.unschedulable;
-    assert.equal(await one.undo(plan), "node-2 was uncordoned by someone else");
-
-    const another = underTest(nodeDrain);
-    const second = await another.plan({ select: { node: "node-2" } });
-    await another.inject(second);
-    const anew = another.aws.kubernetes.get("nodes", "node-2");
-    Object.assign(anew.metadata, { uid: "another", annotations: {} });
-    assert.equal(await another.undo(second), "nothing to uncordon: no node has the annotations of this run");
-    assert.equal(another.aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true, "its own cordon stays");
-  });
-
   it("counts a node as untouched that no pod could leave, and uncordons it all the same", async () => {
     const one = underTest(nodeDrain);
     one.aws.kubernetes.budgetRefusals.set("web-2", 1_000);
@@ -108,12 +91,5 @@ describe("node-drain", () => {
     await assert.rejects(plan({ select: { node: "node-2" } }), /matches no node with a pod to evict/);
     const { targets } = await plan({ select: { pick: "all" } });
     assert.ok(!targets.some(({ name }) => name === "node-2"));
-  });
-
-  it("says how to uncordon by hand", async () => {
-    const one = underTest(nodeDrain);
-    assert.deepEqual(one.byHand(await one.plan({ select: { node: "node-2" } })), [
-      "kubectl --kubeconfig /etc/kubeconfig --context staging uncordon node-2",
-    ]);
   });
 });

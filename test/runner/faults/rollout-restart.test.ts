@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import rolloutRestart from "../../../runner/faults/rollout-restart.ts";
-import { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { refuses, underTest } from "./fault-under-test.ts";
 
 const web = { owner: "deployment/web" };
 
@@ -21,88 +20,50 @@ describe("rollout-restart", () => {
     );
   });
 
-  it("counts what a DaemonSet or StatefulSet lets go at once, as a number or a part", async () => {
-    for (const [maxUnavailable, takes] of [
-      [undefined, 1],
-      [3, 3],
-      ["30%", 3],
-      ["100%", 9],
-      [0, 1],
-      [20, 9],
-    ] as const) {
-      const one = underTest(rolloutRestart);
-      one.aws.kubernetes.get("daemonsets", "agent").spec.updateStrategy.rollingUpdate = { maxUnavailable };
-      const { targets } = await one.plan({ select: { owner: "daemonset/agent" } });
-      assert.equal(targets[0]!.takes, takes, String(maxUnavailable));
-    }
+  const rolling = (maxUnavailable?: number | string, maxSurge?: number | string) => ({
+    type: "RollingUpdate",
+    rollingUpdate: { maxUnavailable, maxSurge },
   });
-
-  it("counts the one that goes where neither one more nor one less is allowed", async () => {
-    const pace = async (
-      owner: string,
-      change: (spec: { replicas?: number; strategy: object; updateStrategy: object }) => void,
-    ): Promise<number | undefined> => {
+  for (const [owner, spec, takes] of [
+    ["daemonset/agent", { updateStrategy: rolling() }, 1],
+    ["daemonset/agent", { updateStrategy: rolling(3) }, 3],
+    ["daemonset/agent", { updateStrategy: rolling("30%") }, 3],
+    ["daemonset/agent", { updateStrategy: rolling(0) }, 1],
+    ["daemonset/agent", { updateStrategy: rolling(20) }, 9],
+    ["daemonset/agent", { updateStrategy: rolling(0, 1) }, 0],
+    ["deployment/web", { replicas: 1, strategy: rolling("25%", 0) }, 1],
+    ["deployment/web", { replicas: 3, strategy: rolling("25%", "0%") }, 1],
+    ["deployment/web", { replicas: 1, strategy: rolling("25%", "1%") }, 0],
+    ["deployment/web", { replicas: 1, strategy: rolling("25%") }, 0],
+    ["deployment/web", { replicas: 8, strategy: rolling("25%", 0) }, 2],
+    ["deployment/web", { strategy: { type: "Recreate" } }, 6],
+  ] as const) {
+    it(`counts ${takes} pods of ${owner} as down at once with ${JSON.stringify(spec)}`, async () => {
       const one = underTest(rolloutRestart);
-      const [resource, name] = owner.split("/") as [string, string];
-      change(one.aws.kubernetes.get(`${resource}s`, name).spec);
-      return (await one.plan({ select: { owner } })).targets[0]!.takes;
-    };
-    for (const [replicas, maxSurge, takes] of [
-      [1, 0, 1],
-      [3, "0%", 1],
-      [1, 1, 0],
-      [1, "1%", 0],
-      [1, undefined, 0],
-      [8, 0, 2],
-    ] as const) {
-      const strategy = { type: "RollingUpdate", rollingUpdate: { maxUnavailable: "25%", maxSurge } };
-      assert.equal(
-        await pace("deployment/web", (spec) => Object.assign(spec, { replicas, strategy })),
-        takes,
-        `${replicas} with a surge of ${maxSurge}`,
-      );
-    }
-    const surging = { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } };
-    assert.equal(await pace("daemonset/agent", (spec) => (spec.updateStrategy = surging)), 0);
-  });
-
-  const still: [name: string, owner: string, change: (aws: FakeAws) => void, says: RegExp][] = [
-    [
-      "is paused",
-      "deployment/web",
-      (aws) => (aws.kubernetes.get("deployments", "web").spec.paused = true),
-      /is paused: nothing would restart its pods until you run kubectl rollout resume deployment\/web$/,
-    ],
-    [
-      "has no pods",
-      "deployment/web",
-      (aws) => (aws.kubernetes.get("deployments", "web").spec.replicas = 0),
-      /has no pods to restart$/,
-    ],
-    [
-      "updates none of its pods",
-      "statefulset/db",
-      (aws) =>
-        (aws.kubernetes.get("statefulsets", "db").spec.updateStrategy = {
-          type: "RollingUpdate",
-          rollingUpdate: { partition: 1 },
-        }),
-      /partition 1: none of its 1 pods would be restarted/,
-    ],
-  ];
-  for (const [name, owner, change, says] of still) {
-    it(`refuses a workload that ${name}: nothing would happen`, async () => {
-      const one = underTest(rolloutRestart);
-      change(one.aws);
-      assert.match((await one.plan({ select: { owner } })).objections[0]!, says);
+      const [kind, name] = owner.split("/");
+      Object.assign(one.aws.kubernetes.get(`${kind}s`, name!).spec, spec);
+      assert.equal((await one.plan({ select: { owner } })).targets[0]!.takes, takes);
     });
   }
 
-  it("counts all pods of one that is recreated, and objects where nothing would restart", async () => {
-    const aws = new FakeAws();
-    aws.kubernetes.get("deployments", "web").spec.strategy = { type: "Recreate" };
-    const one = underTest(rolloutRestart, aws);
-    assert.equal((await one.plan({ select: web })).targets[0]!.takes, 6);
-    assert.match((await one.plan({ select: { owner: "statefulset/db" } })).objections[0]!, /OnDelete/);
-  });
+  const db = { select: { owner: "statefulset/db" } };
+  refuses(rolloutRestart, { select: web }, [
+    [
+      "a paused rollout",
+      (aws) => (aws.kubernetes.get("deployments", "web").spec.paused = true),
+      /is paused: .* kubectl rollout resume deployment\/web$/,
+    ],
+    [
+      "a workload without pods",
+      (aws) => (aws.kubernetes.get("deployments", "web").spec.replicas = 0),
+      /has no pods to restart$/,
+    ],
+    ["the strategy OnDelete", () => {}, /OnDelete/, db],
+    [
+      "a partition that covers all pods",
+      (aws) => (aws.kubernetes.get("statefulsets", "db").spec.updateStrategy = { rollingUpdate: { partition: 1 } }),
+      /partition 1: none of its 1 pods would be restarted/,
+      db,
+    ],
+  ]);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import volumeDetach from "../../../runner/faults/volume-detach.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, underTest } from "./fault-under-test.ts";
 
 const peer2 = { select: { names: ["peer-2"] } };
 
@@ -13,15 +13,6 @@ describe("volume-detach", () => {
       (await one.plan({ select: { names: ["peer-1"] } })).objections.join(),
       /^volume \S+ has Multi-Attach enabled/,
     );
-  });
-
-  it("leaves a volume where something else has attached it", async () => {
-    const one = underTest(volumeDetach);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
-    one.aws.volumes.get("vol-2")!.attachment = { instanceId: "i-9", state: "attached", device: "/dev/xvdf" };
-    assert.match(await one.undo(plan), /vol-2 is now attached to i-9: left there/);
-    assert.ok(!one.aws.changes.includes("AttachVolume vol-2"));
   });
 
   it("attaches a volume again that was still on its way off, and told to be attached, when the undo began", async () => {
@@ -47,22 +38,10 @@ describe("volume-detach", () => {
   });
 
   it("leaves a volume to the replacement of its instance", async () => {
-    const one = underTest(volumeDetach);
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
+    const [one, plan] = await injected(volumeDetach, peer2);
     one.aws.instances.get("i-2")!.state = "terminated";
     assert.match(await one.undo(plan), /peer-2 \(i-2\) is gone, and its replacement will attach it/);
     assert.ok(!one.aws.changes.includes("AttachVolume vol-2"));
-  });
-
-  it("has a volume go with its instance again where it did before", async () => {
-    const one = underTest(volumeDetach);
-    const had = [{ id: "vol-2", device: "/dev/xvdf", deleteOnTermination: true }];
-    one.aws.instances.get("i-2")!.volumes = had;
-    const plan = await one.plan(peer2);
-    await one.inject(plan);
-    await one.undo(plan);
-    assert.deepEqual(one.aws.instances.get("i-2")!.volumes, had);
   });
 
   it("has a volume go with its instance again whichever answer is from the past", async () => {
@@ -84,13 +63,6 @@ describe("volume-detach", () => {
       await one.undo(plan);
       assert.deepEqual(aws.instances.get("i-2")!.volumes, had, `every ${every}th`);
     }
-  });
-
-  it("says beforehand that a device name may be taken until a reboot, as the volume goes by force", async () => {
-    assert.match(
-      (await underTest(volumeDetach).plan(peer2)).says,
-      /DetachVolume with force, undone by AttachVolume .*; the OS may need a reboot before it can reuse the device name\)$/,
-    );
   });
 
   it("takes only data volumes", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import zonalShift from "../../../runner/faults/zonal-shift.ts";
 import { front } from "./fake-shifts.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, underTest } from "./fault-under-test.ts";
 
 const spec = { select: { names: ["front"], zone: "eu-west-1b" }, for: 60_000 };
 
@@ -13,19 +13,17 @@ describe("zonal-shift", () => {
       plan.says,
       "move traffic of load balancer front away from eu-west-1b (StartZonalShift, undone by CancelZonalShift, which can't be tested in advance; it expires after 16 min)",
     );
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took, says }) => [took, says]),
-      [[false, "the name of load balancer front still resolves to an address in eu-west-1b"]],
-    );
+    assert.deepEqual(await one.seen(plan), [
+      [false, "the name of load balancer front still resolves to an address in eu-west-1b"],
+    ]);
     await one.inject(plan);
     assert.deepEqual(
       one.aws.shifts.inForce().map(({ resource, awayFrom, comment }) => [resource, awayFrom, comment]),
       [[front.arn, "euw1-az2", "firedrill run-1 f staging k d"]],
     );
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took, says }) => [took, says]),
-      [[true, "the name of load balancer front no longer resolves to an address in eu-west-1b"]],
-    );
+    assert.deepEqual(await one.seen(plan), [
+      [true, "the name of load balancer front no longer resolves to an address in eu-west-1b"],
+    ]);
     assert.equal(await one.undo(plan), "traffic of load balancer front may go to eu-west-1b again");
     assert.deepEqual([one.aws.shifts.inForce(), one.missed], [[], []]);
   });
@@ -77,9 +75,7 @@ describe("zonal-shift", () => {
   });
 
   it("leaves a shift that somebody else has begun meanwhile, and says so", async () => {
-    const one = underTest(zonalShift);
-    const plan = await one.plan(spec);
-    await one.inject(plan);
+    const [one, plan] = await injected(zonalShift, spec);
     const client = one.aws.shifts.client();
     await client.cancel(one.aws.shifts.inForce()[0]!.id);
     await client.start({ resource: front.arn, awayFrom: "euw1-az3", comment: "by hand", minutes: 60 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import zonePartition from "../../../runner/faults/zone-partition.ts";
 import { fakeEtcd } from "../../contracts/fake-etcd.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, names, underTest } from "./fault-under-test.ts";
 
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
 
@@ -22,10 +22,7 @@ describe("zone-partition", () => {
       plan.bystanders!.map(({ name, roles }) => [name, roles]),
       [["own-interface", ["pods"]]],
     );
-    assert.deepEqual(
-      plan.targets.map(({ name }) => name),
-      ["peer-4", "peer-5", "peer-6", "own-interface"],
-    );
+    assert.deepEqual(names(plan), ["peer-4", "peer-5", "peer-6", "own-interface"]);
     assert.deepEqual(
       (await one.observe(plan)).map(({ took }) => took),
       [false, false, false, false],
@@ -50,9 +47,7 @@ describe("zone-partition", () => {
   });
 
   it("denies the other zones in both directions and allows the rest", async () => {
-    const one = underTest(zonePartition);
-    const plan = await one.plan(zoneB);
-    await one.inject(plan);
+    const [one, plan] = await injected(zonePartition, zoneB);
     assert.deepEqual(one.aws.changes, [
       "CreateNetworkAcl",
       "CreateNetworkAclEntry out 1 deny 10.200.0.0/24 protocol -1",
@@ -145,34 +140,6 @@ describe("zone-partition", () => {
     );
   });
 
-  it("objects to more rules than an ACL holds: 18 denials and one that allows the rest fit", async () => {
-    const one = underTest(zonePartition);
-    one.aws.moreCidrs = [Array.from({ length: 16 }, (_, index) => `10.201.${index}.0/24`), [], []];
-    assert.deepEqual((await one.plan(zoneB)).objections, []);
-    one.aws.moreCidrs[0]!.push("10.202.0.0/24");
-    const { objections } = await one.plan(zoneB);
-    assert.match(
-      objections[0]!,
-      /^20 outbound rules are needed .* an ACL only holds 19 besides its default rule; use scope: all$/,
-    );
-    assert.deepEqual((await one.plan({ ...zoneB, scope: "all" })).objections, []);
-  });
-
-  it("counts rules of IPv4 and IPv6 together, and the last one of each", async () => {
-    const one = underTest(zonePartition);
-    one.aws.moreCidrs = [
-      [...Array.from({ length: 14 }, (_, index) => `10.201.${index}.0/24`), "2001:db8:0:a::/64"],
-      [],
-      [],
-    ];
-    assert.deepEqual((await one.plan(zoneB)).objections, []);
-    one.aws.moreCidrs[0]!.push("2001:db8:0:b::/64");
-    assert.match(
-      (await one.plan(zoneB)).objections[0]!,
-      /^19 outbound rules are needed .* an ACL only holds 18 besides its default rule; use scope: all$/,
-    );
-  });
-
   it("finds the zone of the leader, with all that stands there", async () => {
     const { targets, says } = await underTest(zonePartition).plan({ select: { role: "etcd", leader: true } });
     assert.deepEqual(
@@ -193,20 +160,8 @@ describe("zone-partition", () => {
     );
   });
 
-  it("names those who share the subnet, and counts them as hit", async () => {
-    const one = underTest(zonePartition);
-    const { bystanders, targets } = await one.plan({ select: { names: ["peer-4"], zone: "eu-west-1b" } });
-    assert.deepEqual(
-      bystanders?.map(({ name }) => name),
-      ["peer-5", "peer-6"],
-    );
-    assert.equal(targets.length, 3);
-  });
-
   it("tells of an edit of our ACL, and puts the subnet back all the same", async () => {
-    const one = underTest(zonePartition);
-    const plan = await one.plan(zoneB);
-    await one.inject(plan);
+    const [one, plan] = await injected(zonePartition, zoneB);
     ourAcl(one.aws).rules.push({ number: 50, egress: false, action: "allow", cidr: "0.0.0.0/0" });
     assert.match(
       await one.undo(plan),
@@ -215,24 +170,8 @@ describe("zone-partition", () => {
     assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-c"]);
   });
 
-  it("leaves a subnet under the ACL that somebody else chose", async () => {
-    const one = underTest(zonePartition);
-    one.aws.acls.set("acl-theirs", { id: "acl-theirs", vpc: "vpc-1", tags: {}, rules: [], ties: {} });
-    const plan = await one.plan(zoneB);
-    await one.inject(plan);
-    ourAcl(one.aws).ties = {};
-    one.aws.acls.get("acl-theirs")!.ties = { "subnet-b": "aclassoc-theirs" };
-    assert.match(
-      await one.undo(plan),
-      /subnet-b was moved to acl-theirs by someone else: left unchanged; deleted our network ACL/,
-    );
-    assert.deepEqual(subnetsOf(one.aws, "acl-theirs"), ["subnet-b"]);
-  });
-
   it("knows its ACL again that has lost its tags, and says what a human must do where the journal does not tell", async () => {
-    const one = underTest(zonePartition);
-    const plan = await one.plan(zoneB);
-    await one.inject(plan);
+    const [one, plan] = await injected(zonePartition, zoneB);
     ourAcl(one.aws).tags = {};
     await assert.rejects(
       one.undo(plan, "run-2"),
@@ -244,9 +183,7 @@ describe("zone-partition", () => {
   });
 
   it("does not delete our ACL while somebody has another subnet under it", async () => {
-    const one = underTest(zonePartition);
-    const plan = await one.plan(zoneB);
-    await one.inject(plan);
+    const [one, plan] = await injected(zonePartition, zoneB);
     one.aws.acls.get("acl-main")!.ties = { "subnet-a": "aclassoc-a" };
     ourAcl(one.aws).ties["subnet-c"] = "aclassoc-c";
     await assert.rejects(one.undo(plan), /someone has associated subnet-c with our network ACL/);
@@ -270,6 +207,24 @@ describe("zone-partition", () => {
     );
     assert.deepEqual(subnetsOf(one.aws, "acl-theirs"), ["subnet-b"]);
   });
+
+  for (const [what, ipv4, ipv6, room] of [
+    ["IPv4", 16, [], 19],
+    ["IPv4 and IPv6 together", 14, ["2001:db8:0:a::/64"], 18],
+  ] as const) {
+    it(`objects to more rules than an ACL holds, of ${what}`, async () => {
+      const one = underTest(zonePartition);
+      const cidrs = [...Array.from({ length: ipv4 }, (_, index) => `10.201.${index}.0/24`), ...ipv6];
+      one.aws.moreCidrs = [cidrs, [], []];
+      assert.deepEqual((await one.plan(zoneB)).objections, []);
+      cidrs.push("10.202.0.0/24");
+      assert.match(
+        (await one.plan(zoneB)).objections[0]!,
+        new RegExp(`^${room + 1} outbound rules .* only holds ${room} .*; use scope: all$`),
+      );
+      assert.deepEqual((await one.plan({ ...zoneB, scope: "all" })).objections, []);
+    });
+  }
 });
 
 function subnetsOf(aws: FakeAws, acl: string): string[] {

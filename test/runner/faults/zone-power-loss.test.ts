@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import zonePowerLoss from "../../../runner/faults/zone-power-loss.ts";
-import { underTest } from "./fault-under-test.ts";
+import { injected, underTest } from "./fault-under-test.ts";
 
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
 
 describe("zone-power-loss", () => {
   it("suspends launches before it kills", async () => {
-    const one = underTest(zonePowerLoss);
-    await one.inject(await one.plan(zoneB));
+    const [one] = await injected(zonePowerLoss, zoneB);
     assert.deepEqual(one.aws.changes, [
       // Of what is not suspended: it changes nothing, and fails where the undo would.
       "ResumeProcesses peer-4",

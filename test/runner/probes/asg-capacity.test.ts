@@ -3,10 +3,9 @@ import { ExpectedError } from "../../../runner/core/errors.ts";
 import type { Group, GroupMember, Instance } from "../../../runner/core/inventory.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
 import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
-import type { PlatformView, PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext } from "./sample-fleet.ts";
+import { askOnce, sampleContext, walks, watching } from "./sample-fleet.ts";
 import asgCapacity from "../../../runner/probes/asg-capacity.ts";
 
 const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
@@ -47,67 +46,65 @@ async function setUp(
   prepare(view);
   let failure: Error | undefined;
   const activities: Activity[] = [];
-  const platform: PlatformWatch = {
-    latest: () => view,
-    next: async (): Promise<PlatformView> => (failure ? Promise.reject(failure) : view),
-    nextVolumes: async () => [],
-    activities: () => activities,
-    close: async () => {},
-  };
+  const platform = watching(view, { activities, failure: () => failure });
   let commands: { fromMs: number; toMs: number }[] | undefined;
   const context = { ...sampleContext(clock, { platform }), inForce: () => commands };
   const probe = await asgCapacity.open({ kind: "asg-capacity", select }, context);
   return {
-    clock,
     view,
-    probe,
     context,
     activities,
+    ask: () => askOnce(probe, clock),
     commands: (all: typeof commands) => (commands = all),
     fail: (error: Error) => (failure = error),
   };
 }
 
 describe("asg-capacity", () => {
-  it("is good when every group has what it wants", async () => {
-    const { probe, clock } = await setUp();
-    assert.equal((await askOnce(probe, clock)).value, "good");
-  });
-
-  it("names the groups that have too few", async () => {
-    const { probe, clock, view } = await setUp();
-    view.groups[2]!.members = [];
-    view.groups[0]!.members[0] = { ...view.groups[0]!.members[0]!, lifecycle: "Pending" };
-    assert.equal((await askOnce(probe, clock)).why, "peer-1: 0 of 1, peer-3: 0 of 1");
-  });
-
-  it("does not believe a group that still counts an instance that is no longer running", async () => {
-    const { probe, clock, view } = await setUp();
-    view.instances[1]!.state = "shutting-down";
-    assert.equal((await askOnce(probe, clock)).why, "peer-2: 0 of 1");
+  walks(setUp, {
+    "names the groups that have too few in service": [
+      "good",
+      ({ view }) => (view.groups[2]!.members = []),
+      ({ view }) => Object.assign(view.groups[0]!.members[0]!, { lifecycle: "Pending" }),
+      "peer-1: 0 of 1, peer-3: 0 of 1",
+    ],
+    "does not count an instance that is no longer running": [
+      ({ view }) => (view.instances[1]!.state = "shutting-down"),
+      "peer-2: 0 of 1",
+    ],
+    "does not count an unhealthy instance": [
+      ({ view }) => Object.assign(view.groups[1]!.members[0]!, { healthy: false }),
+      "peer-2: 0 of 1",
+    ],
+    "does not count what a fault has killed, whatever the APIs report": [
+      ({ context }) => context.hits.push({ id: "i-1", survives: true } as Target, { id: "i-2" } as Target),
+      "peer-2: 0 of 1",
+    ],
+    "is unknown while the API fails": [({ fail }) => fail(new Error("throttled")), "unknown", /^AWS: throttled$/],
+    "is bad when the groups are gone": [({ view }) => view.groups.splice(0), "bad"],
   });
 
   it("counts instances by their weights, as the desired capacity does", async () => {
-    const { probe, clock, view } = await setUp(undefined, ({ groups }) => {
+    const { ask, view } = await setUp(undefined, ({ groups }) => {
       groups[1] = { ...groups[1]!, desired: 4, members: [{ ...groups[1]!.members[0]!, weight: 4 }] };
     });
-    assert.equal((await askOnce(probe, clock)).value, "good");
+    assert.equal((await ask()).value, "good");
     view.groups[1]!.members[0] = { ...view.groups[1]!.members[0]!, weight: 2 };
-    assert.equal((await askOnce(probe, clock)).why, "peer-2: 2 of 4");
+    assert.equal((await ask()).why, "peer-2: 2 of 4");
   });
 
   it("wants what a group wanted before the fault, or what somebody else has made of it since, and names who", async () => {
-    const { probe, clock, view, context, activities, commands } = await setUp();
+    const { ask, view, context, activities, commands } = await setUp();
     const shrink = (desired: number): void => void (view.groups[0] = { ...view.groups[0]!, desired, members: [] });
     commands([{ fromMs: 0, toMs: Infinity }]);
     shrink(0);
-    assert.equal((await askOnce(probe, clock)).why, "peer-1: 0 of 1", "a command of the drill has done it");
+    assert.equal((await ask()).why, "peer-1: 0 of 1", "a command of the drill has done it");
     commands([{ fromMs: 0, toMs: 1 }]);
-    assert.equal((await askOnce(probe, clock)).value, "bad", "and it has stayed so");
+    assert.equal((await ask()).value, "bad", "and it has stayed so");
     view.groups[0] = { ...view.groups[0]!, desired: 1 };
-    await askOnce(probe, clock);
+    await ask();
     shrink(0);
-    assert.equal((await askOnce(probe, clock)).value, "good", "this time it was not the drill");
+    assert.equal((await ask()).value, "good", "this time it was not the drill");
     assert.deepEqual(context.notes, []);
     const cause =
       "At 2026-01-01T00:00:00Z a monitor alarm idle.low in state ALARM triggered policy shrink changing the desired capacity from 1 to 0.  At 2026-01-01T00:00:09Z an instance was taken out of service.";
@@ -121,7 +118,7 @@ describe("asg-capacity", () => {
       startedAtMs: 0,
       endedAtMs: 1,
     });
-    await askOnce(probe, clock);
+    await ask();
     assert.deepEqual(context.notes, [
       "the desired capacity of peer-1 went from 1 to 0 (cause: a monitor alarm idle.low in state ALARM triggered policy shrink); using the new value from now on",
     ]);
@@ -140,37 +137,13 @@ describe("asg-capacity", () => {
       [{ names: ["peer-1"] }, undefined],
     ];
     for (const [select, why] of whyBad) {
-      const { probe, clock, view } = await setUp(select, ({ groups }) => {
+      const { ask, view } = await setUp(select, ({ groups }) => {
         groups.splice(0, 3, { ...groups[0]!, zones, desired: 2, members: [member(1, a), member(2, b)] });
       });
-      assert.equal((await askOnce(probe, clock)).value, "good");
+      assert.equal((await ask()).value, "good");
       view.groups[0]!.members = [member(1, a), member(3, a)];
-      assert.equal((await askOnce(probe, clock)).why, why);
+      assert.equal((await ask()).why, why);
     }
-  });
-
-  it("does not count an unhealthy instance", async () => {
-    const { probe, clock, view } = await setUp();
-    view.groups[1]!.members[0] = { ...view.groups[1]!.members[0]!, healthy: false };
-    assert.equal((await askOnce(probe, clock)).why, "peer-2: 0 of 1");
-  });
-
-  it("does not count what a fault has hit, whatever the APIs say of it", async () => {
-    const { probe, clock, context } = await setUp();
-    context.hits.push({ id: "i-2", name: "peer-2" } as Target);
-    assert.equal((await askOnce(probe, clock)).why, "peer-2: 0 of 1");
-  });
-
-  it("counts what a fault has hit without killing it", async () => {
-    const { probe, clock, context } = await setUp();
-    context.hits.push({ id: "i-2", name: "peer-2", survives: true } as Target);
-    assert.equal((await askOnce(probe, clock)).value, "good");
-  });
-
-  it("knows nothing while the API fails", async () => {
-    const { probe, clock, fail } = await setUp();
-    fail(new Error("throttled"));
-    assert.deepEqual(await askOnce(probe, clock), { value: "unknown", why: "AWS: throttled", tookMs: 0 });
   });
 
   it("looks only at the groups that are meant", async () => {
@@ -180,11 +153,11 @@ describe("asg-capacity", () => {
       { names: ["peer-1"] },
       { tags: { role: "peer-1.*" } },
     ]) {
-      const { probe, clock, view } = await setUp(select);
+      const { ask, view } = await setUp(select);
       view.groups[1]!.members = [];
-      assert.equal((await askOnce(probe, clock)).value, "good", JSON.stringify(select));
+      assert.equal((await ask()).value, "good", JSON.stringify(select));
       view.groups[0]!.members = [];
-      assert.equal((await askOnce(probe, clock)).value, "bad", JSON.stringify(select));
+      assert.equal((await ask()).value, "bad", JSON.stringify(select));
     }
   });
 
@@ -193,11 +166,5 @@ describe("asg-capacity", () => {
       setUp({ role: "nosuch" }),
       (error) => error instanceof ExpectedError && /nosuch.*peer-1, peer-2, peer-3/.test(error.message),
     );
-  });
-
-  it("is bad when the groups have gone", async () => {
-    const { probe, clock, view } = await setUp();
-    view.groups.length = 0;
-    assert.equal((await askOnce(probe, clock)).value, "bad");
   });
 });

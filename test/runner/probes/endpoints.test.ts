@@ -1,31 +1,26 @@
 import assert from "node:assert/strict";
 import endpoints from "../../../runner/probes/endpoints.ts";
-import { openOnCluster, podTarget, rawSlice } from "./sample-cluster.ts";
+import { hit, openOnCluster, put, rawSlice } from "./sample-cluster.ts";
+import { walks } from "./sample-fleet.ts";
 
 describe("endpoints", () => {
-  const select = { namespace: "shop", names: ["web"] };
+  const slice = (...pods: Parameters<typeof rawSlice>[1]) => put("endpointslices", rawSlice("web", pods));
 
-  it("is good while the Service has enough ready addresses", async () => {
-    const { ask, api, close, clock } = await openOnCluster(endpoints, { select, atLeast: 2 });
-    api.put("endpointslices", rawSlice("web", [{ uid: "a" }, { uid: "b" }, { uid: "c", ready: false }]));
-    await clock.advance(1);
-    assert.equal((await ask()).value, "good");
-    api.put("endpointslices", rawSlice("web", [{ uid: "a" }, { uid: "b", ready: false }]));
-    await clock.advance(1);
-    assert.equal((await ask()).why, "web: 1 of 2 ready");
-    api.put("endpointslices", rawSlice("web", []));
-    await clock.advance(1);
-    assert.equal((await ask()).why, "web: 0 of 2 ready");
-    await close();
-  });
-
-  it("does not count the address of a killed pod, nor those on a lost node", async () => {
-    const { ask, context, close } = await openOnCluster(endpoints, { select, atLeast: 2 });
-    context.hits.push(podTarget("web-1"));
-    assert.equal((await ask()).value, "good");
-    context.hits.push(podTarget("node-2", { kind: "node", id: "uid-node-2" }));
-    assert.equal((await ask()).why, "web: 1 of 2 ready");
-    await close();
+  walks(() => openOnCluster(endpoints, { select: { namespace: "shop", names: ["web"] }, atLeast: 2 }), {
+    "is good while the Service has enough ready addresses": [
+      slice({ uid: "a" }, { uid: "b" }),
+      "good",
+      slice({ uid: "a" }, { uid: "b", ready: false }),
+      "web: 1 of 2 ready",
+      slice(),
+      "web: 0 of 2 ready",
+    ],
+    "counts neither a killed pod's address nor those on a lost node": [
+      hit("web-1"),
+      "good",
+      hit("node-2", { kind: "node" }),
+      "web: 1 of 2 ready",
+    ],
   });
 
   it("refuses a Service that is not there, and a selection that names none", async () => {

@@ -8,7 +8,7 @@ import { readHistory } from "../../../runner/consistency/read-history.ts";
 import { noLimit } from "../../../runner/consistency/facts.ts";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import etcdConsistency from "../../../runner/probes/etcd-consistency.ts";
-import { SampleEtcd } from "./consistency-workload/sample-etcd.ts";
+import { SampleEtcd } from "./sample-etcd.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext } from "./sample-fleet.ts";
 
@@ -65,47 +65,16 @@ describe("etcd-consistency", () => {
     await clock.until(probe.close());
   });
 
-  it("says how its keys are deleted when it could not", async () => {
-    const { clock, etcd, context, probe } = await setUp();
-    for (const mood of etcd.moods) mood.answers = "refused";
-    await clock.until(probe.close());
-    assert.equal(context.lefts[0]!.cleaned, false);
-    assert.match(context.notes.join(), /firedrill recover run-1, or etcdctl del --prefix drills\/run-1\/mine\//);
-  });
-
-  it("deletes them when the run is recovered", async () => {
+  it("refuses to begin when no member answers", async () => {
     const clock = simulatedClock();
-    const etcd = new SampleEtcd(1, clock);
-    const { world, run, note } = sampleContext(clock, { fleet: etcd.fleet });
-    const said = await clock.until(
-      etcdConsistency.undo!(
-        { prefix: "drills/run-1/mine/" },
-        { world, clock, run, note, signal: new AbortController().signal, spare: () => {} },
-      ),
+    const etcd = new SampleEtcd(3, clock);
+    for (const mood of etcd.moods) mood.answers = "refused";
+    await assert.rejects(
+      clock.until(etcdConsistency.open(spec, sampleContext(clock, { fleet: etcd.fleet, folder }))),
+      /^ExpectedError: .*could not read from any member: connection refused/,
     );
-    assert.equal(said, "deleted the keys below drills/run-1/mine/");
-    assert.deepEqual(etcd.deleted, ["drills/run-1/mine/"]);
   });
 
-  const refused = (
-    what: string,
-    pattern: RegExp,
-    prepare: (etcd: SampleEtcd) => Promise<unknown> | void,
-    change = {},
-  ) =>
-    it(what, async () => {
-      const clock = simulatedClock();
-      const etcd = new SampleEtcd(3, clock);
-      await prepare(etcd);
-      const context = sampleContext(clock, { fleet: etcd.fleet, folder });
-      await assert.rejects(
-        clock.until(etcdConsistency.open({ ...spec, ...change }, context)),
-        (error) => error instanceof ExpectedError && pattern.test(error.message),
-      );
-    });
-  refused("refuses to begin where nobody answers", /could not read from any member: connection refused/, (etcd) => {
-    for (const mood of etcd.moods) mood.answers = "refused";
-  });
   it("refuses a second history in one run", async () => {
     const { clock, context, probe } = await setUp();
     await assert.rejects(

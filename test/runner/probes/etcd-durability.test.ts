@@ -1,21 +1,25 @@
 import assert from "node:assert/strict";
 import etcdDurability from "../../../runner/probes/etcd-durability.ts";
-import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext, sampleFleet } from "./sample-fleet.ts";
+import { openOnFleet, set, walks } from "./sample-fleet.ts";
 
-async function setUp() {
-  const clock = simulatedClock();
-  const fleet = sampleFleet(3, clock);
-  const context = sampleContext(clock, { fleet, timeoutMs: 2000 });
-  const probe = await clock.until(etcdDurability.open({ kind: "etcd-durability" }, context));
-  return { clock, fleet, context, probe, ask: () => askOnce(probe, clock) };
-}
+const setUp = () => openOnFleet(etcdDurability, {}, { timeoutMs: 2_000 });
 
 describe("etcd-durability", () => {
-  it("is good while every entry that was acknowledged can be read", async () => {
-    const { ask, fleet } = await setUp();
-    for (let n = 0; n < 5; n += 1) assert.equal((await ask()).value, "good");
-    assert.equal(fleet.stored.size, 5);
+  walks(setUp, {
+    "is good while every acknowledged entry can be read": [
+      "good",
+      "good",
+      ({ fleet }) => assert.equal(fleet.stored.size, 2),
+    ],
+    "is unknown while no member answers, and expects no entry that wasn't acknowledged": [
+      "good",
+      set({ mood: "refused" }),
+      "unknown",
+      /^the ledger can't be read: connection refused$/,
+      set({ mood: "well" }),
+      "good",
+    ],
+    "asks the next member when one is silent": [set({ mood: "silent" }, 1), "good", "good", "good"],
   });
 
   it("names the first entry that was acknowledged and is missing, again and again", async () => {
@@ -37,27 +41,12 @@ describe("etcd-durability", () => {
     assert.equal((await ask()).forGood, true);
   });
 
-  it("knows nothing while nobody can be asked, and owes nothing for what was not acknowledged", async () => {
-    const { ask, fleet } = await setUp();
-    await ask();
-    for (const member of fleet.all) member.mood = "refused";
-    assert.deepEqual(await ask(), { value: "unknown", why: "the ledger can't be read: connection refused", tookMs: 0 });
-    for (const member of fleet.all) member.mood = "well";
-    assert.equal((await ask()).value, "good");
-  });
-
   it("is unknown within its time while all are silent", async () => {
     const { ask, fleet } = await setUp();
     for (const member of fleet.all) member.mood = "silent";
     const answer = await ask();
     assert.equal(answer.value, "unknown");
     assert.ok(answer.tookMs <= 2000, `${answer.tookMs} ms`);
-  });
-
-  it("goes on to the next member when one is silent", async () => {
-    const { ask, fleet } = await setUp();
-    fleet.all[0]!.mood = "silent";
-    for (let n = 0; n < 3; n += 1) assert.equal((await ask()).value, "good");
   });
 
   it("says that its own write failed, and reads all the same", async () => {

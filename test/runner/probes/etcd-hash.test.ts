@@ -1,48 +1,11 @@
-import assert from "node:assert/strict";
 import etcdHash from "../../../runner/probes/etcd-hash.ts";
-import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext, sampleFleet } from "./sample-fleet.ts";
-
-async function setUp() {
-  const clock = simulatedClock();
-  const fleet = sampleFleet(3, clock);
-  const probe = await clock.until(
-    etcdHash.open({ kind: "etcd-hash" }, sampleContext(clock, { fleet, timeoutMs: 2000 })),
-  );
-  return { fleet, ask: () => askOnce(probe, clock) };
-}
+import { openOnFleet, set, walks } from "./sample-fleet.ts";
 
 describe("etcd-hash", () => {
-  it("is good when all members hold the same", async () => {
-    const { ask } = await setUp();
-    assert.equal((await ask()).value, "good");
-  });
-
-  it("compares at the revision of the one that is furthest behind", async () => {
-    const { ask, fleet } = await setUp();
-    fleet.all[1]!.revision = 480;
-    assert.equal((await ask()).value, "good");
-  });
-
-  it("names the member that holds something else", async () => {
-    const { ask, fleet } = await setUp();
-    fleet.all[2]!.hash = "other";
-    assert.equal((await ask()).value, "bad");
-    assert.equal((await ask()).why, "data differs from the majority: peer-3");
-  });
-
-  it("knows nothing while a member is missing", async () => {
-    const { ask, fleet } = await setUp();
-    fleet.all[0]!.mood = "refused";
-    assert.deepEqual(
-      { ...(await ask()), tookMs: 0 },
-      { value: "unknown", why: "can't compare without peer-1", tookMs: 0 },
-    );
-  });
-
-  it("does not compare what was compacted differently", async () => {
-    const { ask, fleet } = await setUp();
-    fleet.all[0]!.compactRevision = "400";
-    assert.equal((await ask()).value, "unknown");
+  walks(() => openOnFleet(etcdHash, {}), {
+    "compares at the revision of the member that is furthest behind": ["good", set({ revision: 480 }, 2), "good"],
+    "names the member whose data differs": [set({ hash: "other" }, 3), "data differs from the majority: peer-3"],
+    "is unknown while a member is missing": [set({ mood: "refused" }, 1), "unknown", /^can't compare without peer-1$/],
+    "does not compare what was compacted differently": [set({ compactRevision: "400" }, 1), "unknown"],
   });
 });

@@ -1,30 +1,32 @@
 import assert from "node:assert/strict";
 import etcdMembers from "../../../runner/probes/etcd-members.ts";
-import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext, sampleFleet } from "./sample-fleet.ts";
+import { askOnce, openOnFleet, set, walks } from "./sample-fleet.ts";
 
-async function setUp(size = 3) {
-  const clock = simulatedClock();
-  const fleet = sampleFleet(size, clock);
-  const context = sampleContext(clock, { fleet });
-  const probe = await clock.until(etcdMembers.open({ kind: "etcd-members", behind: 50 }, context));
-  const states = (name: string): string[] =>
-    context.milestones.filter(({ subject }) => subject === name).map(({ state }) => state);
-  return { clock, all: fleet.all, context, probe, states };
-}
+const setUp = () => openOnFleet(etcdMembers, { behind: 50 });
 
 describe("etcd-members", () => {
-  it("is good when all are there, follow one leader and have caught up", async () => {
-    const { probe, clock } = await setUp();
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", tookMs: 2 });
-  });
-
-  it("names those that are down", async () => {
-    const { probe, clock, all } = await setUp(9);
-    for (const index of [0, 3]) all[index]!.mood = "refused";
-    assert.equal((await askOnce(probe, clock)).why, "down: peer-1, peer-4");
-    for (const member of all) member.mood = "refused";
-    assert.equal((await askOnce(probe, clock)).why, "down: peer-1, peer-2, peer-3, peer-4, peer-5 and 4 more");
+  walks(setUp, {
+    "names the members that are down": ["good", set({ mood: "refused" }, 1, 3), "down: peer-1, peer-3"],
+    "calls a member behind that lacks what was committed before the check, and not because writes go on during it": [
+      set({ raftIndex: 2000 }),
+      set({ raftIndex: 1900 }, 3),
+      "good",
+      "behind: peer-3",
+      set({ raftIndex: 1950 }, 3),
+      "good",
+      ({ context }) =>
+        assert.deepEqual(
+          context.milestones.slice(2).map(({ state }) => state),
+          ["up", "behind", "up"],
+        ),
+    ],
+    "calls a member behind that has no leader": [set({ leader: undefined }, 3), "behind: peer-3"],
+    "is bad when the members follow different leaders": [set({ leader: "2" }, 3), "members disagree about the leader"],
+    "does not take a member of another cluster for the original": [
+      set({ clusterId: "another" }, 3),
+      "down: peer-3 (a different member answers at its endpoint)",
+      ({ context }) => assert.match(String(context.milestones.at(-1)?.detail?.["why"]), /^a different member/),
+    ],
   });
 
   it("names a silent member before the question itself is over", async () => {
@@ -33,18 +35,6 @@ describe("etcd-members", () => {
     const { why, tookMs } = await askOnce(probe, clock);
     assert.equal(why, "down: peer-3");
     assert.ok(tookMs < 1000);
-  });
-
-  it("calls a member behind that lacks what was committed before it was asked", async () => {
-    const { probe, clock, all, states } = await setUp();
-    all[0]!.raftIndex = 2000;
-    all[1]!.raftIndex = 2000;
-    all[2]!.raftIndex = 1900;
-    await askOnce(probe, clock);
-    assert.equal((await askOnce(probe, clock)).why, "behind: peer-3");
-    all[2]!.raftIndex = 1950;
-    assert.equal((await askOnce(probe, clock)).value, "good");
-    assert.deepEqual(states("peer-3"), ["up", "behind", "up"]);
   });
 
   it("records each member's role, term, log index and how far it is behind", async () => {
@@ -63,31 +53,6 @@ describe("etcd-members", () => {
       ["peer-3", "follower", 2000, 0],
     ]);
     assert.ok(context.milestones.every(({ detail }) => typeof detail?.["term"] === "number"));
-  });
-
-  it("does not call members behind because writes go on while they are asked", async () => {
-    const { probe, clock, all } = await setUp();
-    all[0]!.raftIndex = 5000;
-    assert.equal((await askOnce(probe, clock)).value, "good");
-  });
-
-  it("calls a member behind that follows nobody", async () => {
-    const { probe, clock, all } = await setUp();
-    all[2]!.leader = undefined;
-    assert.equal((await askOnce(probe, clock)).why, "behind: peer-3");
-  });
-
-  it("is bad when the members follow different leaders", async () => {
-    const { probe, clock, all } = await setUp();
-    all[2]!.leader = "2";
-    assert.equal((await askOnce(probe, clock)).why, "members disagree about the leader");
-  });
-
-  it("does not take an empty member of another cluster for the one that was there", async () => {
-    const { probe, clock, all, context } = await setUp();
-    all[2]!.clusterId = "another";
-    assert.equal((await askOnce(probe, clock)).why, "down: peer-3 (a different member answers at its endpoint)");
-    assert.equal(context.milestones.at(-1)?.detail?.["why"], "a different member answers at its endpoint");
   });
 
   it("tells when a member went and came back, and dates silence back to when it was asked", async () => {

@@ -1,21 +1,51 @@
 import assert from "node:assert/strict";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import etcdQuorum from "../../../runner/probes/etcd-quorum.ts";
-import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext, sampleFleet } from "./sample-fleet.ts";
+import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
+import { askOnce, openOnFleet, sampleContext, sampleFleet, set, walks } from "./sample-fleet.ts";
 
-async function setUp({ size = 5, election = 0 } = {}) {
-  const clock = simulatedClock();
-  const fleet = sampleFleet(size, clock);
-  const context = sampleContext(clock, { fleet });
-  const probe = await clock.until(etcdQuorum.open({ kind: "etcd-quorum", election }, context));
-  return { clock, all: fleet.all, context, probe };
-}
+const setUp = ({ size = 5, election = 0 } = {}) => openOnFleet(etcdQuorum, { election }, { size });
 
 describe("etcd-quorum", () => {
-  it("is good when all follow one leader", async () => {
-    const { probe, clock } = await setUp();
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", tookMs: 2 });
+  const wait =
+    (ms: number) =>
+    ({ clock }: { clock: SimulatedClock }) =>
+      clock.advance(ms);
+  walks(setUp, {
+    "is bad when the followers still name a leader that is silent": [
+      "good",
+      set({ mood: "silent" }, 1),
+      "a majority answers, but has no common leader",
+    ],
+    "is bad when the majority follows one leader in different terms": [
+      set({ term: 3 }, 2, 3),
+      set({ term: 4 }, 4),
+      "bad",
+    ],
+    "does not take another cluster at a member's address for that member": [
+      set({ clusterId: "another" }, 3, 4, 5),
+      "fewer than 3 of 5 voters answer",
+    ],
+    "keeps the known voters while no member lists them": [
+      set({ mood: "silent" }),
+      wait(10_000),
+      "fewer than 3 of 5 voters answer",
+      set({ mood: "well" }),
+      wait(10_000),
+      "good",
+    ],
+  });
+
+  walks(() => setUp({ election: 2_000 }), {
+    "counts an election as good for as long as the drill allows": [
+      "good",
+      set({ leader: undefined }),
+      "good",
+      /^election$/,
+      wait(2_500),
+      "bad",
+    ],
+    "never counts a lost majority as an election": ["good", set({ mood: "refused" }, 3, 4, 5), "bad"],
   });
 
   it("is good with the smallest majority, and does not wait for members that hang", async () => {
@@ -30,15 +60,6 @@ describe("etcd-quorum", () => {
     assert.deepEqual(await askOnce(probe, clock), { value: "bad", why: "fewer than 3 of 5 voters answer", tookMs: 0 });
   });
 
-  it("is bad when the followers still believe in a leader that says nothing", async () => {
-    const { probe, clock, all } = await setUp();
-    await askOnce(probe, clock);
-    all[0]!.mood = "silent";
-    const answer = await askOnce(probe, clock);
-    assert.equal(answer.value, "bad");
-    assert.equal(answer.why, "a majority answers, but has no common leader");
-  });
-
   it("takes less time for a bad answer when members have been silent for long", async () => {
     const { probe, clock, all } = await setUp();
     for (const member of all.slice(2)) member.mood = "silent";
@@ -48,21 +69,6 @@ describe("etcd-quorum", () => {
     const { why, tookMs } = await askOnce(probe, clock);
     assert.equal(why, "fewer than 3 of 5 voters answer");
     assert.ok(tookMs <= 300);
-  });
-
-  it("is bad when the majority follows one leader in different terms", async () => {
-    const { probe, clock, all } = await setUp();
-    all[1]!.term = 3;
-    all[2]!.term = 3;
-    all[3]!.term = 4;
-    assert.equal((await askOnce(probe, clock)).value, "bad");
-  });
-
-  it("does not take another cluster at the address of a member for that member", async () => {
-    const { probe, clock, all } = await setUp({ size: 3 });
-    all[1]!.clusterId = "another";
-    all[2]!.clusterId = "another";
-    assert.equal((await askOnce(probe, clock)).why, "fewer than 2 of 3 voters answer");
   });
 
   it("gives learners no vote", async () => {
@@ -77,22 +83,6 @@ describe("etcd-quorum", () => {
     assert.equal((await askOnce(probe, clock)).value, "good");
     fleet.all[1]!.mood = "refused";
     assert.equal((await askOnce(probe, clock)).why, "fewer than 2 of 3 voters answer");
-  });
-
-  it("counts an election as good for as long as the drill allows, and no longer", async () => {
-    const { probe, clock, all } = await setUp({ election: 2000 });
-    await askOnce(probe, clock);
-    for (const member of all) member.leader = undefined;
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", why: "election", tookMs: 2 });
-    await clock.advance(2500);
-    assert.equal((await askOnce(probe, clock)).value, "bad");
-  });
-
-  it("never counts a lost majority as an election", async () => {
-    const { probe, clock, all } = await setUp({ election: 60_000 });
-    await askOnce(probe, clock);
-    for (const member of all.slice(2)) member.mood = "refused";
-    assert.equal((await askOnce(probe, clock)).value, "bad");
   });
 
   it("knows nothing when the machine that asks has no network", async () => {
@@ -127,16 +117,6 @@ describe("etcd-quorum", () => {
       { state: "none", term: 2, notYet: firstMs, seen: goneMs + 2 },
       { state: "peer-2", term: 3, notYet: goneMs, seen: backMs + 2 },
     ]);
-  });
-
-  it("keeps the voters it knew while no member can tell them", async () => {
-    const { probe, clock, all } = await setUp({ size: 3 });
-    for (const member of all) member.mood = "silent";
-    await clock.advance(10_000);
-    assert.equal((await askOnce(probe, clock)).why, "fewer than 2 of 3 voters answer");
-    for (const member of all) member.mood = "well";
-    await clock.advance(10_000);
-    assert.equal((await askOnce(probe, clock)).value, "good");
   });
 
   it("cannot be opened when no member answers", async () => {

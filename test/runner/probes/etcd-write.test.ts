@@ -1,19 +1,14 @@
 import assert from "node:assert/strict";
 import etcdWrite from "../../../runner/probes/etcd-write.ts";
-import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext, sampleFleet } from "./sample-fleet.ts";
+import { askOnce, openOnFleet } from "./sample-fleet.ts";
 
-async function setUp({
+function setUp({
   size = 3,
-  via = "any",
+  via = "any" as "any" | "each",
   timeoutMs = 1000,
-  hedge,
-}: { size?: number; via?: "any" | "each"; timeoutMs?: number; hedge?: number } = {}) {
-  const clock = simulatedClock();
-  const fleet = sampleFleet(size, clock);
-  const context = sampleContext(clock, { fleet, timeoutMs });
-  const probe = await clock.until(etcdWrite.open({ kind: "etcd-write", hedge, via }, context));
-  return { clock, fleet, all: fleet.all, context, probe };
+  hedge = undefined as number | undefined,
+} = {}) {
+  return openOnFleet(etcdWrite, { hedge, via }, { size, timeoutMs });
 }
 
 describe("etcd-write", () => {

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import type { Group, Instance, Volume } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
-import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
-import type { PlatformView, PlatformWatch } from "../../../runner/platform/platform-view.ts";
+import type { Target } from "../../../runner/core/plan.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { samplePlatform, zones } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext } from "./sample-fleet.ts";
+import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 import instancesRunning from "../../../runner/probes/instances-running.ts";
 import volumesAttached from "../../../runner/probes/volumes-attached.ts";
 
@@ -26,14 +24,7 @@ async function setUp(
     attachment: { instanceId: id, state: "attached", device: "/dev/xvdf" },
   }));
   let failure: Error | undefined;
-  const activities: Activity[] = [];
-  const platform: PlatformWatch = {
-    latest: () => view,
-    next: async (): Promise<PlatformView> => (failure ? Promise.reject(failure) : view),
-    nextVolumes: async () => (failure ? Promise.reject(failure) : volumes),
-    activities: () => activities,
-    close: async () => {},
-  };
+  const platform = watching(view, { volumes, failure: () => failure });
   const context = sampleContext(clock, { platform });
   const probe = await kind.open({ kind: "k", select }, context);
   const set = (id: string, change: object): void => {

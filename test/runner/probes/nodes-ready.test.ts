@@ -1,56 +1,38 @@
 import assert from "node:assert/strict";
 import nodesReady from "../../../runner/probes/nodes-ready.ts";
-import { openOnCluster, podTarget, rawNode } from "./sample-cluster.ts";
+import type { FakeKubernetesApi } from "../fake-kubernetes-api.ts";
+import { hit, openOnCluster, put, rawNode } from "./sample-cluster.ts";
+import { walks } from "./sample-fleet.ts";
 
 describe("nodes-ready", () => {
-  it("is good while as many are ready as when the run began; a node that says nothing is not", async () => {
-    const { ask, api, close, clock } = await openOnCluster(nodesReady);
-    assert.equal((await ask()).value, "good");
-    api.put("nodes", rawNode(2, { ready: false }));
-    await clock.advance(1);
-    assert.equal((await ask()).why, "2 of 3 ready");
-    await close();
+  const down = (index: number) => put("nodes", rawNode(index, { ready: false }));
+
+  walks(() => openOnCluster(nodesReady), {
+    "is good while as many are ready as at the start": ["good", down(2), "2 of 3 ready"],
+    "counts the replacement of a lost node, however ready the lost one looks": [
+      hit("worker", { kind: "instance", id: "i-2" }),
+      "2 of 3 ready",
+      put("nodes", rawNode(2, { name: "node-9", instance: "i-9" })),
+      "good",
+    ],
   });
 
-  it("is not good for ever because none was ready when the run began", async () => {
-    const { ask, close } = await openOnCluster(
-      nodesReady,
-      { select: { names: ["node-1"] } },
-      { before: (cluster) => cluster.put("nodes", rawNode(1, { ready: false })) },
-    );
-    assert.equal((await ask()).why, "0 of 1 ready");
-    await close();
+  const before = (api: FakeKubernetesApi) => api.put("nodes", rawNode(1, { ready: false }));
+  walks(() => openOnCluster(nodesReady, { select: { names: ["node-1"] } }, { before }), {
+    "wants one node even if none was ready at the start": ["0 of 1 ready"],
   });
 
-  it("counts the node that replaced a lost one, and not the lost one, which looks ready for long", async () => {
-    const { ask, api, context, close, clock } = await openOnCluster(nodesReady);
-    context.hits.push(podTarget("worker", { kind: "instance", id: "i-2" }));
-    assert.equal((await ask()).why, "2 of 3 ready");
-    api.put("nodes", rawNode(2, { name: "node-9", instance: "i-9" }));
-    await clock.advance(1);
-    assert.equal((await ask()).value, "good");
-    await close();
-  });
+  for (const select of [
+    { zone: "eu-west-1a" },
+    { notZone: "eu-west-1b" },
+    { names: ["node-1"] },
+    { labels: { "topology.kubernetes.io/zone": "*-1a" } },
+  ]) {
+    walks(() => openOnCluster(nodesReady, { select }), {
+      [`only counts the nodes of ${JSON.stringify(select)}`]: [down(2), "good", down(1), "bad"],
+    });
+  }
 
-  it("looks only at the nodes that are meant", async () => {
-    for (const select of [
-      { zone: "eu-west-1a" },
-      { notZone: "eu-west-1b" },
-      { names: ["node-1"] },
-      { labels: { "topology.kubernetes.io/zone": "*-1a" } },
-    ]) {
-      const { ask, api, close, clock } = await openOnCluster(nodesReady, { select });
-      api.put("nodes", rawNode(2, { ready: false }));
-      await clock.advance(1);
-      assert.equal((await ask()).value, "good", JSON.stringify(select));
-      api.put("nodes", rawNode(1, { ready: false }));
-      await clock.advance(1);
-      assert.equal((await ask()).value, "bad", JSON.stringify(select));
-      await close();
-    }
-  });
-
-  it("refuses a selection that matches nothing", async () => {
-    await assert.rejects(openOnCluster(nodesReady, { select: { names: ["nosuch"] } }), /nosuch.*matches no node/);
-  });
+  it("refuses a selection that matches nothing", () =>
+    assert.rejects(openOnCluster(nodesReady, { select: { names: ["nosuch"] } }), /nosuch.*matches no node/));
 });

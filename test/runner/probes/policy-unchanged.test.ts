@@ -4,13 +4,12 @@ import type { Change } from "../../../runner/platform/changes.ts";
 import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
 import type { MachineRole } from "../../../runner/platform/aws/iam.ts";
 import type { BucketAccess } from "../../../runner/platform/aws/s3.ts";
-import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import policyUnchanged from "../../../runner/probes/policy-unchanged.ts";
 import { FakeKubernetes } from "../faults/fake-kubernetes.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext } from "./sample-fleet.ts";
+import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 
 const allow = (number: number, cidr: string) => ({ number, egress: false, action: "allow" as const, cidr });
 
@@ -77,13 +76,7 @@ async function setUp(spec: object = { select: { role: "etcd" } }) {
     askedMs: 0,
     seenMs: 0,
   };
-  const platform: PlatformWatch = {
-    latest: () => view,
-    next: async () => view,
-    nextVolumes: async () => [],
-    activities: () => [],
-    close: async () => {},
-  };
+  const platform = watching(view);
   const ec2: Pick<Ec2Client, "networkInterfaces" | "networkAcls" | "routeTables" | "groupRules"> = {
     networkInterfaces: async (filters) =>
       Object.entries(now.worn).flatMap(([instance, groups]) =>

@@ -1,4 +1,5 @@
 import { journalWords } from "../../../reports/words/endings.ts";
+import type { HitTarget } from "../../../runner/kinds/index.ts";
 import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";
@@ -11,7 +12,7 @@ import type { World } from "../../../runner/platform/world.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { FakeKubernetesApi, rawPod } from "../fake-kubernetes-api.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext } from "./sample-fleet.ts";
+import { askOnce, sampleContext, type Step } from "./sample-fleet.ts";
 
 export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
 
@@ -193,3 +194,17 @@ export async function openOnCluster<P extends object>(
     },
   };
 }
+
+type OnCluster = Awaited<ReturnType<typeof openOnCluster>>;
+
+/** Steps that change the cluster, or what the faults have hit. */
+export const put =
+  (...args: Parameters<FakeKubernetesApi["put"]>): Step<OnCluster> =>
+  ({ api, clock }) => (api.put(...args), clock.advance(1));
+export const remove =
+  (name: string): Step<OnCluster> =>
+  ({ api, clock }) => (api.remove(`uid-${name}`), clock.advance(1));
+export const hit =
+  (name: string, more: Partial<HitTarget> = {}): Step<OnCluster> =>
+  ({ context }) =>
+    context.hits.push({ ...podTarget(name), ...more });

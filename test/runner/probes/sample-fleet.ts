@@ -1,5 +1,7 @@
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Answer } from "../../../runner/core/answer.ts";
+import type { Activity, PlatformView, Volume } from "../../../runner/core/index.ts";
 import type { Change } from "../../../runner/platform/changes.ts";
 import type { EtcdSelf } from "../../../runner/platform/etcd/data.ts";
 import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
@@ -10,11 +12,11 @@ import { openFile } from "../../../runner/journal/journal-file.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { UndoRecord } from "../../../runner/core/plan.ts";
-import type { HitTarget } from "../../../runner/kinds/index.ts";
+import type { HitTarget, Probe } from "../../../runner/kinds/index.ts";
 import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { EventFates, OpenProbe, ProbeContext } from "../../../runner/kinds/probe.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import type { SimulatedClock } from "../simulated-clock.ts";
+import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 /** A member that does what a test tells it to. */
 export interface SampleMember {
@@ -183,4 +185,57 @@ export async function askOnce(probe: OpenProbe, clock: SimulatedClock): Promise<
   const startMs = clock.now();
   const answer = await clock.until(probe.streams[0]!.ask(new AbortController().signal));
   return { ...answer, tookMs: clock.now() - startMs };
+}
+
+/** A step of a test: a change, or what the probe must answer now, as its value or its reason. */
+export type Step<T> = ((on: T) => unknown) | string | RegExp;
+
+export async function walk<T extends { ask(): Promise<Answer> }>(on: T, steps: readonly Step<T>[]): Promise<void> {
+  for (const [index, step] of steps.entries()) {
+    if (typeof step === "function") {
+      await step(on);
+      continue;
+    }
+    const { value, why = "" } = await on.ask();
+    const fits = step instanceof RegExp ? step.test(why) : step === value || (value === "bad" && step === why);
+    assert.ok(fits, `step ${index + 1}: expected ${step}, got ${value}: ${why}`);
+  }
+}
+
+/** Adds a test for each list of steps, each on a new set-up. */
+export function walks<T extends { ask(): Promise<Answer> }>(
+  setUp: () => Promise<T>,
+  tests: Readonly<Record<string, readonly Step<NoInfer<T>>[]>>,
+): void {
+  for (const [name, steps] of Object.entries(tests)) it(name, async () => walk(await setUp(), steps));
+}
+
+/** A probe, open on a fleet of etcd members. */
+export async function openOnFleet<P extends object>(kind: Probe<P>, spec: P, { size = 3, timeoutMs = 1_000 } = {}) {
+  const clock = simulatedClock();
+  const fleet = sampleFleet(size, clock);
+  const context = sampleContext(clock, { fleet, timeoutMs });
+  const probe = await clock.until(kind.open({ kind: "k", ...spec }, context));
+  return { clock, fleet, all: fleet.all, context, probe, ask: () => askOnce(probe, clock) };
+}
+
+/** A step that changes these members, counted from 1; all of them by default. */
+export function set(change: Partial<SampleMember>, ...members: number[]): Step<{ all: readonly SampleMember[] }> {
+  return ({ all }) =>
+    all.forEach((one, index) => (members.length === 0 || members.includes(index + 1)) && Object.assign(one, change));
+}
+
+/** A poller of AWS that always shows this view, until `failure` returns an error. */
+export function watching(
+  view: PlatformView,
+  { volumes = [] as Volume[], activities = [] as Activity[], failure = (): Error | undefined => undefined } = {},
+): PlatformWatch {
+  const unlessFailing = async <T>(answer: T): Promise<T> => (failure() ? Promise.reject(failure()) : answer);
+  return {
+    latest: () => view,
+    next: () => unlessFailing(view),
+    nextVolumes: () => unlessFailing(volumes),
+    activities: () => activities,
+    close: async () => {},
+  };
 }

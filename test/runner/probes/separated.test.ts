@@ -2,12 +2,11 @@ import assert from "node:assert/strict";
 import type { Instance, Pod } from "../../../runner/core/inventory.ts";
 import { MachineUnreachable } from "../../../runner/platform/machines/shell.ts";
 import { clientOf } from "../../../runner/platform/machines/client.ts";
-import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import separated from "../../../runner/probes/separated.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext } from "./sample-fleet.ts";
+import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 
 /** Two pods of a shop in each of two zones, and one of a vault, which also has an address of IPv6. */
 function samplePods(): Pod[] {
@@ -74,13 +73,7 @@ async function setUp(spec: object = {}) {
     exec: async ({ pod, command }: { pod: string; command: readonly string[] }) =>
       silent.has(pod) ? { exitCode: undefined, output: "" } : { exitCode: 0, output: answerAt(pod, command.at(-1)!) },
   };
-  const platform: PlatformWatch = {
-    latest: () => ({ ...view, seenMs: view.seenMs }),
-    next: async () => view,
-    nextVolumes: async () => [],
-    activities: () => [],
-    close: async () => {},
-  };
+  const platform = watching(view);
   const context = sampleContext(clock, { platform });
   const world = {
     environment: sampleEnvironment({ reach: { local: {} } }),

@@ -4,12 +4,11 @@ import { PodAsker } from "../../../runner/execution/ask-pods.ts";
 import type { HitTarget } from "../../../runner/kinds/index.ts";
 import type { RegisteredTarget } from "../../../runner/platform/aws/load-balancing.ts";
 import type { AskablePod } from "../../../runner/platform/kubernetes/pod-probing.ts";
-import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
 import targetsHealthy from "../../../runner/probes/targets-healthy.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext } from "./sample-fleet.ts";
+import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 
 interface SetUp {
   readonly select?: { names: string[] };
@@ -60,13 +59,7 @@ async function setUp({ first = "i-1", silent, ...spec }: SetUp = {}) {
       : one,
   );
   const view = { instances, groups: [], askedMs: 0, seenMs: 0 };
-  const platform: PlatformWatch = {
-    latest: () => view,
-    next: async () => view,
-    nextVolumes: async () => [],
-    activities: () => [],
-    close: async () => {},
-  };
+  const platform = watching(view);
   const sample = sampleContext(clock, { platform });
   const ask = async ({ address }: AskablePod) => (silent!.has(address) ? ("silent" as const) : ("answers" as const));
   const answers =

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import type { EtcdSelf } from "../../../../runner/platform/etcd/data.ts";
-import type { Knocks } from "../../../../runner/platform/etcd/link.ts";
-import type { EtcdMemberClient } from "../../../../runner/platform/etcd/client.ts";
-import type { Milestone } from "../../../../runner/journal/entries.ts";
-import { MemberHistory } from "../../../../runner/probes/etcd-members.ts";
-import { simulatedClock } from "../../simulated-clock.ts";
+import type { EtcdSelf } from "../../../runner/platform/etcd/data.ts";
+import type { Knocks } from "../../../runner/platform/etcd/link.ts";
+import type { EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
+import type { Milestone } from "../../../runner/journal/entries.ts";
+import { MemberHistory } from "../../../runner/probes/etcd-members.ts";
+import { simulatedClock } from "../simulated-clock.ts";
 
 const well: EtcdSelf = {
   leader: "1",

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import type { Probe } from "../../../../runner/kinds/probe.ts";
-import endpoints from "../../../../runner/probes/endpoints.ts";
-import nodesReady from "../../../../runner/probes/nodes-ready.ts";
-import podsGone from "../../../../runner/probes/pods-gone.ts";
-import podsReady from "../../../../runner/probes/pods-ready.ts";
-import workloadAvailable from "../../../../runner/probes/workload-available.ts";
-import { openOnCluster } from "../sample-cluster.ts";
+import type { Probe } from "../../../runner/kinds/probe.ts";
+import endpoints from "../../../runner/probes/endpoints.ts";
+import nodesReady from "../../../runner/probes/nodes-ready.ts";
+import podsGone from "../../../runner/probes/pods-gone.ts";
+import podsReady from "../../../runner/probes/pods-ready.ts";
+import workloadAvailable from "../../../runner/probes/workload-available.ts";
+import { openOnCluster } from "./sample-cluster.ts";
 
 const web = { namespace: "shop", labels: { app: "web" } };
 

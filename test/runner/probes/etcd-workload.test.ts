@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { EtcdFailure } from "../../../../runner/platform/etcd/failure.ts";
-import { outcomeOf } from "../../../../runner/probes/shared/etcd/workload-client.ts";
-import { Workload } from "../../../../runner/probes/shared/etcd/workload.ts";
-import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
-import { checkEtcd } from "../../../../runner/consistency/etcd/check.ts";
-import type { HistoryHead, HistoryRecord, OperationRecord } from "../../../../runner/consistency/records.ts";
-import { noLimit, type Finding } from "../../../../runner/consistency/facts.ts";
-import { seeded } from "../../../../runner/core/rng.ts";
-import { simulatedClock } from "../../simulated-clock.ts";
+import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
+import { outcomeOf } from "../../../runner/probes/shared/etcd/workload-client.ts";
+import { Workload } from "../../../runner/probes/shared/etcd/workload.ts";
+import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
+import { checkEtcd } from "../../../runner/consistency/etcd/check.ts";
+import type { HistoryHead, HistoryRecord, OperationRecord } from "../../../runner/consistency/records.ts";
+import { noLimit, type Finding } from "../../../runner/consistency/facts.ts";
+import { seeded } from "../../../runner/core/rng.ts";
+import { simulatedClock } from "../simulated-clock.ts";
 import { SampleEtcd } from "./sample-etcd.ts";
 
 const runMs = 20_000;

@@ -5,7 +5,7 @@ import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { knockedIn, knockingScript, type FarEnd } from "../../../../runner/probes/shared/walls.ts";
+import { knockedIn, knockingScript, type FarEnd } from "../../../runner/probes/shared/walls.ts";
 
 const run = promisify(execFile);
 

@@ -1,7 +1,7 @@
-import { EtcdFailure } from "../../../../runner/platform/etcd/failure.ts";
-import type { EtcdFleet, EtcdMemberClient } from "../../../../runner/platform/etcd/client.ts";
-import { Revisions } from "../../revisions.ts";
-import type { SimulatedClock } from "../../simulated-clock.ts";
+import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
+import { Revisions } from "../revisions.ts";
+import type { SimulatedClock } from "../simulated-clock.ts";
 
 /** How one member takes questions, and how it lies. */
 export interface SampleMood {
