@@ -1,8 +1,7 @@
 /** Sends requests as the probe `http` does. Prints what it took, and how punctual it was. */
 import { realClock } from "../../runner/core/clock.ts";
 import { keepHeapSmall } from "../../runner/core/process.ts";
-import { arrivalsAt } from "../../runner/execution/traffic/arrivals.ts";
-import { startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
+import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
 import { Latencies } from "../../runner/judging/traffic/latencies.ts";
 import { connectDns } from "../../runner/platform/dns.ts";
 import { lookupBy } from "../../runner/platform/lookup.ts";

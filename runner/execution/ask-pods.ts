@@ -21,7 +21,7 @@ const everyMs = 1_000;
 const spacingMs = 20;
 /** One lost packet, or a moment without CPU, doesn't count as silence. */
 const failuresToBelieve = 2;
-/** How many workloads the journal records per probe. */
+/** The most workloads that the journal records per probe. */
 const mostTold = 50;
 
 export interface AskingInput {
@@ -36,7 +36,7 @@ export interface AskingInput {
   note(fact: RunNote): void;
 }
 
-/** A target of a load balancer is in no namespace. */
+/** Load balancer targets have an empty namespace. */
 type Known = Pick<WatchedPod, "uid" | "namespace" | "name" | "workload" | "node" | "question">;
 type Askable = Known & { readonly address: string; readonly question: PodQuestion };
 
@@ -56,16 +56,16 @@ interface Asked {
 export class PodAsker implements PodAnswers {
   readonly #input: AskingInput;
   readonly #asked = new Map<string, Asked>();
-  /** Those that wait for their turn, by when it is. */
+  /** The pods that are waiting, in the order in which they are due. */
   readonly #queue = new Map<string, Asked>();
-  /** Those of them whose turn is now. */
+  /** The waiting pods that go first. */
   readonly #urgent = new Set<string>();
   readonly #answers = new Map<string, PodAnswer>();
   readonly #restartedMs = new Map<string, number>();
   /** How pods were reached, by workload. */
   readonly #ways = new Map<string, WayToPods>();
   readonly #proxies = new Map<string, Promise<boolean>>();
-  /** Those that did not answer while all was well. */
+  /** Pods that did not answer even before the fault. */
   readonly #dropped = new Set<string>();
   readonly #probes: { readonly probe: string; pods(): readonly Known[] }[] = [];
   /** By probe: the targets it selects, and the groups that the drill may take down. */
@@ -168,7 +168,7 @@ export class PodAsker implements PodAnswers {
     const one = { pod, for: new Set([probe]), dueMs: nowMs, goodMs: nowMs, badMs: nowMs, failures: 0 };
     this.#asked.set(pod.uid, one);
     this.#queue.set(pod.uid, one);
-    // What others of its workload have answered, it will have to answer first.
+    // If the other pods of its workload answer, this one only counts once it has answered too.
     if (this.#hasBegun && this.#ways.has(workloadKey(pod))) {
       this.#answers.set(pod.uid, { askedMs: nowMs, answers: undefined, isProof: false, isNear: false });
       this.#urgent.add(pod.uid);
@@ -295,7 +295,7 @@ function isAskable(pod: WatchedPod): pod is WatchedPod & Askable {
   return pod.ready && !pod.terminating && pod.address !== undefined && pod.question !== undefined;
 }
 
-/** The groups with a target that the drill means to hit; all, where none is known to have one. */
+/** The groups with a target that the drill plans to hit; all groups if no such target is known. */
 function groupsAtRisk(planned: readonly Target[], targets: readonly AskedTarget[]): ReadonlySet<string> {
   const hit = new Set(planned.flatMap(({ id, machine = id, addresses = [] }) => [machine, ...addresses]));
   const atRisk = targets.filter(({ machine = "", address }) => hit.has(machine) || hit.has(address));

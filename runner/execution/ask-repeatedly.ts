@@ -6,10 +6,10 @@ import type { ProbeStream } from "../kinds/index.ts";
 export interface StreamOptions {
   readonly stream: ProbeStream;
   readonly everyMs: number;
-  /** Each question's own deadline. */
+  /** The timeout of each question. */
   readonly timeoutMs: number;
   readonly clock: Clock;
-  /** How many questions may be under way at once; by default as many as fall due within the deadline. */
+  /** How many questions may be in flight; by default as many as fall due within the timeout. */
   readonly mostInFlight?: number | undefined;
   /** When the first question is due, on {@link Clock.now}; the n-th is due n × `everyMs` later. */
   readonly startAtMs: number;
@@ -20,7 +20,7 @@ export interface StreamOptions {
 }
 
 export interface RunningStream {
-  /** Asks no more, cancels what is under way, and records that as unknown. */
+  /** Stops asking, and records the questions in flight as unknown. */
   stop(): Promise<void>;
 }
 
@@ -29,7 +29,7 @@ interface Question {
   readonly controller: AbortController;
   /** What is known about it before the answer arrives. */
   told: Answer["detail"];
-  /** False when the harness was late for the deadline, until the answer had its chance to be read. */
+  /** The harness was late for the deadline, so the answer gets one more chance to be read. */
   overdue: boolean;
   /** The harness noticed its deadline so late that it can't say whether it would have heard an answer in time. */
   unheard: boolean;
@@ -42,11 +42,11 @@ const maxReasonLength = 120;
 
 /**
  * Asks a stream's questions on a schedule that is fixed in advance: a slow or hanging answer never delays the next
- * question. A question that was not answered by its deadline is bad, whether or not it heeds its signal, or unknown
- * where the stream is indirect.
+ * question. A question that was not answered by its deadline is bad, even if it ignores its signal, or unknown if the
+ * stream is indirect.
  *
- * The number under way is bounded by what the deadline allows anyway; should it be reached, questions are unknown.
- * Those that fell due while the process stalled are not made up for: that stretch is reported as blind.
+ * Questions beyond `mostInFlight` are unknown. Those that fell due while the process stalled are skipped, and that
+ * stretch is reported as blind.
  */
 export function startStream(options: StreamOptions): RunningStream {
   const { stream, everyMs, timeoutMs, clock, record } = options;
@@ -54,7 +54,7 @@ export function startStream(options: StreamOptions): RunningStream {
   const { mostInFlight = Math.ceil(timeoutMs / everyMs) + 8 } = options;
   // In the order of asking, which is that of the deadlines too: one timer, for the first of them, serves all.
   const inFlight = new Set<Question>();
-  /** Stretches in which the harness stalled, as far back as a question may be under way. */
+  /** Stretches in which the harness stalled, as far back as the oldest possible question. */
   let stalledSpans: { readonly fromMs: number; readonly toMs: number }[] = [];
   /** When this stream last ran, and the last period in which it should have but didn't. */
   let lookedMs = options.startAtMs;
@@ -73,7 +73,7 @@ export function startStream(options: StreamOptions): RunningStream {
     const nowMs = clock.now();
     look(nowMs);
     const dueMs = options.startAtMs + tick * everyMs;
-    // A timer may run a little early; by the time of its tick it has missed none.
+    // A timer may fire a little early, which must not count as a negative number of missed ticks.
     const missed = Math.max(0, Math.floor((nowMs - dueMs) / everyMs));
     if (missed > 0) {
       options.blind(dueMs, nowMs);
@@ -207,7 +207,7 @@ export class StreamState {
   /** How far its answers may lag behind the platform. */
   readonly delayMs: number;
   /**
-   * The longest stretches, without anything known and without a good answer, that break no streak, as for the judge.
+   * The longest gaps without a definite answer, and without a good one, that the judge tolerates in a streak.
    */
   readonly #toleratedMs: number;
   readonly #lateMs: number;
@@ -254,8 +254,8 @@ export class StreamState {
   }
 
   /**
-   * Whether everything was known, and good, for `forMs` up to now. A streak is as long as its answers tell: from the
-   * arrival of the first to that of the last. The judge sees no more than that either.
+   * Whether everything was known, and good, for `forMs` up to now. As for the judge, a streak lasts from the arrival of
+   * its first answer to that of its last.
    */
   isSteady(forMs: number, nowMs: number): boolean {
     if (nowMs - this.#knownMs > this.#toleratedMs) return false;

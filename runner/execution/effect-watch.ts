@@ -10,7 +10,7 @@ const lookDeadlineMs = 10_000;
 const traceMs = 30_000;
 /** APIs throttle, so checks become less frequent over time. */
 const lookAgainMs = { first: 250, last: 2_000, growth: 1.3 };
-/** The same once the effect was seen: others may end it. */
+/** The pauses once the effect was seen: others may still end the fault. */
 const stillThereMs = { first: 1_000, last: 5_000, growth: 1.3 };
 /** A report that the effect has ended may be stale: it has to be confirmed after this time. */
 const confirmMs = 1_000;
@@ -117,7 +117,7 @@ export function watchEffect({
       (signal) => observe!(plan, { world, clock, run, signal, ...undone }),
       stopping.signal,
     );
-  // The reason why it stops is the caller's.
+  // Being stopped is not an error here.
   const pause = (ms: number): Promise<void> => clock.sleep(ms, stopping.signal).catch(() => undefined);
 
   let untilMs = beganMs + (plan.effectWithinMs ?? usualMs);

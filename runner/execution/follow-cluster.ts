@@ -17,7 +17,7 @@ import { labelSelectorOf, workloadKey } from "../kinds/index.ts";
 export interface FollowInput extends ClusterHistoryInput {
   readonly cluster: ClusterWatch;
   readonly clock: Clock;
-  /** What the plan means to hit: followed from the beginning, so that the state before is known. */
+  /** The planned targets: followed from the start, so that their state before the fault is known. */
   readonly planned: readonly Target[];
   note(fact: RunNote): void;
 }
@@ -31,8 +31,8 @@ const lookEveryMs = 100;
 const mostWatchedApart = 4;
 
 /**
- * Follows what faults hit on Kubernetes, and what replaces it: its milestones are what waterfalls are made of. Where
- * something can't be watched that is noted, and the rest goes on.
+ * Follows what faults hit on Kubernetes, and what replaces it: the reports' waterfalls are drawn from these milestones.
+ * What can't be watched is noted and skipped.
  *
  * @returns a function that ends it
  */
@@ -141,7 +141,7 @@ type Need =
 function needsOf({ kind, namespace, workload, node }: Target): Need[] {
   if (kind === "pod" || kind === "workload")
     return namespace === undefined ? [] : [{ what: "pods", namespace, workload }];
-  // A node that is only drained goes on being ready.
+  // A drained node stays ready.
   return node === undefined || kind === "node" ? [] : [{ what: "nodes" }];
 }
 
@@ -263,7 +263,7 @@ class ClusterHistory {
   }
 
   sawSlice({ before, after, notYetMs, seenMs }: Change<WatchedSlice>): void {
-    // Where one is deleted, nothing is sent to any of its addresses.
+    // None of the addresses of a deleted slice gets traffic.
     const slice = after ?? { ...before!, endpoints: [] };
     this.#sawSlice(slice, { notYetMs, seenMs }, before);
   }
@@ -345,7 +345,7 @@ class ClusterHistory {
   }
 }
 
-/** How far a pod has come, and whether it is leaving: each of these has become so at some time. */
+/** The stages that a pod has reached. */
 function factsOf({ node, started, ready, terminating }: WatchedPod): string[] {
   return [
     "created",

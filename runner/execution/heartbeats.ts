@@ -1,14 +1,14 @@
 import type { Clock, ClusterWatch, Heartbeats, Moment } from "../core/index.ts";
 import { leasesOfNodes } from "../kinds/index.ts";
 
-/** Kubelets renew theirs when a quarter of its time is over. */
+/** A kubelet renews its lease after a quarter of its duration. */
 const renewedAfter = 0.25;
 /** A renewal is late when it takes this many times the longest so far. */
 const late = 1.3;
 
 interface Beat {
   heardMs: number;
-  /** The longest that it took so far. */
+  /** The longest interval between renewals so far. */
   usualMs: number;
   isLate: boolean;
 }
@@ -25,7 +25,7 @@ export async function followHeartbeats(cluster: ClusterWatch, clock: Clock): Pro
   const tell = (moment: Moment & { readonly isTurn: boolean }): void =>
     listeners.forEach((listener) => listener(moment));
   const lateMs = ({ heardMs, usualMs }: Beat): number => heardMs + late * usualMs;
-  // How old each was then, only the node's own clock could tell.
+  // A lease's age at the start is unknown: its timestamp is from the node's clock.
   for (const { name, lastsMs } of leases.items.values())
     beats.set(name, { heardMs: clock.now(), usualMs: renewedAfter * lastsMs, isLate: false });
   const end = leases.onChange(({ after, before, ...moment }) => {

@@ -1,4 +1,4 @@
-import { actsOf } from "../../scenarios/acts.ts";
+import { actsOf } from "../../scenarios/schema.ts";
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import {
   messageOf,
@@ -350,7 +350,7 @@ function asHit({ plan, strikes }: Injection): PlannedFault {
 }
 
 const stallCheckMs = 250;
-/** A busy machine is late by less. */
+/** Timers on a busy machine are late by less than this. */
 const shortestStallMs = 3_000;
 
 interface Stalls {

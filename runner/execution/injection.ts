@@ -10,7 +10,7 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import type { Journal, JournalWords } from "../journal/index.ts";
-import type { Fault, InjectContext, Kinds } from "../kinds/index.ts";
+import type { Fault, HitTarget, InjectContext, Kinds } from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
 import { undoFault } from "../recovery/index.ts";

@@ -149,7 +149,7 @@ export async function watchPlatform({
     async close() {
       closed.abort(new Error("the run ended"));
       for (const room of [views, volumeLists]) room.call().reject(new Error("the run ended"));
-      // A look under way ends by itself, within its deadline; nobody waits for what it sees.
+      // A poll in flight ends by its deadline; its result is no longer needed.
       loops.catch(ignore);
     },
   };
@@ -183,7 +183,7 @@ function waitingRoom<T>() {
 
 /** For rejections that are reported elsewhere. */
 function ignore(): void {
-  // The same rejection reaches whoever asked, or the journal.
+  // The caller or the journal gets the same rejection.
 }
 
 /** When a poll started and when its answer arrived, in milliseconds on the clock. */
@@ -218,7 +218,7 @@ export class PlatformHistory {
   readonly #old = new Set<string>();
   /** The previous poll of each kind: anything new didn't exist then. */
   readonly #previous = new Map<string, Poll>();
-  /** By volume: what the machine is called, and the ids of all that had it. */
+  /** By volume: the name of its machine, and the ids of all instances that it was attached to. */
   #dataVolumes = new Map<string, { readonly subject: string; readonly holders: Set<string> }>();
   #groupMembers = new Map<string, { group: string; subject: string }>();
 
@@ -320,7 +320,7 @@ export class PlatformHistory {
     this.#previous.set("activities", look);
   }
 
-  /** The names whose addresses matter: those of what was hit. */
+  /** The host names of what was hit. */
   hostNames(): string[] {
     return [
       ...new Set(
@@ -372,7 +372,7 @@ export class PlatformHistory {
   }
 }
 
-/** An activity's end and cause change without its status: only the state, and for volumes the holder, make news. */
+/** Only the state counts as a change, and a volume's instance: an activity's end and cause change on their own. */
 function isSame(before: Milestone, { state, detail }: Pick<Milestone, "state" | "detail">): boolean {
   return before.state === state && before.detail?.["instance"] === detail?.["instance"];
 }
@@ -388,8 +388,8 @@ interface ScalingActivitiesInput {
 }
 
 /**
- * What Auto Scaling does, by one request each time: of all groups together, and where an account has so many that this
- * takes long, of those that were hit, in turn.
+ * Lists scaling activities with one request per poll: for all groups or, if the account is too large for that, for each
+ * group that was hit in turn.
  */
 export function scalingActivities({
   autoScaling,

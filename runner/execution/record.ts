@@ -1,7 +1,7 @@
 import type { Clock } from "../core/index.ts";
 import type { Ending, Journal, JournalWords, Outcome, RunNote } from "../journal/index.ts";
 
-/** Where a run writes its facts, and who puts them into words. */
+/** A run's journal, and the wording for its facts. */
 export interface Recording {
   readonly journal: Pick<Journal, "append">;
   readonly words: JournalWords;
@@ -23,7 +23,7 @@ export class Stop extends Error {
 }
 
 const lookEveryMs = 1_000;
-/** Less may be a short sleep, which is only counted once several add up. */
+/** A smaller jump may be a short sleep; those only count once they add up. */
 const leastJumpMs = 2_000;
 
 /**

@@ -24,7 +24,7 @@ export interface ReturnWatchInput extends Recording {
   readonly clock: Clock;
   /** The platform before the first fault. */
   readonly inventory: Inventory;
-  /** What was taken so far. */
+  /** What was hit so far. */
   hit(): readonly Target[];
   /** As {@link Fault.missing}, of all faults so far. */
   missing(signal: AbortSignal): Promise<readonly string[]>;
@@ -47,8 +47,8 @@ export class ReturnWatch {
   }
 
   /**
-   * Whether everything is back, by a new check or a very recent one that found something missing. Throws the signal's
-   * reason.
+   * Whether everything is back, according to a new check, or to a recent one that found something missing. Throws the
+   * signal's reason.
    */
   async isBack(signal: AbortSignal): Promise<boolean> {
     const { clock, hit } = this.#input;
@@ -125,7 +125,7 @@ function members(hit: readonly Target[], { etcd: had }: Inventory, { etcd: has }
   if (!had || !has) return [];
   const wanted = had.members.filter(({ status }) => status !== undefined);
   const there = has.members.filter(({ status }) => status !== undefined);
-  // What came in its place may have another id, and another name.
+  // A replacement may have a different id and name.
   if (there.length >= wanted.length) return [];
   const isBack = ({ id, name }: { id: string; name: string }): boolean =>
     there.some((one) => one.id === id || (name !== "" && one.name === name));

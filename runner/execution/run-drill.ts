@@ -85,15 +85,14 @@ export interface DrillInput {
   readonly watchdog?: readonly string[] | undefined;
   /** Aborts when the run is to end: everything is undone then. */
   readonly interrupt: AbortSignal;
-  /** What the drill's SLOs should come to, by this plan and by earlier runs; left out: nothing is expected. */
+  /** The expected results of the drill's SLOs, based on this plan and on earlier runs. */
   expect?(prepared: Prepared): Promise<readonly Expectation[]>;
   /**
-   * Earlier runs without the drill's responses, or with them where they are left out now; left out: nothing is
-   * compared.
+   * Earlier runs to compare with: without the drill's responses, or with them if this run leaves them out.
    */
   compareWith?(prepared: Prepared): Promise<readonly Counterpart[]>;
   /**
-   * Everything is known and nothing was touched: the last moment to say no, by throwing. `stop` aborts when the run is
+   * Called after planning and before anything is touched; throw to cancel the run. `stop` aborts when the run is
    * to end.
    */
   confirm(prepared: Prepared, stop: AbortSignal): Promise<void>;
@@ -109,19 +108,19 @@ export interface Host {
   /** firedrill's version. */
   readonly version: string;
   readonly variables: NodeJS.ProcessEnv;
-  /** Takes the secrets out of all that is written down. */
+  /** Masks secrets in everything that is recorded. */
   readonly mask: Mask;
   /** The engine deals in facts; these put them into words. */
   inWords(facts: RunFacts): JudgedRun;
   readonly noticeWords: NoticeWords;
   readonly journalWords: JournalWords;
-  /** When it is a pod. */
+  /** Set if firedrill runs in a pod. */
   readonly ownPlace?: OwnPlace | undefined;
 }
 
 /**
- * Runs a whole drill: takes the environment's lock, plans, asks the guard, breaks, watches, undoes, judges, and tells
- * those whom the environment names. Its journal is in `<out>/<id>`; reports are for the caller to write.
+ * Runs a whole drill: takes the environment's lock, plans, asks the guard, breaks, watches, undoes, judges, and sends
+ * the environment's notifications. Its journal is in `<out>/<id>`; reports are for the caller to write.
  *
  * @throws Refused when it must not run; ExpectedError for bad input, and what `confirm` throws. Nothing was touched
  *   then
@@ -129,7 +128,7 @@ export interface Host {
 export async function runDrill(input: DrillInput): Promise<JudgedRun> {
   const { environment, id, host } = input;
   keepHeapSmall();
-  // It is in the lock, in the name of a folder and in the platform's logs, where nothing can be masked.
+  // The id ends up in the lock, a folder name and the platform's logs, where it can't be masked.
   if (host.mask.text(id) !== id)
     throw new ExpectedError(
       `the name of this run, ${host.mask.text(id)}, has a secret of the environment in it; rename the drill, or change the secret`,
@@ -139,7 +138,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
     const unverified = await requireVerifiedTls(world, host.variables);
     let note = input.say;
     const folder = resolve(input.out, id);
-    // Taken before the first look: what another run breaks meanwhile must not be planned around.
+    // Lock before taking the inventory, so that the plan is not based on what another run has broken.
     const heard = environment.watchdog ? { renewEveryMs: heartbeatMs } : {};
     const lock = await takeLock({
       environment,
@@ -337,13 +336,12 @@ interface Armed {
   readonly lost: AbortSignal;
   /** Nothing is left to undo. If this isn't called, the watchdog treats the end of this process as a crash. */
   end(): Promise<void>;
-  /** Something could not be undone: from now on that is up to the watchdog. */
+  /** Something could not be undone: the watchdog takes over. */
   leave(): void;
 }
 
 /**
- * Opens the journal of a run, and starts its watchdog: as a Job where the environment says so, else as a process beside
- * this one.
+ * Opens a run's journal and starts its watchdog: as a Job if the environment says so, otherwise as a local process.
  *
  * @throws ExpectedError if either fails: no fault may be injected then
  */

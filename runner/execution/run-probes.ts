@@ -43,9 +43,8 @@ import { followHeartbeats } from "./heartbeats.ts";
 import { watchPlatform } from "./platform-watch.ts";
 import { noteFact } from "./record.ts";
 import type { TakenByOthers } from "./taken-by-others.ts";
-import { arrivalsAt } from "./traffic/arrivals.ts";
+import { arrivalsAt, startOpenLoop } from "./traffic/open-loop.ts";
 import { startLoads } from "./traffic/load.ts";
-import { startOpenLoop } from "./traffic/open-loop.ts";
 
 /** How often observations are handed to the journal, in milliseconds. */
 const flushEveryMs = 250;
@@ -62,7 +61,7 @@ export interface WatchingInput {
   readonly run: { readonly id: string; readonly drill: string };
   /** What the faults have hit so far. */
   hit(): readonly Target[];
-  /** Where firedrill breaks nothing itself: what others may. */
+  /** If firedrill breaks nothing itself: what others may take down. */
   readonly others?: TakenByOthers | undefined;
   /** The calls so far that changed something. */
   changes(): readonly Change[];
@@ -101,7 +100,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     for (const stopper of stoppers.splice(0).reverse()) await stopper();
   };
   try {
-    // A drill that has nothing to do with AWS asks it nothing, and needs no right there.
+    // A drill that doesn't use AWS makes no calls to it, and needs no permissions there.
     const asksAws = rightsOf([input.scenario], input.kinds, { environment: world.environment }).iam.length > 0;
     const platform: PlatformWatch | undefined =
       !world.environment.aws || !(asksAws || others)
@@ -141,8 +140,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
         const recorder = recordTo(journal, clock, name, state, stream);
         // Streams of one pace would all ask in the same instant and wait for each other: spread them over the interval.
         const startAtMs = clock.now() + (isWall ? 0 : everyMs * ((phase++ * 0.381_966) % 1));
-        // Nobody asked for a wall to be watched in this drill, so a slow platform must not get more and more
-        // connections.
+        // The drill didn't ask for walls to be checked, so their connections must not pile up on a slow platform.
         const running: RunningStream = startStream({
           stream,
           everyMs,
@@ -333,7 +331,7 @@ function hundredths(value: number): number {
   return Math.round(value * 100) / 100;
 }
 
-/** Gathers a stream's observations and gives them to the journal by the quarter second. */
+/** Buffers a stream's observations, and writes them to the journal four times a second. */
 function recordTo(
   journal: Journal,
   clock: Clock,
@@ -400,7 +398,7 @@ function recordTo(
       // Flapping already shows in the answers: the journal must not grow with it.
       if (turns > mostTurnsASecond) return;
       write(notYetMs, notYetMs, was);
-      // What was answered in between was as old as that.
+      // Answers given in between were just as stale.
       write(
         seenMs,
         seenMs,

@@ -43,11 +43,11 @@ export interface RunInput extends Prepared {
   readonly words: JournalWords;
   readonly clock: Clock;
   readonly versions: { readonly firedrill: string; readonly node: string };
-  /** Somebody has approved this plan, and nothing else may be broken. */
+  /** The approved plan: nothing else may be broken. */
   readonly approved?: Plan | undefined;
   /** The command that runs it again. */
   readonly command: string;
-  /** As {@link whichPlatform} tells. */
+  /** From `whichPlatform`. */
   readonly platform?: Readonly<Record<string, string>> | undefined;
   /** Who runs it, and the file that the drill is from: for the record. */
   readonly by?: RunBy | undefined;
@@ -170,7 +170,7 @@ async function goThroughPhases(
   try {
     if (onlyMeasures) await observeOthers(input, stopping.signal);
     else await injector.injectAll();
-    // What is undone before it took effect has shown nothing.
+    // A fault that is undone before it takes effect proves nothing.
     if (injector.hasOpen()) await injector.effectsSeen(stopping.signal);
     await injector.undoAll();
     enter(journal, "recover");
@@ -304,7 +304,7 @@ function watchStopConditions(
   return () => takeBack();
 }
 
-/** A probe that does not close cleanly is worth a line, and no more: what was measured stays true. */
+/** A probe that fails to close only gets a note: its measurements are still valid. */
 async function stopWatching(watching: Watching | undefined, recording: Recording): Promise<void> {
   try {
     await watching?.stop();
@@ -372,7 +372,7 @@ function recordStart({
   for (const text of warnings) noteFact({ journal, words }, { code: "warning", text });
 }
 
-/** What was found out about it besides has let it pass. */
+/** The approval without the details that only the guard needed. */
 function recorded({ by, at, hash, key, verified, cosigner }: Approval): Approval {
   return {
     by,

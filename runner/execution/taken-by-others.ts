@@ -21,9 +21,9 @@ const leaving: Readonly<Partial<Record<Milestone["facet"], readonly string[]>>> 
  */
 export interface TakenByOthers {
   readonly followed: readonly Target[];
-  /** Those of them that were taken so far. */
+  /** Those that have been taken down so far. */
   taken(): readonly Target[];
-  /** Hears of each change of state, with its times on the run's clock. */
+  /** Takes each state change, in run time. */
   saw(milestone: Milestone): void;
 }
 
@@ -56,7 +56,7 @@ export function takenByOthers({
     saw({ facet, state, detail, notYet, seen }) {
       const id = String(detail?.[facet === "pod" ? "uid" : "id"]);
       const target = left.get(id);
-      // Before the first look nobody knows when it was.
+      // A change from before the first poll has no known time.
       if (!target || notYet === null || !leaving[facet]?.includes(state)) return;
       left.delete(id);
       const taken: EntryBodies["others.took"] = { fault: work.id, target, notYet, seen };

@@ -1,13 +1,11 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
-import type { Clock } from "../../core/index.ts";
-import type { Journal, JournalWords } from "../../journal/index.ts";
+import type { Clock, Mask } from "../../core/index.ts";
+import type { Journal, JournalWords, ShadowDifference } from "../../journal/index.ts";
 import { rawWindow } from "../../judging/index.ts";
 import { partsOf, type LoadPart } from "../../planning/index.ts";
-import type { World } from "../../platform/index.ts";
+import { mostHeard, type Compared, type Difference, type HeardAnswer, type World } from "../../platform/index.ts";
 import type { RunningStream } from "../ask-repeatedly.ts";
-import { arrivalsAt } from "./arrivals.ts";
-import { Comparison } from "./comparison.ts";
-import { startOpenLoop, type OpenLoopOptions } from "./open-loop.ts";
+import { arrivalsAt, startOpenLoop, type OpenLoopOptions } from "./open-loop.ts";
 
 /** A load is not judged: coarse windows are enough for it. */
 const windowMs = 1_000;
@@ -18,16 +16,16 @@ export interface LoadsInput {
   readonly journal: Journal;
   readonly words: JournalWords;
   readonly clock: Clock;
-  /** As that of the probes. */
+  /** Reports a stall, as the probes do. */
   blind(fromMs: number, toMs: number): void;
 }
 
 /**
- * Starts the background loads of a drill. Each endpoint has its part of the rate, by weight, at constant distances;
- * what came of its requests goes to the journal by the second. Copies for a shadow are sent at the same times by a loop
- * and over connections of their own, so that no answer of the second target keeps a request to the first one waiting.
+ * Starts the background loads of a drill. Each endpoint gets its weighted share of the rate, at constant intervals, and
+ * the results are recorded every second. Copies for a shadow are sent at the same times, by a separate loop and over
+ * separate connections, so that a slow shadow never delays the original requests.
  *
- * @returns ends them
+ * @returns a function that stops them
  * @throws ExpectedError when a load can't be sent at all
  */
 export async function startLoads(input: LoadsInput): Promise<() => Promise<void>> {
@@ -66,7 +64,7 @@ export async function startLoads(input: LoadsInput): Promise<() => Promise<void>
   };
 }
 
-/** @param comparison of copies: what it has found is written down with each window of theirs */
+/** @param comparison for copies: its findings are recorded with each of their windows */
 function startPart(
   input: LoadsInput,
   part: LoadPart,
@@ -78,7 +76,7 @@ function startPart(
   return startOpenLoop({
     ...own,
     arrivals: arrivalsAt(perSecond, rampMs),
-    // Windows that can be empty would say nothing.
+    // Every window must have a request.
     windowMs: Math.max(windowMs, 1_000 / perSecond),
     timeoutMs,
     clock,
@@ -102,4 +100,119 @@ function recordCompared({ journal }: LoadsInput, { load, endpoint }: LoadPart, c
   const compared = comparison.take();
   if (compared.same + compared.different + compared.unanswered > 0)
     journal.append("shadow", { load, endpoint, ...compared });
+}
+
+interface ComparisonOptions {
+  /** Regular expressions whose matches are removed from both bodies. */
+  readonly normalise: readonly string[];
+  readonly mask: Pick<Mask, "text">;
+  readonly patterns: World["patterns"];
+  readonly words: Pick<JournalWords, "difference">;
+}
+
+type Bodies = readonly [first: string, copy: string];
+
+const mostTold = 5;
+/** How many characters of a differing body are shown, and how many of them come before the difference. */
+const shown = { all: 40, before: 8 } as const;
+
+/** Compares the answers to requests with those to their copies, in whichever order they come. */
+export class Comparison {
+  readonly #options: ComparisonOptions;
+  /** Counted in order of arrival, however long one takes: the first few are recorded. */
+  #counted = Promise.resolve();
+  /** Answers whose counterpart is still in flight; the deadline bounds their number. */
+  readonly #waiting = new Map<number, { readonly of: "first" | "copy"; readonly answer: HeardAnswer | undefined }>();
+  #same = 0;
+  #different = 0;
+  #unanswered = 0;
+  #told: Difference[] = [];
+  #toldBefore = 0;
+
+  constructor(options: ComparisonOptions) {
+    this.#options = options;
+  }
+
+  /** @param answer undefined when there was none in time */
+  settled(of: "first" | "copy", n: number, answer: HeardAnswer | undefined): void {
+    const other = this.#waiting.get(n);
+    if (!other) {
+      this.#waiting.set(n, { of, answer });
+      return;
+    }
+    this.#waiting.delete(n);
+    const [first, copy] = of === "first" ? [answer, other.answer] : [other.answer, answer];
+    if (!first || !copy) this.#unanswered += 1;
+    else {
+      const bodies: Bodies = [first.body, copy.body];
+      const normalised =
+        first.status === copy.status && first.body !== copy.body ? this.#normalised(bodies) : Promise.resolve(bodies);
+      this.#counted = this.#counted.then(async () => {
+        if (first.status === copy.status) await this.#count(n, bodies, await normalised);
+        else this.#differ(n, { code: "status", statuses: [first.status, copy.status] });
+      });
+    }
+  }
+
+  /** Resolves once all that was heard so far is compared. */
+  async finished(): Promise<void> {
+    await this.#counted;
+  }
+
+  /** The results since the last call. */
+  take(): Compared {
+    const taken = { same: this.#same, different: this.#different, unanswered: this.#unanswered, told: this.#told };
+    this.#toldBefore += this.#told.length;
+    this.#same = this.#different = this.#unanswered = 0;
+    this.#told = [];
+    return taken;
+  }
+
+  #differ(n: number, found: ShadowDifference): void {
+    this.#different += 1;
+    if (this.#isTold()) this.#told.push({ n, what: this.#options.words.difference(found) });
+  }
+
+  #isTold(): boolean {
+    return this.#toldBefore + this.#told.length < mostTold;
+  }
+
+  /** @param normalised undefined where it took too long */
+  async #count(n: number, bodies: Bodies, normalised: Bodies | undefined): Promise<void> {
+    if (!normalised) this.#unanswered += 1;
+    else if (normalised[0] === normalised[1]) this.#same += 1;
+    else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies) : { code: "body" });
+  }
+
+  /** @returns undefined where it takes too long */
+  async #normalised(bodies: Bodies): Promise<Bodies | undefined> {
+    const { normalise } = this.#options;
+    if (normalise.length === 0) return bodies;
+    const patterns = await this.#options.patterns();
+    const [first, copy] = await Promise.all([
+      patterns.without(normalise, bodies[0]),
+      patterns.without(normalise, bodies[1]),
+    ]);
+    return first === undefined || copy === undefined ? undefined : [first, copy];
+  }
+
+  /** Secrets are masked in the whole bodies first: a fragment of one couldn't be recognised. */
+  async #whatDiffers(bodies: Bodies): Promise<ShadowDifference> {
+    const { mask } = this.#options;
+    const masked = await this.#normalised([mask.text(bodies[0]), mask.text(bodies[1])]);
+    if (!masked) return { code: "body" };
+    const [first, copy] = masked;
+    if (first === copy) return { code: "masked" };
+    let at = 0;
+    while (first[at] === copy[at]) at += 1;
+    // It may have been cut within a secret.
+    if (bodies.some((body) => body.length >= mostHeard)) return { code: "body", index: at };
+    return { code: "body", index: at, excerpts: [around(first, at), around(copy, at)] };
+  }
+}
+
+function around(text: string, at: number): string {
+  const from = Math.max(0, at - shown.before);
+  const part = text.slice(from, from + shown.all).toWellFormed();
+  return `${from > 0 ? "…" : ""}${part}${from + shown.all < text.length ? "…" : ""}`;
 }

@@ -2,7 +2,6 @@ import type { Clock } from "../../core/index.ts";
 import { latencyEncoder, OpenWindow } from "../../judging/index.ts";
 import type { HeardAnswer, Outcome, RequestWindow, Sender } from "../../platform/index.ts";
 import type { RunningStream } from "../ask-repeatedly.ts";
-import type { Arrivals } from "./arrivals.ts";
 
 export interface OpenLoopOptions {
   readonly sender: Sender;
@@ -31,7 +30,7 @@ interface Request {
   readonly index: number;
   readonly deadlineMs: number;
   cancel: () => void;
-  /** False when the harness was late for its deadline, until its answer had the chance to be read. */
+  /** The harness was late for the deadline, so the answer gets one more chance to be read. */
   overdue: boolean;
   /** The harness noticed its deadline so late that it can't say whether it would have heard an answer in time. */
   unheard: boolean;
@@ -46,7 +45,7 @@ export const tooLateMs = 50;
 const togetherMs = 1;
 /** A deadline that is noticed later than this was missed by the harness, so that an answer may lie unread. */
 const lateDeadlineMs = 5;
-/** By then what had come before a request was sent has been read. */
+/** The time it takes to read answers that arrived before a request was sent. */
 const readMs = 1;
 
 /**
@@ -54,8 +53,8 @@ const readMs = 1;
  * counts from when a request was *due*, so that neither a slow service nor a late harness makes it look shorter:
  * leaving that out is what Gil Tene named coordinated omission.
  *
- * Its memory is bounded by what can be under way within one deadline. What fell due while the process stalled is not
- * made up for: it is counted as unknown, and the stretch is reported as blind.
+ * Memory is bounded by the requests in flight within one timeout. Requests that fell due while the process stalled are
+ * not sent: they count as unknown, and the stretch is reported as blind.
  */
 export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   const { sender, arrivals, startAtMs, windowMs, timeoutMs, clock } = options;
@@ -103,7 +102,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   }
 
   /**
-   * The window in which a request is due. One that opens it and is sent before its time has it begin that much earlier.
+   * The window in which a request is due. If its first request is sent early, it begins that much earlier.
    */
   function windowAt(dueMs: number, fromMs: number): OpenWindow {
     if (dueMs < current.toMs) return current;
@@ -141,7 +140,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     thinking.add(thought);
   }
 
-  /** @param nowMs when the answer was there, however long it took to tell what it was */
+  /** @param nowMs when the answer arrived, however long it took to check it */
   function conclude(request: Request, said: Outcome, nowMs: number, answer?: HeardAnswer): void {
     const outcome = inTime(said, nowMs - request.deadlineMs);
     request.window.settle(request.index, outcome, nowMs, nowMs - sentMs >= readMs ? sentMs : sentBeforeMs);
@@ -203,4 +202,22 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       sender.close();
     },
   };
+}
+
+/** When requests are due, counted from the beginning: the n-th (from 0), in milliseconds. */
+type Arrivals = (n: number) => number;
+
+/**
+ * A constant arrival rate, after a ramp on which the rate grows evenly from nothing. The times are fixed in advance: no
+ * answer, however slow, moves any of them.
+ *
+ * On the ramp n(t) = rate t² / (2 ramp) requests are due by the time t, which is solved for t.
+ *
+ * @param perSecond requests in a second, more than zero
+ * @param rampMs how long the ramp is, in milliseconds; 0 for none
+ */
+export function arrivalsAt(perSecond: number, rampMs = 0): Arrivals {
+  const perMs = perSecond / 1_000;
+  const onRamp = (perMs * rampMs) / 2;
+  return (n) => (n < onRamp ? Math.sqrt((2 * rampMs * n) / perMs) : rampMs + (n - onRamp) / perMs);
 }

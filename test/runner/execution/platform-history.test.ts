@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Instance, Volume } from "../../../runner/core/inventory.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { PlatformHistory } from "../../../runner/execution/platform-watch.ts";
 import type { PlatformView } from "../../../runner/platform/platform-view.ts";
 

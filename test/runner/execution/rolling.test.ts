@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { Fault } from "../../../runner/kinds/fault.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
@@ -36,7 +36,10 @@ async function roll(heals: () => boolean, options: Parameters<typeof runDrill>[2
       clock.schedule(clock.now() + 5_000, () => heals() && service.broken.delete(id));
     },
   };
-  const drill = { faults: [{ id: "f", kind: "kill", rolling: true }], recovery: { timeout: 20_000, stableFor: 1_000 } };
+  const drill = {
+    faults: [{ id: "f", kind: "kill", rolling: true as const }],
+    recovery: { timeout: 20_000, stableFor: 1_000 },
+  };
   return { service, ...(await runDrill(service, drill, { ...options, faults: { kill } })) };
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { scalingActivities } from "../../../runner/execution/platform-watch.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 

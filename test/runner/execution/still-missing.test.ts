@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { absenceInWords } from "../../../reports/words/endings.ts";
 import type { Group, Inventory } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { stillMissing } from "../../../runner/execution/return-watch.ts";
 import { samplePlatform } from "../sample-platform.ts";
 

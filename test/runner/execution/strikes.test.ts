@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import { Strikes } from "../../../runner/execution/injection.ts";
 
 describe("what one injection has hit", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import cpuThrottle from "../../../runner/faults/cpu-throttle.ts";
-import { FakeAws } from "./fake-aws.ts";
+import type { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
 import { injected, refuses, underTest } from "./fault-under-test.ts";
 

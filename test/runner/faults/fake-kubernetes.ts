@@ -9,7 +9,7 @@ import {
   statefulSetOf,
 } from "../../../runner/platform/kubernetes/objects.ts";
 import type { KubernetesClient } from "../../../runner/platform/kubernetes/client.ts";
-import type { Cluster } from "../../../runner/core/cluster.ts";
+import type { Cluster } from "../../../runner/core/inventory.ts";
 import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
 import { copyOf } from "../copy-of.ts";
 import { zones } from "../sample-platform.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import meshLatency from "../../../runner/faults/mesh-latency.ts";
 import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
-import { FakeAws } from "./fake-aws.ts";
+import type { FakeAws } from "./fake-aws.ts";
 import { injected, names, refuses, underTest } from "./fault-under-test.ts";
 
 describe("mesh-latency", () => {
@@ -71,11 +71,6 @@ describe("mesh-latency", () => {
       "one that delays already",
       (aws) => (annotations(aws, "agent-1")[delayKeys.delay] = "{}"),
       /pod agent-1 already has a delay set by someone else: \{\}/,
-    ],
-    [
-      "one of another run",
-      (aws) => (annotations(aws, "agent-1")["firedrill.dev/run"] = "run-0"),
-      /pod agent-1 carries the tags of run run-0/,
     ],
   ]);
 

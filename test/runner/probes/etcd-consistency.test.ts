@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { checkEtcd } from "../../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../../runner/consistency/read-history.ts";
 import { noLimit } from "../../../runner/consistency/facts.ts";
-import { ExpectedError } from "../../../runner/core/errors.ts";
 import etcdConsistency from "../../../runner/probes/etcd-consistency.ts";
 import { SampleEtcd } from "./sample-etcd.ts";
 import { simulatedClock } from "../simulated-clock.ts";

@@ -4,10 +4,10 @@ import { askOnce, openOnFleet } from "./sample-fleet.ts";
 
 function setUp({
   size = 3,
-  via = "any" as "any" | "each",
+  via = "any",
   timeoutMs = 1000,
-  hedge = undefined as number | undefined,
-} = {}) {
+  hedge,
+}: { size?: number; via?: "any" | "each"; timeoutMs?: number; hedge?: number } = {}) {
   return openOnFleet(etcdWrite, { hedge, via }, { size, timeoutMs });
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Group, Instance, Volume } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/plan.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { samplePlatform, zones } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";

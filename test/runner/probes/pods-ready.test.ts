@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { ExpectedError } from "../../../runner/core/errors.ts";
 import podsReady from "../../../runner/probes/pods-ready.ts";
 import { rawPod, refused } from "../fake-kubernetes-api.ts";
 import { hit, openOnCluster, put, remove } from "./sample-cluster.ts";

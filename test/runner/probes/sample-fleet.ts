@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Answer } from "../../../runner/core/answer.ts";
-import type { Activity, PlatformView, Volume } from "../../../runner/core/index.ts";
+import type { Volume } from "../../../runner/core/index.ts";
 import type { Change } from "../../../runner/platform/changes.ts";
 import type { EtcdSelf } from "../../../runner/platform/etcd/data.ts";
 import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
@@ -13,7 +13,7 @@ import type { Milestone } from "../../../runner/journal/entries.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { UndoRecord } from "../../../runner/core/plan.ts";
 import type { HitTarget, Probe } from "../../../runner/kinds/index.ts";
-import type { PlatformWatch } from "../../../runner/platform/platform-view.ts";
+import type { Activity, PlatformView, PlatformWatch } from "../../../runner/platform/index.ts";
 import type { EventFates, OpenProbe, ProbeContext } from "../../../runner/kinds/probe.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
@@ -230,7 +230,7 @@ export function watching(
   view: PlatformView,
   { volumes = [] as Volume[], activities = [] as Activity[], failure = (): Error | undefined => undefined } = {},
 ): PlatformWatch {
-  const unlessFailing = async <T>(answer: T): Promise<T> => (failure() ? Promise.reject(failure()) : answer);
+  const unlessFailing = async <T>(answer: T): Promise<T> => (failure() ? Promise.reject(failure()!) : answer);
   return {
     latest: () => view,
     next: () => unlessFailing(view),

@@ -3,7 +3,7 @@ import type { Fault } from "../../../runner/kinds/fault.ts";
 import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 import { isOwnPod } from "../../../runner/kinds/pod-selection.ts";
 import { ownJob, watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
-import { nodesHitBy } from "../../../runner/recovery/watchdog/nodes-hit.ts";
+import { nodesHitBy } from "../../../runner/recovery/watchdog/job.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 import { underTest } from "../faults/fault-under-test.ts";

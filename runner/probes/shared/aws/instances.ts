@@ -1,15 +1,7 @@
 import type { Select } from "../../../../scenarios/select.ts";
-import {
-  ExpectedError,
-  shortName,
-  type Answer,
-  type Group,
-  type Instance,
-  type PlatformWatch,
-  type Target,
-} from "../../../core/index.ts";
+import { ExpectedError, shortName, type Answer, type Group, type Instance, type Target } from "../../../core/index.ts";
 import { matchInstances, type HitTarget, type ProbeContext } from "../../../kinds/index.ts";
-import type { Activity } from "../../../platform/index.ts";
+import type { Activity, PlatformWatch } from "../../../platform/index.ts";
 
 /**
  * The answer without what the faults have killed. While a kill call is in flight, its target may be healthy or gone, so

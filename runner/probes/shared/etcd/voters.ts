@@ -66,9 +66,9 @@ export class EtcdVoters {
     if (this.#clock.now() - this.#askedMs > refreshMs && !this.#refreshing) {
       this.#refreshing = true;
       this.#askedMs = this.#clock.now();
-      const done = (): void => void (this.#refreshing = false);
+      const settled = (): void => void (this.#refreshing = false);
       // If no member answers, the old list stays.
-      this.#refresh().then(done, done);
+      this.#refresh().then(settled, settled);
     }
     return this.#voters;
   }

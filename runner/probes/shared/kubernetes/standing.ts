@@ -250,10 +250,10 @@ export class PodTally {
     answers?.ask(name, pods, (pod) => isAlive(pod) && keyOf(pod) !== undefined);
     this.collections = [noticedLate(pods, context), ...[nodes, heartbeats, answers].filter((one) => one !== undefined)];
     this.#ends = [
-      pods.onChange(({ before, after }) => this.#touched.addStanding((after ?? before)!.uid)),
+      pods.onChange(({ before, after }) => this.#touched.add((after ?? before)!.uid)),
       nodes.onChange(({ before, after }) => void (before?.zone === after?.zone || this.#touchAll())),
       heartbeats?.onChange(({ isTurn }) => void ((isTurn || this.#standings.hasSilenced()) && this.#touchAll())),
-      answers?.onChange(({ uid }) => this.#touched.addStanding(uid)),
+      answers?.onChange(({ uid }) => this.#touched.add(uid)),
     ].filter((end) => end !== undefined);
     this.#touchAll();
   }
@@ -267,7 +267,7 @@ export class PodTally {
   counts(): ReadonlyMap<string, Count> {
     const hit = this.#standings.takeHits();
     if (hit.some(({ kind }) => kind !== "pod")) this.#touchAll();
-    for (const { id } of hit) this.#touched.addStanding(id);
+    for (const { id } of hit) this.#touched.add(id);
     const touched = this.#touched;
     this.#touched = new Set();
     for (const uid of touched) this.#recount(uid);
@@ -279,7 +279,7 @@ export class PodTally {
   }
 
   #touchAll(): void {
-    for (const uid of this.#input.pods.items.keys()) this.#touched.addStanding(uid);
+    for (const uid of this.#input.pods.items.keys()) this.#touched.add(uid);
   }
 
   #recount(uid: string): void {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { arrivalsAt } from "../../../../runner/execution/traffic/arrivals.ts";
+import { arrivalsAt } from "../../../../runner/execution/traffic/open-loop.ts";
 
 describe("the arrival rate", () => {
   it("is constant without a ramp", () => {

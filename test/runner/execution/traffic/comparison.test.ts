@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { journalWords as words } from "../../../../reports/words/endings.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
-import { Comparison } from "../../../../runner/execution/traffic/comparison.ts";
+import { Comparison } from "../../../../runner/execution/traffic/load.ts";
 import { ownPatterns } from "../../platform/own-patterns.ts";
 import { mostHeard, type Compared, type HeardAnswer } from "../../../../runner/platform/http/outcome.ts";
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { arrivalsAt } from "../../../../runner/execution/traffic/arrivals.ts";
+import { arrivalsAt, startOpenLoop, type OpenLoopOptions } from "../../../../runner/execution/traffic/open-loop.ts";
 import { Latencies } from "../../../../runner/judging/traffic/latencies.ts";
-import { startOpenLoop, type OpenLoopOptions } from "../../../../runner/execution/traffic/open-loop.ts";
 import type { Outcome, RequestWindow, Sender } from "../../../../runner/platform/http/outcome.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 import { SimulatedSender, type Answering } from "./simulated-sender.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { arrivalsAt } from "../../../../runner/execution/traffic/arrivals.ts";
-import { startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
+import { arrivalsAt, startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
 import type { RequestWindow, Sender } from "../../../../runner/platform/http/outcome.ts";
 import type { Outage } from "../../../../runner/judging/judged-run.ts";
 import { findRequestOutages } from "../../../../runner/judging/traffic/window.ts";
