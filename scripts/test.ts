@@ -104,6 +104,7 @@ const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
     "bad-weather",
     "disk-full",
     "during",
+    "etcd-auth",
     "etcd-lies",
     "init",
     "kill-at-every-step",

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { expectExit, startFiredrill } from "./firedrill.ts";
+import { answers } from "./in-process.ts";
 
 describe("the command line", () => {
   let folder: string;
@@ -35,17 +36,17 @@ describe("the command line", () => {
     );
     file("environment.yaml", "name: staging\n");
     assert.match(
-      (await expectExit(0, "validate", folder)).stdout,
+      (await answers(0, "validate", folder)).stdout,
       /day\.yaml: A day\n.*gates\/suite\.yaml: .*\n2 of 2 files are valid\n$/,
     );
     file("drill.yml", "name: drill\nfaults: []\n");
-    const { stdout, stderr } = await expectExit(2, "validate", folder);
+    const { stdout, stderr } = await answers(2, "validate", folder);
     assert.match(stdout, /\n2 of 3 files are valid\n$/);
     assert.match(stderr, /drill\.yml:2:\d+ faults/);
   });
 
   it("completes commands, options and drills in a shell", async () => {
-    const { stdout } = await expectExit(0, "completion", "bash");
+    const { stdout } = await answers(0, "completion", "bash");
     const completed = (...words: string[]): string[] => {
       const typed = ["firedrill", ...words].map((word) => `'${word}'`).join(" ");
       const script = `${stdout}\nCOMP_WORDS=(${typed}); COMP_CWORD=${words.length}; _firedrill; printf '%s\\n' "\${COMPREPLY[@]}"`;
@@ -70,7 +71,7 @@ describe("the command line", () => {
       ["probes", "etcd-write"],
       ["drills", "etcd-zone-plus-one"],
     ] as const) {
-      const lines = (await expectExit(0, "list", what)).stdout.trimEnd().split("\n");
+      const lines = (await answers(0, "list", what)).stdout.trimEnd().split("\n");
       const names = lines.map((line) => line.split(" ")[0]!);
       assert.ok(names.includes(name));
       assert.deepEqual(names, names.toSorted());
@@ -84,7 +85,7 @@ describe("the command line", () => {
           lines.filter((line) => line.length > 80),
           [],
         );
-      const listed = JSON.parse((await expectExit(0, "list", what, "--json")).stdout) as {
+      const listed = JSON.parse((await answers(0, "list", what, "--json")).stdout) as {
         name: string;
         summary: string;
       }[];
@@ -97,19 +98,19 @@ describe("the command line", () => {
   });
 
   it("explains a kind in 80 columns, and ends with a drill that is valid as it is", async () => {
-    const { stdout } = await expectExit(0, "explain", "instance-isolate");
+    const { stdout } = await answers(0, "explain", "instance-isolate");
     assert.match(stdout, /^instance-isolate \(fault\)\n/);
     assert.deepEqual(
       stdout.split("\n").filter((line) => line.length > 80),
       [],
     );
-    await expectExit(0, "validate", file("try.yaml", stdout.slice(stdout.indexOf("name: "))));
+    await answers(0, "validate", file("try.yaml", stdout.slice(stdout.indexOf("name: "))));
   });
 
   it("prints a JSON Schema, also under the former name", async () => {
-    const { stdout } = await expectExit(0, "explain", "drill", "--schema");
+    const { stdout } = await answers(0, "explain", "drill", "--schema");
     assert.match((JSON.parse(stdout) as { $schema: string }).$schema, /json-schema\.org\/draft\/2020-12/);
-    assert.equal((await expectExit(0, "schema")).stdout, stdout);
+    assert.equal((await answers(0, "schema")).stdout, stdout);
   });
 
   for (const [args, code] of [
@@ -217,7 +218,7 @@ describe("the command line", () => {
   ];
   for (const [name, args, says] of wrong) {
     it(`answers ${name} with one clear message and exit code 2`, async () => {
-      const { stderr } = await expectExit(2, ...args());
+      const { stderr } = await answers(2, ...args());
       assert.match(stderr, says);
     });
   }
@@ -226,7 +227,7 @@ describe("the command line", () => {
     const run = join(folder, "20260101T000000Z-a-drill-cafe");
     mkdirSync(run);
     writeFileSync(join(run, "journal.ndjson"), "");
-    const { stdout } = await expectExit(0, "recover", "--out", folder);
+    const { stdout } = await answers(0, "recover", "--out", folder);
     assert.equal(stdout, "run 20260101T000000Z-a-drill-cafe has left nothing to undo: it crashed during start-up\n");
   });
 
@@ -282,7 +283,7 @@ describe("the command line", () => {
       assert.match(stderr, /^refused: run run-1 died on .* firedrill recover --sweep/m);
     }
     // Of the runs that it has, recover says nothing while this one is open.
-    const { stdout, stderr: told } = await expectExit(6, "recover", "--env", environment(), "--out", folder);
+    const { stdout, stderr: told } = await answers(6, "recover", "--env", environment(), "--out", folder);
     assert.equal(stdout, "");
     assert.match(told, /^no run in \S+ has left a fault to undo, but:\nrun run-1 died on .* firedrill recover --sweep/);
     rmSync(lock);
@@ -319,7 +320,7 @@ describe("the command line", () => {
         "",
       ].join("\n"),
     );
-    const { stderr } = await expectExit(2, "validate", path);
+    const { stderr } = await answers(2, "validate", path);
     assert.match(stderr, /drill\.yaml:5:\d+ probes\.writes\.kind is "etcd-wirte"; did you mean etcd-write\?/);
     assert.match(stderr, /drill\.yaml:7:1 colour is not known here/);
     assert.match(

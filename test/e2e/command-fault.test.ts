@@ -126,9 +126,17 @@ recovery: { timeout: 1m, stableFor: 1s }
     assert.equal(existsSync(join(folder, "changed")), false);
   });
 
-  it("has it undone by the watchdog when firedrill is killed while the command runs", async () => {
+  it("has it undone by the watchdog when firedrill is killed while the command runs, also by one that replaces a killed watchdog", async () => {
     const running = start("slowly-down");
     while (!isDown()) await wait(50);
+    const { pid } = running.child;
+    const watchdog = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")
+      .trim()
+      .split(" ")
+      .find((child) => readFileSync(`/proc/${child}/cmdline`, "utf8").includes("\0watchdog\0"));
+    process.kill(Number(watchdog), "SIGKILL");
+    const journal = join(runs.newest(), "journal.ndjson");
+    while (!/the watchdog is gone: .*; starting a new one/.test(readFileSync(journal, "utf8"))) await wait(100);
     running.child.kill("SIGKILL");
     while (isDown()) await wait(50);
     await running.ended;

@@ -17,6 +17,7 @@ import etcdConsistency from "../../runner/probes/etcd-consistency.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import type { ProbeContext } from "../../runner/kinds/index.ts";
 
 const timeoutMs = 2_000;
 /** Of the test's own questions. */
@@ -55,27 +56,10 @@ for (const { name, program } of someEtcds)
       const fleet = await world.etcd();
       let whole = 0;
       const left: boolean[] = [];
-      const probe = await etcdConsistency.open(
-        { kind: "etcd-consistency", clients: 6, keys: 4, rate: 60 },
-        {
-          world,
-          clock,
-          run: { id: "run-1", drill: "d" },
-          name: "lies",
-          timeoutMs,
-          platform: undefined,
-          kubernetes: undefined,
-          hit: () => [],
-          changes: () => [],
-          inForce: () => undefined,
-          milestone: () => {},
-          note: (text) => assert.fail(text),
-          openFile: (name) => openFile(join(folder, name)),
-          leaves: async () => (verified) => void left.push(verified),
-          recorded: (_file, { lines }) => (whole = lines),
-          events: () => {},
-        },
-      );
+      const probe = await openProbe(world, "run-1", folder, {
+        leaves: async () => (verified) => void left.push(verified),
+        recorded: (_file, { lines }) => (whole = lines),
+      });
       await sleep(3_000);
       await etcd.kill(0);
       await sleep(2_500);
@@ -142,27 +126,7 @@ for (const { name, program } of someEtcds)
         });
         const folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
         try {
-          const probe = await etcdConsistency.open(
-            { kind: "etcd-consistency", clients: 6, keys: 4, rate: 60 },
-            {
-              world,
-              clock,
-              run: { id: run, drill: "d" },
-              name: "lies",
-              timeoutMs,
-              platform: undefined,
-              kubernetes: undefined,
-              hit: () => [],
-              changes: () => [],
-              inForce: () => undefined,
-              milestone: () => {},
-              note: (text) => assert.fail(text),
-              openFile: (name) => openFile(join(folder, name)),
-              leaves: async () => () => {},
-              recorded: () => {},
-              events: () => {},
-            },
-          );
+          const probe = await openProbe(world, run, folder);
           await untilAnswered(join(folder, "etcd-history.ndjson"), 100);
           await probe.close();
           const read = await readHistory(join(folder, "etcd-history.ndjson"), "auto", noLimit);
@@ -219,4 +183,30 @@ async function write(endpoint: string): Promise<number> {
 
 async function compact(endpoint: string, revision: number): Promise<void> {
   await post(endpoint, "compaction", { revision: String(revision) });
+}
+
+/** Opens the probe as a run would. Its history goes into `folder`. */
+function openProbe(world: World, run: string, folder: string, more: Partial<ProbeContext> = {}) {
+  return etcdConsistency.open(
+    { kind: "etcd-consistency", clients: 6, keys: 4, rate: 60 },
+    {
+      world,
+      clock,
+      run: { id: run, drill: "d" },
+      name: "lies",
+      timeoutMs,
+      platform: undefined,
+      kubernetes: undefined,
+      hit: () => [],
+      changes: () => [],
+      inForce: () => undefined,
+      milestone: () => {},
+      note: (text) => assert.fail(text),
+      openFile: (name) => openFile(join(folder, name)),
+      leaves: async () => () => {},
+      recorded: () => {},
+      events: () => {},
+      ...more,
+    },
+  );
 }

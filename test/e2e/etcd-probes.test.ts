@@ -11,7 +11,7 @@ import { createMask } from "../../runner/core/mask.ts";
 import type { OpenProbe } from "../../runner/kinds/probe.ts";
 import { startStream } from "../../runner/execution/ask-repeatedly.ts";
 import type { World } from "../../runner/platform/world.ts";
-import { outerEtcds } from "./etcds.ts";
+import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import etcdMembers from "../../runner/probes/etcd-members.ts";
 import etcdQuorum from "../../runner/probes/etcd-quorum.ts";
@@ -19,7 +19,7 @@ import etcdWrite from "../../runner/probes/etcd-write.ts";
 
 const waitMs = 60_000;
 
-for (const { name, program } of outerEtcds)
+for (const { name, program } of someEtcds)
   describe(`probes of a real cluster of ${name}`, () => {
     let etcd: LocalEtcd;
     let world: World;

@@ -8,6 +8,7 @@ import { hashedLines } from "../../runner/journal/journal-file.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { signJournal } from "../../runner/journal/receipts.ts";
 import { expectExit, root } from "./firedrill.ts";
+import { answers } from "./in-process.ts";
 
 describe("what an auditor gets", () => {
   let folder: string;
@@ -31,21 +32,21 @@ describe("what an auditor gets", () => {
   const forge = (): void => writeFileSync(journal(), readFileSync(journal(), "utf8").replace(/,"b","[^"]*"/, ',"g"'));
 
   it("verify ends with 0 for a run as it was written, 1 for one that was changed, 2 where there is none", async () => {
-    const whole = await expectExit(0, "verify", run, "--out", runs, "--signers", join(folder, "signers"));
+    const whole = await answers(0, "verify", run, "--out", runs, "--signers", join(folder, "signers"));
     assert.match(
       whole.stdout,
       /: unchanged since it was signed \(112 lines\)\n {2}signed up to line 112 by drills@example\.com, key SHA256:/,
     );
     forge();
-    const { stdout } = await expectExit(1, "verify", run, "--out", runs);
+    const { stdout } = await answers(1, "verify", run, "--out", runs);
     assert.match(stdout, /CHANGED.*\n {2}line \d+ was changed or added\n {2}journal\.112\.sig does not fit/);
-    assert.match((await expectExit(2, "verify", "nothing", "--out", runs)).stderr, /there is no run nothing/);
-    assert.match((await expectExit(2, "verify", join(root, "docs"))).stderr, /give the folder of a run/);
+    assert.match((await answers(2, "verify", "nothing", "--out", runs)).stderr, /there is no run nothing/);
+    assert.match((await answers(2, "verify", join(root, "docs"))).stderr, /give the folder of a run/);
   });
 
   it("evidence writes a folder that only its owner reads, and whose hashes fit", async () => {
     const out = join(folder, "evidence");
-    const { stdout } = await expectExit(
+    const { stdout } = await answers(
       0,
       "evidence",
       "--since",
@@ -77,9 +78,9 @@ describe("what an auditor gets", () => {
     for (const name of ["evidence.html", "evidence.json", "tests.csv", "findings.csv"])
       assert.ok(files.includes(name), name);
     const copy = files.find((file) => file.endsWith("journal.112.sig"))!.replace(/\/[^/]*$/, "");
-    await expectExit(0, "verify", join(out, copy), "--signers", join(folder, "signers"));
+    await answers(0, "verify", join(out, copy), "--signers", join(folder, "signers"));
     assert.match(
-      (await expectExit(2, "evidence", "--runs", runs, "--out", out)).stderr,
+      (await answers(2, "evidence", "--runs", runs, "--out", out)).stderr,
       /already exists, and evidence is never overwritten/,
     );
   });
@@ -95,11 +96,11 @@ describe("what an auditor gets", () => {
     await expectExit(2, "gameday", "run", gameday, "--env", env, "--out", runs, "--yes");
     const day = readdirSync(runs).find((name) => name.includes("-gameday-"))!;
     const verify = (code: number, where: string) =>
-      expectExit(code, "verify", where, "--signers", join(folder, "signers"));
+      answers(code, "verify", where, "--signers", join(folder, "signers"));
     assert.match((await verify(0, join(runs, day))).stdout, new RegExp(`^${day}: unchanged since it was signed`));
 
     const out = join(folder, "evidence");
-    await expectExit(0, "evidence", "--runs", runs, "--out", out, "--signers", join(folder, "signers"));
+    await answers(0, "evidence", "--runs", runs, "--out", out, "--signers", join(folder, "signers"));
     assert.match(readFileSync(join(out, "evidence.html"), "utf8"), /Game days[^]*The spring game day/);
     const copy = join(out, "runs", day);
     await verify(0, copy);
@@ -115,7 +116,7 @@ describe("what an auditor gets", () => {
 
   it("evidence says which record was changed, and leaves out what it is not asked for", async () => {
     forge();
-    const { stdout } = await expectExit(
+    const { stdout } = await answers(
       0,
       "evidence",
       "--since",
@@ -129,7 +130,7 @@ describe("what an auditor gets", () => {
       "--no-journals",
     );
     assert.match(stdout, /pod-kill\S* was changed after it was written: line \d+ was changed or added/);
-    const mistyped = await expectExit(
+    const mistyped = await answers(
       2,
       "evidence",
       "--since",
@@ -146,7 +147,7 @@ describe("what an auditor gets", () => {
     assert.match(mistyped.stderr, /--env is production, which has no runs in this period; there are runs in lab/);
     assert.ok(!existsSync(join(folder, "none")));
     assert.match(
-      (await expectExit(2, "evidence", "--since", "soon", "--runs", runs)).stderr,
+      (await answers(2, "evidence", "--since", "soon", "--runs", runs)).stderr,
       /--since is "soon"; give a date/,
     );
   });

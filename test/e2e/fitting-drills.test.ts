@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expectExit } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { answers } from "./in-process.ts";
 
 describe("drills that fit an etcd with one member in each zone", function () {
   this.timeout("3m");
@@ -40,13 +41,10 @@ describe("drills that fit an etcd with one member in each zone", function () {
   });
 
   it("are listed, the one to begin with first, and what is in the way of the others", async () => {
-    const { stdout } = await expectExit(0, "list", "drills", "--fits", "--env", env);
+    const { stdout } = await answers(0, "list", "drills", "--fits", "--env", env);
     assert.match(stdout, /\nracks can run these, the least harmful first:\n\netcd-leader-paused /);
     assert.match(stdout, /\npod-kill +no Kubernetes\n/);
-    assert.match(
-      (await expectExit(2, "list", "faults", "--fits", "--env", env)).stderr,
-      /^--fits only applies to drills/,
-    );
+    assert.match((await answers(2, "list", "faults", "--fits", "--env", env)).stderr, /^--fits only applies to drills/);
   });
 
   it("are allowed by a plan, though a zone has a single member", async () => {
@@ -54,7 +52,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
   });
 
   it("are named in place of one that has nothing to hit there", async () => {
-    const { stderr } = await expectExit(2, "plan", "etcd-leader-loss", "--env", env);
+    const { stderr } = await answers(2, "plan", "etcd-leader-loss", "--env", env);
     assert.match(
       stderr,
       /matches no etcd member on a running EC2 instance or in a pod; there are none at all\nwhat this platform can run: etcd-leader-paused, /,
@@ -62,11 +60,11 @@ describe("drills that fit an etcd with one member in each zone", function () {
   });
 
   it("are all that a forecast recommends", async () => {
-    assert.doesNotMatch((await expectExit(0, "forecast", "--env", env)).stdout, /firedrill run|unhealthy members/);
+    assert.doesNotMatch((await answers(0, "forecast", "--env", env)).stdout, /firedrill run|unhealthy members/);
   });
 
   it("are refused with whose limit it is, and where that stands", async () => {
-    const { stderr } = await expectExit(3, "plan", "etcd-out-of-space", "--env", env);
+    const { stderr } = await answers(3, "plan", "etcd-out-of-space", "--env", env);
     assert.ok(
       stderr.includes(
         `limits.etcdMembersDown is 1 in environment racks (${env}); select less, or change the limit there\n`,

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readDay } from "../../runner/campaigns/gameday/day.ts";
-import { expectExit, firedrill, RunsFolder, startFiredrill } from "./firedrill.ts";
+import { firedrill, RunsFolder, startFiredrill } from "./firedrill.ts";
 import { onTerminal, type OnTerminal } from "./terminal.ts";
+import { answers } from "./in-process.ts";
 
 describe("firedrill gameday", () => {
   let runs: RunsFolder;
@@ -78,7 +79,7 @@ describe("firedrill gameday", () => {
     assert.equal(note?.type === "note" && note.step, 1);
 
     writeFileSync(join(runs.newest(), "report.md"), told.replace("1.\n", "1. The alarm came late.\n"));
-    const again = await expectExit(4, "gameday", "report", runs.newest());
+    const again = await answers(4, "gameday", "report", runs.newest());
     assert.match(again.stdout, /report\.html\n.*report\.md\n$/);
     assert.match(report(), /1\. The alarm came late\./);
   });
@@ -121,7 +122,7 @@ describe("firedrill gameday", () => {
     await day.says(/Pause of 1 h/);
     day.child.kill("SIGKILL");
     await day.ended;
-    const { stdout } = await expectExit(4, "gameday", "report", runs.newest());
+    const { stdout } = await answers(4, "gameday", "report", runs.newest());
     assert.match(stdout, /The day did not end: it was killed, or is still going on/);
     assert.match(report(), /A pause of 1 h began/);
   });
@@ -142,10 +143,10 @@ describe("firedrill gameday", () => {
 
   it("prints the JSON Schema of its file", async () => {
     assert.equal(
-      (JSON.parse((await expectExit(0, "schema", "gameday")).stdout) as { title: string }).title,
+      (JSON.parse((await answers(0, "schema", "gameday")).stdout) as { title: string }).title,
       "A firedrill game day",
     );
-    await expectExit(2, "schema", "nonsense");
+    await answers(2, "schema", "nonsense");
   });
 
   const wrong: [what: string, args: () => string[], code: number, says: RegExp][] = [
@@ -181,7 +182,7 @@ describe("firedrill gameday", () => {
   ];
   for (const [what, args, code, says] of wrong) {
     it(`answers ${what} with one clear message and exit code ${code}, and nothing is written`, async () => {
-      const { stderr } = await expectExit(code, "gameday", "run", ...args(), "--out", runs.path);
+      const { stderr } = await answers(code, "gameday", "run", ...args(), "--out", runs.path);
       assert.match(stderr, says);
       assert.ok(runs.isEmpty());
     });

@@ -6,7 +6,8 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { Baseline } from "../../runner/campaigns/gate/baseline.ts";
-import { root, startFiredrill, type Ended } from "./firedrill.ts";
+import { expectEnded, root, startFiredrill, type Ended } from "./firedrill.ts";
+import { expectAnswer } from "./in-process.ts";
 
 const suite = `name: before-a-change
 drills:
@@ -33,12 +34,7 @@ describe("firedrill gate, on the command line", () => {
     return path;
   }
 
-  async function firedrill(code: number, ...args: string[]): Promise<Ended> {
-    const ended = await startFiredrill(args, { cwd: folder }).ended;
-    assert.equal(ended.code, code, `firedrill ${args.join(" ")}\n${ended.stdout}\n${ended.stderr}`);
-    assert.doesNotMatch(ended.stderr, /^\s+at .*:\d+:\d+\)?$/m, "a stack trace in front of a user");
-    return ended;
-  }
+  const firedrill = (code: number, ...args: string[]): Promise<Ended> => expectAnswer(code, args, folder);
 
   const git = (...args: string[]): string =>
     execFileSync("git", ["-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.com", ...args], {
@@ -154,16 +150,8 @@ describe("firedrill gate, on the command line", () => {
   }
 
   it("runs each drill as firedrill run would, and tells how each ended, on the terminal and in its files", async () => {
-    const { stdout } = await firedrill(
-      2,
-      "gate",
-      "suite.yaml",
-      "--env",
-      "nothing.yaml",
-      "--yes",
-      "--junit",
-      "out/junit.xml",
-    );
+    const args = ["gate", "suite.yaml", "--env", "nothing.yaml", "--yes", "--junit", "out/junit.xml"];
+    const { stdout } = expectEnded(2, args, await startFiredrill(args, { cwd: folder }).ended);
     const lines = stdout.trimEnd().split("\n");
     assert.match(
       lines[0]!,

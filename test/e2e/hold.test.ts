@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { eventually } from "../lab/aws/aws-under-test.ts";
 import { root, type Running } from "./firedrill.ts";
-import { startLocalApiServer } from "./local-api-server.ts";
+import { sharedApiServer } from "./local-api-server.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
 describe("an environment on hold", function () {
@@ -50,44 +50,40 @@ describe("an environment on hold", function () {
   });
 
   it("is held and released by the kubectl commands of the docs", async () => {
-    const server = await startLocalApiServer();
-    try {
-      const shell = (line: string) =>
-        promisify(execFile)("sh", ["-c", line], {
-          env: { ...process.env, KUBECONFIG: server.kubeconfig, USER: "ada" },
-        });
-      const [hold, release] = /^(echo .*firedrill\.dev\/hold[^]*?)\n(kubectl .*firedrill\.dev\/hold-).*$/m
-        .exec(readFileSync(join(root, "docs/safety.md"), "utf8"))!
-        .slice(1) as [string, string];
-      await shell("kubectl create namespace firedrill");
-      service.environment({
-        kubernetes: { kubeconfig: server.kubeconfig, context: "local" },
-        lock: { lease: { namespace: "firedrill" } },
+    const server = await sharedApiServer();
+    const shell = (line: string) =>
+      promisify(execFile)("sh", ["-c", line], {
+        env: { ...process.env, KUBECONFIG: server.kubeconfig, USER: "ada" },
       });
-      const run = await breaking();
-      await shell(hold);
-      assert.match((await run.ended).stdout, /the environment was put on hold: incident 42/);
-      assert.equal(service.isDown(), false);
-      assert.match((await service.expect(3, "run", "short.json", "--yes", ...env)).stderr, /on hold: incident 42/);
-      await shell(release);
-      await service.expect(0, "plan", "short.json", ...env);
+    const [hold, release] = /^(echo .*firedrill\.dev\/hold[^]*?)\n(kubectl .*firedrill\.dev\/hold-).*$/m
+      .exec(readFileSync(join(root, "docs/safety.md"), "utf8"))!
+      .slice(1) as [string, string];
+    await shell("kubectl create namespace firedrill");
+    service.environment({
+      kubernetes: { kubeconfig: server.kubeconfig, context: "local" },
+      lock: { lease: { namespace: "firedrill" } },
+    });
+    const run = await breaking();
+    await shell(hold);
+    assert.match((await run.ended).stdout, /the environment was put on hold: incident 42/);
+    assert.equal(service.isDown(), false);
+    assert.match((await service.expect(3, "run", "short.json", "--yes", ...env)).stderr, /on hold: incident 42/);
+    await shell(release);
+    await service.expect(0, "plan", "short.json", ...env);
 
-      assert.doesNotMatch(
-        (await service.expect(0, "stop", "--hold", "incident 43", ...env)).stdout,
-        /only applies to this machine/,
-      );
-      assert.match(
-        (await shell("kubectl -n firedrill get lease firedrill -o yaml")).stdout,
-        /firedrill\.dev\/hold: .*incident 43/,
-      );
-      await service.expect(0, "stop", "--release", ...env);
-      await shell(hold);
-      assert.match(
-        (await service.expect(3, "plan", "short.json", ...env)).stderr,
-        /on hold: incident 42 \(by ada, since 2/,
-      );
-    } finally {
-      await server.close();
-    }
+    assert.doesNotMatch(
+      (await service.expect(0, "stop", "--hold", "incident 43", ...env)).stdout,
+      /only applies to this machine/,
+    );
+    assert.match(
+      (await shell("kubectl -n firedrill get lease firedrill -o yaml")).stdout,
+      /firedrill\.dev\/hold: .*incident 43/,
+    );
+    await service.expect(0, "stop", "--release", ...env);
+    await shell(hold);
+    assert.match(
+      (await service.expect(3, "plan", "short.json", ...env)).stderr,
+      /on hold: incident 42 \(by ada, since 2/,
+    );
   });
 });

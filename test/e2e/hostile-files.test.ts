@@ -4,13 +4,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expectExit, root } from "./firedrill.ts";
+import { answers } from "./in-process.ts";
 
 const good = readFileSync(join(root, "scenarios/catalogue/etcd-member-loss.yaml"), "utf8");
 const canary = "what-lies-outside-4711";
 
 /**
- * What somebody may hand over as a drill or an environment: each is refused by the real command line in words, with
- * exit code 2.
+ * What somebody may hand over as a drill or an environment: each is refused in words, with exit code 2.
  */
 describe("a hostile file", () => {
   let folder: string;
@@ -80,7 +80,7 @@ describe("a hostile file", () => {
         ["validate", path],
         ["plan", "etcd-member-loss", "--env", path],
       ]) {
-        const { stdout, stderr } = await expectExit(2, ...args);
+        const { stdout, stderr } = await answers(2, ...args);
         assert.match(stderr, says, args.join(" "));
         assert.doesNotMatch(stdout + stderr, /^\s+at /m, "a stack is for us, not for users");
         assert.ok(stderr.length < 10_000, stderr.slice(0, 10_000));
@@ -90,7 +90,7 @@ describe("a hostile file", () => {
 
   it("that leads out of the project shows nothing of what lies there", async () => {
     const path = file((link) => symlinkSync(join(folder, "outside"), link));
-    const { stderr } = await expectExit(2, "validate", path);
+    const { stderr } = await answers(2, "validate", path);
     assert.match(stderr, /is a link that leads out of \S*project; give the file itself/);
     assert.ok(!stderr.includes(canary));
   });
@@ -106,7 +106,7 @@ describe("a hostile file", () => {
 
   it("that writes to the terminal by its texts is refused", async () => {
     const path = file(text(good.replace(/^title: .*/m, 'title: "\\e]0;owned\\a\\e[2J"')));
-    const { stdout, stderr } = await expectExit(2, "validate", path);
+    const { stdout, stderr } = await answers(2, "validate", path);
     // oxlint-disable-next-line no-control-regex -- control characters are what this is about
     assert.doesNotMatch(stdout + stderr, /[\u0000-\u0008\u001b\u202e]/);
   });

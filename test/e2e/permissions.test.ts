@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import { expectExit } from "./firedrill.ts";
+import { answers } from "./in-process.ts";
 
 describe("firedrill permissions", () => {
   const documents = async (...args: string[]): Promise<{ kind?: string; Statement?: unknown }[]> =>
-    parseAllDocuments((await expectExit(0, "permissions", ...args)).stdout).map(
+    parseAllDocuments((await answers(0, "permissions", ...args)).stdout).map(
       (document) => document.toJSON() as { kind?: string },
     );
 
@@ -15,7 +15,7 @@ describe("firedrill permissions", () => {
       kinds.filter((kind) => kind !== "ClusterRole" && kind !== "Role"),
       [],
     );
-    assert.match((await expectExit(0, "permissions", "zone-loss-under-load")).stdout, /^# +- ec2:TerminateInstances$/m);
+    assert.match((await answers(0, "permissions", "zone-loss-under-load")).stdout, /^# +- ec2:TerminateInstances$/m);
   });
 
   it("prints the IAM policy as YAML where that alone is asked for", async () => {
@@ -24,7 +24,7 @@ describe("firedrill permissions", () => {
   });
 
   it("says which right is optional, and leaves it out of the policy", async () => {
-    const { stdout } = await expectExit(0, "permissions", "zone-loss-under-load", "--only", "iam");
+    const { stdout } = await answers(0, "permissions", "zone-loss-under-load", "--only", "iam");
     assert.match(stdout, /^# Optional: iam:SimulatePrincipalPolicy /m);
     assert.doesNotMatch(stdout.replaceAll(/^#.*$/gm, ""), /Simulate/);
   });

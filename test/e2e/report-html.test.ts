@@ -54,12 +54,15 @@ async function pointedAtSeconds(page: Page): Promise<number> {
 describe("the HTML report in a real browser", function () {
   this.timeout(120_000);
   let browser: Browser;
+  /** One for all tests: a new page costs more than most of them. */
+  let usual: Page;
   let folder: string;
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), "firedrill-report-"));
     await Promise.all(Object.keys(pages).map((name) => writeFile(fileOf(name), pages[name]!)));
     browser = await launchBrowser();
+    usual = await browser.newPage();
   });
 
   const fileOf = (name: string): string => join(folder, `${Object.keys(pages).indexOf(name)}.html`);
@@ -81,7 +84,11 @@ describe("the HTML report in a real browser", function () {
     colorScheme: "light" | "dark",
     { hash = "", javaScriptEnabled = true } = {},
   ): Promise<Opened> {
-    const page = await browser.newPage({ viewport: { width, height: 900 }, colorScheme, javaScriptEnabled });
+    const page = javaScriptEnabled ? usual : await browser.newPage({ javaScriptEnabled });
+    page.removeAllListeners();
+    await page.goto("about:blank");
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ media: "screen", colorScheme });
     const complaints: string[] = [];
     const address = pathToFileURL(fileOf(name)).href;
     page.on("console", (message) => complaints.push(`console ${message.type()}: ${message.text()}`));
@@ -95,28 +102,16 @@ describe("the HTML report in a real browser", function () {
 
   for (const name of Object.keys(pages)) {
     it(`asks for nothing, complains of nothing and fits the window: ${name}`, async () => {
-      for (const colorScheme of name in sampleRuns ? (["light", "dark"] as const) : (["light"] as const)) {
-        const { page, complaints } = await opened(name, widths[0]!, colorScheme);
-        for (const width of widths) {
-          await page.setViewportSize({ width, height: 900 });
-          assert.equal(await page.evaluate(scrollsSideways), false, `the page can be scrolled sideways at ${width} px`);
-        }
-        assert.deepEqual(complaints, []);
-        await page.close();
+      const { page, complaints } = await opened(name, widths[0]!, "light");
+      for (const width of name in sampleRuns ? [...widths, 1001, 1100, 1200] : widths) {
+        await page.setViewportSize({ width, height: 900 });
+        assert.equal(await page.evaluate(scrollsSideways), false, `the page can be scrolled sideways at ${width} px`);
+        if (name in sampleRuns)
+          assert.deepEqual(await page.evaluate(overlappingTimes), [], `times overlap at ${width} px`);
       }
+      assert.deepEqual(complaints, []);
     });
   }
-
-  it("writes the times on its axes side by side, never over each other", async () => {
-    for (const name of Object.keys(sampleRuns)) {
-      const { page } = await opened(name, widths[0]!, "light");
-      for (const width of [...widths, 1001, 1100, 1200]) {
-        await page.setViewportSize({ width, height: 900 });
-        assert.deepEqual(await page.evaluate(overlappingTimes), [], `${name} at ${width} px`);
-      }
-      await page.close();
-    }
-  });
 
   it("keeps what a game day lists in its own column", async () => {
     const { page } = await opened("a game day", 1280, "light");
@@ -126,14 +121,12 @@ describe("the HTML report in a real browser", function () {
       ),
       [],
     );
-    await page.close();
   });
 
   it("does not move while it loads", async () => {
     for (const width of widths) {
       const { page } = await opened("held", width, "light");
       assert.equal(await page.evaluate(layoutShift), 0);
-      await page.close();
     }
   });
 
@@ -141,27 +134,21 @@ describe("the HTML report in a real browser", function () {
     const { page } = await opened("held", 1440, "light");
     const colour = await page.evaluate("getComputedStyle(document.querySelector('.hero')).backgroundColor");
     assert.equal(colour, "rgb(11, 107, 93)");
-    await page.close();
   });
 
   it("is dark where dark is wanted", async () => {
-    const grounds = await Promise.all(
-      (["light", "dark"] as const).map(async (scheme) => {
-        const { page } = await opened("held", 768, scheme);
-        const seen = await page.evaluate(ground);
-        await page.close();
-        return seen;
-      }),
-    );
-    assert.deepEqual(grounds, ["rgb(244, 245, 247)", "rgb(13, 17, 23)"]);
+    const { page } = await opened("held", 768, "light");
+    assert.equal(await page.evaluate(ground), "rgb(244, 245, 247)");
+    await page.emulateMedia({ colorScheme: "dark" });
+    assert.equal(await page.evaluate(ground), "rgb(13, 17, 23)");
   });
 
   it("shows the verdict without scrolling, on every width", async () => {
+    const { page } = await opened("broken", widths[0]!, "light");
     for (const width of widths) {
-      const { page } = await opened("broken", width, "light");
+      await page.setViewportSize({ width, height: 900 });
       const box = await page.getByRole("heading", { name: "Verdict: broken" }).boundingBox();
       assert.ok(box && box.y + box.height < 900, `the verdict ends at ${box && box.y + box.height} px`);
-      await page.close();
     }
   });
 
@@ -175,7 +162,6 @@ describe("the HTML report in a real browser", function () {
     await page.getByLabel("whole run").focus();
     await page.keyboard.press("ArrowRight");
     assert.deepEqual(await shown(), ["view view-1"]);
-    await page.close();
   });
 
   it("has headings, tables and charts that can be read without seeing them", async () => {
@@ -196,17 +182,12 @@ describe("the HTML report in a real browser", function () {
       .evaluateAll((charts) => charts.filter((chart) => !chart.getAttribute("aria-label")).length);
     assert.equal(unnamed, 0);
     assert.ok((await page.getByRole("row", { name: /leader elected/ }).count()) > 0);
-    await page.close();
-  });
 
-  it("says in words what its lanes draw", async () => {
-    const { page } = await opened("held", 1440, "light");
     const label = await page
       .getByRole("img", { name: /^writes: / })
       .first()
       .getAttribute("aria-label");
     assert.equal(label, "writes: 1109 good, 62 bad, 1 unknown; 2 outages, the longest 1.24 s ± 0.02 s");
-    await page.close();
   });
 
   it("says in words what its picture of requests draws", async () => {
@@ -225,7 +206,6 @@ describe("the HTML report in a real browser", function () {
       (await labelOf(/^pay latency: /))!,
       /^pay latency: p50 usually [\d.]+ ms, .*; limit p50 ≤ 10 ms; limit p99 ≤ 250 ms; limit max ≤ 1 s$/,
     );
-    await page.close();
   });
 
   it("has nothing serious that axe-core finds, light and dark, with everything unfolded", async () => {
@@ -242,7 +222,6 @@ describe("the HTML report in a real browser", function () {
       const found = await page.evaluate(`axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) =>
         violations.filter(({ impact }) => impact === 'serious' || impact === 'critical').map(({ id, nodes }) => id + ': ' + nodes.map(({ html }) => html.slice(0, 200)).slice(0, 3).join(' ')))`);
       assert.deepEqual(found, [], `${name}, ${scheme}`);
-      await page.close();
     }
   });
 
@@ -262,7 +241,6 @@ describe("the HTML report in a real browser", function () {
     assert.match((await page.locator("#spoken").textContent())!, /^t\+0\.\d{3} s, 10:21:39\.\d{3} UTC\. phase /);
     await page.keyboard.press("Escape");
     assert.equal(await page.locator("#readout").isVisible(), false);
-    await page.close();
   });
 
   it("zooms by keys, buttons and dragging, and back to the whole run", async () => {
@@ -289,7 +267,6 @@ describe("the HTML report in a real browser", function () {
     const outage = (await page.locator('.view:visible svg[aria-label^="writes: "] rect.bad').first().boundingBox())!;
     assert.ok(Math.abs(outage.width / box.width - 1.242 / 2.345) < 0.02, `${outage.width} of ${box.width}`);
     assert.deepEqual(complaints, []);
-    await page.close();
   });
 
   it("shows the length of an outage as a whole, however close one looks, and leads back by the view that is chosen", async () => {
@@ -318,7 +295,6 @@ describe("the HTML report in a real browser", function () {
     assert.match((await page.locator("#shown").textContent())!, /^the whole run, /);
     assert.deepEqual(await lengths.allTextContents(), whole);
     assert.deepEqual(complaints, []);
-    await page.close();
   });
 
   it("comes to an instant that a link names, and makes a click the page’s address", async () => {
@@ -330,7 +306,6 @@ describe("the HTML report in a real browser", function () {
     assert.ok(Math.abs(line.x - (chart.x + chart.width / 2)) < 3, `${line.x}`);
     await page.mouse.click(chart.x + chart.width * 0.25, chart.y + 10);
     assert.match(await page.evaluate<string>("location.hash"), /^#t=3\.\d+$/);
-    await page.close();
   });
 
   it("unfolds the requests of each node with a click, which is no instant", async () => {
@@ -339,7 +314,6 @@ describe("the HTML report in a real browser", function () {
     await page.locator("details.single > summary").first().click();
     assert.equal(await page.locator("details.single").first().getAttribute("open"), "");
     assert.equal(page.url(), before);
-    await page.close();
   });
 
   it("has one crosshair for the charts and the waterfalls", async () => {
@@ -360,7 +334,6 @@ describe("the HTML report in a real browser", function () {
     const instant = (await pointedAtSeconds(page)) * 1_000;
     assert.ok(Math.abs(instant - (fromMs + toMs) / 2) < (toMs - fromMs) / 100, `${instant}`);
     assert.deepEqual(complaints, []);
-    await page.close();
   });
 
   it("finds events, by key and by kind, and leads from one to its instant", async () => {
@@ -382,7 +355,6 @@ describe("the HTML report in a real browser", function () {
     );
     await page.locator("#event-list tbody tr:visible a").first().click();
     assert.equal(await page.locator(".lanes .crosshair:visible").count(), 1);
-    await page.close();
   });
 
   it("shows its keys, and has single keys switched off there", async () => {
@@ -394,7 +366,6 @@ describe("the HTML report in a real browser", function () {
     const before = await page.locator("#shown").textContent();
     await page.keyboard.press("+");
     assert.equal(await page.locator("#shown").textContent(), before);
-    await page.close();
   });
 
   it("opens the details of a target that a link names", async () => {
@@ -402,7 +373,6 @@ describe("the HTML report in a real browser", function () {
     const target = page.locator("#target-peer-4");
     assert.equal(await target.getByRole("table", { name: "" }).nth(1).isVisible(), true);
     assert.match(await target.innerText(), /not before\s+not after/);
-    await page.close();
   });
 
   it("can be read without its script: charts, tables, events and targets, and no button that does nothing", async () => {
@@ -421,7 +391,6 @@ describe("the HTML report in a real browser", function () {
     await page.getByText("first moments").click();
     assert.equal(await page.locator(".view-2").isVisible(), true);
     assert.deepEqual(complaints, []);
-    await page.close();
   });
 
   it("prints whole charts, and nothing that is only for a screen", async () => {
@@ -441,7 +410,6 @@ describe("the HTML report in a real browser", function () {
         .count(),
       0,
     );
-    await page.close();
   });
 
   it("prints, in light colours and with its content", async () => {
@@ -452,6 +420,5 @@ describe("the HTML report in a real browser", function () {
     assert.match(await page.locator("body").innerText(), /firedrill run etcd-zone-plus-one/);
     const pdf = await page.pdf({ format: "A4" });
     assert.ok(pdf.byteLength > 20_000, `${pdf.byteLength} bytes`);
-    await page.close();
   });
 });

@@ -8,6 +8,7 @@ import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 import { makeRun } from "../runner/campaigns/schedule/written-run.ts";
 import { expectExit, startFiredrill } from "./firedrill.ts";
+import { answers, expectAnswer } from "./in-process.ts";
 
 describe("firedrill status and gameday schedule, by the command line", function () {
   this.timeout("2m");
@@ -35,7 +36,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
 
   it("says what is broken right now and what puts it back, and ends with 6", async () => {
     await makeRun(at("runs"), run, { ...written, undo: { group: "g" } });
-    const { stdout } = await expectExit(6, "status", "--out", at("runs"));
+    const { stdout } = await answers(6, "status", "--out", at("runs"));
     assert.match(
       stdout,
       /^broken now {5}run 20260702T080000Z-drill-aaaa has left fault f \(suspend Launch\) not undone, since \S+Z; undo it with: firedrill recover 20260702T080000Z-drill-aaaa --out \S+runs$/m,
@@ -61,7 +62,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
       ],
     });
     await state.close();
-    const { stdout } = await expectExit(0, "status", "--out", at("runs"), "--state", at("state"));
+    const { stdout } = await answers(0, "status", "--out", at("runs"), "--state", at("state"));
     assert.match(stdout, /^scheduler {6}not running$/m);
     assert.match(
       stdout,
@@ -73,7 +74,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
     );
     assert.match(stdout, /^broken now {5}nothing known$/m);
     const json = JSON.parse(
-      (await expectExit(0, "status", "--out", at("runs"), "--state", at("state"), "--json")).stdout,
+      (await answers(0, "status", "--out", at("runs"), "--state", at("state"), "--json")).stdout,
     ) as { schedule: { next: object[] }; broken: object[]; last: { exitCode: number }[] };
     assert.deepEqual([json.schedule.next.length, json.broken, json.last[0]!.exitCode], [1, [], 4]);
   });
@@ -128,7 +129,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
     const file = files("* * * * *");
     writeFileSync(at("environment.yaml"), "name: nowhere\nreach: { local: {} }\n");
     assert.match(
-      (await expectExit(2, "gameday", "schedule", file, "--once", "--state", at("state"), "--out", at("runs"))).stderr,
+      (await answers(2, "gameday", "schedule", file, "--once", "--state", at("state"), "--out", at("runs"))).stderr,
       /In a schedule nobody is asked, so name it yourself: --env /,
     );
   });
@@ -143,7 +144,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
   ];
   for (const [name, more, says] of wrong) {
     it(`is refused ${name}`, async () => {
-      const { stderr } = await expectExit(
+      const { stderr } = await answers(
         2,
         "gameday",
         "schedule",
@@ -161,15 +162,15 @@ describe("firedrill status and gameday schedule, by the command line", function 
   ] as const) {
     it(`writes the schedule for ${target}, and touches nothing else`, async () => {
       files("30 10 * * tue");
-      const emit = (...more: string[]) =>
-        startFiredrill(["gameday", "schedule", "gameday.yaml", "--emit", target, ...more], { cwd: folder }).ended;
+      const emit = (code: number, ...more: string[]) =>
+        expectAnswer(code, ["gameday", "schedule", "gameday.yaml", "--emit", target, ...more], folder);
       if (from[0])
         assert.match(
-          (await emit()).stderr,
+          (await emit(2)).stderr,
           new RegExp(`^specify .* ${from[0]} `),
           "firedrill has no public name to fetch it by",
         );
-      const { stdout } = await emit(...from);
+      const { stdout } = await emit(0, ...from);
       assert.match(stdout, new RegExp(`^written to weekly-${target}; review it, then`));
     });
   }

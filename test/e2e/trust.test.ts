@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { expectEnded, startFiredrill, type Ended } from "./firedrill.ts";
-import { startLocalApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
 const usual = "environments/default.yaml";
 
@@ -126,8 +126,7 @@ describe("programs that the files of a checkout name", () => {
 
   describe("with a cluster", () => {
     let api: LocalApiServer;
-    before(async () => void (api = await startLocalApiServer()));
-    after(() => api.close());
+    before(async () => void (api = await sharedApiServer()));
 
     it("run where init was given them", async () => {
       rmSync(join(checkout, usual));

@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { launchBrowser } from "./browser.ts";
 import { livePage, root, startFiredrill, type Running } from "./firedrill.ts";
+import { startSmallService } from "./small-service.ts";
 
 const journal = join(root, "test/journals/node-loss.ndjson");
 const run = "20260101T000000Z-node-loss-0000";
@@ -141,5 +143,43 @@ describe("firedrill watch --serve in a real browser", function () {
     assert.match(stdout, /phase: inject\n/);
     assert.match(stdout, /ended \(finished\): /);
     assert.match(stdout, /Lose /);
+  });
+
+  it("stops a real run by its button, and tells all who watch", async () => {
+    const service = await startSmallService();
+    const run = service.start(["run", "long.json", "--env", "env.json", "--yes"]);
+    await run.says(/fault away: injected/);
+    const watching = service.start(["watch", "--serve", "0"]);
+    const { url, token } = (await watching.says(livePage)).groups as { url: string; token: string };
+    // One who asks and never reads is no hindrance, neither to the run nor to the others.
+    const slow = request(new URL("events", url)).end();
+    await once(slow, "response");
+    try {
+      const [page, another] = await Promise.all([browser.newPage(), browser.newPage()]);
+      for (const one of [page, another]) {
+        one.on("console", (message) => complaints.push(message.text()));
+        one.on("pageerror", (error) => complaints.push(error.message));
+        await one.goto(url);
+        await one.locator(".hits em").first().waitFor({ timeout: 60_000 });
+        assert.match(await one.locator("#word").innerText(), /^(breaking|recovering)$/);
+      }
+      await page.getByLabel("token from the terminal").fill(token);
+      await page.getByRole("button", { name: "Stop and undo" }).click();
+      assert.equal((await run.ended).code, 130);
+      for (const one of [page, another]) {
+        await one.locator("#headline").filter({ hasText: "Interrupted" }).waitFor({ timeout: 60_000 });
+        assert.match(await one.locator("#word").innerText(), /^(inconclusive|broken)$/);
+      }
+      assert.deepEqual(complaints, []);
+      assert.match(await page.locator("#headline").innerText(), /All faults were undone/);
+      assert.equal(service.isDown(), false);
+      await Promise.all([page.close(), another.close()]);
+    } finally {
+      slow.destroy();
+      run.child.kill("SIGTERM");
+      watching.child.kill("SIGTERM");
+    }
+    assert.equal((await watching.ended).code, 0);
+    service.close();
   });
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { labEnvironmentFile } from "../../lab/index.ts";
+import { labEnvironmentFile, labSnapshot, labStatus } from "../../lab/index.ts";
 import { accountOf, expectAccount } from "../e2e/account.ts";
 import { expectExit, RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
 import { sample } from "../e2e/sample.ts";
@@ -227,15 +227,10 @@ describe("what is refused, in the lab", () => {
   const inside = async (...argv: string[]): Promise<string> => (await expectInside(lab, ...argv)).stdout;
   /** Which machines, members and pods there are, each by its own id, and the whole state of the account. */
   const everything = async (): Promise<State> => {
-    const machines = await inside(
-      "aws",
-      "ec2",
-      "describe-instances",
-      "--query",
-      "Reservations[].Instances[].[InstanceId,State.Name,LaunchTime]",
-      "--output",
-      "text",
-    );
+    const { instances } = (await labSnapshot(lab)) as {
+      instances: Record<string, { state: string; launchedAt: string }>;
+    };
+    const machines = Object.entries(instances).map(([id, { state, launchedAt }]) => `${id} ${state} ${launchedAt}`);
     const pods = await inside(
       "kubectl",
       "get",
@@ -244,7 +239,7 @@ describe("what is refused, in the lab", () => {
       "-o",
       'jsonpath={range .items[*]}{.metadata.uid} {.metadata.name} {.spec.replicas} {.spec.unschedulable}{"\\n"}{end}',
     );
-    return { account: await accountOf(lab), machines: machines.split("\n").sort(), pods: pods.split("\n").sort() };
+    return { account: await accountOf(lab), machines, pods: pods.split("\n").sort() };
   };
   /** The lab's own environment file with these keys besides, or in place of its own. */
   const environmentFile = async (more: object): Promise<string> => {
@@ -303,11 +298,7 @@ recovery: { timeout: 60s, stableFor: 1s }
     });
   }
 
-  it("leaves every machine, node and pod the very same, whatever was asked for", async () => {
-    assert.deepEqual(await everything(), untouched);
-  });
-
-  it("is shown by a plan as well, with all that would be hit", async () => {
+  it("is shown by a plan as well, and leaves every machine, node and pod the very same, whatever was asked for", async () => {
     const file = await environmentFile({ protected: true });
     const { stdout, stderr } = await expectExit(3, "plan", writeDrill(kill), "--env", file);
     assert.match(stdout, /kill peer-1 \(TerminateInstances/);
@@ -362,21 +353,7 @@ recovery: { timeout: 60s, stableFor: 1s }
     // It stands still while the world changes, so that the second comes after that however slow the change is.
     running.child.kill("SIGSTOP");
     assert.notDeepEqual(await accountOf(lab), untouched.account);
-    const [id] = (
-      await inside(
-        "aws",
-        "ec2",
-        "describe-instances",
-        "--filters",
-        "Name=tag:role,Values=peer-9.etcd3",
-        "--query",
-        "Reservations[].Instances[].InstanceId",
-        "--output",
-        "text",
-      )
-    )
-      .trim()
-      .split(/\s/);
+    const { instanceId: id } = (await labStatus(lab)).members.find(({ name }) => name === "peer-9")!;
     await inside("aws", "ec2", "create-tags", "--resources", id!, "--tags", "Key=role,Value=kept");
     running.child.kill("SIGCONT");
     assert.notEqual((await running.ended).code, 0);

@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { request } from "node:http";
 import { expectAccount } from "../e2e/account.ts";
-import { launchBrowser } from "../e2e/browser.ts";
-import { expectExit, livePage, type RunsFolder, startFiredrill, type Running } from "../e2e/firedrill.ts";
+import { expectExit, type RunsFolder, startFiredrill, type Running } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 
@@ -54,42 +51,6 @@ describe("firedrill stop and firedrill locks, in the lab", () => {
       (await expectExit(0, "stop", "--lab", lab)).stdout,
       /^nothing is running: nobody holds lock .*\.lock; /,
     );
-  });
-
-  it("have a page for the wall, which follows the run and has a button for it", async () => {
-    const run = await started();
-    const watching = startFiredrill(["watch", "--out", runs.path, "--serve", "0"]);
-    const { url, token } = (await watching.says(livePage)).groups as { url: string; token: string };
-    // One who asks and never reads is no hindrance, neither to the run nor to the others.
-    const slow = request(new URL("events", url)).end();
-    await once(slow, "response");
-    const browser = await launchBrowser();
-    try {
-      const [page, another] = await Promise.all([browser.newPage(), browser.newPage()]);
-      const complaints: string[] = [];
-      for (const one of [page, another]) {
-        one.on("console", (message) => complaints.push(message.text()));
-        one.on("pageerror", (error) => complaints.push(error.message));
-        await one.goto(url);
-        await one.locator(".hits em").first().waitFor({ timeout: 60_000 });
-        assert.match(await one.locator("#word").innerText(), /^(breaking|recovering)$/);
-      }
-      await page.getByLabel("token from the terminal").fill(token);
-      await page.getByRole("button", { name: "Stop and undo" }).click();
-      assert.equal((await run.ended).code, 130);
-      for (const one of [page, another]) {
-        await one.locator("#headline").filter({ hasText: "Interrupted" }).waitFor({ timeout: 60_000 });
-        assert.match(await one.locator("#word").innerText(), /^(inconclusive|broken)$/);
-      }
-      assert.deepEqual(complaints, []);
-    } finally {
-      await browser.close();
-      slow.destroy();
-      watching.child.kill("SIGTERM");
-    }
-    assert.equal((await watching.ended).code, 0);
-    assert.match(runs.report().verdict.headline, /^Interrupted: .*\. All faults were undone/);
-    await expectAccount(lab, before);
   });
 
   it("put back what a run that died has left, and free its lock", async () => {

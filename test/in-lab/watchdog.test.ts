@@ -52,26 +52,6 @@ describe("the watchdog, in the lab", () => {
     assert.match((await expectExit(0, "locks", "--lab", lab)).stdout, /^no environment is locked$/m);
   });
 
-  it("is replaced when it is killed itself during a fault, and the new one puts everything back", async () => {
-    const run = await start(isolate("5m"), suspend);
-    const { pid } = run.child;
-    const [watchdog] = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")
-      .trim()
-      .split(" ")
-      .filter((child) => readFileSync(`/proc/${child}/cmdline`, "utf8").includes("\0watchdog\0"));
-    process.kill(Number(watchdog), "SIGKILL");
-    while (
-      !entries().some(
-        (entry) => entry.type === "note" && /^the watchdog is gone: .*; starting a new one$/.test(entry.text),
-      )
-    )
-      await wait(100);
-    run.child.kill("SIGKILL");
-    await run.ended;
-    await allUndone();
-    await expectAccount(lab, before);
-  });
-
   // Half a minute each.
   if (!all) return;
 

@@ -34,7 +34,8 @@ describe("beside a witness, in the lab", function () {
   for (const isContinued of [false, true]) {
     it(`a leader that is paused${isContinued ? ", and continued by somebody else, was not paused for as long as it says" : " is gone for as long as it says"}`, async () => {
       const drill = join(runs.drills(), "paused.yaml");
-      writeFileSync(drill, paused);
+      // Whoever continues it has to get there in time.
+      writeFileSync(drill, isContinued ? paused : paused.replace("for: 10s", "for: 4s"));
       const { stdout } = await witnessed({ lab, runs, drill }, async () => {
         const running = startFiredrill(["run", drill, "--lab", lab, "--out", runs.path]);
         await running.says(/fault pause: injected/);
