@@ -108,8 +108,6 @@ export interface Hypervisor {
     script: string,
     withinMs: number,
   ): Promise<{ readonly exitCode: number; readonly output: string } | undefined>;
-  /** The last lines of the machine's console, for GetConsoleOutput and `lab logs`. */
-  console(instanceId: string): Promise<string>;
 }
 
 /** How long things take. All in milliseconds. */

@@ -11,7 +11,6 @@ export interface Cloud {
   readonly accountId: string;
   readonly timing: Timing;
   readonly slowLaunchExtraMs: number;
-  readonly terminatedVisibleMs: number;
   /** How long an operating system may take to shut down before its power is cut; 0 when it is never asked. */
   readonly shutdownMs: number;
   readonly hypervisor: Hypervisor;

@@ -1,26 +1,12 @@
-import { randomBytes, randomUUID } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { AwsError } from "./protocol/errors.ts";
 
-export type IdPrefix =
-  | "i"
-  | "vol"
-  | "subnet"
-  | "vpc"
-  | "lt"
-  | "r"
-  | "sg"
-  | "sgr"
-  | "acl"
-  | "aclassoc"
-  | "eni"
-  | "eni-attach";
+export type IdPrefix = "i" | "vol" | "subnet" | "vpc" | "lt" | "r" | "sg" | "acl" | "aclassoc" | "eni" | "eni-attach";
 
 /** A new id of 17 hexadecimal digits, as AWS gives today: `i-0123456789abcdef0`. */
 export function newId(prefix: IdPrefix): string {
   return `${prefix}-0${randomBytes(8).toString("hex")}`;
 }
-
-export const newRequestId = (): string => randomUUID();
 
 const idKinds = {
   i: { malformed: "InvalidInstanceID.Malformed", word: "instance" },
@@ -29,8 +15,6 @@ const idKinds = {
   subnet: { malformed: "InvalidSubnetID.Malformed", word: "subnet" },
   vpc: { malformed: "InvalidVpcID.Malformed", word: "vpc" },
   sg: { malformed: "InvalidGroupId.Malformed", word: "group" },
-  pcx: { malformed: "InvalidVpcPeeringConnectionId.Malformed", word: "vpcPeeringConnection" },
-  rtb: { malformed: "InvalidRouteTableId.Malformed", word: "routeTable" },
   acl: { malformed: "InvalidNetworkAclID.Malformed", word: "networkAcl" },
   aclassoc: { malformed: "InvalidAssociationID.Malformed", word: "association" },
   eni: { malformed: "InvalidNetworkInterfaceID.Malformed", word: "networkInterface" },

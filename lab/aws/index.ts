@@ -32,7 +32,7 @@ import { snapshot, type Json } from "./snapshot.ts";
 import type { Instance, InstanceState } from "./state.ts";
 import { statusOf, type AwsStatus } from "./status.ts";
 import { createTimers } from "./timers.ts";
-import { slowLaunchExtraMs, terminatedVisibleMs } from "./timing.ts";
+import { slowLaunchExtraMs } from "./timing.ts";
 import { noWaf } from "./waf/state.ts";
 
 export {
@@ -93,8 +93,6 @@ export interface AwsOptions {
   readonly isBuiltAtOnce?: boolean;
   /** How long changes stay invisible once the platform is ready; no lag by default. */
   readonly lag?: Lag;
-  /** How long a terminated instance can still be described; an hour when not given. */
-  readonly terminatedVisibleMs?: number;
 }
 
 export interface Aws {
@@ -154,7 +152,6 @@ export function createAws(options: AwsOptions): Aws {
       return options.isBuiltAtOnce && !whole ? atOnce : options.timing;
     },
     slowLaunchExtraMs: options.slowLaunchExtraMs ?? slowLaunchExtraMs,
-    terminatedVisibleMs: options.terminatedVisibleMs ?? terminatedVisibleMs,
     shutdownMs: options.shutdownMs ?? 0,
     hypervisor,
     balancers: options.balancers ?? noFleet,

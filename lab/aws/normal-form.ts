@@ -10,74 +10,41 @@ import { wafSettings } from "./waf/state.ts";
  * drill must leave as it was is all there: compare two of them as text.
  */
 export function normalForm(cloud: Cloud): Json {
-  const {
-    vpc,
-    peers,
-    subnets,
-    networkAcls,
-    aclAssociations,
-    securityGroups,
-    instances,
-    interfaces,
-    volumes,
-    launchTemplates,
-    groups,
-    balancing,
-    waf,
-    access,
-  } = cloud.state;
+  const { subnets, aclAssociations, instances, interfaces, volumes, groups, balancing, waf, ...rest } = cloud.state;
   return toJson({
-    vpc,
-    peers,
+    ...rest,
     subnets: [...subnets.values()].map(({ lastHost: _lastHost, ...subnet }) => ({
       ...subnet,
       networkAcl: aclAssociations.get(subnet.id)?.aclId,
     })),
-    networkAcls,
-    securityGroups,
     instances: [...instances.values()]
       .filter((instance) => instance.state !== "terminated")
       .map(instanceForm)
       .sort(byText),
     interfaces: [...interfaces.values()],
     volumes: [...volumes.values()].map((volume) => volumeForm(volume, instances)),
-    launchTemplates,
     groups: [...groups.values()].map(groupForm),
     balancing: balancingSettings(balancing),
     waf: wafSettings(waf),
-    access,
     held: { borders: [...cloud.held.borders.keys()], groups: cloud.held.groups.size },
   });
 }
 
-function instanceForm(instance: Instance) {
-  const {
-    zone,
-    subnetId,
-    imageId,
-    instanceType,
-    shutdownBehavior,
-    disableApiTermination,
-    disableApiStop,
-    securityGroupIds,
-    state,
-    booted,
-    tags,
-  } = instance;
-  return {
-    zone,
-    subnetId,
-    imageId,
-    instanceType,
-    shutdownBehavior,
-    disableApiTermination,
-    disableApiStop,
-    securityGroupIds,
-    state,
-    booted,
-    tags,
-  };
-}
+/** What stays the same when a group replaces the instance. */
+const lasting = [
+  "zone",
+  "subnetId",
+  "imageId",
+  "instanceType",
+  "disableApiTermination",
+  "disableApiStop",
+  "securityGroupIds",
+  "state",
+  "booted",
+  "tags",
+] as const;
+
+const instanceForm = (instance: Instance): object => Object.fromEntries(lasting.map((key) => [key, instance[key]]));
 
 function volumeForm(volume: Volume, instances: ReadonlyMap<string, Instance>) {
   const { createdAt: _createdAt, sequence: _sequence, attachment, ...rest } = volume;
@@ -88,15 +55,12 @@ function volumeForm(volume: Volume, instances: ReadonlyMap<string, Instance>) {
 }
 
 function groupForm(group: Group) {
-  const members = [...group.members.values()].map(
-    ({ zone, lifecycle, health, launchTemplate, protectedFromScaleIn }) => ({
-      zone,
-      lifecycle,
-      health,
-      launchTemplate,
-      protectedFromScaleIn,
-    }),
-  );
+  const members = [...group.members.values()].map(({ zone, lifecycle, health, launchTemplate }) => ({
+    zone,
+    lifecycle,
+    health,
+    launchTemplate,
+  }));
   const {
     activities: _activities,
     pendingCauses: _pendingCauses,

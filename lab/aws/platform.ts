@@ -45,7 +45,6 @@ export interface PlatformGroup {
   readonly instanceType?: string;
   /** The VPC's default group, when not given. */
   readonly securityGroupIds?: readonly string[];
-  readonly healthCheckGracePeriodSeconds?: number;
 }
 
 /** An application load balancer in some zones, for HTTP, in front of IP targets. */
@@ -204,8 +203,7 @@ export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
     MaxSize: size,
     DesiredCapacity: size,
     VPCZoneIdentifier: subnets.join(","),
-    HealthCheckType: "EC2",
-    HealthCheckGracePeriod: String(wanted.healthCheckGracePeriodSeconds ?? 300),
+    HealthCheckGracePeriod: "300",
     ...(Object.fromEntries(tags) as Record<string, string>),
   });
 }

@@ -10,10 +10,7 @@ import { copyOfWaf, restoreWaf, type Waf } from "./waf/state.ts";
 export interface Baseline {
   readonly groups: ReadonlyMap<string, GroupBaseline>;
   readonly volumes: ReadonlyMap<string, { readonly name: string; readonly tags: Tags }>;
-  readonly templates: ReadonlyMap<
-    string,
-    { readonly name: string; readonly defaultVersion: number; readonly versionCount: number }
-  >;
+  readonly templates: ReadonlySet<string>;
   readonly network: NetworkBaseline;
   readonly balancing: Balancing;
   readonly waf: Waf;
@@ -22,7 +19,7 @@ export interface Baseline {
 
 type GroupBaseline = Pick<
   Group,
-  "min" | "max" | "desired" | "subnetIds" | "launchTemplate" | "healthCheckGracePeriodSeconds" | "newInstancesProtected"
+  "min" | "max" | "desired" | "subnetIds" | "launchTemplate" | "healthCheckGracePeriodSeconds"
 > & { readonly tags: Group["tags"] };
 
 export function takeBaseline(cloud: Cloud): Baseline {
@@ -38,7 +35,6 @@ export function takeBaseline(cloud: Cloud): Baseline {
           subnetIds: group.subnetIds,
           launchTemplate: { ...group.launchTemplate },
           healthCheckGracePeriodSeconds: group.healthCheckGracePeriodSeconds,
-          newInstancesProtected: group.newInstancesProtected,
           tags: new Map(group.tags),
         },
       ]),
@@ -46,12 +42,7 @@ export function takeBaseline(cloud: Cloud): Baseline {
     volumes: new Map(
       [...volumes.values()].map(({ id, tags }) => [id, { name: tags.get("Name") ?? id, tags: new Map(tags) }]),
     ),
-    templates: new Map(
-      [...launchTemplates.values()].map(({ id, name, defaultVersion, versions }) => [
-        id,
-        { name, defaultVersion, versionCount: versions.length },
-      ]),
-    ),
+    templates: new Set(launchTemplates.keys()),
     network: takeNetworkBaseline(cloud),
     balancing: copyOfBalancing(cloud.state.balancing),
     waf: copyOfWaf(cloud.state.waf),
@@ -70,12 +61,6 @@ export function restore(cloud: Cloud, baseline: Baseline): void {
   restoreWaf(cloud.state.waf, baseline.waf);
   restoreAccess(cloud.state.access, baseline.access);
   for (const id of launchTemplates.keys()) if (!baseline.templates.has(id)) launchTemplates.delete(id);
-  for (const [id, { defaultVersion, versionCount }] of baseline.templates) {
-    const template = launchTemplates.get(id);
-    if (template === undefined) continue;
-    template.defaultVersion = defaultVersion;
-    template.versions.splice(versionCount);
-  }
   for (const group of groups.values()) {
     const whole = baseline.groups.get(group.name);
     if (whole !== undefined)
@@ -106,11 +91,7 @@ export function missing(cloud: Cloud, baseline: Baseline): string[] {
   const { groups, volumes, instances } = cloud.state;
   const found: string[] = [];
   for (const [name, whole] of baseline.groups) {
-    const group = groups.get(name);
-    if (group === undefined) {
-      found.push(`the group ${name} is gone`);
-      continue;
-    }
+    const group = groups.get(name)!;
     const good = standing(group).filter(
       (member) =>
         member.lifecycle === "InService" &&

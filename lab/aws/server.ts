@@ -1,8 +1,8 @@
+import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { finished } from "node:stream/promises";
 import type { CallLog } from "./calls.ts";
 import type { Caller, Cloud } from "./cloud.ts";
-import { newRequestId } from "./ids.ts";
 import { isReadOnly } from "./cloudtrail/record.ts";
 import type { Trail } from "./cloudtrail/trail.ts";
 import { actionNamed, checkParameters, renderAnswer, renderFailure, serviceOf } from "./forms.ts";
@@ -31,7 +31,7 @@ export function createHandler(
     if (weather.isDown()) return void request.socket.resetAndDestroy();
     const at = new Date();
     const startedMs = performance.now();
-    const requestId = newRequestId();
+    const requestId = randomUUID();
     const called: Called = {
       service: undefined,
       action: "",

@@ -14,7 +14,6 @@ import { secondaryAddressActions } from "./ec2/secondary-addresses.ts";
 import { securityGroupActions } from "./ec2/security-groups.ts";
 import { tagActions } from "./ec2/tags.ts";
 import { volumeActions } from "./ec2/volumes.ts";
-import { vpcActions } from "./ec2/vpcs.ts";
 import { iamActions } from "./iam/simulator.ts";
 import { loadBalancingActions } from "./load-balancing/actions.ts";
 import type { Actions } from "./protocol/action.ts";
@@ -98,7 +97,7 @@ export const services: readonly FormService[] = [
       ...tagActions,
       ...launchTemplateActions,
       ...networkActions,
-      ...vpcActions,
+
       ...networkAclActions,
       ...furtherInterfaceActions,
       ...networkInterfaceActions,

@@ -5,40 +5,24 @@ import { copyOfWaf } from "./waf/state.ts";
 
 /** A copy of the state that later changes don't affect. What is never changed in place is shared. */
 export function copyOf(state: State): State {
-  const {
-    vpc,
-    peers,
-    subnets,
-    networkAcls,
-    aclAssociations,
-    securityGroups,
-    instances,
-    interfaces,
-    volumes,
-    launchTemplates,
-    groups,
-    balancing,
-    waf,
-    access,
-  } = state;
   return {
-    vpc: tagged(vpc),
-    peers: peers.map(tagged),
-    subnets: each(subnets, tagged),
-    networkAcls: each(networkAcls, tagged),
-    aclAssociations: new Map(aclAssociations),
-    securityGroups: each(securityGroups, tagged),
-    instances: each(instances, tagged),
-    interfaces: new Map(interfaces),
-    volumes: each(volumes, (volume) => ({
+    vpc: tagged(state.vpc),
+    peers: state.peers.map(tagged),
+    subnets: each(state.subnets, tagged),
+    networkAcls: each(state.networkAcls, tagged),
+    aclAssociations: new Map(state.aclAssociations),
+    securityGroups: each(state.securityGroups, tagged),
+    instances: each(state.instances, tagged),
+    interfaces: new Map(state.interfaces),
+    volumes: each(state.volumes, (volume) => ({
       ...tagged(volume),
       attachment: volume.attachment && { ...volume.attachment },
     })),
-    launchTemplates: each(launchTemplates, (template) => ({ ...tagged(template), versions: [...template.versions] })),
-    groups: each(groups, copyOfGroup),
-    balancing: copyOfBalancing(balancing),
-    waf: copyOfWaf(waf),
-    access: copyOfAccess(access),
+    launchTemplates: each(state.launchTemplates, tagged),
+    groups: each(state.groups, copyOfGroup),
+    balancing: copyOfBalancing(state.balancing),
+    waf: copyOfWaf(state.waf),
+    access: copyOfAccess(state.access),
   };
 }
 

@@ -30,14 +30,11 @@ export interface Instance {
   readonly instanceType: string;
   /** The ARN of its instance profile. */
   readonly profileArn: string | undefined;
-  readonly keyName: string | undefined;
   readonly userData: string;
-  shutdownBehavior: "stop" | "terminate";
   /** EC2 calls may not terminate it. Its group may, and so may its own operating system. */
   disableApiTermination: boolean;
   /** EC2 calls may neither stop nor terminate it. */
   disableApiStop: boolean;
-  readonly clientToken: string;
   readonly launchIndex: number;
   securityGroupIds: readonly string[];
   /** The groups that it was launched with. */
@@ -163,7 +160,6 @@ export interface AclAssociation {
 
 /** One rule of a security group: what may come from, or go to, one place. */
 export interface FlowRule {
-  readonly id: string;
   /** `-1`, `tcp`, `udp`, `icmp` or a number, as AWS writes it here. */
   readonly protocol: string;
   /** Ports; for ICMP its type and code, where -1 is any. Absent when the protocol has none. */
@@ -185,29 +181,17 @@ export interface SecurityGroup {
   readonly tags: Tags;
 }
 
-export interface BlockDevice {
-  readonly device: string;
-  readonly sizeGib: number | undefined;
-  readonly volumeType: string | undefined;
-  /** Asked for by name; the lab has no keys, so a volume that needs one can't be made. */
-  readonly kmsKeyId: string | undefined;
-  readonly deleteOnTermination: boolean;
-}
-
 /** What an instance is launched from: the part of RunInstances that a launch template can hold as well. */
 export interface LaunchData {
   readonly imageId?: string | undefined;
   readonly instanceType?: string | undefined;
-  readonly keyName?: string | undefined;
   /** An instance profile, by its name or ARN: whoever uses it passes a role on. */
   readonly profile?: { readonly name: string } | { readonly arn: string } | undefined;
   /** Base64, as it came. */
   readonly userData?: string | undefined;
-  readonly shutdownBehavior?: "stop" | "terminate" | undefined;
   readonly disableApiTermination?: boolean | undefined;
   readonly disableApiStop?: boolean | undefined;
   readonly securityGroupIds?: readonly string[] | undefined;
-  readonly blockDevices?: readonly BlockDevice[] | undefined;
   /** The most that a spot instance may cost, in dollars an hour; absent for on-demand instances. */
   readonly spotMaxPrice?: string | undefined;
   /** The ARNs of licence configurations. */
@@ -232,8 +216,8 @@ export interface LaunchTemplate {
   readonly createdAt: Date;
   readonly createdBy: string;
   readonly tags: Tags;
-  readonly versions: LaunchTemplateVersion[];
-  defaultVersion: number;
+  /** The lab has no call that adds a second one. */
+  readonly versions: readonly [LaunchTemplateVersion];
 }
 
 export type ScalingProcess = (typeof scalingProcesses)[number];
@@ -256,11 +240,7 @@ export interface GroupMember {
   readonly launchActivity: Activity;
   lifecycle: "Pending" | "InService" | "Terminating";
   health: "Healthy" | "Unhealthy";
-  /** Who says that it is unhealthy: EC2's state or a call of SetInstanceHealth. */
-  unhealthyBy: "ec2" | "user" | undefined;
-  inServiceAt: Date | undefined;
   terminateActivity: Activity | undefined;
-  protectedFromScaleIn: boolean;
 }
 
 export interface LaunchTemplateChoice {
@@ -297,13 +277,7 @@ export interface Group {
   desired: number;
   subnetIds: readonly string[];
   launchTemplate: LaunchTemplateChoice;
-  healthCheckType: string;
   healthCheckGracePeriodSeconds: number;
-  defaultCooldownSeconds: number;
-  newInstancesProtected: boolean;
-  terminationPolicies: readonly string[];
-  /** Set while the group is being deleted; it vanishes with its last instance. */
-  deleting: boolean;
   /** What a user asked for that the next launch or termination will name as its cause. */
   pendingCauses: string[];
   launchFailures: number;

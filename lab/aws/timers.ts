@@ -1,8 +1,8 @@
 /** The timers of one lab, so that all of them end with it. */
 export interface Timers {
   after(delayMs: number, action: () => void): void;
-  /** Repeats until the returned function is called. */
-  every(periodMs: number, action: () => void): () => void;
+
+  every(periodMs: number, action: () => void): void;
   /** Resolves after the delay; never, if the timers are closed first. */
   delay(delayMs: number): Promise<void>;
   close(): void;
@@ -34,13 +34,8 @@ export function createTimers(failed: (error: unknown) => void): Timers {
   return {
     after,
     every(periodMs, action) {
-      if (closed) return () => {};
-      const interval = setInterval(() => guarded(action), periodMs);
-      intervals.add(interval);
-      return () => {
-        clearInterval(interval);
-        intervals.delete(interval);
-      };
+      if (closed) return;
+      intervals.add(setInterval(() => guarded(action), periodMs));
     },
     delay: (delayMs) => new Promise((resolve) => after(delayMs, resolve)),
     close() {

@@ -139,9 +139,6 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
       const first = machine && childrenOf(machine.shepherd)[0];
       return first === undefined ? undefined : runScript(first, script, withinMs);
     },
-    async console(instanceId) {
-      return consoles.get(instanceId)?.console.text() ?? "";
-    },
     machines: () => [...machines.values()],
     machineAt: (address) =>
       [...machines.values()].find(

@@ -12,6 +12,17 @@ interface Outcome {
   readonly errors: string;
 }
 
+const env = {
+  PATH: process.env.PATH,
+  HOME: "/nonexistent",
+  AWS_ACCESS_KEY_ID: "cli",
+  AWS_SECRET_ACCESS_KEY: "secret",
+  AWS_PAGER: "",
+  AWS_EC2_METADATA_DISABLED: "true",
+};
+/** A command that a human is told to type names its region itself. */
+const withDefaults = { ...env, AWS_DEFAULT_REGION: region, AWS_DEFAULT_OUTPUT: "json", AWS_MAX_ATTEMPTS: "1" };
+
 describe("lab AWS: the aws command line", function () {
   this.timeout(120_000);
   let lab: AwsUnderTest;
@@ -25,22 +36,16 @@ describe("lab AWS: the aws command line", function () {
 
   const aws = (...args: string[]): Promise<Outcome> =>
     new Promise((resolve, reject) => {
-      const env = {
-        PATH: process.env.PATH,
-        HOME: "/nonexistent",
-        AWS_ACCESS_KEY_ID: "cli",
-        AWS_SECRET_ACCESS_KEY: "secret",
-        AWS_DEFAULT_REGION: region,
-        AWS_DEFAULT_OUTPUT: "json",
-        AWS_PAGER: "",
-        AWS_MAX_ATTEMPTS: "1",
-        AWS_EC2_METADATA_DISABLED: "true",
-      };
-      execFile("aws", ["--endpoint-url", lab.endpoint, ...args], { env, timeout: 60_000 }, (error, output, errors) => {
-        if (error !== null && typeof error.code !== "number")
-          reject(new Error(`aws could not be run: ${error.message}`));
-        else resolve({ code: typeof error?.code === "number" ? error.code : 0, output, errors });
-      });
+      execFile(
+        "aws",
+        ["--endpoint-url", lab.endpoint, ...args],
+        { env: withDefaults, timeout: 60_000 },
+        (error, output, errors) => {
+          if (error !== null && typeof error.code !== "number")
+            reject(new Error(`aws could not be run: ${error.message}`));
+          else resolve({ code: typeof error?.code === "number" ? error.code : 0, output, errors });
+        },
+      );
     });
   const json = async <T>(...args: string[]): Promise<T> => {
     const { code, output, errors } = await aws(...args);
@@ -76,131 +81,6 @@ describe("lab AWS: the aws command line", function () {
     assert.deepEqual(zonesOfVolumes, [zones[0]]);
     const subnets = await json("ec2", "describe-subnets", "--query", "Subnets[].CidrBlock");
     assert.deepEqual(subnets, ["10.200.1.0/24", "10.200.2.0/24", "10.200.3.0/24"]);
-  });
-
-  it("suspends and resumes processes of a group", async () => {
-    const processes = (): Promise<unknown> =>
-      json(
-        "autoscaling",
-        "describe-auto-scaling-groups",
-        "--auto-scaling-group-names",
-        "peer-1",
-        "--query",
-        "AutoScalingGroups[0].SuspendedProcesses[].ProcessName",
-      );
-    await json(
-      "autoscaling",
-      "suspend-processes",
-      "--auto-scaling-group-name",
-      "peer-1",
-      "--scaling-processes",
-      "Launch",
-      "Terminate",
-    );
-    assert.deepEqual(await processes(), ["Launch", "Terminate"]);
-    await json("autoscaling", "resume-processes", "--auto-scaling-group-name", "peer-1");
-    assert.deepEqual(await processes(), []);
-  });
-
-  it("swaps the network ACL of a subnet, and puts the original back", async () => {
-    const subnet = await json<string>(
-      "ec2",
-      "describe-subnets",
-      "--filters",
-      "Name=availability-zone,Values=eu-west-1b",
-      "--query",
-      "Subnets[0].SubnetId",
-    );
-    const of = (): Promise<[acl: string, association: string, vpc: string]> =>
-      json(
-        "ec2",
-        "describe-network-acls",
-        "--filters",
-        `Name=association.subnet-id,Values=${subnet}`,
-        "--query",
-        `NetworkAcls[0].[NetworkAclId, Associations[?SubnetId=='${subnet}'].NetworkAclAssociationId | [0], VpcId]`,
-      );
-    const [original, association, vpc] = await of();
-    const acl = await json<string>(
-      "ec2",
-      "create-network-acl",
-      "--vpc-id",
-      vpc,
-      "--tag-specifications",
-      "ResourceType=network-acl,Tags=[{Key=firedrill:run,Value=r1}]",
-      "--query",
-      "NetworkAcl.NetworkAclId",
-    );
-    await json(
-      "ec2",
-      "create-network-acl-entry",
-      "--network-acl-id",
-      acl,
-      "--ingress",
-      "--rule-number",
-      "100",
-      "--protocol",
-      "tcp",
-      "--port-range",
-      "From=22,To=22",
-      "--cidr-block",
-      "10.200.1.0/24",
-      "--rule-action",
-      "allow",
-    );
-    const swapped = await json<string>(
-      "ec2",
-      "replace-network-acl-association",
-      "--association-id",
-      association,
-      "--network-acl-id",
-      acl,
-      "--query",
-      "NewAssociationId",
-    );
-    assert.deepEqual((await of()).slice(0, 2), [acl, swapped]);
-    const used = await aws("ec2", "delete-network-acl", "--network-acl-id", acl);
-    assert.match(
-      used.errors,
-      /\(DependencyViolation\) when calling the DeleteNetworkAcl operation: The networkAcl '.*' has dependencies/,
-    );
-    await json("ec2", "replace-network-acl-association", "--association-id", swapped, "--network-acl-id", original);
-    await json("ec2", "delete-network-acl", "--network-acl-id", acl);
-    assert.equal((await of())[0], original);
-  });
-
-  it("gives an instance an empty security group, and its own back", async () => {
-    const [card, original] = await json<[string, string]>(
-      "ec2",
-      "describe-network-interfaces",
-      "--filters",
-      `Name=attachment.instance-id,Values=${await runningId()}`,
-      "--query",
-      "NetworkInterfaces[0].[NetworkInterfaceId, Groups[0].GroupId]",
-    );
-    const group = await json<string>(
-      "ec2",
-      "create-security-group",
-      "--group-name",
-      "isolated",
-      "--description",
-      "nothing",
-      "--query",
-      "GroupId",
-    );
-    await json("ec2", "revoke-security-group-egress", "--group-id", group, "--protocol", "-1", "--cidr", "0.0.0.0/0");
-    await json("ec2", "modify-network-interface-attribute", "--network-interface-id", card, "--groups", group);
-    const egress = await json(
-      "ec2",
-      "describe-security-groups",
-      "--group-ids",
-      group,
-      "--query",
-      "SecurityGroups[0].IpPermissionsEgress",
-    );
-    assert.deepEqual(egress, []);
-    await json("ec2", "modify-network-interface-attribute", "--network-interface-id", card, "--groups", original);
-    await json("ec2", "delete-security-group", "--group-id", group);
   });
 
   it("makes a load balancer, and takes a rule out of its web ACL as a human is told to", async () => {
@@ -262,14 +142,7 @@ describe("lab AWS: the aws command line", function () {
     const before = await rules();
     const environment = sampleEnvironment();
     const command = removeRuleByHand(environment, { name: "front", id: acl.Id }, "ours");
-    const env = {
-      PATH: process.env.PATH,
-      HOME: "/nonexistent",
-      AWS_ACCESS_KEY_ID: "cli",
-      AWS_SECRET_ACCESS_KEY: "secret",
-      AWS_PAGER: "",
-      AWS_EC2_METADATA_DISABLED: "true",
-    };
+
     const typed = promisify(execFile)(
       "sh",
       ["-c", `aws() { command aws --endpoint-url ${lab.endpoint} "$@"; }; ${command}`],
@@ -334,14 +207,7 @@ describe("lab AWS: the aws command line", function () {
       sampleEnvironment(),
       { id: "run-1", drill: "d" },
     );
-    const env = {
-      PATH: process.env.PATH,
-      HOME: "/nonexistent",
-      AWS_ACCESS_KEY_ID: "cli",
-      AWS_SECRET_ACCESS_KEY: "secret",
-      AWS_PAGER: "",
-      AWS_EC2_METADATA_DISABLED: "true",
-    };
+
     await promisify(execFile)("sh", ["-c", `aws() { command aws --endpoint-url ${lab.endpoint} "$@"; }; ${command}`], {
       env,
     });

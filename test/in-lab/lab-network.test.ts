@@ -262,7 +262,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
 
   it("is healthy after a reset, whatever was done to it", async () => {
     const before = await labNormalForm(lab);
-    const vpc = await aws("ec2", "describe-vpcs", "--query", "Vpcs[0].VpcId");
+    const vpc = await aws("ec2", "describe-subnets", "--query", "Subnets[0].VpcId");
     const acl = await aws("ec2", "create-network-acl", "--vpc-id", vpc, "--query", "NetworkAcl.NetworkAclId");
     const association = await aws(
       "ec2",

@@ -10,7 +10,6 @@ import type { Group, LaunchData, LaunchTemplateChoice } from "../state.ts";
 import { causeTime } from "./activities.ts";
 import { describeAutoScalingGroups } from "./describe-groups.ts";
 import { readGroupTags } from "./group-tags.ts";
-import { standing, terminateMember } from "./members.ts";
 import { reconcile } from "./reconcile.ts";
 
 const settingsParameters = [
@@ -19,13 +18,9 @@ const settingsParameters = [
   "MinSize",
   "MaxSize",
   "DesiredCapacity",
-  "DefaultCooldown",
   "AvailabilityZones",
   "VPCZoneIdentifier",
-  "HealthCheckType",
   "HealthCheckGracePeriod",
-  "TerminationPolicies",
-  "NewInstancesProtectedFromScaleIn",
 ] as const;
 
 /** Throws the `ValidationError` that Auto Scaling answers for a name that no group has. */
@@ -72,12 +67,7 @@ const createAutoScalingGroup: Action = {
       desired,
       subnetIds,
       launchTemplate: readTemplate(cloud, params, caller),
-      healthCheckType: params.string("HealthCheckType") ?? "EC2",
       healthCheckGracePeriodSeconds: params.integer("HealthCheckGracePeriod", { min: 0 }) ?? 0,
-      defaultCooldownSeconds: params.integer("DefaultCooldown", { min: 0 }) ?? 300,
-      newInstancesProtected: params.boolean("NewInstancesProtectedFromScaleIn") ?? false,
-      terminationPolicies: params.has("TerminationPolicies") ? params.strings("TerminationPolicies") : ["Default"],
-      deleting: false,
       pendingCauses:
         desired === 0
           ? []
@@ -88,19 +78,11 @@ const createAutoScalingGroup: Action = {
       nextLaunchAt: 0,
     };
     cloud.state.groups.set(name, group);
-    watch(cloud, group);
+    cloud.timers.after(0, () => reconcile(cloud, group));
+    cloud.timers.every(cloud.timing.groupPeriodMs, () => reconcile(cloud, group));
     return {};
   },
 };
-
-/** The group reconciles at once, then periodically, until it is deleted. */
-function watch(cloud: Cloud, group: Group): void {
-  cloud.timers.after(0, () => reconcile(cloud, group));
-  const stop = cloud.timers.every(cloud.timing.groupPeriodMs, () => {
-    if (cloud.state.groups.get(group.name) === group) reconcile(cloud, group);
-    else stop();
-  });
-}
 
 const updateAutoScalingGroup: Action = {
   parameters: settingsParameters,
@@ -124,14 +106,8 @@ const updateAutoScalingGroup: Action = {
       desired,
       subnetIds,
       launchTemplate,
-      healthCheckType: params.string("HealthCheckType") ?? group.healthCheckType,
       healthCheckGracePeriodSeconds:
         params.integer("HealthCheckGracePeriod", { min: 0 }) ?? group.healthCheckGracePeriodSeconds,
-      defaultCooldownSeconds: params.integer("DefaultCooldown", { min: 0 }) ?? group.defaultCooldownSeconds,
-      newInstancesProtected: params.boolean("NewInstancesProtectedFromScaleIn") ?? group.newInstancesProtected,
-      terminationPolicies: params.has("TerminationPolicies")
-        ? params.strings("TerminationPolicies")
-        : group.terminationPolicies,
     });
     return {};
   },
@@ -139,11 +115,7 @@ const updateAutoScalingGroup: Action = {
 
 function checkSizes(min: number, max: number, desired: number): void {
   if (min > max) throw validationError(`Max bound, ${max}, must be greater than or equal to min bound, ${min}`);
-  if (desired < min)
-    throw validationError(
-      `Desired capacity:${desired} must be between the specified min size:${min} and max size:${max}`,
-    );
-  if (desired > max)
+  if (desired < min || desired > max)
     throw validationError(
       `Desired capacity:${desired} must be between the specified min size:${min} and max size:${max}`,
     );
@@ -194,10 +166,7 @@ function readTemplate(cloud: Cloud, params: Params, caller: Caller): LaunchTempl
   }
 }
 
-/**
- * A group validates its template when it is given one, not when the template changes later under `$Latest` or
- * `$Default`.
- */
+/** A group validates its template when it is given one. */
 function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
   try {
     checkLaunchable(cloud, data);
@@ -207,54 +176,8 @@ function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
   }
 }
 
-const deleteAutoScalingGroup: Action = {
-  parameters: ["AutoScalingGroupName", "ForceDelete"],
-  run(cloud, params) {
-    const group = groupNamed(cloud, params);
-    if (group.members.size > 0 && params.boolean("ForceDelete") !== true) {
-      throw new AwsError(
-        "ResourceInUse",
-        "You cannot delete an AutoScalingGroup while there are instances or pending lifecycle actions still in the group.",
-      );
-    }
-    group.deleting = true;
-    group.pendingCauses = [];
-    for (const member of standing(group)) {
-      terminateMember(cloud, group, member, `At ${causeTime()} a user request force deleted the AutoScalingGroup.`);
-    }
-    if (group.members.size === 0) cloud.state.groups.delete(group.name);
-    return {};
-  },
-};
-
-const setDesiredCapacity: Action = {
-  parameters: ["AutoScalingGroupName", "DesiredCapacity", "HonorCooldown"],
-  run(cloud, params) {
-    const group = groupNamed(cloud, params);
-    const desired = params.requiredInteger("DesiredCapacity");
-    if (desired > group.max)
-      throw validationError(
-        `New SetDesiredCapacity value ${desired} is above max value ${group.max} for the AutoScalingGroup.`,
-      );
-    if (desired < group.min)
-      throw validationError(
-        `New SetDesiredCapacity value ${desired} is below min value ${group.min} for the AutoScalingGroup.`,
-      );
-    if (desired !== group.desired) {
-      group.pendingCauses.push(
-        `At ${causeTime()} a user request explicitly set group desired capacity changing the desired capacity ` +
-          `from ${group.desired} to ${desired}.`,
-      );
-      group.desired = desired;
-    }
-    return {};
-  },
-};
-
 export const groupActions: Actions = {
   CreateAutoScalingGroup: createAutoScalingGroup,
   UpdateAutoScalingGroup: updateAutoScalingGroup,
-  DeleteAutoScalingGroup: deleteAutoScalingGroup,
-  SetDesiredCapacity: setDesiredCapacity,
   DescribeAutoScalingGroups: describeAutoScalingGroups,
 };

@@ -5,7 +5,6 @@ import { pageOf } from "../protocol/pages.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Activity, Group, GroupMember } from "../state.ts";
 import { causeTime } from "./activities.ts";
-import { memberView } from "./describe-groups.ts";
 import { memberOf, standing, terminateMember } from "./members.ts";
 
 function memberNamed(cloud: Cloud, instanceId: string): { readonly group: Group; readonly member: GroupMember } {
@@ -14,50 +13,6 @@ function memberNamed(cloud: Cloud, instanceId: string): { readonly group: Group;
     throw validationError(`Instance Id not found - No managed instance found for instance ID: ${instanceId}`);
   return found;
 }
-
-const describeAutoScalingInstances: Action = {
-  parameters: ["InstanceIds", "MaxRecords", "NextToken"],
-  run(cloud, params) {
-    const ids = params.strings("InstanceIds");
-    const rows = [...cloud.state.groups.values()]
-      .flatMap((group) => [...group.members.values()].map((member) => ({ group, member })))
-      .filter(({ member }) => ids.length === 0 || ids.includes(member.instanceId))
-      .sort((a, b) => (a.member.instanceId < b.member.instanceId ? -1 : 1));
-    const page = pageOf(
-      rows,
-      ({ member }) => member.instanceId,
-      params.integer("MaxRecords", { min: 1, max: 50 }) ?? 50,
-      params.string("NextToken"),
-    );
-    return {
-      AutoScalingInstances: page.items.map(({ group, member }) => ({
-        ...memberView(cloud, member),
-        // Upper case here, capitalised in DescribeAutoScalingGroups: AWS does the same.
-        HealthStatus: member.health.toUpperCase(),
-        AutoScalingGroupName: group.name,
-      })),
-      NextToken: page.nextToken,
-    };
-  },
-};
-
-const setInstanceHealth: Action = {
-  parameters: ["InstanceId", "HealthStatus", "ShouldRespectGracePeriod"],
-  run(cloud, params) {
-    const { group, member } = memberNamed(cloud, params.required("InstanceId"));
-    const status = params.required("HealthStatus");
-    if (status !== "Healthy" && status !== "Unhealthy")
-      throw validationError(
-        `Value '${status}' at 'healthStatus' failed to satisfy constraint: it must be Healthy or Unhealthy`,
-      );
-    const graceEndsAt = (member.inServiceAt?.getTime() ?? Infinity) + group.healthCheckGracePeriodSeconds * 1000;
-    const inGrace = group.healthCheckGracePeriodSeconds > 0 && Date.now() < graceEndsAt;
-    if (status === "Unhealthy" && inGrace && (params.boolean("ShouldRespectGracePeriod") ?? true)) return {};
-    member.health = status;
-    member.unhealthyBy = status === "Unhealthy" ? "user" : undefined;
-    return {};
-  },
-};
 
 const terminateInstanceInAutoScalingGroup: Action = {
   parameters: ["InstanceId", "ShouldDecrementDesiredCapacity"],
@@ -87,16 +42,15 @@ const terminateInstanceInAutoScalingGroup: Action = {
 };
 
 const describeScalingActivities: Action = {
-  parameters: ["AutoScalingGroupName", "ActivityIds", "IncludeDeletedGroups", "MaxRecords", "NextToken"],
+  parameters: ["AutoScalingGroupName", "MaxRecords", "NextToken"],
   run(cloud, params) {
     const name = params.string("AutoScalingGroupName");
-    const ids = params.strings("ActivityIds");
     if (name !== undefined && !cloud.state.groups.has(name))
       throw validationError("AutoScalingGroup name not found - null");
     const groups = name === undefined ? [...cloud.state.groups.values()] : [cloud.state.groups.get(name)!];
     const rows = groups
       .flatMap((group) => group.activities.map((activity) => ({ group, activity })))
-      .filter(({ activity }) => ids.length === 0 || ids.includes(activity.id))
+
       .sort((a, b) => b.activity.sequence - a.activity.sequence);
     const page = pageOf(
       rows,
@@ -111,7 +65,6 @@ const describeScalingActivities: Action = {
   },
 };
 
-/** AWS gives end times to the second; here it is milliseconds, as an activity may be shorter than a second. */
 /** The lab's groups are never refreshed. */
 const describeInstanceRefreshes: Action = {
   parameters: ["AutoScalingGroupName", "MaxRecords"],
@@ -122,6 +75,7 @@ const describeInstanceRefreshes: Action = {
   },
 };
 
+/** AWS gives end times to the second; here it is milliseconds, as an activity may be shorter than a second. */
 function activityView(group: Group, activity: Activity): XmlObject {
   return {
     ActivityId: activity.id,
@@ -139,8 +93,6 @@ function activityView(group: Group, activity: Activity): XmlObject {
 }
 
 export const groupInstanceActions: Actions = {
-  DescribeAutoScalingInstances: describeAutoScalingInstances,
-  SetInstanceHealth: setInstanceHealth,
   TerminateInstanceInAutoScalingGroup: terminateInstanceInAutoScalingGroup,
   DescribeScalingActivities: describeScalingActivities,
   DescribeInstanceRefreshes: describeInstanceRefreshes,

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import type { Cloud } from "../cloud.ts";
 import { launchFrom, subnetNamed } from "../ec2/launch.ts";
 import { withOpenGroup } from "../ec2/open-group.ts";
@@ -34,7 +33,6 @@ export function launchMember(cloud: Cloud, group: Group): void {
         subnet,
         count: 1,
         tags: launchTags(group, version),
-        clientToken: randomUUID(),
         extraLaunchMs,
       },
     );
@@ -46,10 +44,7 @@ export function launchMember(cloud: Cloud, group: Group): void {
       launchActivity: activity,
       lifecycle: "Pending",
       health: "Healthy",
-      unhealthyBy: undefined,
-      inServiceAt: undefined,
       terminateActivity: undefined,
-      protectedFromScaleIn: group.newInstancesProtected,
     });
   } catch (error) {
     if (!(error instanceof AwsError)) throw error;

@@ -20,9 +20,6 @@ export function memberOf(
   return undefined;
 }
 
-export const isSuspended = (group: Group, process: Parameters<Group["suspended"]["has"]>[0]): boolean =>
-  group.suspended.has(process);
-
 function subnetOf(cloud: Cloud, group: Group, zone: string): Subnet {
   const subnets = group.subnetIds.map((id) => subnetNamed(cloud, id));
   return subnets.find((subnet) => subnet.zone === zone) ?? subnets[0]!;
@@ -39,14 +36,13 @@ export function terminateMember(cloud: Cloud, group: Group, member: GroupMember,
     status: "InProgress",
   });
   const instance = cloud.state.instances.get(member.instanceId);
-  if (instance === undefined || instance.state === "terminated") removeMember(cloud, group, member);
+  if (instance === undefined || instance.state === "terminated") removeMember(group, member);
   else if (!isGoing(instance)) terminateInstance(cloud, instance);
 }
 
-function removeMember(cloud: Cloud, group: Group, member: GroupMember): void {
+function removeMember(group: Group, member: GroupMember): void {
   if (member.terminateActivity !== undefined) endActivity(member.terminateActivity, "Successful");
   group.members.delete(member.instanceId);
-  if (group.deleting && group.members.size === 0) cloud.state.groups.delete(group.name);
 }
 
 /** EC2 changed an instance's state: its group's immediate reaction, without waiting for the next reconciliation. */
@@ -56,13 +52,12 @@ export function followInstance(cloud: Cloud, instance: Instance): void {
   const { group, member } = found;
   if (member.lifecycle === "Pending" && instance.state === "running") {
     member.lifecycle = "InService";
-    member.inServiceAt = new Date();
     group.launchFailures = 0;
     endActivity(member.launchActivity, "Successful");
   } else if (member.lifecycle === "Pending" && instance.state !== "pending") {
     failPending(cloud, group, member, instance);
   } else if (member.lifecycle === "Terminating" && instance.state === "terminated") {
-    removeMember(cloud, group, member);
+    removeMember(group, member);
   }
 }
 
@@ -84,7 +79,7 @@ function failPending(cloud: Cloud, group: Group, member: GroupMember, instance: 
     "Failed",
     `Instance became unhealthy while waiting for instance to be in InService state. Termination Reason: ${reason}`,
   );
-  if (instance.state === "terminated") removeMember(cloud, group, member);
+  if (instance.state === "terminated") removeMember(group, member);
   else
     terminateMember(
       cloud,

@@ -39,13 +39,7 @@ const resumeProcesses: Action = {
   },
 };
 
-const describeScalingProcessTypes: Action = {
-  parameters: [],
-  run: () => ({ Processes: scalingProcesses.map((ProcessName) => ({ ProcessName })) }),
-};
-
 export const processActions: Actions = {
   SuspendProcesses: suspendProcesses,
   ResumeProcesses: resumeProcesses,
-  DescribeScalingProcessTypes: describeScalingProcessTypes,
 };

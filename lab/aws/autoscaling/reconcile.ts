@@ -2,16 +2,16 @@ import type { Cloud } from "../cloud.ts";
 import type { Group, GroupMember } from "../state.ts";
 import { causeTime } from "./activities.ts";
 import { launchMember } from "./launching.ts";
-import { isSuspended, standing, terminateMember } from "./members.ts";
+import { standing, terminateMember } from "./members.ts";
 
 /**
  * One reconciliation of a group. Unhealthy members are terminated first; replacements are launched at the next one,
  * so a group of one is empty for a while, as in AWS.
  */
 export function reconcile(cloud: Cloud, group: Group): void {
-  if (!isSuspended(group, "HealthCheck")) for (const member of standing(group)) checkHealth(cloud, member);
+  if (!group.suspended.has("HealthCheck")) for (const member of standing(group)) checkHealth(cloud, member);
   const replaced = replaceUnhealthy(cloud, group);
-  if (group.deleting || replaced) return;
+  if (replaced) return;
   const have = standing(group).length;
   if (have < group.desired) launchMissing(cloud, group, group.desired - have);
   else if (have > group.desired) shrink(cloud, group, have - group.desired);
@@ -22,32 +22,29 @@ function checkHealth(cloud: Cloud, member: GroupMember): void {
   if (member.lifecycle !== "InService" || member.health === "Unhealthy") return;
   if (cloud.state.instances.get(member.instanceId)?.state === "running") return;
   member.health = "Unhealthy";
-  member.unhealthyBy = "ec2";
 }
 
 function replaceUnhealthy(cloud: Cloud, group: Group): boolean {
-  if (isSuspended(group, "ReplaceUnhealthy") || isSuspended(group, "Terminate")) return false;
+  if (group.suspended.has("ReplaceUnhealthy") || group.suspended.has("Terminate")) return false;
   const unhealthy = standing(group).filter((member) => member.health === "Unhealthy");
   for (const member of unhealthy) {
     const cause =
-      member.unhealthyBy === "user"
-        ? `At ${causeTime()} an instance was taken out of service in response to a user health-check.`
-        : `At ${causeTime()} an instance was taken out of service in response to an EC2 health check ` +
-          "indicating it has been terminated or stopped.";
+      `At ${causeTime()} an instance was taken out of service in response to an EC2 health check ` +
+      "indicating it has been terminated or stopped.";
     terminateMember(cloud, group, member, cause);
   }
   return unhealthy.length > 0;
 }
 
 function launchMissing(cloud: Cloud, group: Group, missing: number): void {
-  if (isSuspended(group, "Launch") || Date.now() < group.nextLaunchAt) return;
+  if (group.suspended.has("Launch") || Date.now() < group.nextLaunchAt) return;
   const failures = group.launchFailures;
   for (let launched = 0; launched < missing && group.launchFailures === failures; launched++)
     launchMember(cloud, group);
 }
 
 function shrink(cloud: Cloud, group: Group, surplus: number): void {
-  if (isSuspended(group, "Terminate")) return;
+  if (group.suspended.has("Terminate")) return;
   for (let taken = 0; taken < surplus; taken++) {
     const have = standing(group).length;
     const member = chooseForScaleIn(group);
@@ -63,11 +60,10 @@ function shrink(cloud: Cloud, group: Group, surplus: number): void {
   }
 }
 
-/** The oldest member of the fullest zone; those protected from scale-in stay. */
+/** The oldest member of the fullest zone. */
 function chooseForScaleIn(group: Group): GroupMember | undefined {
   const members = standing(group);
   const load = (zone: string): number => members.filter((member) => member.zone === zone).length;
   const fullest = Math.max(...members.map((member) => load(member.zone)));
-  const open = members.filter((member) => !member.protectedFromScaleIn);
-  return open.find((member) => load(member.zone) === fullest) ?? open[0];
+  return members.find((member) => load(member.zone) === fullest);
 }

@@ -7,22 +7,14 @@ const lastHostOf = (cidr: string): number => 2 ** (32 - Number(cidr.split("/")[1
 
 /**
  * The next private address of the subnet. It counts upwards and begins again at the end, so that a new instance doesn't
- * get an address that a dead one had a moment ago. A wanted address is taken if it is free.
+ * get an address that a dead one had a moment ago.
  */
-export function takeAddress(state: State, subnet: Subnet, wanted?: string): string {
+export function takeAddress(state: State, subnet: Subnet): string {
   const { cidr } = subnet;
   // The lab's machines have a network of IPv4.
   if (cidr === undefined) throw noFreeAddress(subnet);
   const used = usedAddresses(state, subnet);
   const last = lastHostOf(cidr);
-  if (wanted !== undefined) {
-    const host = hostNumber(cidr, wanted);
-    if (host < firstHost || host > last) {
-      throw new AwsError("InvalidParameterValue", `Address ${wanted} does not fall within the subnet's address range`);
-    }
-    if (used.has(wanted)) throw new AwsError("InvalidIPAddress.InUse", `Address ${wanted} is in use.`);
-    return wanted;
-  }
   for (let tried = 0; tried <= last - firstHost; tried++) {
     subnet.lastHost = subnet.lastHost >= last ? firstHost : subnet.lastHost + 1;
     const address = hostAddress(cidr, subnet.lastHost);
@@ -31,7 +23,7 @@ export function takeAddress(state: State, subnet: Subnet, wanted?: string): stri
   throw noFreeAddress(subnet);
 }
 
-const noFreeAddress = ({ id }: Subnet): AwsError =>
+export const noFreeAddress = ({ id }: Subnet): AwsError =>
   new AwsError("InsufficientFreeAddressesInSubnet", `The specified subnet does not have enough free addresses: ${id}`);
 
 /** The one IPv6 address of an instance, if its subnet has IPv6: it ends like its IPv4 address. */

@@ -2,19 +2,13 @@ import { background, type Cloud } from "../cloud.ts";
 import type { Attachment, Instance, Volume } from "../state.ts";
 
 /** `attaching` at once, `attached` after the attach time, when the device is there. Checks nothing. */
-export function beginAttach(
-  cloud: Cloud,
-  volume: Volume,
-  instance: Instance,
-  device: string,
-  deleteOnTermination: boolean,
-): Attachment {
+export function beginAttach(cloud: Cloud, volume: Volume, instance: Instance, device: string): Attachment {
   const attachment: Attachment = {
     instanceId: instance.id,
     device,
     attachedAt: new Date(),
     state: "attaching",
-    deleteOnTermination,
+    deleteOnTermination: false,
   };
   volume.state = "in-use";
   volume.attachment = attachment;
@@ -96,7 +90,7 @@ export async function releaseVolumes(cloud: Cloud, instance: Instance): Promise<
   );
 }
 
-export function beginDelete(cloud: Cloud, volume: Volume): void {
+function beginDelete(cloud: Cloud, volume: Volume): void {
   volume.state = "deleting";
   background(cloud, `the deletion of ${volume.id}`, async () => {
     await cloud.hypervisor.deleteVolume(volume.id);

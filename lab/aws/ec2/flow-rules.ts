@@ -1,9 +1,8 @@
 import type { Cloud } from "../cloud.ts";
-import { newId } from "../ids.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
-import type { FlowRule, SecurityGroup } from "../state.ts";
+import type { FlowRule } from "../state.ts";
 import { checkCidr, checkIpv6Cidr } from "./cidr.ts";
 import { securityGroupNamed } from "./security-group-lookup.ts";
 
@@ -15,17 +14,13 @@ const protocolNames: Readonly<Record<string, string>> = {
   "58": "icmpv6",
 };
 
-/** The parameters that say which rules are meant: in full, or the short form for a single one. */
-export const flowParameters = ["IpPermissions", "IpProtocol", "FromPort", "ToPort", "CidrIp"] as const;
-
 /** The rules that a call names, one for each peer. Throws EC2's errors for invalid input. */
 export function readFlowRules(cloud: Cloud, params: Params): FlowRule[] {
   const permissions = params.list("IpPermissions");
-  if (permissions.length === 0 && !params.has("IpProtocol")) {
+  if (permissions.length === 0) {
     throw new AwsError("MissingParameter", "Either 'ipPermissions' or 'securityGroupRuleIds' should be provided.");
   }
-  const short = params.has("IpProtocol") ? [readRule(params, { cidr: params.required("CidrIp") }, undefined)] : [];
-  return [...short, ...permissions.flatMap((permission) => readPermission(cloud, permission))];
+  return permissions.flatMap((permission) => readPermission(cloud, permission));
 }
 
 function readPermission(cloud: Cloud, permission: Params): FlowRule[] {
@@ -38,7 +33,7 @@ function readPermission(cloud: Cloud, permission: Params): FlowRule[] {
     return readRule(permission, { ipv6Cidr }, range.string("Description"));
   });
   const groups = permission.list("Groups").map((pair) => {
-    const group = securityGroupNamed(cloud, pair.string("GroupId"), pair.string("GroupName"));
+    const group = securityGroupNamed(cloud, pair.required("GroupId"));
     return readRule(permission, { groupId: group.id }, pair.string("Description"));
   });
   return [...ranges, ...ipv6Ranges, ...groups];
@@ -52,7 +47,7 @@ function readRule(params: Params, peer: FlowRule["peer"], description: string | 
   if (!/^(-1|tcp|udp|icmp|icmpv6|\d{1,3})$/.test(protocol) || Number(protocol) > 255) {
     throw invalidParameterValue(`Invalid value '${asked}' for IP protocol. Unknown protocol.`);
   }
-  const base = { id: newId("sgr"), protocol, peer, description };
+  const base = { protocol, peer, description };
   if (protocol === "-1") return { ...base, from: undefined, to: undefined };
   const from = params.integer("FromPort", { min: -1, max: 65_535 });
   const to = params.integer("ToPort", { min: -1, max: 65_535 });
@@ -65,7 +60,7 @@ function readRule(params: Params, peer: FlowRule["peer"], description: string | 
   return { ...base, from, to };
 }
 
-/** Two rules are the same when they allow the same traffic; description and id don't count. */
+/** Two rules are the same when they allow the same traffic; the description doesn't count. */
 export function isSameRule(a: FlowRule, b: FlowRule): boolean {
   return keyOf(a) === keyOf(b) && JSON.stringify(a.peer) === JSON.stringify(b.peer);
 }
@@ -96,25 +91,6 @@ export function permissionViews(cloud: Cloud, rules: readonly FlowRule[]): XmlOb
   }));
 }
 
-/** A single rule with its id. */
-export function ruleView(cloud: Cloud, group: SecurityGroup, rule: FlowRule): XmlObject {
-  const { peer } = rule;
-  return {
-    securityGroupRuleId: rule.id,
-    groupId: group.id,
-    groupOwnerId: cloud.accountId,
-    isEgress: group.egress.includes(rule),
-    ipProtocol: rule.protocol,
-    fromPort: rule.from ?? -1,
-    toPort: rule.to ?? -1,
-    cidrIpv4: "cidr" in peer ? peer.cidr : undefined,
-    cidrIpv6: "ipv6Cidr" in peer ? peer.ipv6Cidr : undefined,
-    referencedGroupInfo: "groupId" in peer ? { groupId: peer.groupId, userId: cloud.accountId } : undefined,
-    description: rule.description,
-    tagSet: [],
-  };
-}
-
 /** A new group lets everything out, over IPv6 as well where its VPC has that. */
 export const openEgress = (ipv6: boolean): FlowRule[] => [
   openRule({ cidr: "0.0.0.0/0" }),
@@ -123,5 +99,5 @@ export const openEgress = (ipv6: boolean): FlowRule[] => [
 
 /** Allows all traffic, from or to one place. */
 export function openRule(peer: FlowRule["peer"]): FlowRule {
-  return { id: newId("sgr"), protocol: "-1", from: undefined, to: undefined, peer, description: undefined };
+  return { protocol: "-1", from: undefined, to: undefined, peer, description: undefined };
 }

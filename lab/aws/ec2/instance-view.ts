@@ -16,15 +16,11 @@ const stateCodes: Readonly<Record<InstanceState, number>> = {
 };
 
 export const stateView = (state: InstanceState): XmlObject => ({ code: stateCodes[state], name: state });
-export const stateCode = (state: InstanceState): string => String(stateCodes[state]);
-
-export const privateDnsName = (cloud: Cloud, instance: Instance): string =>
-  `ip-${instance.address.replaceAll(".", "-")}.${cloud.region}.compute.internal`;
 
 /** An instance as DescribeInstances and RunInstances show it. A terminated one has lost its place in the network. */
 export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
   const placed = instance.state !== "terminated";
-  const dnsName = privateDnsName(cloud, instance);
+  const dnsName = `ip-${instance.address.replaceAll(".", "-")}.${cloud.region}.compute.internal`;
   return {
     instanceId: instance.id,
     imageId: instance.imageId,
@@ -32,7 +28,6 @@ export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
     privateDnsName: placed ? dnsName : "",
     dnsName: "",
     reason: instance.stateTransitionReason,
-    keyName: instance.keyName,
     amiLaunchIndex: instance.launchIndex,
     productCodes: [],
     instanceType: instance.instanceType,
@@ -53,7 +48,6 @@ export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
     rootDeviceName: "/dev/xvda",
     blockDeviceMapping: attachmentsOf(cloud, instance),
     virtualizationType: "hvm",
-    clientToken: instance.clientToken,
     tagSet: tagSet(instance.tags),
     hypervisor: "xen",
     networkInterfaceSet: placed
@@ -64,7 +58,7 @@ export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
 }
 
 /** The volumes of an instance as they appear in responses. */
-export function attachmentsOf(cloud: Cloud, instance: Instance): XmlObject[] {
+function attachmentsOf(cloud: Cloud, instance: Instance): XmlObject[] {
   const devices: XmlObject[] = [];
   for (const { id, attachment } of cloud.state.volumes.values()) {
     if (attachment?.instanceId !== instance.id) continue;

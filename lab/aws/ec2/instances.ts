@@ -5,30 +5,20 @@ import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import { isDenied } from "../rights.ts";
 import type { Instance, InstanceState, Subnet } from "../state.ts";
-import { describeInstances, describeInstanceStatus, instancesNamed } from "./describe-instances.ts";
+import { describeInstances, instancesNamed } from "./describe-instances.ts";
 import { instanceView, stateView } from "./instance-view.ts";
-import { launchDataAccepted, launchDataParameters, readLaunchData } from "./launch-data.ts";
-import { keyFailure, launchFrom, subnetNamed } from "./launch.ts";
-import { templateData, templateNamed } from "./launch-template-lookup.ts";
+import { launchDataParameters, readLaunchData } from "./launch-data.ts";
+import { launchFrom, subnetNamed } from "./launch.ts";
+import { templateNamed, templateVersion } from "./launch-template-lookup.ts";
 import { rebootInstance, startInstance, stopInstance, terminateInstance, type Ending } from "./lifecycle.ts";
 import { checkStoppable, splitByProtection } from "./protection.ts";
 
 const mostInstancesAtOnce = 100;
-/** AWS gives the last 64 KB. */
-const mostConsoleCharacters = 65_536;
 
 const runInstances: Action = {
-  parameters: [
-    ...launchDataParameters,
-    "MinCount",
-    "MaxCount",
-    "SubnetId",
-    "Placement",
-    "PrivateIpAddress",
-    "ClientToken",
-    "LaunchTemplate",
-  ],
-  accepted: launchDataAccepted,
+  parameters: [...launchDataParameters, "MinCount", "MaxCount", "SubnetId", "Placement", "LaunchTemplate"],
+  // The SDK adds one by itself.
+  accepted: ["ClientToken"],
   needs: (cloud, params) => (mergedData(cloud, params).profile === undefined ? [] : ["iam:PassRole"]),
   run(cloud, params) {
     const minCount = params.requiredInteger("MinCount", { min: 1, max: mostInstancesAtOnce });
@@ -38,26 +28,11 @@ const runInstances: Action = {
         `Value (${minCount}) for parameter minCount is invalid. The minimum must not be greater than the maximum (${count}).`,
       );
     }
-    const address = params.string("PrivateIpAddress");
-    if (address !== undefined && count > 1) {
-      throw new AwsError(
-        "InvalidParameterCombination",
-        "The parameter PrivateIpAddress cannot be used with more than one instance",
-      );
-    }
-    const clientToken = params.string("ClientToken") ?? "";
-    const again =
-      clientToken === "" ? [] : [...cloud.state.instances.values()].filter((each) => each.clientToken === clientToken);
-    const instances =
-      again.length > 0
-        ? again
-        : launchFrom(cloud, mergedData(cloud, params), {
-            subnet: chooseSubnet(cloud, params),
-            count,
-            tags: new Map(),
-            clientToken,
-            address,
-          });
+    const instances = launchFrom(cloud, mergedData(cloud, params), {
+      subnet: chooseSubnet(cloud, params),
+      count,
+      tags: new Map(),
+    });
     return {
       reservationId: instances[0]!.reservationId,
       ownerId: cloud.accountId,
@@ -74,7 +49,7 @@ function mergedData(cloud: Cloud, params: Params) {
   const choice = params.child("LaunchTemplate");
   const template = templateNamed(cloud, choice.string("LaunchTemplateId"), choice.string("LaunchTemplateName"));
   const given = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined));
-  return { ...templateData(template, choice.string("Version") ?? "$Default"), ...given };
+  return { ...templateVersion(template, choice.string("Version") ?? "$Default").data, ...given };
 }
 
 function chooseSubnet(cloud: Cloud, params: Params): Subnet {
@@ -136,9 +111,11 @@ const stopInstances: Action = {
   },
 };
 
+/** EC2 accepts the start of an instance whose disk it can't decrypt, then gives up on it. */
+const keyFailure = { code: "Client.InternalError", message: "Client.InternalError: Client error on launch" };
+
 const startInstances: Action = {
   parameters: ["InstanceId"],
-  accepted: ["AdditionalInfo"],
   run(cloud, params, caller) {
     params.requireList("InstanceId");
     const instances = instancesNamed(cloud, params.strings("InstanceId"));
@@ -178,23 +155,11 @@ function checkStates(instances: readonly Instance[], states: readonly InstanceSt
   );
 }
 
-const getConsoleOutput: Action = {
-  parameters: ["InstanceId", "Latest"],
-  async run(cloud, params) {
-    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
-    const text = await cloud.hypervisor.console(instance!.id);
-    const output = Buffer.from(text.slice(-mostConsoleCharacters)).toString("base64");
-    return { instanceId: instance!.id, timestamp: new Date(), output };
-  },
-};
-
 export const instanceActions: Actions = {
   RunInstances: runInstances,
   DescribeInstances: describeInstances,
-  DescribeInstanceStatus: describeInstanceStatus,
   TerminateInstances: terminateInstances,
   StopInstances: stopInstances,
   StartInstances: startInstances,
   RebootInstances: rebootInstances,
-  GetConsoleOutput: getConsoleOutput,
 };

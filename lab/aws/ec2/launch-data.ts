@@ -1,27 +1,21 @@
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
-import type { BlockDevice, LaunchData } from "../state.ts";
+import type { LaunchData } from "../state.ts";
 import { readTags } from "./tags.ts";
 
 /** The names of the parameters that {@link readLaunchData} reads. */
 export const launchDataParameters = [
   "ImageId",
   "InstanceType",
-  "KeyName",
   "UserData",
-  "InstanceInitiatedShutdownBehavior",
   "DisableApiTermination",
   "DisableApiStop",
   "SecurityGroupId",
-  "BlockDeviceMapping",
   "IamInstanceProfile",
   "InstanceMarketOptions",
   "TagSpecification",
   "LicenseSpecification",
 ] as const;
-
-/** Real parameters of a launch without an equivalent in the lab: accepted and ignored. */
-export const launchDataAccepted = ["Monitoring", "EbsOptimized", "MetadataOptions", "CreditSpecification"] as const;
 
 const mostUserDataBytes = 16_384;
 
@@ -37,14 +31,11 @@ export function readLaunchData(params: Params): LaunchData {
   return {
     imageId,
     instanceType: params.string("InstanceType"),
-    keyName: params.string("KeyName"),
     profile: readProfile(params.child("IamInstanceProfile")),
     userData,
-    shutdownBehavior: readShutdownBehavior(params),
     disableApiTermination: params.boolean("DisableApiTermination"),
     disableApiStop: params.boolean("DisableApiStop"),
     securityGroupIds: securityGroupIds.length > 0 ? securityGroupIds : undefined,
-    blockDevices: params.has("BlockDeviceMapping") ? params.list("BlockDeviceMapping").map(readBlockDevice) : undefined,
     spotMaxPrice: readSpotMaxPrice(params.child("InstanceMarketOptions")),
     licences: params.has("LicenseSpecification")
       ? params.list("LicenseSpecification").map((each) => each.required("LicenseConfigurationArn"))
@@ -76,12 +67,6 @@ function checkUserData(base64: string): void {
   }
 }
 
-function readShutdownBehavior(params: Params): "stop" | "terminate" | undefined {
-  const value = params.string("InstanceInitiatedShutdownBehavior");
-  if (value === undefined || value === "stop" || value === "terminate") return value;
-  throw invalidParameterValue(`Value (${value}) for parameter InstanceInitiatedShutdownBehavior is invalid.`);
-}
-
 /** Spot instances are as good as any other here; only their price matters, as a launch fails when it is too low. */
 function readSpotMaxPrice(options: Params): string | undefined {
   const type = options.string("MarketType");
@@ -92,15 +77,4 @@ function readSpotMaxPrice(options: Params): string | undefined {
     throw invalidParameterValue(`Value (${price}) for parameter MaxPrice is invalid.`);
   }
   return price;
-}
-
-function readBlockDevice(mapping: Params): BlockDevice {
-  const ebs = mapping.child("Ebs");
-  return {
-    device: mapping.required("DeviceName"),
-    sizeGib: ebs.integer("VolumeSize", { min: 1, max: 16_384 }),
-    volumeType: ebs.string("VolumeType"),
-    kmsKeyId: ebs.string("KmsKeyId"),
-    deleteOnTermination: ebs.boolean("DeleteOnTermination") ?? true,
-  };
 }

@@ -1,7 +1,7 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId } from "../ids.ts";
 import { AwsError } from "../protocol/errors.ts";
-import type { LaunchData, LaunchTemplate, LaunchTemplateVersion } from "../state.ts";
+import type { LaunchTemplate, LaunchTemplateVersion } from "../state.ts";
 
 /** The template with this id or name; one of them must be given, not both. Throws EC2's errors. */
 export function templateNamed(cloud: Cloud, id: string | undefined, name: string | undefined): LaunchTemplate {
@@ -26,19 +26,9 @@ export function templateNamed(cloud: Cloud, id: string | undefined, name: string
 
 /** A version by its number, `$Latest` or `$Default`. */
 export function templateVersion(template: LaunchTemplate, version: string): LaunchTemplateVersion {
-  const wanted =
-    version === "$Default"
-      ? template.defaultVersion
-      : version === "$Latest"
-        ? template.versions.at(-1)?.number
-        : Number(version);
-  const found = template.versions.find((each) => each.number === wanted);
-  if (found !== undefined) return found;
+  if (["$Default", "$Latest", "1"].includes(version)) return template.versions[0];
   throw new AwsError(
     "InvalidLaunchTemplateId.VersionNotFound",
     `Could not find launch template version ${version} of ${template.id}`,
   );
 }
-
-export const templateData = (template: LaunchTemplate, version: string): LaunchData =>
-  templateVersion(template, version).data;

@@ -7,14 +7,14 @@ import { pageOf } from "../protocol/pages.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { LaunchData, LaunchTemplate, LaunchTemplateVersion } from "../state.ts";
-import { launchDataAccepted, launchDataParameters, readLaunchData } from "./launch-data.ts";
+import { launchDataParameters, readLaunchData } from "./launch-data.ts";
 import { templateNamed, templateVersion } from "./launch-template-lookup.ts";
 import { readTagSpecifications, tagSet } from "./tags.ts";
 
 /** In a launch template a list of structures has `…Request` types, but on the wire the names are the same. */
 function readTemplateData(params: Params): LaunchData {
   const data = params.child("LaunchTemplateData");
-  const known: readonly string[] = [...launchDataParameters, ...launchDataAccepted];
+  const known: readonly string[] = launchDataParameters;
   const unknown = data.names().find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new AwsError("UnknownParameter", `The parameter LaunchTemplateData.${unknown} is not recognized`);
@@ -52,42 +52,8 @@ const createLaunchTemplate: Action = {
           data: readTemplateData(params),
         },
       ],
-      defaultVersion: 1,
     };
     cloud.state.launchTemplates.set(template.id, template);
-    return { launchTemplate: templateView(template) };
-  },
-};
-
-const createLaunchTemplateVersion: Action = {
-  parameters: ["LaunchTemplateId", "LaunchTemplateName", "SourceVersion", "VersionDescription", "LaunchTemplateData"],
-  accepted: ["ClientToken"],
-  run(cloud, params, caller) {
-    const template = named(cloud, params);
-    const source = params.string("SourceVersion");
-    const base = source === undefined ? {} : templateVersion(template, source).data;
-    const given = Object.fromEntries(
-      Object.entries(readTemplateData(params)).filter(([, value]) => value !== undefined),
-    );
-    const version: LaunchTemplateVersion = {
-      number: template.versions.at(-1)!.number + 1,
-      description: params.string("VersionDescription"),
-      createdAt: new Date(),
-      createdBy: caller.arn,
-      data: { ...base, ...given },
-    };
-    template.versions.push(version);
-    return { launchTemplateVersion: versionView(template, version) };
-  },
-};
-
-const modifyLaunchTemplate: Action = {
-  parameters: ["LaunchTemplateId", "LaunchTemplateName", "SetDefaultVersion", "DefaultVersion"],
-  accepted: ["ClientToken"],
-  run(cloud, params) {
-    const template = named(cloud, params);
-    const version = params.string("SetDefaultVersion") ?? params.string("DefaultVersion");
-    if (version !== undefined) template.defaultVersion = templateVersion(template, version).number;
     return { launchTemplate: templateView(template) };
   },
 };
@@ -112,7 +78,6 @@ const describeLaunchTemplates: Action = {
       params,
       {
         "launch-template-name": (template) => [template.name],
-        "create-time": (template) => [template.createdAt.toISOString()],
       },
       (template) => template.tags,
     );
@@ -128,61 +93,11 @@ const describeLaunchTemplates: Action = {
 };
 
 const describeLaunchTemplateVersions: Action = {
-  parameters: [
-    "LaunchTemplateId",
-    "LaunchTemplateName",
-    "LaunchTemplateVersion",
-    "MinVersion",
-    "MaxVersion",
-    "MaxResults",
-    "NextToken",
-  ],
-  run(cloud, params) {
-    const template = named(cloud, params);
-    const wanted = params.strings("LaunchTemplateVersion").map((version) => templateVersion(template, version));
-    const min = params.integer("MinVersion") ?? 1;
-    const max = params.integer("MaxVersion") ?? Number.MAX_SAFE_INTEGER;
-    const all = (wanted.length > 0 ? wanted : template.versions).filter(
-      (each) => each.number >= min && each.number <= max,
-    );
-    // AWS lists the newest first.
-    const sorted = [...all].sort((a, b) => b.number - a.number);
-    const page = pageOf(
-      sorted,
-      (each) => -each.number,
-      params.integer("MaxResults", { min: 1, max: 200 }) ?? 200,
-      params.string("NextToken"),
-    );
-    return {
-      launchTemplateVersionSet: page.items.map((version) => versionView(template, version)),
-      nextToken: page.nextToken,
-    };
-  },
-};
-
-const deleteLaunchTemplateVersions: Action = {
   parameters: ["LaunchTemplateId", "LaunchTemplateName", "LaunchTemplateVersion"],
   run(cloud, params) {
     const template = named(cloud, params);
-    params.requireList("LaunchTemplateVersion");
-    const gone: XmlObject[] = [];
-    const kept: XmlObject[] = [];
-    for (const asked of params.strings("LaunchTemplateVersion")) {
-      const base = { launchTemplateId: template.id, launchTemplateName: template.name, versionNumber: asked };
-      const index = template.versions.findIndex((each) => String(each.number) === asked);
-      const refuse = (code: string, message: string) => kept.push({ ...base, responseError: { code, message } });
-      if (index < 0) refuse("launchTemplateVersionDoesNotExist", `Version ${asked} does not exist.`);
-      else if (Number(asked) === template.defaultVersion) {
-        refuse("unexpectedError", "Cannot delete the default launch template version.");
-      } else {
-        template.versions.splice(index, 1);
-        gone.push(base);
-      }
-    }
-    return {
-      successfullyDeletedLaunchTemplateVersionSet: gone,
-      unsuccessfullyDeletedLaunchTemplateVersionSet: kept,
-    };
+    for (const version of params.strings("LaunchTemplateVersion")) templateVersion(template, version);
+    return { launchTemplateVersionSet: [versionView(template, template.versions[0])] };
   },
 };
 
@@ -195,8 +110,8 @@ function templateView(template: LaunchTemplate): XmlObject {
     launchTemplateName: template.name,
     createTime: template.createdAt,
     createdBy: template.createdBy,
-    defaultVersionNumber: template.defaultVersion,
-    latestVersionNumber: template.versions.at(-1)!.number,
+    defaultVersionNumber: 1,
+    latestVersionNumber: 1,
     tagSet: tagSet(template.tags),
   };
 }
@@ -210,21 +125,15 @@ function versionView(template: LaunchTemplate, version: LaunchTemplateVersion): 
     versionDescription: version.description,
     createTime: version.createdAt,
     createdBy: version.createdBy,
-    defaultVersion: version.number === template.defaultVersion,
+    defaultVersion: true,
     launchTemplateData: {
       imageId: data.imageId,
       instanceType: data.instanceType,
-      keyName: data.keyName,
       iamInstanceProfile: data.profile && { ...data.profile },
       userData: data.userData,
-      instanceInitiatedShutdownBehavior: data.shutdownBehavior,
       disableApiTermination: data.disableApiTermination,
       disableApiStop: data.disableApiStop,
       securityGroupIdSet: data.securityGroupIds,
-      blockDeviceMappingSet: data.blockDevices?.map(({ device, sizeGib, volumeType, deleteOnTermination }) => ({
-        deviceName: device,
-        ebs: { volumeSize: sizeGib, volumeType, deleteOnTermination },
-      })),
       instanceMarketOptions:
         data.spotMaxPrice === undefined
           ? undefined
@@ -240,10 +149,7 @@ function versionView(template: LaunchTemplate, version: LaunchTemplateVersion): 
 
 export const launchTemplateActions: Actions = {
   CreateLaunchTemplate: createLaunchTemplate,
-  CreateLaunchTemplateVersion: createLaunchTemplateVersion,
-  ModifyLaunchTemplate: modifyLaunchTemplate,
   DeleteLaunchTemplate: deleteLaunchTemplate,
-  DeleteLaunchTemplateVersions: deleteLaunchTemplateVersions,
   DescribeLaunchTemplates: describeLaunchTemplates,
   DescribeLaunchTemplateVersions: describeLaunchTemplateVersions,
 };

@@ -2,6 +2,7 @@ import type { MachineSpec } from "../../hypervisor.ts";
 import { background, type Cloud } from "../cloud.ts";
 import { newId } from "../ids.ts";
 import type { Instance, InstanceState, Reason, Subnet, Tags } from "../state.ts";
+import { terminatedVisibleMs } from "../timing.ts";
 import { takeAddress } from "./addresses.ts";
 import { eraseVolumes, releaseVolumes } from "./attachments.ts";
 import { networkChanged, networkFollows } from "./enforcement.ts";
@@ -12,36 +13,29 @@ export interface LaunchRequest {
   readonly imageId: string;
   readonly instanceType: string;
   readonly profileArn: string | undefined;
-  readonly keyName?: string | undefined;
   /** Decoded. */
   readonly userData: string;
-  readonly shutdownBehavior: "stop" | "terminate";
   readonly disableApiTermination: boolean;
   readonly disableApiStop: boolean;
   readonly securityGroupIds: readonly string[];
   readonly tags: Tags;
-  readonly clientToken: string;
   readonly launchIndex: number;
-  readonly address?: string | undefined;
   /** On top of the profile's launch time. */
   readonly extraLaunchMs?: number;
-  /** Why it will be terminated instead of running. */
-  readonly launchFailure?: Reason | undefined;
 }
 
 /** Makes an instance: `pending` at once, `running` after the launch time, its user data running after the boot time. */
 export function launchInstance(cloud: Cloud, request: LaunchRequest): Instance {
-  const { subnet, address, extraLaunchMs = 0, launchFailure, ...rest } = request;
+  const { subnet, extraLaunchMs = 0, ...rest } = request;
   const instance: Instance = {
     ...rest,
-    keyName: request.keyName,
     id: newId("i"),
     sequence: cloud.nextSequence(),
     launchedAt: new Date(),
     zone: subnet.zone,
     subnetId: subnet.id,
     vpcId: subnet.vpcId,
-    address: takeAddress(cloud.state, subnet, address),
+    address: takeAddress(cloud.state, subnet),
     secondaryAddresses: [],
     firstSecurityGroupIds: request.securityGroupIds,
     interfaceId: newId("eni"),
@@ -57,8 +51,7 @@ export function launchInstance(cloud: Cloud, request: LaunchRequest): Instance {
   cloud.state.instances.set(instance.id, instance);
   cloud.instanceChanged(instance);
   networkFollows(cloud);
-  const fail = launchFailure && (() => end(cloud, instance, launchFailure, `${launchFailure.code} (${gmt()})`, 0));
-  comeUp(cloud, instance, extraLaunchMs, fail);
+  comeUp(cloud, instance, extraLaunchMs);
   return instance;
 }
 
@@ -145,17 +138,19 @@ function failLaunch(cloud: Cloud, instance: Instance): void {
   end(cloud, instance, reason, `Server.InternalError (${gmt()})`, 0);
 }
 
+const byUser = {
+  code: "Client.UserInitiatedShutdown",
+  message: "Client.UserInitiatedShutdown: User initiated shutdown",
+};
+
 /** Whether the operating system may shut down before its power is cut. */
 export type Ending = "orderly" | "power-cut";
 
 /** A user's or a group's termination: what runs in it ends now, the state follows. Does nothing the second time. */
 export function terminateInstance(cloud: Cloud, instance: Instance, ending: Ending = "orderly"): void {
   if (isGoing(instance)) return;
-  const reason = {
-    code: "Client.UserInitiatedShutdown",
-    message: "Client.UserInitiatedShutdown: User initiated shutdown",
-  };
-  end(cloud, instance, reason, `User initiated (${gmt()})`, cloud.timing.terminateMs, ending);
+
+  end(cloud, instance, byUser, `User initiated (${gmt()})`, cloud.timing.terminateMs, ending);
 }
 
 export const isGoing = (instance: Instance): boolean =>
@@ -178,11 +173,11 @@ function end(
     instance.secondaryAddresses = [];
     change(cloud, instance, "terminated", reason);
     networkFollows(cloud);
-    cloud.timers.after(cloud.terminatedVisibleMs, () => cloud.state.instances.delete(instance.id));
+    cloud.timers.after(terminatedVisibleMs, () => cloud.state.instances.delete(instance.id));
   });
 }
 
-/** The machine's first process ended by itself: the instance follows its shutdown behaviour. */
+/** The machine's first process ended by itself: the instance stops. */
 export function machineExited(cloud: Cloud, instanceId: string): void {
   const instance = cloud.state.instances.get(instanceId);
   if (instance === undefined || instance.state !== "running" || instance.rebooting) return;
@@ -190,21 +185,14 @@ export function machineExited(cloud: Cloud, instanceId: string): void {
     code: "Client.InstanceInitiatedShutdown",
     message: "Client.InstanceInitiatedShutdown: Instance initiated shutdown",
   };
-  if (instance.shutdownBehavior === "terminate") {
-    end(cloud, instance, reason, `Instance initiated (${gmt()})`, cloud.timing.terminateMs);
-  } else {
-    stop(cloud, instance, reason, `Instance initiated (${gmt()})`);
-  }
+  stop(cloud, instance, reason, `Instance initiated (${gmt()})`);
 }
 
 /** A user's stop: what runs in it ends now. Does nothing to one that is stopping or stopped. */
 export function stopInstance(cloud: Cloud, instance: Instance, ending: Ending = "orderly"): void {
   if (instance.state !== "running") return;
-  const reason = {
-    code: "Client.UserInitiatedShutdown",
-    message: "Client.UserInitiatedShutdown: User initiated shutdown",
-  };
-  stop(cloud, instance, reason, `User initiated (${gmt()})`, ending);
+
+  stop(cloud, instance, byUser, `User initiated (${gmt()})`, ending);
 }
 
 function stop(

@@ -3,7 +3,7 @@ import { checkId, newId } from "../ids.ts";
 import type { Action, Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { pageOf } from "../protocol/pages.ts";
+import { ec2Page } from "../protocol/pages.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { AclAssociation, NetworkAcl, Vpc } from "../state.ts";
 import { entryParameters, entryViews, openEntries, readEntry, readEntryKey, type EntryKey } from "./acl-entries.ts";
@@ -84,18 +84,6 @@ const createNetworkAclEntry: Action = {
   },
 };
 
-const replaceNetworkAclEntry: Action = {
-  parameters: entryParameters,
-  async run(cloud, params) {
-    const acl = aclNamed(cloud, params.required("NetworkAclId"));
-    const entry = readEntry(params);
-    checkEntry(acl, entry);
-    acl.entries = acl.entries.map((each) => (isSame(each, entry) ? entry : each));
-    await networkChanged(cloud);
-    return { return: true };
-  },
-};
-
 const deleteNetworkAclEntry: Action = {
   parameters: ["NetworkAclId", "RuleNumber", "Egress"],
   async run(cloud, params) {
@@ -146,18 +134,8 @@ const replaceNetworkAclAssociation: Action = {
 
 function filtersOf(cloud: Cloud): FilterTable<NetworkAcl> {
   return {
-    "association.association-id": (acl) => associationsOf(cloud, acl).map((each) => each.id),
-    "association.network-acl-id": (acl) => associationsOf(cloud, acl).map((each) => each.aclId),
     "association.subnet-id": (acl) => associationsOf(cloud, acl).map((each) => each.subnetId),
     default: (acl) => [String(acl.isDefault)],
-    "entry.cidr": (acl) => acl.entries.map((entry) => entry.cidr),
-    "entry.ipv6-cidr": (acl) => acl.entries.map((entry) => entry.ipv6Cidr),
-    "entry.egress": (acl) => acl.entries.map((entry) => String(entry.egress)),
-    "entry.protocol": (acl) => acl.entries.map((entry) => entry.protocol),
-    "entry.rule-action": (acl) => acl.entries.map((entry) => entry.action),
-    "entry.rule-number": (acl) => acl.entries.map((entry) => String(entry.ruleNumber)),
-    "network-acl-id": (acl) => [acl.id],
-    "owner-id": () => [cloud.accountId],
     "vpc-id": (acl) => [acl.vpcId],
   };
 }
@@ -167,11 +145,10 @@ const describeNetworkAcls: Action = {
   run(cloud, params) {
     const ids = [...new Set(params.strings("NetworkAclId"))];
     const all = ids.length > 0 ? ids.map((id) => aclNamed(cloud, id)) : [...cloud.state.networkAcls.values()];
-    const page = pageOf(
+    const page = ec2Page(
+      params,
       all.filter(ec2Filter(params, filtersOf(cloud), (acl) => acl.tags)),
       (acl) => acl.sequence,
-      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
-      params.string("NextToken"),
     );
     return { networkAclSet: page.items.map((acl) => aclView(cloud, acl)), nextToken: page.nextToken };
   },
@@ -214,7 +191,6 @@ export const networkAclActions: Actions = {
   CreateNetworkAcl: createNetworkAcl,
   DeleteNetworkAcl: deleteNetworkAcl,
   CreateNetworkAclEntry: createNetworkAclEntry,
-  ReplaceNetworkAclEntry: replaceNetworkAclEntry,
   DeleteNetworkAclEntry: deleteNetworkAclEntry,
   ReplaceNetworkAclAssociation: replaceNetworkAclAssociation,
   DescribeNetworkAcls: describeNetworkAcls,

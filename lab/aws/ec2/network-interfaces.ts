@@ -1,10 +1,9 @@
-import { createHash } from "node:crypto";
 import type { Cloud } from "../cloud.ts";
 import { checkId } from "../ids.ts";
 import type { Action, Actions } from "../protocol/action.ts";
 import { AwsError } from "../protocol/errors.ts";
 import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { pageOf } from "../protocol/pages.ts";
+import { ec2Page } from "../protocol/pages.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Instance } from "../state.ts";
 import { addressesOf, ipv6AddressOf } from "./addresses.ts";
@@ -34,7 +33,7 @@ function checkThere<T extends { readonly id: string }>(id: string, all: readonly
  *
  * @throws `InvalidGroup.NotFound`, and `InvalidParameterCombination` when there would be none
  */
-export async function changeGroups(cloud: Cloud, instance: Instance, groupIds: readonly string[]): Promise<void> {
+async function changeGroups(cloud: Cloud, instance: Instance, groupIds: readonly string[]): Promise<void> {
   if (groupIds.length === 0) {
     throw new AwsError("InvalidParameterCombination", "You must specify at least one security group");
   }
@@ -70,7 +69,6 @@ interface Listed {
   readonly zone: string;
   readonly subnetId: string;
   readonly vpcId: string;
-  readonly addresses: readonly string[];
   readonly securityGroupIds: readonly string[];
   readonly description: string;
   readonly attachment?: { readonly id: string; readonly instanceId: string } | undefined;
@@ -78,25 +76,13 @@ interface Listed {
   readonly view: XmlObject;
 }
 
-function filtersOf(cloud: Cloud): FilterTable<Listed> {
-  return {
-    "addresses.private-ip-address": ({ addresses }) => addresses,
-    "attachment.attachment-id": ({ attachment }) => [attachment?.id],
-    "attachment.instance-id": ({ attachment }) => [attachment?.instanceId],
-    "attachment.status": ({ attachment }) => [attachment && "attached"],
-    "availability-zone": ({ zone }) => [zone],
-    description: ({ description }) => [description],
-    "group-id": ({ securityGroupIds }) => securityGroupIds,
-    "group-name": ({ securityGroupIds }) => securityGroupIds.map((id) => cloud.state.securityGroups.get(id)?.name),
-    "network-interface-id": ({ id }) => [id],
-    "owner-id": () => [cloud.accountId],
-    "private-ip-address": ({ addresses: [first] }) => [first],
-    "requester-managed": ({ isOfService = false }) => [String(isOfService)],
-    status: ({ attachment, isOfService }) => [attachment || isOfService ? "in-use" : "available"],
-    "subnet-id": ({ subnetId }) => [subnetId],
-    "vpc-id": ({ vpcId }) => [vpcId],
-  };
-}
+const filters: FilterTable<Listed> = {
+  "attachment.instance-id": ({ attachment }) => [attachment?.instanceId],
+  description: ({ description }) => [description],
+  "group-id": ({ securityGroupIds }) => securityGroupIds,
+  "network-interface-id": ({ id }) => [id],
+  "subnet-id": ({ subnetId }) => [subnetId],
+};
 
 function allInterfaces(cloud: Cloud): Listed[] {
   const firsts = interfacesOf(cloud).map((instance): Listed => {
@@ -106,7 +92,6 @@ function allInterfaces(cloud: Cloud): Listed[] {
       zone,
       subnetId,
       vpcId,
-      addresses: addressesOf(instance),
       securityGroupIds,
       description: "",
       attachment: { id: interfaceAttachmentId, instanceId: instance.id },
@@ -115,7 +100,6 @@ function allInterfaces(cloud: Cloud): Listed[] {
   });
   const further = [...cloud.state.interfaces.values()].map((one): Listed => ({
     ...one,
-    addresses: [],
     view: furtherView(cloud, one),
   }));
   return [...firsts, ...further, ...balancerInterfaces(cloud)];
@@ -128,14 +112,13 @@ const describeNetworkInterfaces: Action = {
     const ids = [...new Set(params.strings("NetworkInterfaceId"))];
     const all = allInterfaces(cloud);
     for (const id of ids) checkThere(id, all);
-    const page = pageOf(
+    const page = ec2Page(
+      params,
       all
         .filter(({ id }) => ids.length === 0 || ids.includes(id))
-        .filter(ec2Filter(params, filtersOf(cloud), () => new Map()))
+        .filter(ec2Filter(params, filters, () => new Map()))
         .sort((a, b) => (a.id < b.id ? -1 : 1)),
       ({ id }) => id,
-      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
-      params.string("NextToken"),
     );
     return {
       networkInterfaceSet: page.items.map(({ view, zone, isOfService = false }) => ({
@@ -158,7 +141,6 @@ function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
       zone,
       subnetId,
       vpcId: state.vpc.id,
-      addresses: [address],
       securityGroupIds: [],
       description,
       isOfService: true,
@@ -170,7 +152,6 @@ function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
         ownerId: accountId,
         requesterId: "amazon-elb",
         status: "in-use",
-        macAddress: macAddress(id),
         privateIpAddress: address,
         privateIpAddressesSet: [{ privateIpAddress: address, primary: true }],
         groupSet: [],
@@ -199,7 +180,6 @@ export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
     description: "",
     ownerId: cloud.accountId,
     status: "in-use",
-    macAddress: macAddress(instance.interfaceId),
     privateIpAddress: instance.address,
     privateDnsName: dnsName(instance.address),
     sourceDestCheck: true,
@@ -221,12 +201,6 @@ export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
     ipv6AddressesSet: ipv6Address === undefined ? [] : [{ ipv6Address, isPrimaryIpv6: false }],
     interfaceType: "interface",
   };
-}
-
-/** Always the same for an interface; locally administered, so that it belongs to no vendor. */
-function macAddress(interfaceId: string): string {
-  const bytes = createHash("sha256").update(interfaceId).digest().subarray(0, 5);
-  return ["02", ...[...bytes].map((byte) => byte.toString(16).padStart(2, "0"))].join(":");
 }
 
 export const networkInterfaceActions: Actions = {

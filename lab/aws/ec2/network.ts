@@ -1,14 +1,13 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId } from "../ids.ts";
 import type { Action, Actions } from "../protocol/action.ts";
-import { invalidParameterValue } from "../protocol/errors.ts";
 import { ec2Filter } from "../protocol/filters.ts";
-import { pageOf } from "../protocol/pages.ts";
+import { ec2Page } from "../protocol/pages.ts";
 import type { Subnet } from "../state.ts";
 import { freeAddressCount } from "./addresses.ts";
 import { subnetNamed } from "./launch.ts";
 import { tagSet } from "./tags.ts";
-import { ipv6Blocks } from "./vpcs.ts";
+import { describeRouteTables, ipv6Blocks } from "./vpcs.ts";
 
 const describeSubnets: Action = {
   parameters: ["SubnetId", "Filter", "MaxResults", "NextToken"],
@@ -20,23 +19,13 @@ const describeSubnets: Action = {
       params,
       {
         "availability-zone": (each) => [each.zone],
-        "availability-zone-id": (each) => [each.zoneId],
-        "cidr-block": (each) => [each.cidr],
-        "ipv6-cidr-block-association.ipv6-cidr-block": (each) => [each.ipv6Cidr],
         "ipv6-native": (each) => [String(each.cidr === undefined)],
-        state: () => ["available"],
         "subnet-id": (each) => [each.id],
         "vpc-id": (each) => [each.vpcId],
-        "owner-id": () => [cloud.accountId],
       },
       (each) => each.tags,
     );
-    const page = pageOf(
-      all.filter(matches),
-      (each) => each.cidr ?? each.ipv6Cidr!,
-      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
-      params.string("NextToken"),
-    );
+    const page = ec2Page(params, all.filter(matches), (each) => each.cidr ?? each.ipv6Cidr!);
     return {
       subnetSet: page.items.map((each) => ({
         subnetId: each.id,
@@ -61,27 +50,10 @@ const describeSubnets: Action = {
 };
 
 const describeAvailabilityZones: Action = {
-  parameters: ["ZoneName", "ZoneId", "AllAvailabilityZones", "Filter"],
-  run(cloud, params) {
-    const subnets = zonesOf(cloud);
-    const names = params.strings("ZoneName");
-    const ids = params.strings("ZoneId");
-    const unknown = names.find((name) => !subnets.some((each) => each.zone === name));
-    if (unknown !== undefined) throw invalidParameterValue(`Invalid availability zone: [${unknown}]`);
-    const matches = ec2Filter<Subnet>(params, {
-      "zone-name": (each) => [each.zone],
-      "zone-id": (each) => [each.zoneId],
-      "region-name": () => [cloud.region],
-      state: () => ["available"],
-    });
-    const chosen = subnets.filter(
-      (each) =>
-        (names.length === 0 || names.includes(each.zone)) &&
-        (ids.length === 0 || ids.includes(each.zoneId)) &&
-        matches(each),
-    );
+  parameters: [],
+  run(cloud) {
     return {
-      availabilityZoneInfo: chosen.map((each) => ({
+      availabilityZoneInfo: zonesOf(cloud).map((each) => ({
         zoneName: each.zone,
         zoneState: "available",
         regionName: cloud.region,
@@ -101,24 +73,8 @@ function zonesOf(cloud: Cloud): Subnet[] {
   return [...new Map([...cloud.state.subnets.values()].map((subnet) => [subnet.zone, subnet])).values()];
 }
 
-const describeRegions: Action = {
-  parameters: ["RegionName", "AllRegions", "Filter"],
-  run(cloud, params) {
-    const unknown = params.strings("RegionName").find((name) => name !== cloud.region);
-    if (unknown !== undefined) throw invalidParameterValue(`Invalid region(s): [${unknown}]`);
-    const matches = ec2Filter<string>(params, { "region-name": (name) => [name] });
-    return {
-      regionInfo: [cloud.region].filter(matches).map((name) => ({
-        regionName: name,
-        regionEndpoint: `ec2.${name}.amazonaws.com`,
-        optInStatus: "opt-in-not-required",
-      })),
-    };
-  },
-};
-
 export const networkActions: Actions = {
   DescribeSubnets: describeSubnets,
+  DescribeRouteTables: describeRouteTables,
   DescribeAvailabilityZones: describeAvailabilityZones,
-  DescribeRegions: describeRegions,
 };

@@ -1,8 +1,8 @@
 import type { Cloud } from "../cloud.ts";
 import type { Action, Actions } from "../protocol/action.ts";
-import { AwsError, invalidParameterValue, missingParameter } from "../protocol/errors.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Instance } from "../state.ts";
-import { addressesOf, takeAddress } from "./addresses.ts";
+import { addressesOf, freeAddressCount, noFreeAddress, takeAddress } from "./addresses.ts";
 import { networkChanged } from "./enforcement.ts";
 import { subnetNamed } from "./launch.ts";
 import { interfaceNamed } from "./network-interfaces.ts";
@@ -23,40 +23,19 @@ const addressLimits: Readonly<Record<string, number>> = {
 };
 const usualLimit = 10;
 
-export const addressLimitOf = (instanceType: string): number => addressLimits[instanceType] ?? usualLimit;
-
 const assignPrivateIpAddresses: Action = {
-  parameters: ["NetworkInterfaceId", "PrivateIpAddress", "SecondaryPrivateIpAddressCount", "AllowReassignment"],
+  parameters: ["NetworkInterfaceId", "SecondaryPrivateIpAddressCount"],
   async run(cloud, params) {
     const instance = interfaceNamed(cloud, params.required("NetworkInterfaceId"));
-    const wanted = [...new Set(params.strings("PrivateIpAddress"))];
-    const count = params.integer("SecondaryPrivateIpAddressCount", { min: 1 });
-    if (wanted.length > 0 && count !== undefined) {
-      throw new AwsError(
-        "InvalidParameterCombination",
-        "Only one of privateIpAddresses or secondaryPrivateIpAddressCount can be specified",
-      );
-    }
-    if (wanted.length === 0 && count === undefined) {
-      throw missingParameter("privateIpAddresses or secondaryPrivateIpAddressCount");
-    }
-    // An address that this interface has already is skipped.
-    const fresh = wanted.filter((address) => !addressesOf(instance).includes(address));
-    const more = count ?? fresh.length;
-    if (addressesOf(instance).length + more > addressLimitOf(instance.instanceType)) {
+    const count = params.requiredInteger("SecondaryPrivateIpAddressCount", { min: 1 });
+    if (addressesOf(instance).length + count > (addressLimits[instance.instanceType] ?? usualLimit))
       throw new AwsError("PrivateIpAddressLimitExceeded", "Number of private addresses will exceed limit.");
-    }
-    const losers = params.boolean("AllowReassignment") === true ? takeFromOthers(cloud, instance, fresh) : [];
-    const before = instance.secondaryAddresses;
-    try {
-      for (let index = 0; index < more; index++) assignOne(cloud, instance, fresh[index]);
-    } catch (error) {
-      // All or nothing: a subnet that is full, or one address that somebody else has, and none is assigned.
-      instance.secondaryAddresses = before;
-      throw error;
-    }
-    await follow(cloud, [...losers, instance]);
-    const assigned = instance.secondaryAddresses.slice(before.length);
+    const subnet = subnetNamed(cloud, instance.subnetId);
+    // All or nothing.
+    if (freeAddressCount(cloud.state, subnet) < count) throw noFreeAddress(subnet);
+    const assigned = Array.from({ length: count }, () => takeAddress(cloud.state, subnet));
+    instance.secondaryAddresses = [...instance.secondaryAddresses, ...assigned];
+    await follow(cloud, instance);
     return {
       networkInterfaceId: instance.interfaceId,
       assignedPrivateIpAddressesSet: assigned.map((privateIpAddress) => ({ privateIpAddress })),
@@ -65,22 +44,6 @@ const assignPrivateIpAddresses: Action = {
     };
   },
 };
-
-function assignOne(cloud: Cloud, instance: Instance, wanted: string | undefined): void {
-  const address = takeAddress(cloud.state, subnetNamed(cloud, instance.subnetId), wanted);
-  instance.secondaryAddresses = [...instance.secondaryAddresses, address];
-}
-
-/** Takes secondary addresses away from the interfaces that have them. @returns the instances that lost some */
-function takeFromOthers(cloud: Cloud, instance: Instance, addresses: readonly string[]): Instance[] {
-  const losers = [...cloud.state.instances.values()].filter(
-    (other) => other !== instance && other.secondaryAddresses.some((address) => addresses.includes(address)),
-  );
-  for (const loser of losers) {
-    loser.secondaryAddresses = loser.secondaryAddresses.filter((address) => !addresses.includes(address));
-  }
-  return losers;
-}
 
 const unassignPrivateIpAddresses: Action = {
   parameters: ["NetworkInterfaceId", "PrivateIpAddress"],
@@ -97,17 +60,15 @@ const unassignPrivateIpAddresses: Action = {
       );
     }
     instance.secondaryAddresses = instance.secondaryAddresses.filter((address) => !addresses.includes(address));
-    await follow(cloud, [instance]);
+    await follow(cloud, instance);
     return { return: true };
   },
 };
 
 /** Rules first, then routes: no packet finds an address that nobody guards yet. */
-async function follow(cloud: Cloud, instances: readonly Instance[]): Promise<void> {
+async function follow(cloud: Cloud, instance: Instance): Promise<void> {
   await networkChanged(cloud);
-  await Promise.all(
-    instances.map(({ id, secondaryAddresses }) => cloud.hypervisor.routeAddresses(id, secondaryAddresses)),
-  );
+  await cloud.hypervisor.routeAddresses(instance.id, instance.secondaryAddresses);
 }
 
 export const secondaryAddressActions: Actions = {

@@ -6,18 +6,12 @@ import type { SecurityGroup, Subnet } from "../state.ts";
 /** The most groups that one network interface can have. */
 const mostGroups = 5;
 
-/**
- * The group with this id or name; one of them must be given. Throws `InvalidGroup.NotFound` and
- * `InvalidGroupId.Malformed`.
- */
-export function securityGroupNamed(cloud: Cloud, id: string | undefined, name: string | undefined): SecurityGroup {
-  if (id === undefined && name === undefined) {
-    throw new AwsError("MissingParameter", "The request must contain the parameter groupName or groupId");
-  }
-  if (id !== undefined) checkId("sg", id);
-  for (const group of cloud.state.securityGroups.values())
-    if (id === undefined ? group.name === name : group.id === id) return group;
-  throw new AwsError("InvalidGroup.NotFound", `The security group '${id ?? name}' does not exist`);
+/** Throws `InvalidGroup.NotFound` and `InvalidGroupId.Malformed`. */
+export function securityGroupNamed(cloud: Cloud, id: string): SecurityGroup {
+  checkId("sg", id);
+  const group = cloud.state.securityGroups.get(id);
+  if (group) return group;
+  throw new AwsError("InvalidGroup.NotFound", `The security group '${id}' does not exist`);
 }
 
 /** The ids as they are, when they can be the groups of an interface, in that subnet where one is given. */
@@ -29,7 +23,7 @@ export function checkGroups(cloud: Cloud, ids: readonly string[], subnet?: Subne
     );
   }
   for (const id of ids) {
-    const { vpcId } = securityGroupNamed(cloud, id, undefined);
+    const { vpcId } = securityGroupNamed(cloud, id);
     if (subnet !== undefined && vpcId !== subnet.vpcId) {
       throw new AwsError(
         "InvalidParameter",

@@ -3,21 +3,12 @@ import { newId } from "../ids.ts";
 import type { Action, Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { pageOf } from "../protocol/pages.ts";
+import { ec2Page } from "../protocol/pages.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { FlowRule, SecurityGroup } from "../state.ts";
 import { networkChanged } from "./enforcement.ts";
-import {
-  describeRule,
-  flowParameters,
-  isSameRule,
-  openEgress,
-  openRule,
-  permissionViews,
-  readFlowRules,
-  ruleView,
-} from "./flow-rules.ts";
+import { describeRule, isSameRule, openEgress, openRule, permissionViews, readFlowRules } from "./flow-rules.ts";
 import { securityGroupNamed } from "./security-group-lookup.ts";
 import { readTagSpecifications, tagSet } from "./tags.ts";
 import { vpcNamed, vpcsOf } from "./vpc-lookup.ts";
@@ -64,7 +55,7 @@ function checkName(cloud: Cloud, name: string, vpcId: string): void {
 }
 
 const deleteSecurityGroup: Action = {
-  parameters: ["GroupId", "GroupName"],
+  parameters: ["GroupId"],
   run(cloud, params) {
     const group = named(cloud, params);
     if (vpcsOf(cloud.state).some(({ defaultSecurityGroupId }) => defaultSecurityGroupId === group.id)) {
@@ -96,53 +87,37 @@ function isNeeded(cloud: Cloud, group: SecurityGroup): boolean {
   return isWorn || isNamed;
 }
 
-const named = (cloud: Cloud, params: Params): SecurityGroup =>
-  securityGroupNamed(cloud, params.string("GroupId"), params.string("GroupName"));
+const named = (cloud: Cloud, params: Params): SecurityGroup => securityGroupNamed(cloud, params.required("GroupId"));
 
-function authorize(direction: "ingress" | "egress"): Action {
-  return {
-    parameters: ["GroupId", "GroupName", ...flowParameters],
-    accepted: ["TagSpecification"],
-    async run(cloud, params) {
-      const group = named(cloud, params);
-      const rules = readFlowRules(cloud, params);
-      const known = group[direction].find((each) => rules.some((rule) => isSameRule(each, rule)));
-      if (known !== undefined) {
-        throw new AwsError("InvalidPermission.Duplicate", `the specified rule ${describeRule(known)} already exists`);
-      }
-      if (group[direction].length + rules.length > mostRules) {
-        throw new AwsError(
-          "RulesPerSecurityGroupLimitExceeded",
-          `The maximum number of rules per security group has been reached.`,
-        );
-      }
-      group[direction] = [...group[direction], ...rules];
-      await networkChanged(cloud);
-      return { return: true, securityGroupRuleSet: rules.map((rule) => ruleView(cloud, group, rule)) };
-    },
-  };
-}
+const authorizeIngress: Action = {
+  parameters: ["GroupId", "IpPermissions"],
+  async run(cloud, params) {
+    const group = named(cloud, params);
+    const rules = readFlowRules(cloud, params);
+    const known = group.ingress.find((each) => rules.some((rule) => isSameRule(each, rule)));
+    if (known)
+      throw new AwsError("InvalidPermission.Duplicate", `the specified rule ${describeRule(known)} already exists`);
+    if (group.ingress.length + rules.length > mostRules)
+      throw new AwsError(
+        "RulesPerSecurityGroupLimitExceeded",
+        "The maximum number of rules per security group has been reached.",
+      );
+    group.ingress = [...group.ingress, ...rules];
+    await networkChanged(cloud);
+    return { return: true };
+  },
+};
 
-function revoke(direction: "ingress" | "egress"): Action {
-  return {
-    parameters: ["GroupId", "GroupName", "SecurityGroupRuleId", ...flowParameters],
-    async run(cloud, params) {
-      const group = named(cloud, params);
-      const gone = params.has("SecurityGroupRuleId")
-        ? params.strings("SecurityGroupRuleId").map((id) => ruleById(group[direction], id))
-        : readFlowRules(cloud, params).map((wanted) => ruleLike(group[direction], wanted));
-      group[direction] = group[direction].filter((rule) => !gone.includes(rule));
-      await networkChanged(cloud);
-      return { return: true };
-    },
-  };
-}
-
-function ruleById(rules: readonly FlowRule[], id: string): FlowRule {
-  const rule = rules.find((each) => each.id === id);
-  if (rule !== undefined) return rule;
-  throw new AwsError("InvalidSecurityGroupRuleId.NotFound", `The security group rule ID '${id}' does not exist`);
-}
+const revokeEgress: Action = {
+  parameters: ["GroupId", "IpPermissions"],
+  async run(cloud, params) {
+    const group = named(cloud, params);
+    const gone = readFlowRules(cloud, params).map((wanted) => ruleLike(group.egress, wanted));
+    group.egress = group.egress.filter((rule) => !gone.includes(rule));
+    await networkChanged(cloud);
+    return { return: true };
+  },
+};
 
 function ruleLike(rules: readonly FlowRule[], wanted: FlowRule): FlowRule {
   const rule = rules.find((each) => isSameRule(each, wanted));
@@ -150,64 +125,23 @@ function ruleLike(rules: readonly FlowRule[], wanted: FlowRule): FlowRule {
   throw new AwsError("InvalidPermission.NotFound", "The specified rule does not exist in this security group.");
 }
 
-function filtersOf(cloud: Cloud): FilterTable<SecurityGroup> {
-  return {
-    description: (group) => [group.description],
-    "group-id": (group) => [group.id],
-    "group-name": (group) => [group.name],
-    "owner-id": () => [cloud.accountId],
-    "vpc-id": (group) => [group.vpcId],
-    "ip-permission.cidr": (group) => group.ingress.map(({ peer }) => ("cidr" in peer ? peer.cidr : undefined)),
-    "ip-permission.group-id": (group) =>
-      group.ingress.map(({ peer }) => ("groupId" in peer ? peer.groupId : undefined)),
-    "ip-permission.ipv6-cidr": (group) =>
-      group.ingress.map(({ peer }) => ("ipv6Cidr" in peer ? peer.ipv6Cidr : undefined)),
-    "egress.ip-permission.ipv6-cidr": (group) =>
-      group.egress.map(({ peer }) => ("ipv6Cidr" in peer ? peer.ipv6Cidr : undefined)),
-    "egress.ip-permission.cidr": (group) => group.egress.map(({ peer }) => ("cidr" in peer ? peer.cidr : undefined)),
-  };
-}
-
-const describeSecurityGroups: Action = {
-  parameters: ["GroupId", "GroupName", "Filter", "MaxResults", "NextToken"],
-  run(cloud, params) {
-    const wanted = [
-      ...params.strings("GroupId").map((id) => securityGroupNamed(cloud, id, undefined)),
-      ...params.strings("GroupName").map((name) => securityGroupNamed(cloud, undefined, name)),
-    ];
-    const all = wanted.length > 0 ? wanted : [...cloud.state.securityGroups.values()];
-    const page = pageOf(
-      all.filter(ec2Filter(params, filtersOf(cloud), (group) => group.tags)).sort((a, b) => a.sequence - b.sequence),
-      (group) => group.sequence,
-      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
-      params.string("NextToken"),
-    );
-    return { securityGroupInfo: page.items.map((group) => groupView(cloud, group)), nextToken: page.nextToken };
-  },
+const filters: FilterTable<SecurityGroup> = {
+  "group-id": ({ id }) => [id],
+  "group-name": ({ name }) => [name],
+  "vpc-id": ({ vpcId }) => [vpcId],
 };
 
-const describeSecurityGroupRules: Action = {
-  parameters: ["SecurityGroupRuleId", "Filter", "MaxResults", "NextToken"],
+const describeSecurityGroups: Action = {
+  parameters: ["GroupId", "Filter", "MaxResults", "NextToken"],
   run(cloud, params) {
-    const ids = params.strings("SecurityGroupRuleId");
-    const rows = [...cloud.state.securityGroups.values()].flatMap((group) =>
-      [...group.ingress, ...group.egress].map((rule) => ({ group, rule })),
+    const wanted = params.strings("GroupId").map((id) => securityGroupNamed(cloud, id));
+    const all = wanted.length > 0 ? wanted : [...cloud.state.securityGroups.values()];
+    const page = ec2Page(
+      params,
+      all.filter(ec2Filter(params, filters, (group) => group.tags)).sort((a, b) => a.sequence - b.sequence),
+      (group) => group.sequence,
     );
-    const matches = ec2Filter<(typeof rows)[number]>(params, {
-      "group-id": ({ group }) => [group.id],
-      "security-group-rule-id": ({ rule }) => [rule.id],
-    });
-    const chosen = rows.filter((row) => (ids.length === 0 || ids.includes(row.rule.id)) && matches(row));
-    const page = pageOf(
-      chosen.sort((a, b) => (a.rule.id < b.rule.id ? -1 : 1)),
-      ({ rule }) => rule.id,
-      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
-      params.string("NextToken"),
-    );
-    return {
-      securityGroupRuleSet: page.items.map(({ group, rule }) => ruleView(cloud, group, rule)),
-      nextToken: page.nextToken,
-    };
+    return { securityGroupInfo: page.items.map((group) => groupView(cloud, group)), nextToken: page.nextToken };
   },
 };
 
@@ -246,10 +180,7 @@ export function defaultGroup(vpcId: string, ipv6: boolean): SecurityGroup {
 export const securityGroupActions: Actions = {
   CreateSecurityGroup: createSecurityGroup,
   DeleteSecurityGroup: deleteSecurityGroup,
-  AuthorizeSecurityGroupIngress: authorize("ingress"),
-  AuthorizeSecurityGroupEgress: authorize("egress"),
-  RevokeSecurityGroupIngress: revoke("ingress"),
-  RevokeSecurityGroupEgress: revoke("egress"),
+  AuthorizeSecurityGroupIngress: authorizeIngress,
+  RevokeSecurityGroupEgress: revokeEgress,
   DescribeSecurityGroups: describeSecurityGroups,
-  DescribeSecurityGroupRules: describeSecurityGroupRules,
 };

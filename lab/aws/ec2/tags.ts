@@ -2,7 +2,7 @@ import type { Cloud } from "../cloud.ts";
 import type { Action, Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import { ec2Filter } from "../protocol/filters.ts";
-import { pageOf } from "../protocol/pages.ts";
+import { ec2Page } from "../protocol/pages.ts";
 import type { Params } from "../protocol/params.ts";
 import type { Xml } from "../protocol/xml.ts";
 import type { Tags } from "../state.ts";
@@ -125,17 +125,9 @@ const describeTags: Action = {
     );
     rows.sort((a, b) => (a.order < b.order ? -1 : 1));
     const matches = ec2Filter<(typeof rows)[number]>(params, {
-      "resource-id": (row) => [row.resource.id],
-      "resource-type": (row) => [row.resource.type],
       key: (row) => [row.key],
-      value: (row) => [row.value],
     });
-    const page = pageOf(
-      rows.filter(matches),
-      (row) => row.order,
-      params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000,
-      params.string("NextToken"),
-    );
+    const page = ec2Page(params, rows.filter(matches), (row) => row.order);
     return {
       tagSet: page.items.map((row) => ({
         resourceId: row.resource.id,

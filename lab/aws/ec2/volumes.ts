@@ -3,11 +3,11 @@ import { checkId, newId } from "../ids.ts";
 import type { Action, Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { pageOf } from "../protocol/pages.ts";
+import { ec2Page } from "../protocol/pages.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Attachment, Instance, Tags, Volume } from "../state.ts";
-import { beginAttach, beginDelete, beginDetach } from "./attachments.ts";
+import { beginAttach, beginDetach } from "./attachments.ts";
 import { instancesNamed } from "./describe-instances.ts";
 import { readTagSpecifications, tagSet } from "./tags.ts";
 
@@ -57,7 +57,7 @@ const noSuchVolume = (id: string): AwsError =>
 
 const createVolume: Action = {
   parameters: ["AvailabilityZone", "Size", "VolumeType", "Encrypted", "KmsKeyId", "TagSpecification"],
-  accepted: ["ClientToken", "Iops", "Throughput"],
+  accepted: ["ClientToken"],
   run(cloud, params) {
     const zone = params.required("AvailabilityZone");
     if (![...cloud.state.subnets.values()].some((subnet) => subnet.zone === zone)) {
@@ -94,8 +94,7 @@ const describeVolumes: Action = {
   parameters: ["VolumeId", "Filter", "MaxResults", "NextToken"],
   run(cloud, params) {
     const ids = params.strings("VolumeId");
-    const maxResults = params.integer("MaxResults", { min: 5, max: 1000 });
-    if (ids.length > 0 && maxResults !== undefined) {
+    if (ids.length > 0 && params.has("MaxResults")) {
       throw new AwsError(
         "InvalidParameterCombination",
         "The parameter volumeSet cannot be used with the parameter maxResults",
@@ -104,28 +103,14 @@ const describeVolumes: Action = {
     const all =
       ids.length > 0 ? [...new Set(ids)].map((id) => volumeNamed(cloud, id)) : [...cloud.state.volumes.values()];
     const matches = ec2Filter(params, volumeFilters, (volume) => volume.tags);
-    const page = pageOf(
-      all.filter(matches),
-      (volume) => volume.sequence,
-      maxResults ?? 1000,
-      params.string("NextToken"),
-    );
+    const page = ec2Page(params, all.filter(matches), (volume) => volume.sequence);
     return { volumeSet: page.items.map(volumeView), nextToken: page.nextToken };
   },
 };
 
 const volumeFilters: FilterTable<Volume> = {
-  "attachment.delete-on-termination": (volume) => [volume.attachment && String(volume.attachment.deleteOnTermination)],
-  "attachment.device": (volume) => [volume.attachment?.device],
-  "attachment.instance-id": (volume) => [volume.attachment?.instanceId],
-  "attachment.status": (volume) => [volume.attachment?.state],
   "availability-zone": (volume) => [volume.zone],
-  "create-time": (volume) => [volume.createdAt.toISOString()],
-  encrypted: (volume) => [String(volume.encrypted)],
-  size: (volume) => [String(volume.sizeGib)],
-  status: (volume) => [volume.state],
   "volume-id": (volume) => [volume.id],
-  "volume-type": (volume) => [volume.volumeType],
 };
 
 const attachVolume: Action = {
@@ -135,7 +120,7 @@ const attachVolume: Action = {
     const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
     const device = params.required("Device");
     checkAttachable(cloud, volume, instance!, device);
-    const attachment = beginAttach(cloud, volume, instance!, device, false);
+    const attachment = beginAttach(cloud, volume, instance!, device);
     attachment.card = Number(params.string("EbsCardIndex") ?? 0);
     return attachmentView(volume, attachment);
   },
@@ -194,21 +179,6 @@ const detachVolume: Action = {
   },
 };
 
-const deleteVolume: Action = {
-  parameters: ["VolumeId"],
-  run(cloud, params) {
-    const volume = volumeNamed(cloud, params.required("VolumeId"));
-    if (volume.attachment !== undefined) {
-      throw new AwsError("VolumeInUse", `Volume ${volume.id} is currently attached to ${volume.attachment.instanceId}`);
-    }
-    if (volume.state !== "available" && volume.state !== "error") {
-      throw new AwsError("IncorrectState", `The volume '${volume.id}' is in the '${volume.state}' state.`);
-    }
-    beginDelete(cloud, volume);
-    return { return: true };
-  },
-};
-
 function volumeView(volume: Volume): XmlObject {
   return {
     volumeId: volume.id,
@@ -236,5 +206,4 @@ export const volumeActions: Actions = {
   DescribeVolumes: describeVolumes,
   AttachVolume: attachVolume,
   DetachVolume: detachVolume,
-  DeleteVolume: deleteVolume,
 };

@@ -1,5 +1,4 @@
 import type { Cloud } from "../cloud.ts";
-import { templateVersion } from "../ec2/launch-template-lookup.ts";
 import type { Params } from "../protocol/params.ts";
 import type { LaunchData } from "../state.ts";
 import type { Question } from "./policy.ts";
@@ -147,7 +146,7 @@ export function roleArn({ accountId, roles }: Cloud, name: string): string {
 function templateData({ state }: Cloud, params: Params): LaunchData {
   const choice = params.child("LaunchTemplate");
   const template = state.launchTemplates.get(choice.string("LaunchTemplateId") ?? "");
-  return template ? templateVersion(template, choice.string("Version") ?? "$Default").data : {};
+  return template ? template.versions[0].data : {};
 }
 
 /**
@@ -178,13 +177,7 @@ function templateContext(cloud: Cloud, params: Params): Context {
 /** A call changes one attribute, which it names or gives as a parameter of that name. */
 function attributeContext(action: string, params: Params): Context {
   if (action !== "ModifyInstanceAttribute") return {};
-  const given = [
-    "BlockDeviceMapping",
-    "DisableApiStop",
-    "DisableApiTermination",
-    "GroupId",
-    "InstanceInitiatedShutdownBehavior",
-  ].find((name) => params.has(name));
+  const given = ["BlockDeviceMapping", "DisableApiStop", "DisableApiTermination"].find((name) => params.has(name));
   const attribute = params.string("Attribute") ?? given;
   return attribute === undefined ? {} : { "ec2:Attribute": attribute };
 }

@@ -103,22 +103,8 @@ export const roleActions: Actions = {
     ...role,
     inline: { ...role.inline, [params.required("PolicyName")]: documentIn(params, "PolicyDocument") },
   })),
-  DeleteRolePolicy: changing(["PolicyName"], (role, params) => {
-    const { [params.required("PolicyName")]: gone, ...inline } = role.inline;
-    if (gone === undefined)
-      throw noSuchEntity(`The role policy with name ${params.string("PolicyName")} cannot be found.`);
-    return { ...role, inline };
-  }),
   AttachRolePolicy: changing(["PolicyArn"], (role, params) => ({
     ...role,
     attached: [...new Set([...role.attached, params.required("PolicyArn")])],
-  })),
-  DetachRolePolicy: changing(["PolicyArn"], (role, params) => ({
-    ...role,
-    attached: role.attached.filter((arn) => arn !== params.required("PolicyArn")),
-  })),
-  UpdateAssumeRolePolicy: changing(["PolicyDocument"], (role, params) => ({
-    ...role,
-    trust: documentIn(params, "PolicyDocument"),
   })),
 };

@@ -1,4 +1,5 @@
 import { AwsError } from "./errors.ts";
+import type { Params } from "./params.ts";
 
 export interface Page<Item> {
   readonly items: readonly Item[];
@@ -34,4 +35,13 @@ function readToken(token: string): number | string {
     if (!(error instanceof SyntaxError)) throw error;
   }
   throw new AwsError("InvalidNextToken", `The token '${token}' is invalid`);
+}
+
+/** One page of an EC2 describe call, by its `MaxResults` and `NextToken`. */
+export function ec2Page<Item>(
+  params: Params,
+  items: readonly Item[],
+  keyOf: (item: Item) => number | string,
+): Page<Item> {
+  return pageOf(items, keyOf, params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000, params.string("NextToken"));
 }

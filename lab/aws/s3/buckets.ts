@@ -37,17 +37,11 @@ const operations: Readonly<Record<string, Operation>> = {
   PutBucketPolicy: ({ publicAccessBlock }, body) => ({
     policy: checked(body, publicAccessBlock?.["BlockPublicPolicy"] === true),
   }),
-  DeleteBucketPolicy: () => ({ policy: undefined }),
   GetBucketPublicAccessBlock({ publicAccessBlock }) {
     if (!publicAccessBlock)
       throw missing("NoSuchPublicAccessBlockConfiguration", "The public access block configuration was not found");
     return { status: 200, body: renderXml("PublicAccessBlockConfiguration", publicAccessBlock, "member", xmlns) };
   },
-  PutBucketPublicAccessBlock: (_bucket, body) => ({
-    publicAccessBlock: Object.fromEntries(
-      blocks.map((name) => [name, new RegExp(`<${name}>\\s*true`, "i").test(body)]),
-    ),
-  }),
   DeleteBucketPublicAccessBlock: () => ({ publicAccessBlock: undefined }),
 };
 
@@ -55,7 +49,7 @@ const subresources: Readonly<Record<string, string>> = { policy: "Policy", publi
 const verbs: Readonly<Record<string, string>> = { GET: "Get", PUT: "Put", DELETE: "Delete" };
 
 /** The lab's S3 has buckets and their access settings, but no objects. */
-export const bucketActions = { CreateBucket: true, DeleteBucket: true, ...operations } as const;
+export const bucketActions = { CreateBucket: true, ...operations } as const;
 
 /** What a call is, and about which bucket. */
 export function bucketCallOf({ method, url }: BucketCall): { readonly action: string; readonly name: string } {
@@ -65,12 +59,7 @@ export function bucketCallOf({ method, url }: BucketCall): { readonly action: st
   const isPlain = [...searchParams.keys()].every((key) => key.startsWith("x-"));
   if (subresource !== undefined) return { action: `${verbs[method]}Bucket${subresources[subresource]}`, name };
   return {
-    action:
-      isPlain && method === "PUT"
-        ? "CreateBucket"
-        : isPlain && method === "DELETE"
-          ? "DeleteBucket"
-          : `${method} ${url}`,
+    action: isPlain && method === "PUT" ? "CreateBucket" : `${method} ${url}`,
     name,
   };
 }
@@ -101,10 +90,6 @@ export function answerBucketCall(
   if (!Object.hasOwn(bucketActions, action))
     throw new AwsError("NotImplemented", "The lab has buckets and who may use them, and no objects", 501);
   if (!bucket) throw missing("NoSuchBucket", "The specified bucket does not exist");
-  if (action === "DeleteBucket") {
-    buckets.delete(name);
-    return done;
-  }
   const answer = operations[action]!(bucket, call.body);
   if ("status" in answer) return answer;
   buckets.set(name, { ...bucket, ...answer });

@@ -202,11 +202,4 @@ export const wafActions = {
     waf.associations.delete(ResourceArn);
     return {};
   },
-  GetWebACLForResource({ state: { waf } }, { ResourceArn = "" }) {
-    const acl = waf.acls.get(waf.associations.get(ResourceArn) ?? "");
-    return acl ? { WebACL: aclView(acl) } : {};
-  },
-  ListResourcesForWebACL: ({ state: { waf } }, { WebACLArn }) => ({
-    ResourceArns: [...waf.associations].flatMap(([resource, acl]) => (acl === WebACLArn ? [resource] : [])),
-  }),
 } satisfies Readonly<Record<string, Action>>;

@@ -120,17 +120,4 @@ export const zonalShiftActions = {
       zonalShifts: shift ? [{ ...view(shift), appliedStatus: "APPLIED", shiftType: "ZONAL_SHIFT" }] : [],
     };
   },
-  ListManagedResources(cloud) {
-    const all = [...cloud.state.balancing.balancers.values()].filter(
-      ({ attributes }) => attributes.get("zonal_shift.config.enabled") === "true",
-    );
-    return {
-      items: all.map((balancer) => ({
-        arn: balancer.arn,
-        name: balancer.name,
-        availabilityZones: zoneIdsOf(cloud, balancer),
-        zonalAutoshiftStatus: "DISABLED",
-      })),
-    };
-  },
 } satisfies Readonly<Record<string, (cloud: Cloud, asked: Asked) => object>>;

@@ -14,7 +14,6 @@ const routes: readonly {
   { method: "GET", path: /^\/zonalshifts$/, name: "ListZonalShifts" },
   { method: "PATCH", path: /^\/zonalshifts\/(?<zonalShiftId>[^/]+)$/, name: "UpdateZonalShift" },
   { method: "DELETE", path: /^\/zonalshifts\/(?<zonalShiftId>[^/]+)$/, name: "CancelZonalShift" },
-  { method: "GET", path: /^\/managedresources$/, name: "ListManagedResources" },
   { method: "GET", path: /^\/managedresources\/(?<resourceIdentifier>[^/]+)$/, name: "GetManagedResource" },
 ];
 

@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
 import { AutoScalingClient } from "@aws-sdk/client-auto-scaling";
-import { EC2Client } from "@aws-sdk/client-ec2";
+import { DescribeInstancesCommand, EC2Client, RunInstancesCommand, type Instance } from "@aws-sdk/client-ec2";
 import { STSClient } from "@aws-sdk/client-sts";
 import {
   createAws,
@@ -101,6 +101,27 @@ export async function startAws(options: Partial<AwsOptions> = {}): Promise<AwsUn
       await new Promise((resolve) => server.close(resolve));
     },
   };
+}
+
+/** Launches one instance and waits until its machine runs. @returns its id */
+export async function runInstance({ ec2, hypervisor }: AwsUnderTest, more: object = {}): Promise<string> {
+  const { Instances } = await ec2.send(
+    new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, ...more }),
+  );
+  const id = Instances![0]!.InstanceId!;
+  await eventually("the machine to run", () => hypervisor.running.has(id));
+  return id;
+}
+
+export async function instanceOf({ ec2 }: AwsUnderTest, id: string): Promise<Instance> {
+  return (await ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!;
+}
+
+export function instanceIn(lab: AwsUnderTest, id: string, state: string): Promise<Instance> {
+  return eventually(`${id} to be ${state}`, async () => {
+    const instance = await instanceOf(lab, id);
+    return instance.State!.Name === state && instance;
+  });
 }
 
 /** Asks until the answer is there; a generous deadline, since nothing is measured here. */

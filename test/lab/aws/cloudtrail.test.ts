@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SuspendProcessesCommand } from "@aws-sdk/client-auto-scaling";
 import { CloudTrailClient, LookupEventsCommand, type LookupEventsCommandInput } from "@aws-sdk/client-cloudtrail";
-import { CreateTagsCommand, DescribeVpcsCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
+import { CreateTagsCommand, DescribeSubnetsCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
 import type { TrailRecord } from "../../../lab/aws/cloudtrail/record.ts";
 import { accountId, eventually, region, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
@@ -95,7 +95,7 @@ describe("lab AWS: CloudTrail", () => {
   });
 
   it("tells what only reads apart from what changes, and writes down the latter alone", async () => {
-    await lab.ec2.send(new DescribeVpcsCommand({}));
+    await lab.ec2.send(new DescribeSubnetsCommand({}));
     await tag(await volume());
     await eventually("both", async () => (await lookup({})).length >= 2);
     const changes = await lookup({ LookupAttributes: [{ AttributeKey: "ReadOnly", AttributeValue: "false" }] });
@@ -103,7 +103,7 @@ describe("lab AWS: CloudTrail", () => {
       changes.map(({ EventName, Username, ReadOnly }) => [EventName, Username, ReadOnly]),
       [["CreateTags", "tester", "false"]],
     );
-    assert.ok((await named("DescribeVpcs")).length === 1);
+    assert.ok((await named("DescribeSubnets")).length === 1);
     const lines = readFileSync(file, "utf8")
       .trimEnd()
       .split("\n")

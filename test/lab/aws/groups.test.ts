@@ -1,13 +1,9 @@
 import assert from "node:assert/strict";
 import {
   CreateAutoScalingGroupCommand,
-  DeleteAutoScalingGroupCommand,
   DescribeAutoScalingGroupsCommand,
-  DescribeAutoScalingInstancesCommand,
   DescribeScalingActivitiesCommand,
   ResumeProcessesCommand,
-  SetDesiredCapacityCommand,
-  SetInstanceHealthCommand,
   SuspendProcessesCommand,
   TerminateInstanceInAutoScalingGroupCommand,
   UpdateAutoScalingGroupCommand,
@@ -121,7 +117,7 @@ describe("lab Auto Scaling: groups", () => {
     assert.equal(addresses.size, 2);
   });
 
-  it("replaces in the orderly way and on a user health check", async () => {
+  it("replaces in the orderly way ", async () => {
     await create("peer-1");
     const [first] = await inService("peer-1");
     const answer = await lab.autoScaling.send(
@@ -132,16 +128,7 @@ describe("lab Auto Scaling: groups", () => {
       new RegExp(`^At \\S+Z instance ${first} was taken out of service in response to a user request\\.$`),
     );
     assert.equal(answer.Activity!.StatusCode, "InProgress");
-    const [second] = await inService("peer-1", 1, first);
-    await lab.autoScaling.send(new SetInstanceHealthCommand({ InstanceId: second!, HealthStatus: "Unhealthy" }));
-    assert.equal((await group("peer-1")).Instances![0]!.HealthStatus, "Healthy", "in its grace period");
-    await lab.autoScaling.send(
-      new SetInstanceHealthCommand({ InstanceId: second!, HealthStatus: "Unhealthy", ShouldRespectGracePeriod: false }),
-    );
-    await inService("peer-1", 1, second);
-    assert.ok(
-      (await activities("peer-1")).some((activity) => /in response to a user health-check\.$/.test(activity.Cause!)),
-    );
+    await inService("peer-1", 1, first);
   });
 
   it("spreads a larger group over its zones and shrinks it again", async () => {
@@ -157,7 +144,7 @@ describe("lab Auto Scaling: groups", () => {
       [...perZone.values()].map((instances) => instances.length),
       [2, 2, 2],
     );
-    await lab.autoScaling.send(new SetDesiredCapacityCommand({ AutoScalingGroupName: "web", DesiredCapacity: 3 }));
+    await lab.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "web", DesiredCapacity: 3 }));
     await inService("web", 3);
     const left = Map.groupBy((await group("web")).Instances!, (instance) => instance.AvailabilityZone);
     assert.deepEqual(
@@ -226,29 +213,9 @@ describe("lab Auto Scaling: groups", () => {
     assert.equal((await group("peer-1")).Instances![0]!.LifecycleState, "Pending");
   });
 
-  it("goes away with its instances when it is deleted by force", async () => {
-    await create("peer-1");
-    await inService("peer-1");
-    await assert.rejects(lab.autoScaling.send(new DeleteAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1" })), {
-      name: "ResourceInUseFault",
-    });
-    await lab.autoScaling.send(
-      new DeleteAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1", ForceDelete: true }),
-    );
-    assert.equal((await group("peer-1")).Status, "Delete in progress");
-    await eventually("the group to be gone", async () => (await group("peer-1")) === undefined);
-    assert.equal(lab.hypervisor.running.size, 0);
-  });
-
-  it("lists groups by tag and page by page, and members with their group", async () => {
+  it("lists groups page by page", async () => {
     for (const name of ["peer-1", "peer-2", "peer-3"]) await create(name);
-    const filtered = await lab.autoScaling.send(
-      new DescribeAutoScalingGroupsCommand({ Filters: [{ Name: "tag:Name", Values: ["peer-2"] }] }),
-    );
-    assert.deepEqual(
-      filtered.AutoScalingGroups!.map((each) => each.AutoScalingGroupName),
-      ["peer-2"],
-    );
+
     const first = await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({ MaxRecords: 2 }));
     const second = await lab.autoScaling.send(
       new DescribeAutoScalingGroupsCommand({ MaxRecords: 2, NextToken: first.NextToken! }),
@@ -258,10 +225,6 @@ describe("lab Auto Scaling: groups", () => {
       ["peer-1", "peer-2", "peer-3"],
     );
     assert.equal(second.NextToken, undefined);
-    const [id] = await inService("peer-3");
-    const members = await lab.autoScaling.send(new DescribeAutoScalingInstancesCommand({ InstanceIds: [id!] }));
-    assert.equal(members.AutoScalingInstances![0]!.AutoScalingGroupName, "peer-3");
-    assert.equal(members.AutoScalingInstances![0]!.HealthStatus, "HEALTHY");
   });
 
   it("changes size and zone on update", async () => {

@@ -72,7 +72,6 @@ export function inMemoryHypervisor(): InMemoryHypervisor {
     routeAddresses: (instanceId, addresses) => act("routeAddresses", () => routed.set(instanceId, addresses)),
     applyNetwork: (wanted) => act("applyNetwork", () => (rules = wanted)),
     run: async (_instanceId, script) => ({ exitCode: 0, output: script }),
-    console: async (instanceId) => `console of ${instanceId}\n`,
     exit(instanceId) {
       running.delete(instanceId);
       for (const listener of listeners) listener({ instanceId, reason: "exited with 1" });

@@ -7,7 +7,7 @@ import {
   TerminateInstancesCommand,
   type Instance,
 } from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { runInstance, instanceIn, eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: instances", () => {
   let lab: AwsUnderTest;
@@ -20,15 +20,6 @@ describe("lab EC2: instances", () => {
     );
     return answer.Instances![0]!;
   };
-  const describe1 = async (id: string): Promise<Instance> => {
-    const answer = await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }));
-    return answer.Reservations![0]!.Instances![0]!;
-  };
-  const inState = (id: string, state: string): Promise<Instance> =>
-    eventually(`${id} to be ${state}`, async () => {
-      const instance = await describe1(id);
-      return instance.State?.Name === state && instance;
-    });
 
   it("starts an instance with its user data and tags", async () => {
     const userData = Buffer.from('#!/bin/sh\necho <hello> & "bye"\n').toString("base64");
@@ -39,7 +30,7 @@ describe("lab EC2: instances", () => {
     });
     assert.equal(started.State?.Name, "pending");
     assert.match(started.InstanceId!, /^i-[0-9a-f]{17}$/);
-    const running = await inState(started.InstanceId!, "running");
+    const running = await instanceIn(lab, started.InstanceId!, "running");
     assert.equal(running.PrivateIpAddress, "10.200.1.5");
     assert.equal(running.Placement?.AvailabilityZone, "eu-west-1a");
     assert.deepEqual(running.Tags, [{ Key: "Name", Value: 'a & <b> "c"' }]);
@@ -57,7 +48,7 @@ describe("lab EC2: instances", () => {
     assert.equal(answer.TerminatingInstances![0]!.PreviousState?.Name, "running");
     assert.equal(answer.TerminatingInstances![0]!.CurrentState?.Name, "shutting-down");
     assert.equal(lab.hypervisor.running.has(InstanceId!), false);
-    const gone = await inState(InstanceId!, "terminated");
+    const gone = await instanceIn(lab, InstanceId!, "terminated");
     assert.equal(gone.StateReason?.Code, "Client.UserInitiatedShutdown");
     assert.match(gone.StateTransitionReason!, /^User initiated \(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d GMT\)$/);
     assert.equal(gone.PrivateIpAddress, undefined);
@@ -75,7 +66,7 @@ describe("lab EC2: instances", () => {
       const { InstanceId, PrivateIpAddress } = await run();
       seen.add(PrivateIpAddress!);
       await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId!] }));
-      await inState(InstanceId!, "terminated");
+      await instanceIn(lab, InstanceId!, "terminated");
     }
     assert.equal(seen.size, 5);
   });
@@ -96,8 +87,6 @@ describe("lab EC2: instances", () => {
     };
     assert.deepEqual(await found(["tag:Name", "peer-?.*"]), [one.InstanceId, two.InstanceId]);
     assert.deepEqual(await found(["tag:Name", "peer-*"], ["availability-zone", zones[1]]), [two.InstanceId]);
-    assert.deepEqual(await found(["private-ip-address", two.PrivateIpAddress!, "10.0.0.1"]), [two.InstanceId]);
-    assert.deepEqual(await found(["subnet-id", inB.SubnetId!]), [two.InstanceId]);
     assert.deepEqual(await found(["tag-key", "Name"], ["instance-id", one.InstanceId!]), [one.InstanceId]);
     assert.deepEqual(await found(["instance-state-name", "stopped"]), []);
     assert.deepEqual(await found(["tag:Name", "peer.1.etcd3"]), [], "a dot is a dot");
@@ -119,18 +108,10 @@ describe("lab EC2: instances", () => {
     );
   });
 
-  it("stops or terminates an instance whose machine ends by itself, as its shutdown behaviour says", async () => {
-    const stopping = await run();
-    const terminating = await run({ InstanceInitiatedShutdownBehavior: "terminate" });
-    for (const { InstanceId } of [stopping, terminating]) {
-      await eventually("the machine to run", () => lab.hypervisor.running.has(InstanceId!));
-      lab.hypervisor.exit(InstanceId!);
-    }
-    assert.equal(
-      (await inState(stopping.InstanceId!, "stopped")).StateReason?.Code,
-      "Client.InstanceInitiatedShutdown",
-    );
-    await inState(terminating.InstanceId!, "terminated");
+  it("stops an instance whose machine ends by itself", async () => {
+    const id = await runInstance(lab);
+    lab.hypervisor.exit(id);
+    assert.equal((await instanceIn(lab, id, "stopped")).StateReason?.Code, "Client.InstanceInitiatedShutdown");
   });
 
   it("goes on when the listener to its changes fails", async () => {
@@ -142,14 +123,14 @@ describe("lab EC2: instances", () => {
       onTrouble: (what) => lab.troubles.push(what),
     });
     const { InstanceId } = await run();
-    await inState(InstanceId!, "running");
+    await instanceIn(lab, InstanceId!, "running");
     assert.match(lab.troubles[0]!, /a listener failed on i-\w+ becoming pending/);
   });
 
   it("terminates an instance whose machine cannot be started", async () => {
     lab.hypervisor.failing.add("start");
     const { InstanceId } = await run();
-    const gone = await inState(InstanceId!, "terminated");
+    const gone = await instanceIn(lab, InstanceId!, "terminated");
     assert.equal(gone.StateReason?.Code, "Server.InternalError");
     assert.match(lab.troubles.join(), /could not be started/);
   });

@@ -1,14 +1,10 @@
 import assert from "node:assert/strict";
 import {
-  AuthorizeSecurityGroupEgressCommand,
   CreateNetworkAclCommand,
   CreateNetworkAclEntryCommand,
-  CreateSecurityGroupCommand,
   DescribeInstancesCommand,
   DescribeNetworkAclsCommand,
-  DescribeSecurityGroupsCommand,
   DescribeSubnetsCommand,
-  DescribeVpcsCommand,
   RunInstancesCommand,
 } from "@aws-sdk/client-ec2";
 import { imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
@@ -20,9 +16,7 @@ describe("lab EC2 with IPv6", () => {
 
   const subnets = async () => (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets!;
 
-  it("has it in the VPC and in each subnet, of which one has nothing else", async () => {
-    const [vpc] = (await lab.ec2.send(new DescribeVpcsCommand({}))).Vpcs!;
-    assert.equal(vpc!.Ipv6CidrBlockAssociationSet![0]!.Ipv6CidrBlock, "2001:db8:0:c800::/56");
+  it("has it in each subnet, of which one has nothing else", async () => {
     const all = (await subnets()).map(({ CidrBlock, Ipv6Native, Ipv6CidrBlockAssociationSet }) => [
       CidrBlock,
       Ipv6Native,
@@ -45,20 +39,6 @@ describe("lab EC2 with IPv6", () => {
     assert.equal(instance.Ipv6Address, "2001:db8:0:c801::5");
     assert.equal(instance.NetworkInterfaces![0]!.Ipv6Addresses![0]!.Ipv6Address, "2001:db8:0:c801::5");
     await assert.rejects(launch((await subnets()).at(-1)!.SubnetId), { name: "InsufficientFreeAddressesInSubnet" });
-  });
-
-  it("lets everything out of a new security group over both", async () => {
-    const { GroupId } = await lab.ec2.send(new CreateSecurityGroupCommand({ GroupName: "new", Description: "new" }));
-    const [group] = (await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [GroupId!] }))).SecurityGroups!;
-    const [open] = group!.IpPermissionsEgress!;
-    assert.deepEqual([open!.IpRanges![0]!.CidrIp, open!.Ipv6Ranges![0]!.CidrIpv6], ["0.0.0.0/0", "::/0"]);
-    const more = {
-      GroupId,
-      IpPermissions: [{ IpProtocol: "tcp", FromPort: 1, ToPort: 2, Ipv6Ranges: [{ CidrIpv6: "" }] }],
-    };
-    await assert.rejects(lab.ec2.send(new AuthorizeSecurityGroupEgressCommand(more)), {
-      name: /MissingParameter|InvalidParameterValue/,
-    });
   });
 
   it("has rules of its own in network ACLs, one of which closes each, and counts", async () => {

@@ -13,7 +13,7 @@ import {
   DescribeNetworkAclsCommand,
   DescribeSecurityGroupsCommand,
   DescribeTagsCommand,
-  DescribeVpcsCommand,
+  DescribeSubnetsCommand,
   ReplaceNetworkAclAssociationCommand,
   RunInstancesCommand,
   TerminateInstancesCommand,
@@ -83,12 +83,10 @@ describe("calls that describe the lab, right after a change", () => {
     it("do so for groups of Auto Scaling as well", async () => {
       lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
       lab.aws.catchUp();
-      const found = async () =>
-        (
-          await lab.autoScaling.send(
-            new DescribeAutoScalingGroupsCommand({ Filters: [{ Name: "tag:run", Values: ["r1"] }] }),
-          )
-        ).AutoScalingGroups!.length;
+      const tagged = async () =>
+        (await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({}))).AutoScalingGroups![0]!.Tags!.some(
+          ({ Key }) => Key === "run",
+        );
       const tag = {
         ResourceId: "peer-1",
         ResourceType: "auto-scaling-group",
@@ -97,9 +95,9 @@ describe("calls that describe the lab, right after a change", () => {
         PropagateAtLaunch: false,
       };
       await lab.autoScaling.send(new CreateOrUpdateTagsCommand({ Tags: [tag] }));
-      assert.equal(await found(), 0);
+      assert.equal(await tagged(), false);
       lab.aws.catchUp();
-      assert.equal(await found(), 1);
+      assert.equal(await tagged(), true);
     });
   });
 
@@ -130,7 +128,7 @@ describe("calls that describe the lab, right after a change", () => {
 
     it("name an association that is no more, and a change that uses it is told so", async () => {
       lab.aws.markWhole();
-      const VpcId = (await lab.ec2.send(new DescribeVpcsCommand({}))).Vpcs![0]!.VpcId!;
+      const VpcId = (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets![0]!.VpcId!;
       const association = async () =>
         (await lab.ec2.send(new DescribeNetworkAclsCommand({}))).NetworkAcls![0]!.Associations![0]!
           .NetworkAclAssociationId!;

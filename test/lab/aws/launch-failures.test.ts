@@ -10,9 +10,6 @@ import {
 } from "@aws-sdk/client-auto-scaling";
 import {
   CreateLaunchTemplateCommand,
-  CreateLaunchTemplateVersionCommand,
-  DeleteLaunchTemplateVersionsCommand,
-  DescribeLaunchTemplateVersionsCommand,
   TerminateInstancesCommand,
   type RequestLaunchTemplateData,
 } from "@aws-sdk/client-ec2";
@@ -84,63 +81,13 @@ describe("lab Auto Scaling: launches that fail, and processes that are suspended
     });
   });
 
-  it("say that a disk could not be decrypted, after the instance was there for a moment", async () => {
-    await give(
-      await template({
-        ImageId: imageId,
-        BlockDeviceMappings: [{ DeviceName: "/dev/xvdb", Ebs: { Encrypted: true, KmsKeyId: "alias/gone" } }],
-      }),
-    );
-    await loseInstance();
-    assert.equal(
-      (await failed()).StatusMessage,
-      "Instance became unhealthy while waiting for instance to be in InService state. Termination Reason: " +
-        "Client.InternalError: Client error on launch",
-    );
-  });
-
-  it("are refused beforehand for an image that does not exist, but not behind $Latest", async () => {
+  it("are refused beforehand for an image that does not exist", async () => {
     const hopeless = await template({ ImageId: "ami-00000000000000000" });
     await assert.rejects(give(hopeless), {
       name: "ValidationError",
       message:
         "You must use a valid fully-formed launch template. The image id '[ami-00000000000000000]' does not exist",
     });
-    const sound = (
-      await lab.ec2.send(
-        new CreateLaunchTemplateCommand({ LaunchTemplateName: "sound", LaunchTemplateData: { ImageId: imageId } }),
-      )
-    ).LaunchTemplate!;
-    await give({ LaunchTemplateId: sound.LaunchTemplateId, Version: "$Latest" });
-    const version = {
-      LaunchTemplateId: sound.LaunchTemplateId,
-      LaunchTemplateData: { ImageId: "ami-00000000000000000" },
-    };
-    await lab.ec2.send(new CreateLaunchTemplateVersionCommand(version));
-    await loseInstance();
-    assert.equal(
-      (await failed()).StatusMessage,
-      "The image id '[ami-00000000000000000]' does not exist. Launching EC2 instance failed.",
-    );
-    const gone = await lab.ec2.send(
-      new DeleteLaunchTemplateVersionsCommand({ LaunchTemplateId: sound.LaunchTemplateId, Versions: ["2", "1", "7"] }),
-    );
-    assert.deepEqual(
-      gone.SuccessfullyDeletedLaunchTemplateVersions!.map((each) => each.VersionNumber),
-      [2],
-    );
-    assert.deepEqual(
-      gone.UnsuccessfullyDeletedLaunchTemplateVersions!.map((each) => each.VersionNumber),
-      [1, 7],
-    );
-    const left = await lab.ec2.send(
-      new DescribeLaunchTemplateVersionsCommand({ LaunchTemplateId: sound.LaunchTemplateId }),
-    );
-    assert.deepEqual(
-      left.LaunchTemplateVersions!.map((each) => each.VersionNumber),
-      [1],
-    );
-    await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
   });
 
   it("do not happen while Launch is suspended, and do once that very process is resumed", async () => {

@@ -7,9 +7,7 @@ import {
   DeleteNetworkAclEntryCommand,
   DescribeNetworkAclsCommand,
   DescribeSubnetsCommand,
-  DescribeVpcsCommand,
   ReplaceNetworkAclAssociationCommand,
-  ReplaceNetworkAclEntryCommand,
   type DescribeNetworkAclsCommandInput,
   type NetworkAcl,
 } from "@aws-sdk/client-ec2";
@@ -21,7 +19,7 @@ describe("lab EC2: network ACLs", () => {
   let subnets: string[];
   beforeEach(async () => {
     lab = await startAws();
-    vpcId = (await lab.ec2.send(new DescribeVpcsCommand({}))).Vpcs![0]!.VpcId!;
+    vpcId = (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets![0]!.VpcId!;
     subnets = (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets!.map((each) => each.SubnetId!);
   });
   afterEach(() => lab.close());
@@ -137,7 +135,7 @@ describe("lab EC2: network ACLs", () => {
     await assert.rejects(remove(acl.NetworkAclId!), { name: "InvalidParameterValue" });
   });
 
-  it("have rules in the order of their numbers, which can be added, replaced and deleted", async () => {
+  it("have rules in the order of their numbers, which can be added and deleted", async () => {
     const NetworkAclId = await newAcl();
     const { association } = await aclOf(subnets[2]!);
     await swap(association, NetworkAclId);
@@ -154,25 +152,15 @@ describe("lab EC2: network ACLs", () => {
       name: "NetworkAclEntryAlreadyExists",
       message: "The network acl entry identified by 100 already exists.",
     });
-    await lab.ec2.send(
-      new ReplaceNetworkAclEntryCommand({
-        NetworkAclId,
-        ...entry,
-        Protocol: "-1",
-        PortRange: undefined,
-        CidrBlock: "0.0.0.0/0",
-      }),
-    );
+
     await lab.ec2.send(new DeleteNetworkAclEntryCommand({ NetworkAclId, RuleNumber: 200, Egress: false }));
-    assert.deepEqual(border(zones[2]).ingress, [
-      { protocol: undefined, peers: ["0.0.0.0/0"], ports: undefined, icmp: undefined, allow: true },
-    ]);
+    assert.deepEqual(border(zones[2]).ingress, [{ ...rule, allow: true }]);
     const [acl] = await acls({ NetworkAclIds: [NetworkAclId] });
     assert.deepEqual(
       acl!.Entries!.map((each) => [each.Egress, each.RuleNumber, each.CidrBlock]),
       [
         [true, 32767, "0.0.0.0/0"],
-        [false, 100, "0.0.0.0/0"],
+        [false, 100, "10.200.2.0/24"],
         [false, 32767, "0.0.0.0/0"],
       ],
     );

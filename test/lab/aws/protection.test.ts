@@ -1,36 +1,20 @@
 import assert from "node:assert/strict";
 import {
   DescribeInstanceAttributeCommand,
-  DescribeInstancesCommand,
   ModifyInstanceAttributeCommand,
-  RunInstancesCommand,
   StopInstancesCommand,
   TerminateInstancesCommand,
 } from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually, instanceOf, runInstance, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: protected instances", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
 
-  const run = async (zone: string, extra: object = {}): Promise<string> => {
-    const { Instances } = await lab.ec2.send(
-      new RunInstancesCommand({
-        ImageId: imageId,
-        MinCount: 1,
-        MaxCount: 1,
-        Placement: { AvailabilityZone: zone },
-        ...extra,
-      }),
-    );
-    const id = Instances![0]!.InstanceId!;
-    await eventually("the machine to run", () => lab.hypervisor.running.has(id));
-    return id;
-  };
-  const stateOf = async (id: string) =>
-    (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!.State!
-      .Name;
+  const run = (AvailabilityZone: string, more: object = {}) =>
+    runInstance(lab, { Placement: { AvailabilityZone }, ...more });
+  const stateOf = async (id: string) => (await instanceOf(lab, id)).State!.Name;
   const terminate = (...InstanceIds: string[]) => lab.ec2.send(new TerminateInstancesCommand({ InstanceIds }));
 
   it("keep the others of their zone alive, while those of other zones go although the call fails", async () => {
@@ -72,11 +56,5 @@ describe("lab EC2: protected instances", () => {
     });
     await lab.ec2.send(new ModifyInstanceAttributeCommand({ InstanceId: kept, DisableApiStop: { Value: false } }));
     await stop();
-  });
-
-  it("do not keep their own operating system from ending them", async () => {
-    const id = await run(zones[0], { DisableApiTermination: true, InstanceInitiatedShutdownBehavior: "terminate" });
-    lab.hypervisor.exit(id);
-    await eventually("it to be gone", async () => (await stateOf(id)) === "terminated");
   });
 });

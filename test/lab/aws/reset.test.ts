@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import { SuspendProcessesCommand, UpdateAutoScalingGroupCommand } from "@aws-sdk/client-auto-scaling";
-import {
-  AttachVolumeCommand,
-  CreateTagsCommand,
-  DeleteVolumeCommand,
-  DetachVolumeCommand,
-  TerminateInstancesCommand,
-} from "@aws-sdk/client-ec2";
+import { AttachVolumeCommand, CreateTagsCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
 import { eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab AWS: reset, snapshot and close", () => {
@@ -74,16 +68,6 @@ describe("lab AWS: reset, snapshot and close", () => {
     } finally {
       await fresh.close();
     }
-  });
-
-  it("names what a reset cannot bring back", async () => {
-    await lab.ec2.send(new DetachVolumeCommand({ VolumeId: volumeId }));
-    await eventually("the volume to be free", () => lab.aws.status().volumes[0]!.state === "available");
-    await lab.ec2.send(new DeleteVolumeCommand({ VolumeId: volumeId }));
-    lab.aws.reset();
-    await eventually("the volume to be gone", () =>
-      lab.aws.missing().includes(`the volume peer-1-ssd (${volumeId}) is gone`),
-    );
   });
 
   it("gives the same snapshot while nothing changes, and another one after a change", async () => {

@@ -7,34 +7,31 @@ import {
 import {
   AttachVolumeCommand,
   CreateVolumeCommand,
-  DescribeInstancesCommand,
   DescribeVolumesCommand,
   RunInstancesCommand,
   StartInstancesCommand,
   StopInstancesCommand,
   TerminateInstancesCommand,
 } from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import {
+  runInstance,
+  instanceOf,
+  instanceIn,
+  eventually,
+  imageId,
+  startAws,
+  zones,
+  type AwsUnderTest,
+} from "./aws-under-test.ts";
 
 describe("rights that users of the lab lack", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
 
-  const run = async (extra: object = {}): Promise<string> => {
-    const { Instances } = await lab.ec2.send(
-      new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, ...extra }),
-    );
-    const id = Instances![0]!.InstanceId!;
-    await eventually("the machine to run", () => lab.hypervisor.running.has(id));
-    return id;
-  };
-  const instance = async (id: string) =>
-    (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!;
-
   it("are told by EC2 and by Auto Scaling, each in its words, and by a dry run", async () => {
     lab.denied.add("ec2:TerminateInstances").add("autoscaling:SuspendProcesses");
-    const id = await run();
+    const id = await runInstance(lab);
     for (const DryRun of [false, true]) {
       await assert.rejects(lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id], DryRun })), {
         name: "UnauthorizedOperation",
@@ -84,7 +81,7 @@ describe("rights that users of the lab lack", () => {
   });
 
   it("keep a machine stopped whose volume is encrypted with a customer's key, although its start is accepted", async () => {
-    const id = await run();
+    const id = await runInstance(lab);
     const { VolumeId } = await lab.ec2.send(
       new CreateVolumeCommand({ AvailabilityZone: zones[0], Size: 1, Encrypted: true, KmsKeyId: "alias/data" }),
     );
@@ -94,17 +91,15 @@ describe("rights that users of the lab lack", () => {
     assert.match((await volume()).KmsKeyId!, /^arn:aws:kms:eu-west-1:\d+:alias\/data$/);
     await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: id, Device: "/dev/xvdf" }));
     await lab.ec2.send(new StopInstancesCommand({ InstanceIds: [id] }));
-    const inState = (name: string) =>
-      eventually(`it to be ${name}`, async () => (await instance(id)).State!.Name === name);
-    await inState("stopped");
+    await instanceIn(lab, id, "stopped");
 
     lab.denied.add("kms:CreateGrant");
     const started = await lab.ec2.send(new StartInstancesCommand({ InstanceIds: [id] }));
     assert.equal(started.StartingInstances![0]!.CurrentState!.Name, "pending");
-    await inState("stopped");
-    assert.equal((await instance(id)).StateReason!.Code, "Client.InternalError");
+    await instanceIn(lab, id, "stopped");
+    assert.equal((await instanceOf(lab, id)).StateReason!.Code, "Client.InternalError");
     lab.denied.clear();
     await lab.ec2.send(new StartInstancesCommand({ InstanceIds: [id] }));
-    await inState("running");
+    await instanceIn(lab, id, "running");
   });
 });

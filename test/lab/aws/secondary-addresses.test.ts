@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import {
   AssignPrivateIpAddressesCommand,
-  DescribeInstancesCommand,
   DescribeNetworkInterfacesCommand,
   DescribeSubnetsCommand,
   RunInstancesCommand,
@@ -9,17 +8,14 @@ import {
   StopInstancesCommand,
   TerminateInstancesCommand,
   UnassignPrivateIpAddressesCommand,
-  type Instance,
 } from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { instanceOf, eventually, imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: secondary addresses of an interface", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
 
-  const instance = async (id: string): Promise<Instance> =>
-    (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!;
   const runs = async (): Promise<{ id: string; eni: string; address: string }> => {
     const input = { ImageId: imageId, InstanceType: "t3.medium", MinCount: 1, MaxCount: 1 } as const;
     const { Instances } = await lab.ec2.send(new RunInstancesCommand(input));
@@ -48,7 +44,7 @@ describe("lab EC2: secondary addresses of an interface", () => {
     const assigned = await assign(eni, 2);
     assert.equal(new Set([...assigned, address]).size, 3);
     assert.deepEqual(await shown(eni), [[address, true], ...assigned.map((each) => [each, false])]);
-    assert.deepEqual((await instance(id)).NetworkInterfaces![0]!.PrivateIpAddresses!.length, 3);
+    assert.deepEqual((await instanceOf(lab, id)).NetworkInterfaces![0]!.PrivateIpAddresses!.length, 3);
     assert.deepEqual(lab.hypervisor.routed.get(id), assigned);
     const rules = lab.hypervisor.network();
     assert.deepEqual(rules.guarded, [address, ...assigned]);
@@ -57,36 +53,6 @@ describe("lab EC2: secondary addresses of an interface", () => {
       (each) => each.SubnetId === Subnets![0]!.SubnetId,
     )!;
     assert.equal(after.AvailableIpAddressCount, free - 2);
-    const filter = { Name: "addresses.private-ip-address", Values: [assigned[1]!] };
-    const found = await lab.ec2.send(new DescribeNetworkInterfacesCommand({ Filters: [filter] }));
-    assert.deepEqual(
-      found.NetworkInterfaces!.map((each) => each.NetworkInterfaceId),
-      [eni],
-    );
-  });
-
-  it("can be asked for by name, and no address is had twice", async () => {
-    const one = await runs();
-    const other = await runs();
-    const ask = (eni: string, AllowReassignment = false) =>
-      lab.ec2.send(
-        new AssignPrivateIpAddressesCommand({
-          NetworkInterfaceId: eni,
-          PrivateIpAddresses: ["10.200.1.77"],
-          AllowReassignment,
-        }),
-      );
-    await ask(one.eni);
-    await ask(one.eni);
-    assert.deepEqual(await shown(one.eni), [
-      [one.address, true],
-      ["10.200.1.77", false],
-    ]);
-    await assert.rejects(ask(other.eni), { name: "InvalidIPAddress.InUse" });
-    await ask(other.eni, true);
-    assert.deepEqual(lab.hypervisor.routed.get(one.id), []);
-    assert.deepEqual(lab.hypervisor.routed.get(other.id), ["10.200.1.77"]);
-    assert.deepEqual(await shown(one.eni), [[one.address, true]]);
   });
 
   it("go back to the subnet when they are unassigned", async () => {
@@ -130,17 +96,12 @@ describe("lab EC2: secondary addresses of an interface", () => {
     const { id, eni } = await runs();
     const assigned = await assign(eni, 1);
     await lab.ec2.send(new StopInstancesCommand({ InstanceIds: [id] }));
-    await eventually("the machine to be stopped", async () => (await instance(id)).State!.Name === "stopped");
+    await eventually("the machine to be stopped", async () => (await instanceOf(lab, id)).State!.Name === "stopped");
     assert.equal(lab.hypervisor.routed.get(id), undefined);
     await lab.ec2.send(new StartInstancesCommand({ InstanceIds: [id] }));
     await eventually("its addresses to be routed again", () => lab.hypervisor.routed.get(id)?.[0] === assigned[0]);
     await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id] }));
-    await eventually("the instance to be gone", async () => (await instance(id)).State!.Name === "terminated");
+    await eventually("the instance to be gone", async () => (await instanceOf(lab, id)).State!.Name === "terminated");
     await eventually("nobody to be guarded", () => lab.hypervisor.network().guarded.length === 0);
-    const next = await runs();
-    const reused = await lab.ec2.send(
-      new AssignPrivateIpAddressesCommand({ NetworkInterfaceId: next.eni, PrivateIpAddresses: assigned }),
-    );
-    assert.equal(reused.AssignedPrivateIpAddresses!.length, 1);
   });
 });

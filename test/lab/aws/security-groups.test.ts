@@ -3,20 +3,15 @@ import {
   AuthorizeSecurityGroupIngressCommand,
   CreateSecurityGroupCommand,
   DeleteSecurityGroupCommand,
-  DescribeInstancesCommand,
   DescribeNetworkInterfacesCommand,
   DescribeSecurityGroupsCommand,
-  ModifyInstanceAttributeCommand,
   ModifyNetworkInterfaceAttributeCommand,
   RevokeSecurityGroupEgressCommand,
-  RevokeSecurityGroupIngressCommand,
-  RunInstancesCommand,
   TerminateInstancesCommand,
-  type Instance,
   type IpPermission,
   type SecurityGroup,
 } from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { instanceOf, runInstance, eventually, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 const everything: IpPermission = { IpProtocol: "-1", IpRanges: [{ CidrIp: "0.0.0.0/0" }] };
 const etcd: IpPermission = { IpProtocol: "tcp", FromPort: 2379, ToPort: 2380, IpRanges: [{ CidrIp: "10.200.0.0/16" }] };
@@ -39,13 +34,7 @@ describe("lab EC2: security groups", () => {
   };
   const group = async (id: string): Promise<SecurityGroup> =>
     (await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [id] }))).SecurityGroups![0]!;
-  const runs = async (): Promise<Instance> => {
-    const { Instances } = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }));
-    await eventually("the machine to run", () => lab.hypervisor.running.has(Instances![0]!.InstanceId!));
-    return instance(Instances![0]!.InstanceId!);
-  };
-  const instance = async (id: string): Promise<Instance> =>
-    (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!;
+  const runs = async () => instanceOf(lab, await runInstance(lab));
   const enforced = (id: string) => lab.hypervisor.network().groups.find((each) => each.id === id);
 
   it("begin with a default one, whose members may talk to each other and to everybody", async () => {
@@ -90,13 +79,7 @@ describe("lab EC2: security groups", () => {
 
   it("let in what was authorised, once", async () => {
     const id = await newGroup("etcd");
-    const answer = await lab.ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId: id, IpPermissions: [etcd] }));
-    const [rule] = answer.SecurityGroupRules!;
-    assert.match(rule!.SecurityGroupRuleId!, /^sgr-[0-9a-f]{17}$/);
-    assert.deepEqual(
-      [rule!.IsEgress, rule!.CidrIpv4, rule!.FromPort, rule!.ToPort],
-      [false, "10.200.0.0/16", 2379, 2380],
-    );
+    await lab.ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId: id, IpPermissions: [etcd] }));
     assert.deepEqual(enforced(id)!.ingress, [
       { protocol: 6, peers: ["10.200.0.0/16"], ports: { from: 2379, to: 2380 }, icmp: undefined },
     ]);
@@ -107,10 +90,6 @@ describe("lab EC2: security groups", () => {
         message: 'the specified rule "peer: 10.200.0.0/16, TCP, from port: 2379, to port: 2380, ALLOW" already exists',
       },
     );
-    await lab.ec2.send(
-      new RevokeSecurityGroupIngressCommand({ GroupId: id, SecurityGroupRuleIds: [rule!.SecurityGroupRuleId!] }),
-    );
-    assert.deepEqual(enforced(id)!.ingress, []);
   });
 
   it("are swapped on the interface of an instance, and back", async () => {
@@ -127,7 +106,9 @@ describe("lab EC2: security groups", () => {
     await swap(card!.NetworkInterfaceId!, [id]);
     assert.deepEqual(enforced(id)!.addresses, [before.PrivateIpAddress]);
     assert.deepEqual(enforced(originals[0]!)!.addresses, []);
-    assert.deepEqual((await instance(before.InstanceId!)).SecurityGroups, [{ GroupId: id, GroupName: "isolated" }]);
+    assert.deepEqual((await instanceOf(lab, before.InstanceId!)).SecurityGroups, [
+      { GroupId: id, GroupName: "isolated" },
+    ]);
     const found = await lab.ec2.send(
       new DescribeNetworkInterfacesCommand({ Filters: [{ Name: "group-id", Values: [id] }] }),
     );
@@ -143,7 +124,12 @@ describe("lab EC2: security groups", () => {
       name: "DependencyViolation",
       message: `resource ${id} has a dependent object`,
     });
-    await lab.ec2.send(new ModifyInstanceAttributeCommand({ InstanceId: before.InstanceId, Groups: originals }));
+    await lab.ec2.send(
+      new ModifyNetworkInterfaceAttributeCommand({
+        NetworkInterfaceId: before.NetworkInterfaces![0]!.NetworkInterfaceId,
+        Groups: originals,
+      }),
+    );
     assert.deepEqual(enforced(originals[0]!)!.addresses, [before.PrivateIpAddress]);
     await lab.ec2.send(new DeleteSecurityGroupCommand({ GroupId: id }));
     await assert.rejects(group(id), {
@@ -173,14 +159,19 @@ describe("lab EC2: security groups", () => {
   it("of an instance that is gone are free", async () => {
     const one = await runs();
     const id = await newGroup("mine");
-    await lab.ec2.send(new ModifyInstanceAttributeCommand({ InstanceId: one.InstanceId, Groups: [id] }));
+    await lab.ec2.send(
+      new ModifyNetworkInterfaceAttributeCommand({
+        NetworkInterfaceId: one.NetworkInterfaces![0]!.NetworkInterfaceId,
+        Groups: [id],
+      }),
+    );
     await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [one.InstanceId!] }));
     await eventually(
       "the group to be free",
-      async () => (await instance(one.InstanceId!)).State?.Name === "terminated",
+      async () => (await instanceOf(lab, one.InstanceId!)).State?.Name === "terminated",
     );
     await lab.ec2.send(new DeleteSecurityGroupCommand({ GroupId: id }));
-    assert.deepEqual((await instance(one.InstanceId!)).NetworkInterfaces ?? [], []);
+    assert.deepEqual((await instanceOf(lab, one.InstanceId!)).NetworkInterfaces ?? [], []);
   });
 
   it("stay in force under the sabotage groups-stay when they are put back", async () => {
@@ -188,10 +179,20 @@ describe("lab EC2: security groups", () => {
     const originals = one.SecurityGroups!.map((each) => each.GroupId!);
     const id = await newGroup("isolated");
     lab.sabotage.add("groups-stay");
-    await lab.ec2.send(new ModifyInstanceAttributeCommand({ InstanceId: one.InstanceId, Groups: [id] }));
-    await lab.ec2.send(new ModifyInstanceAttributeCommand({ InstanceId: one.InstanceId, Groups: originals }));
+    await lab.ec2.send(
+      new ModifyNetworkInterfaceAttributeCommand({
+        NetworkInterfaceId: one.NetworkInterfaces![0]!.NetworkInterfaceId,
+        Groups: [id],
+      }),
+    );
+    await lab.ec2.send(
+      new ModifyNetworkInterfaceAttributeCommand({
+        NetworkInterfaceId: one.NetworkInterfaces![0]!.NetworkInterfaceId,
+        Groups: originals,
+      }),
+    );
     assert.deepEqual(
-      (await instance(one.InstanceId!)).SecurityGroups!.map((each) => each.GroupId),
+      (await instanceOf(lab, one.InstanceId!)).SecurityGroups!.map((each) => each.GroupId),
       originals,
     );
     assert.deepEqual(enforced(id)!.addresses, [one.PrivateIpAddress]);

@@ -1,34 +1,28 @@
 import assert from "node:assert/strict";
 import { TerminateInstanceInAutoScalingGroupCommand } from "@aws-sdk/client-auto-scaling";
-import { RunInstancesCommand, StopInstancesCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { StopInstancesCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
+import { runInstance, instanceIn, eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("the operating system of an instance in the lab", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws({ shutdownMs: 1_000 })));
   afterEach(() => lab.close());
 
-  const run = async (): Promise<string> => {
-    const { Instances } = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }));
-    const id = Instances![0]!.InstanceId!;
-    await eventually("the machine to run", () => lab.hypervisor.running.has(id));
-    return id;
-  };
-  const inState = (id: string, state: string) =>
-    eventually(`it to be ${state}`, () =>
-      lab.aws.status().instances.some((each) => each.id === id && each.state === state),
-    );
-
   it("is asked to shut down when it is terminated or stopped, and not when the call skips that", async () => {
-    const [terminated, stopped, cut, cutToo] = [await run(), await run(), await run(), await run()];
+    const [terminated, stopped, cut, cutToo] = [
+      await runInstance(lab),
+      await runInstance(lab),
+      await runInstance(lab),
+      await runInstance(lab),
+    ];
     await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [terminated] }));
     await lab.ec2.send(new StopInstancesCommand({ InstanceIds: [stopped], Force: true }));
     await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [cut], SkipOsShutdown: true }));
     await lab.ec2.send(new StopInstancesCommand({ InstanceIds: [cutToo], SkipOsShutdown: true }));
-    await inState(terminated, "terminated");
-    await inState(stopped, "stopped");
-    await inState(cut, "terminated");
-    await inState(cutToo, "stopped");
+    await instanceIn(lab, terminated, "terminated");
+    await instanceIn(lab, stopped, "stopped");
+    await instanceIn(lab, cut, "terminated");
+    await instanceIn(lab, cutToo, "stopped");
     assert.deepEqual(lab.hypervisor.shutDowns.sort(), [terminated, stopped].sort());
     assert.equal(lab.hypervisor.running.size, 0);
   });
@@ -40,7 +34,7 @@ describe("the operating system of an instance in the lab", () => {
     await lab.autoScaling.send(
       new TerminateInstanceInAutoScalingGroupCommand({ InstanceId: id, ShouldDecrementDesiredCapacity: false }),
     );
-    await inState(id, "terminated");
+    await instanceIn(lab, id, "terminated");
     assert.match(lab.troubles.join(), /could not be shut down/);
     assert.ok(lab.hypervisor.killed.includes(id));
   });

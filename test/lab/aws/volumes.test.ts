@@ -2,29 +2,21 @@ import assert from "node:assert/strict";
 import {
   AttachVolumeCommand,
   CreateVolumeCommand,
-  DeleteVolumeCommand,
   DescribeInstancesCommand,
   DescribeVolumesCommand,
   DetachVolumeCommand,
   ModifyInstanceAttributeCommand,
   RebootInstancesCommand,
-  RunInstancesCommand,
   TerminateInstancesCommand,
   type Volume,
 } from "@aws-sdk/client-ec2";
-import { eventually, imageId, quick, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { runInstance, eventually, quick, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: volumes", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
 
-  const runningInstance = async (): Promise<string> => {
-    const answer = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }));
-    const id = answer.Instances![0]!.InstanceId!;
-    await eventually("the machine to run", () => lab.hypervisor.running.has(id));
-    return id;
-  };
   const newVolume = async (zone: string = zones[0], name = "data"): Promise<string> => {
     const made = await lab.ec2.send(
       new CreateVolumeCommand({
@@ -56,7 +48,7 @@ describe("lab EC2: volumes", () => {
     });
 
   it("attaches a volume and detaches it again, with the states in between", async () => {
-    const instanceId = await runningInstance();
+    const instanceId = await runInstance(lab);
     const id = await newVolume();
     const answer = await attach(id, instanceId);
     assert.equal(answer.State, "attaching");
@@ -76,7 +68,7 @@ describe("lab EC2: volumes", () => {
   it("has no device to show while it is attaching", async () => {
     await lab.close();
     lab = await startAws({ timing: { ...quick, attachMs: 600_000 } });
-    const instanceId = await runningInstance();
+    const instanceId = await runInstance(lab);
     const id = await newVolume();
     await attach(id, instanceId);
     assert.equal((await volume(id)).Attachments![0]!.State, "attaching");
@@ -87,7 +79,7 @@ describe("lab EC2: volumes", () => {
     await lab.close();
     // So long that a busy machine, too, asks before it is over.
     lab = await startAws({ timing: { ...quick, terminateMs: 3_000 } });
-    const [old, fresh] = [await runningInstance(), await runningInstance()];
+    const [old, fresh] = [await runInstance(lab), await runInstance(lab)];
     const id = await newVolume();
     await attach(id, old);
     await attached(id);
@@ -102,27 +94,8 @@ describe("lab EC2: volumes", () => {
     assert.equal(lab.hypervisor.attached.get(id), fresh);
   });
 
-  it("deletes with its instance a volume that says so", async () => {
-    const answer = await lab.ec2.send(
-      new RunInstancesCommand({
-        ImageId: imageId,
-        MinCount: 1,
-        MaxCount: 1,
-        BlockDeviceMappings: [{ DeviceName: "/dev/xvdb", Ebs: { VolumeSize: 1, DeleteOnTermination: true } }],
-      }),
-    );
-    const instanceId = answer.Instances![0]!.InstanceId!;
-    await eventually("the volume to be attached", () => [...lab.hypervisor.attached.values()].includes(instanceId));
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [instanceId] }));
-    await eventually(
-      "the volume to be gone",
-      async () => (await lab.ec2.send(new DescribeVolumesCommand({}))).Volumes!.length === 0,
-    );
-    assert.equal(lab.hypervisor.volumes.size, 0);
-  });
-
   it("forgets on attaching that a volume goes with its instance, until it is told again", async () => {
-    const instanceId = await runningInstance();
+    const instanceId = await runInstance(lab);
     const id = await newVolume();
     const goesWithIt = async () => (await attached(id)).Attachments![0]!.DeleteOnTermination;
     const setIt = () =>
@@ -145,7 +118,7 @@ describe("lab EC2: volumes", () => {
 
   it("keeps the name of a device that was pulled out by force until a reboot, under the sabotage device-held", async () => {
     lab.sabotage.add("device-held");
-    const instanceId = await runningInstance();
+    const instanceId = await runInstance(lab);
     const id = await newVolume();
     await attach(id, instanceId);
     await attached(id);
@@ -167,34 +140,21 @@ describe("lab EC2: volumes", () => {
     assert.deepEqual(lab.hypervisor.killed, [instanceId]);
   });
 
-  it("finds volumes by name, status and attachment", async () => {
-    const instanceId = await runningInstance();
+  it("finds volumes by name, zone and id", async () => {
     const one = await newVolume(zones[0], "peer-1-ssd");
     const two = await newVolume(zones[1], "peer-2-ssd");
-    await attach(one, instanceId);
     const found = async (Name: string, ...Values: string[]): Promise<string[]> => {
       const answer = await lab.ec2.send(new DescribeVolumesCommand({ Filters: [{ Name, Values }] }));
       return answer.Volumes!.map((each) => each.VolumeId!);
     };
     assert.deepEqual(await found("tag:Name", "peer-2-ssd"), [two]);
     assert.deepEqual(await found("tag:Name", "peer-*"), [one, two]);
-    assert.deepEqual(await found("status", "available"), [two]);
-    assert.deepEqual(await found("attachment.instance-id", instanceId), [one]);
     assert.deepEqual(await found("availability-zone", zones[1]), [two]);
     assert.deepEqual(await found("volume-id", one), [one]);
   });
 
-  it("deletes a free volume for good", async () => {
-    const id = await newVolume();
-    await lab.ec2.send(new DeleteVolumeCommand({ VolumeId: id }));
-    await eventually(
-      "the volume to be gone",
-      async () => (await lab.ec2.send(new DescribeVolumesCommand({}))).Volumes!.length === 0,
-    );
-  });
-
   it("attaches nothing under the sabotage no-volume", async () => {
-    const instanceId = await runningInstance();
+    const instanceId = await runInstance(lab);
     const id = await newVolume();
     lab.sabotage.add("no-volume");
     await assert.rejects(attach(id, instanceId), { name: "IncorrectState", message: `${id} is not 'available'.` });
@@ -204,7 +164,7 @@ describe("lab EC2: volumes", () => {
   });
 
   it("gives the volume back when the machinery cannot attach it", async () => {
-    const instanceId = await runningInstance();
+    const instanceId = await runInstance(lab);
     const id = await newVolume();
     lab.hypervisor.failing.add("attachVolume");
     await attach(id, instanceId);

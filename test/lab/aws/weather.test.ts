@@ -3,7 +3,7 @@ import {
   CreateSecurityGroupCommand,
   DescribeInstancesCommand,
   DescribeSecurityGroupsCommand,
-  DescribeVpcsCommand,
+  DescribeSubnetsCommand,
   RunInstancesCommand,
 } from "@aws-sdk/client-ec2";
 import { DescribeAutoScalingGroupsCommand } from "@aws-sdk/client-auto-scaling";
@@ -25,7 +25,7 @@ describe("the weather of the lab's API", () => {
     for (let made = 0; made < calls; made++) await call().catch((error: unknown) => refused.push(error as Refusal));
     return refused;
   };
-  const ask = () => lab.ec2.send(new DescribeVpcsCommand({}));
+  const ask = () => lab.ec2.send(new DescribeSubnetsCommand({}));
 
   it("refuses a share of the calls for being too many, in the words of each service", async () => {
     lab.sabotage.add("api-throttled");

@@ -80,7 +80,6 @@ export function cloudOf(told: Told, { accountId, sequenceOf, activities = [], ba
       createdBy: "",
       tags: asMap(tags),
       versions: [{ number: 1 }],
-      defaultVersion: 1,
     })) as unknown as State["launchTemplates"],
     groups: new Map(
       [...told.groups.values()].map((group) => [group.name, groupOf(group, { accountId, told, activities })]),
@@ -139,7 +138,6 @@ function instanceOf(
     interfaceAttachmentId: `eni-attach-${id}`,
     imageId: "ami-1",
     instanceType: "m5.large",
-    clientToken: "",
     launchIndex: 0,
     securityGroupIds: card?.groups ?? [],
     tags: asMap({ Name: name, ...(group ? { "aws:autoscaling:groupName": group.name } : {}), ...tags }),
@@ -195,7 +193,6 @@ function groupOf(
           launchTemplate: template,
           lifecycle,
           health: healthy ? "Healthy" : "Unhealthy",
-          protectedFromScaleIn: false,
         },
       ]),
     ),
@@ -207,12 +204,7 @@ function groupOf(
     desired,
     subnetIds: of.map((zone) => `subnet-${zone.at(-1)}`),
     launchTemplate: template,
-    healthCheckType: "EC2",
     healthCheckGracePeriodSeconds: 0,
-    defaultCooldownSeconds: 300,
-    newInstancesProtected: false,
-    terminationPolicies: ["Default"],
-    deleting: false,
   };
   return group as unknown as Group;
 }
