@@ -9,17 +9,16 @@ import { createAws, profiles, type Aws } from "./aws/index.ts";
 import { environmentOf } from "./host/environment-file.ts";
 import type { Hypervisor } from "./hypervisor.ts";
 import { namespaces } from "./kubernetes/client/index.ts";
-import { nodeObject } from "./kubernetes/kubelet/node-object.ts";
-import { workerGroup, workerType } from "./kubernetes/names.ts";
+import { nodeObject } from "./kubernetes/kubelet/node-registration.ts";
+import { workerGroup, workerType, edge, vault } from "./kubernetes/names.ts";
 import type { Node, Pod } from "./kubernetes/objects.ts";
 import { specimens, workloadsIn, type Specimen } from "./kubernetes/workloads.ts";
 import { accountId, members, region, volumeDevice, walledCidr, walledSubnets } from "./names.ts";
 import { buildPlatform } from "./platform.ts";
 import { processRef } from "./procfs.ts";
 import { createSabotage } from "./sabotage.ts";
-import { edge } from "./specimen/edge.ts";
+
 import { specimenWith } from "./specimen/manifests.ts";
-import { vault } from "./specimen/vault.ts";
 import type { WorldConfig } from "./world/config.ts";
 import { buildNodes } from "./world/kubernetes.ts";
 

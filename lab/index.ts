@@ -4,12 +4,10 @@
  */
 import { join } from "node:path";
 import type { LabDescription } from "./description.ts";
-import { askLab, streamLab } from "./host/control-client.ts";
+import { askLab, labFolder, listLabs, requireLab, streamLab, type LabEntry } from "./host/registry.ts";
 import { writeEnvironmentFile } from "./host/environment-file.ts";
-import { entrance, type Entrance } from "./host/exec.ts";
-import { footprint, type Footprint } from "./host/footprint.ts";
-import type { LabEntry } from "./host/lab-entry.ts";
-import { findLab, labFolder, listLabs, requireLab } from "./host/registry.ts";
+import type { Entrance } from "./host/exec.ts";
+import type { Footprint } from "./host/footprint.ts";
 import { endLab, makeLab, type LabUpOptions, type RunningLab } from "./host/up.ts";
 import type { SabotageState } from "./sabotage.ts";
 import type { WorldConfig } from "./world/config.ts";
@@ -19,7 +17,7 @@ import type { LabStatus } from "./world/status.ts";
 export { LabError, type LabErrorCode } from "./errors.ts";
 export { environmentFileOf, labUp } from "./host/up.ts";
 export { members, type Member } from "./names.ts";
-export { sabotages } from "./sabotage.ts";
+
 export type { Entrance, Footprint, Healing, LabEntry, LabStatus, LabUpOptions, RunningLab, SabotageState };
 
 /**
@@ -57,9 +55,6 @@ export function labStatus(name: string): Promise<LabStatus> {
 /** This user's running labs. What dead ones left is swept away. */
 export const labList = (): LabEntry[] => listLabs();
 
-/** Whether a lab of this name runs. */
-export const labIsUp = (name: string): boolean => findLab(name) !== undefined;
-
 /**
  * The environment file of a lab that is up, written afresh into the lab's own folder.
  *
@@ -79,6 +74,7 @@ export async function labEnvironmentFile(name: string): Promise<string> {
  */
 export async function labExec(name: string, argv: readonly string[], machine?: string): Promise<Entrance> {
   const lab = requireLab(name);
+  const { entrance } = await import("./host/exec.ts");
   if (machine === undefined) return entrance(lab, argv);
   const { pid } = await askLab<{ pid: number }>(name, "/machine", { machine });
   return entrance(lab, argv, pid);
@@ -146,5 +142,6 @@ export function labNormalForm(name: string): Promise<unknown> {
 export async function labFootprint(name: string): Promise<Footprint> {
   const entry = requireLab(name);
   const { bytes } = await askLab<{ bytes: number }>(name, "/disk");
+  const { footprint } = await import("./host/footprint.ts");
   return footprint(entry.process.pid, bytes);
 }

@@ -26,7 +26,7 @@ const byPath = [
   "runner/{faults,probes}/*.ts",
   "reports/!(format).ts",
   "lab/world/main.ts",
-  "lab/balancer/main.ts",
+  "lab/aws/load-balancing/node/main.ts",
   "lab/roles/etcd-member-boot.ts",
   "lab/lies/etcd-layer-main.ts",
   "lab/kubernetes/{control-plane,node}.ts",

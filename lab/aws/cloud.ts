@@ -1,4 +1,4 @@
-import type { BalancerFleet } from "../balancer/settings.ts";
+import type { BalancerFleet } from "./load-balancing/node/settings.ts";
 import type { Hypervisor, Timing } from "../hypervisor.ts";
 import type { PolicyDocument } from "./iam/policy.ts";
 import type { SabotageSwitches } from "./sabotage.ts";

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { BalancerFleet } from "../balancer/settings.ts";
+import type { BalancerFleet } from "./load-balancing/node/settings.ts";
 import type { Hypervisor, Timing } from "../hypervisor.ts";
 import { newAccess } from "./access.ts";
 import { followInstance } from "./autoscaling/members.ts";
@@ -23,12 +23,11 @@ import {
   type PlatformSecurityGroup,
   type PlatformVolume,
 } from "./platform.ts";
-import { normalForm } from "./normal-form.ts";
+import { normalForm, snapshot, type Json } from "./snapshot.ts";
 import { createReplica, type Lag } from "./replica.ts";
 import { missing, restore, takeBaseline, type Baseline } from "./reset.ts";
 import type { SabotageSwitches } from "./sabotage.ts";
 import { createHandler } from "./server.ts";
-import { snapshot, type Json } from "./snapshot.ts";
 import type { Instance, InstanceState } from "./state.ts";
 import { statusOf, type AwsStatus } from "./status.ts";
 import { createTimers } from "./timers.ts";

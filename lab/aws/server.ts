@@ -3,19 +3,18 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { finished } from "node:stream/promises";
 import type { CallLog } from "./calls.ts";
 import type { Caller, Cloud } from "./cloud.ts";
-import { isReadOnly } from "./cloudtrail/record.ts";
-import type { Trail } from "./cloudtrail/trail.ts";
+import { isReadOnly, type Trail } from "./cloudtrail/trail.ts";
 import { actionNamed, checkParameters, renderAnswer, renderFailure, serviceOf } from "./forms.ts";
 import { AwsError, dryRunOperation } from "./protocol/errors.ts";
 import { Params } from "./protocol/params.ts";
 import type { XmlObject } from "./protocol/xml.ts";
 import type { Replica } from "./replica.ts";
 import { checkRights } from "./rights.ts";
-import { answerBucketCall, bucketCallOf, type BucketCall } from "./s3/buckets.ts";
+import { answerBucketCall, bucketCallOf, type BucketCall } from "./s3.ts";
 import { arc, cloudTrail, s3, ssm, waf, type Service } from "./services.ts";
 import { createWeather, type Weather } from "./weather.ts";
-import { zonalShiftActions } from "./zonal-shift/actions.ts";
-import { routeOf } from "./zonal-shift/routes.ts";
+import { routeOf, zonalShiftActions } from "./zonal-shift.ts";
+import { messageOf } from "../errors.ts";
 
 const largestBodyBytes = 1_048_576;
 
@@ -178,7 +177,7 @@ async function answerJson(
   try {
     body = JSON.parse(text === "" ? "{}" : text);
   } catch (error) {
-    throw new AwsError("SerializationException", error instanceof Error ? error.message : String(error));
+    throw new AwsError("SerializationException", messageOf(error));
   }
   if (cloud.sabotage.isDenied(`${service.name}:${name}`))
     throw new AwsError(

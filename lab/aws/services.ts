@@ -1,28 +1,31 @@
 import { groupTagActions } from "./autoscaling/group-tags.ts";
-import { groupActions } from "./autoscaling/groups.ts";
+import { groupActions, processActions } from "./autoscaling/groups.ts";
 import { groupInstanceActions } from "./autoscaling/instances.ts";
-import { processActions } from "./autoscaling/processes.ts";
 import { lookupEvents } from "./cloudtrail/lookup-events.ts";
 import { furtherInterfaceActions } from "./ec2/further-interfaces.ts";
-import { instanceAttributeActions } from "./ec2/instance-attributes.ts";
-import { instanceActions } from "./ec2/instances.ts";
+import { instanceActions, instanceAttributeActions } from "./ec2/instances.ts";
 import { launchTemplateActions } from "./ec2/launch-templates.ts";
 import { networkAclActions } from "./ec2/network-acls.ts";
-import { networkInterfaceActions } from "./ec2/network-interfaces.ts";
+import { networkInterfaceActions, secondaryAddressActions } from "./ec2/network-interfaces.ts";
 import { networkActions } from "./ec2/network.ts";
-import { secondaryAddressActions } from "./ec2/secondary-addresses.ts";
 import { securityGroupActions } from "./ec2/security-groups.ts";
 import { tagActions } from "./ec2/tags.ts";
 import { volumeActions } from "./ec2/volumes.ts";
 import { iamActions } from "./iam/simulator.ts";
 import { loadBalancingActions } from "./load-balancing/actions.ts";
-import type { Actions } from "./protocol/action.ts";
+import type { Action, Actions } from "./protocol/action.ts";
 import type { AnyProtocol, Protocol } from "./protocol/errors.ts";
-import { bucketActions } from "./s3/buckets.ts";
-import { commandActions } from "./ssm/commands.ts";
-import { stsActions } from "./sts.ts";
+import { bucketActions } from "./s3.ts";
+import { commandActions } from "./ssm.ts";
 import { wafActions } from "./waf/actions.ts";
-import { zonalShiftActions } from "./zonal-shift/actions.ts";
+import { zonalShiftActions } from "./zonal-shift.ts";
+
+const getCallerIdentity: Action = {
+  parameters: [],
+  run: (cloud, _params, caller) => ({ UserId: caller.userId, Account: cloud.accountId, Arn: caller.arn }),
+};
+
+const stsActions: Actions = { GetCallerIdentity: getCallerIdentity };
 
 export interface Service {
   /** As in the credential scope of a signature. */

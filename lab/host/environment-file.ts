@@ -2,14 +2,12 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { dirname } from "node:path";
 import { parse, stringify } from "yaml";
 import { LabError } from "../errors.ts";
-import { bank, brokers } from "../kubernetes/names.ts";
-import { edge } from "../specimen/edge.ts";
-import { vault } from "../specimen/vault.ts";
+import { bank, brokerHosts, brokers, edge, vault } from "../kubernetes/names.ts";
+
 import { accountId, awsEndpoint, credentials, dnsAddress, etcdRoot, members, region, vpcCidr } from "../names.ts";
 import type { ProcessRef } from "../procfs.ts";
-import { brokerHosts } from "../specimen/events/manifests.ts";
+
 import type { LabStatus } from "../world/status.ts";
-import type { LabEntry } from "./lab-entry.ts";
 
 /**
  * Writes the file by which the command line finds this lab's platform.
@@ -116,7 +114,7 @@ function beforeOf(path: string, { pid, startTime }: ProcessRef): Written | undef
 }
 
 /** Removes the file of a lab that has ended, unless a later lab has written its own there. */
-export function removeEnvironmentFile(lab: LabEntry): void {
+export function removeEnvironmentFile(lab: { readonly environmentFile?: string; readonly process: ProcessRef }): void {
   const path = lab.environmentFile;
   if (path !== undefined && beforeOf(path, lab.process)) rmSync(path, { force: true });
 }

@@ -5,8 +5,7 @@ import { accountId, awsEndpoint, credentials, etcdRoot, members, region } from "
 import { childrenOf } from "../procfs.ts";
 import { kubeconfigFile } from "../world/config.ts";
 import { paths } from "../world/mounts.ts";
-import type { LabEntry } from "./lab-entry.ts";
-import { labFolder, runtimeFolder } from "./registry.ts";
+import { labFolder, runtimeFolder, type LabEntry } from "./registry.ts";
 import { findProgram, programPath } from "./requirements.ts";
 
 /** A program by its full path and its arguments, ready to be started. */

@@ -1,7 +1,6 @@
-import { spawnSync } from "node:child_process";
-import { accessSync, constants, realpathSync, statSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { LabError, systemCode } from "../errors.ts";
+import { LabError } from "../errors.ts";
 import {
   kubePrograms,
   minorOf,
@@ -11,9 +10,7 @@ import {
 } from "../kubernetes/assets/programs.ts";
 import { fetchKubeAssets, type Fetching } from "./fetch-kube-assets.ts";
 import { belongsToUs, runtimeFolder } from "./registry.ts";
-import { canRun, programPath } from "./requirements.ts";
-
-const answerWithinMs = 20_000;
+import { canRun, firstLine, programPath, runVersion } from "./requirements.ts";
 
 export interface Wanted extends Pick<Fetching, "say" | "signal" | "from" | "micromamba"> {
   /** The folder that the user names, relative to the working folder, or absolute. */
@@ -109,13 +106,7 @@ function obstacle(path: string): string | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) return "is missing";
   if (!found.isFile()) return "is not a file";
-  try {
-    accessSync(path, constants.X_OK);
-    return undefined;
-  } catch (error) {
-    if (systemCode(error) !== "EACCES") throw error;
-    return "is not executable";
-  }
+  return canRun(path) ? undefined : "is not executable";
 }
 
 interface Answer {
@@ -126,18 +117,14 @@ interface Answer {
 
 /** Asks a program for its version: all Kubernetes programs answer with one line, such as `Kubernetes v1.33.1`. */
 function askVersion(path: string): Answer {
-  const { error, status, stdout, stderr } = spawnSync(path, ["--version"], {
-    encoding: "utf8",
-    timeout: answerWithinMs,
-    stdio: ["ignore", "pipe", "pipe"],
-  });
+  const answer = runVersion(path);
+  const { error, stdout } = answer;
   const unknown = { version: "", minor: NaN };
   if (error) return { ...unknown, problem: `can't be run here: ${error.message}` };
   const [, version = ""] = /^Kubernetes (v\S+)$/m.exec(stdout) ?? [];
   const minor = minorOf(version);
   if (!Number.isNaN(minor)) return { version, minor };
-  const said = (stdout.trim() || stderr.trim() || `nothing, and exited with ${status}`).split("\n")[0]!.slice(0, 100);
-  return { ...unknown, problem: `is not a Kubernetes 1 program: its --version printed "${said}"` };
+  return { ...unknown, problem: `is not a Kubernetes 1 program: its --version printed "${firstLine(answer)}"` };
 }
 
 const listed = kubePrograms.join(", ");

@@ -1,22 +1,21 @@
 import {
   lstatSync,
   mkdirSync,
-  readFileSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   statSync,
   writeFileSync,
   type Stats,
 } from "node:fs";
-import { join } from "node:path";
+import { request, type IncomingMessage } from "node:http";
+import { basename, dirname, join } from "node:path";
 import { sweepCgroups } from "../cgroups.ts";
-import { LabError, systemCode } from "../errors.ts";
-import { hasEnded } from "../procfs.ts";
+import { LabError, systemCode, type LabErrorCode } from "../errors.ts";
+import { hasEnded, type ProcessRef } from "../procfs.ts";
 import { controlSocket, logFile, stateFile } from "../world/config.ts";
-import { discard } from "../world/discard.ts";
 import { removeEnvironmentFile } from "./environment-file.ts";
-import type { LabEntry } from "./lab-entry.ts";
 
 /** Where this user's labs are kept track of. Created when missing; nobody else may look into it. */
 export function runtimeFolder(): string {
@@ -139,4 +138,114 @@ export function writeEntry(entry: LabEntry): void {
 export function forget(name: string): void {
   discard(labFolder(name));
   sweepCgroups();
+}
+
+/** What is on disk about a lab. */
+export interface LabEntry {
+  readonly name: string;
+  readonly timing: string;
+  readonly kubernetes: boolean;
+  /** Its etcd requires a user and a password. */
+  readonly etcdAuth?: boolean;
+  /** The lab's first process: its namespaces are the world's. The lab ends with it. */
+  readonly process: ProcessRef;
+  readonly createdAt: string;
+  /** The environment file that was written for it; undefined while it comes up. */
+  readonly environmentFile?: string;
+}
+
+const answerWithinMs = 10_000;
+
+/**
+ * Asks a running lab.
+ *
+ * @throws LabError with the lab's own message, or when it doesn't answer
+ */
+export async function askLab<T>(
+  name: string,
+  path: string,
+  params: Record<string, string> = {},
+  withinMs = answerWithinMs,
+): Promise<T> {
+  const response = await open(name, path, params, AbortSignal.timeout(withinMs));
+  let text = "";
+  try {
+    for await (const chunk of response.setEncoding("utf8")) text += String(chunk);
+  } catch (error) {
+    throw explain(name, error);
+  }
+  if (response.statusCode === 200) return JSON.parse(text) as T;
+  throw refusal(JSON.parse(text) as Refusal);
+}
+
+/** What the lab writes to a path that streams, piece by piece. */
+export async function* streamLab(
+  name: string,
+  path: string,
+  params: Record<string, string> = {},
+  signal?: AbortSignal,
+): AsyncGenerator<string> {
+  const response = await open(name, path, params, signal);
+  try {
+    for await (const chunk of response.setEncoding("utf8")) {
+      const text = String(chunk);
+      if (response.statusCode === 200) yield text;
+      else throw refusal(JSON.parse(text) as Refusal);
+    }
+  } catch (error) {
+    throw error instanceof LabError ? error : explain(name, error);
+  }
+}
+
+interface Refusal {
+  readonly code?: LabErrorCode;
+  readonly message?: string;
+}
+
+const refusal = ({ code, message }: Refusal): LabError =>
+  new LabError(code ?? "start-failed", message ?? "the lab gave no reason");
+
+function open(
+  name: string,
+  path: string,
+  params: Record<string, string>,
+  signal: AbortSignal | undefined,
+): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const query = new URLSearchParams(params).toString();
+    const options = { socketPath: socketOf(name), path: query ? `${path}?${query}` : path, agent: false };
+    const call = request(signal ? { ...options, signal } : options, resolve);
+    call.on("error", (error) => reject(explain(name, error)));
+    call.end();
+  });
+}
+
+/** Explains a failed connection to a lab. */
+function explain(name: string, error: unknown): unknown {
+  const code = systemCode(error);
+  if (code === "ENOENT" || code === "ECONNREFUSED" || code === "ECONNRESET") {
+    return new LabError("not-up", `lab ${name} ended during the request`, { cause: error });
+  }
+  if (error instanceof Error && error.cause instanceof Error && error.cause.name === "TimeoutError") {
+    return new LabError("not-up", `lab ${name} is not responding; stop it with: firedrill lab down --lab ${name}`, {
+      cause: error,
+    });
+  }
+  return error;
+}
+
+/**
+ * Removes a lab's folder. It is renamed first: if this process dies during the removal, no partial lab is left under
+ * the lab's name. Does nothing when another was faster.
+ */
+export function discard(folder: string): void {
+  const gone = join(dirname(folder), `.gone-${basename(folder)}-${process.pid}-${Date.now()}`);
+  try {
+    renameSync(folder, gone);
+  } catch (error) {
+    if (systemCode(error) === "ENOENT") return;
+    throw error;
+  }
+  // Machines that live a moment longer may make a file while their folder is emptied.
+  rmSync(gone, { recursive: true, force: true, maxRetries: 3 });
 }

@@ -1,6 +1,6 @@
-import { spawn, type ChildProcess } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
 import { getCompileCacheDir } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
@@ -8,21 +8,26 @@ import { fileURLToPath } from "node:url";
 import { sweepCgroups } from "../cgroups.ts";
 import { LabError } from "../errors.ts";
 import type { Timing } from "../hypervisor.ts";
-import { missingWith, type KubeAssets } from "../kubernetes/assets/programs.ts";
+import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 import { familyOf, isAlive, kill, processRef, type ProcessRef } from "../procfs.ts";
-import type { WorldConfig } from "../world/config.ts";
+import { sshConfigFile, sshFolder, type WorldConfig } from "../world/config.ts";
 import type { ProgressEvent } from "../world/progress.ts";
 import type { LabStatus } from "../world/status.ts";
-import { askLab, streamLab } from "./control-client.ts";
 import { removeEnvironmentFile, writeEnvironmentFile } from "./environment-file.ts";
-import { findKubeAssets } from "./kube-assets.ts";
-import type { LabEntry } from "./lab-entry.ts";
-import { checkEtcd, checkNats } from "./own-programs.ts";
-import { checkName, claim, forget, labFolder, logOf, runtimeFolder, socketOf, writeEntry } from "./registry.ts";
-import { checkRequirements, programPath } from "./requirements.ts";
-import { prepareSsh } from "./ssh.ts";
-import { mapEveryone, onceMapped } from "./user-namespace.ts";
-import { warningsOf } from "./warnings.ts";
+import {
+  askLab,
+  checkName,
+  claim,
+  forget,
+  labFolder,
+  logOf,
+  runtimeFolder,
+  socketOf,
+  streamLab,
+  writeEntry,
+  type LabEntry,
+} from "./registry.ts";
+import { checkEtcd, checkNats, checkRequirements, findProgram, programPath, warningsOf } from "./requirements.ts";
 
 export interface LabUpOptions {
   readonly name: string;
@@ -101,8 +106,7 @@ export async function makeLab(options: LabUpOptions): Promise<RunningLab> {
     );
   checkRequirements(undefined, [...(etcd ? ["etcd"] : []), ...(nats ? ["nats-server"] : [])], events);
   const assets = await assetsFor(options, kubernetes, onProgress);
-  const missing = assets && missingWith(assets);
-  if (missing) onProgress(missing);
+
   const own = processRef(process.pid);
   if (!own) throw new LabError("unsupported-system", "/proc is not mounted here, and the lab needs it");
   let entry: LabEntry = { name, timing, kubernetes, etcdAuth, process: own, createdAt: new Date().toISOString() };
@@ -180,8 +184,14 @@ async function assetsFor(
 ): Promise<KubeAssets | null> {
   if (!kubernetes && folder !== undefined)
     throw new LabError("bad-assets", `--kube-assets ${folder} is for a lab with Kubernetes; give --kubernetes as well`);
+  if (!kubernetes) return null;
+  const { findKubeAssets } = await import("./kube-assets.ts");
+  const { missingWith } = await import("../kubernetes/assets/programs.ts");
   try {
-    return kubernetes ? await findKubeAssets({ folder, say, signal }) : null;
+    const assets = await findKubeAssets({ folder, say, signal });
+    const missing = missingWith(assets);
+    if (missing) say(missing);
+    return assets;
   } catch (error) {
     throw signal?.aborted
       ? new LabError("interrupted", "interrupted while Kubernetes was being fetched; no lab was started")
@@ -282,7 +292,7 @@ async function comeUp(
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
 function logTail(name: string): string {
-  const path = join(logOf(name));
+  const path = logOf(name);
   return existsSync(path) ? readFileSync(path, "utf8").trimEnd().split("\n").slice(-15).join("\n") : "(it left no log)";
 }
 
@@ -308,4 +318,55 @@ export async function endLab(entry: LabEntry): Promise<void> {
 /** The kernel kills a world's processes with its first one, but not in the same instant. */
 async function allGone(family: readonly ProcessRef[]): Promise<void> {
   while (family.some(isAlive)) await wait(20);
+}
+
+/**
+ * Makes the keys of a lab's machines. An SSH server needs users and groups besides root, which only root can give to a
+ * namespace.
+ *
+ * @param folder the lab's own
+ * @returns the path of the server's program; null where machines have none
+ */
+function prepareSsh(folder: string): string | null {
+  const server = findProgram("sshd");
+  if (process.getuid?.() !== 0 || server === undefined || findProgram("ssh-keygen") === undefined) return null;
+  const own = join(folder, sshFolder);
+  rmSync(own, { recursive: true, force: true });
+  mkdirSync(own, { mode: 0o700 });
+  for (const key of ["host", "user"])
+    execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f", join(own, key)]);
+  writeFileSync(join(own, "known_hosts"), `* ${readFileSync(join(own, "host.pub"), "utf8")}`);
+  writeFileSync(
+    join(folder, sshConfigFile),
+    `Host *\n  User root\n  IdentityFile ${join(own, "user")}\n  IdentitiesOnly yes\n  UserKnownHostsFile ${join(own, "known_hosts")}\n  GlobalKnownHostsFile none\n  StrictHostKeyChecking yes\n`,
+    { mode: 0o600 },
+  );
+  return server;
+}
+
+/**
+ * How a program starts in its own user namespace: it is nobody until its users are mapped, and then has to exec again
+ * to become root. That clears the parent-death signal, so it is set again.
+ */
+export const onceMapped = [
+  "sh",
+  "-c",
+  'until read -r first < /proc/self/uid_map; do sleep 0.01; done; exec setpriv --pdeathsig KILL "$@"',
+  "sh",
+];
+
+const everyone = "0 0 4294967295";
+
+/**
+ * Gives the user namespace of a process all users and groups of this system, as SSH servers need them. Only root may.
+ *
+ * @param unshare a process that is about to enter its own namespace
+ */
+export async function mapEveryone(unshare: ProcessRef): Promise<void> {
+  const namespaceOf = (pid: number | "self"): string => readlinkSync(`/proc/${pid}/ns/user`);
+  const own = namespaceOf("self");
+  while (isAlive(unshare) && namespaceOf(unshare.pid) === own) await wait(2);
+  if (!isAlive(unshare)) return;
+  writeFileSync(`/proc/${unshare.pid}/gid_map`, everyone);
+  writeFileSync(`/proc/${unshare.pid}/uid_map`, everyone);
 }

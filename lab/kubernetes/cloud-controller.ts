@@ -9,7 +9,7 @@ import {
   type Client,
 } from "./client/index.ts";
 import { kubeletFolder } from "./kubelet/context.ts";
-import { pause } from "./kubelet/pause.ts";
+import { pause } from "../time.ts";
 import type { ClusterTiming } from "./names.ts";
 import type { KubeObject, Node } from "./objects.ts";
 

@@ -13,6 +13,7 @@ import { workerCount } from "./names.ts";
 import type { Node, Pod } from "./objects.ts";
 import { isMirror } from "./static-pod-marks.ts";
 import { workloadsIn, type ExpectedWorkload, type Specimen } from "./workloads.ts";
+import { messageOf } from "../errors.ts";
 
 /** The cluster at a glance. */
 export interface ClusterStatus {
@@ -71,7 +72,7 @@ export async function clusterStatus(client: Client, specimens: readonly Specimen
       whole: false,
       nodes: [],
       pods: [],
-      trouble: error instanceof Error ? error.message : String(error),
+      trouble: messageOf(error),
     };
   }
 }

@@ -4,20 +4,55 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { instanceMetadata } from "../ask-once.ts";
+import { messageOf } from "../errors.ts";
 import { members, zones } from "../names.ts";
+import { pause } from "../time.ts";
 import { paths } from "../world/mounts.ts";
-import { openAuditLog } from "./assets/audit-log.ts";
-import { controlPlaneFiles, filePaths } from "./assets/files.ts";
-import { apiServerFlags, controllerManagerFlags, schedulerFlags } from "./assets/flags.ts";
-import { keepRunning, type Service } from "./assets/keep-running.ts";
+import {
+  apiServerFlags,
+  controllerManagerFlags,
+  controlPlaneFiles,
+  filePaths,
+  schedulerFlags,
+} from "./assets/files.ts";
+import { keepRunning, openAuditLog, type Service } from "./assets/keep-running.ts";
 import { minorOf, type KubeProgram } from "./assets/programs.ts";
 import { ApiError, ConnectionError, createClient, type Client } from "./client/index.ts";
 import { isGoneFromEc2, runCloudController } from "./cloud-controller.ts";
-import { pause } from "./kubelet/pause.ts";
-import { machineIdentity } from "./machine-identity.ts";
 import { apiPort, clusterTimings, serviceCidr } from "./names.ts";
 import { readSecrets } from "./secrets.ts";
 import { followSwitches } from "./switches.ts";
+
+const retryMs = 500;
+
+/** Who a master is. */
+interface MachineIdentity {
+  readonly address: string;
+  readonly hostname: string;
+  readonly zone: string;
+  readonly region: string;
+}
+
+/** Asks the metadata service until it answers: a machine boots before the network it needs is ready. */
+async function machineIdentity(log: (line: string) => void): Promise<MachineIdentity> {
+  const patiently = async (path: string): Promise<string> => {
+    for (;;) {
+      try {
+        return await instanceMetadata(path);
+      } catch (error) {
+        log(`metadata: ${messageOf(error)}`);
+        await pause(retryMs);
+      }
+    }
+  };
+  return {
+    address: await patiently("local-ipv4"),
+    hostname: await patiently("local-hostname"),
+    zone: await patiently("placement/availability-zone"),
+    region: await patiently("placement/region"),
+  };
+}
 
 // Only loads and compiles the program, for the machines.
 if (process.argv[2] === "--check") process.exit(0);

@@ -1,6 +1,6 @@
 /** What the lab's Kubernetes is called, its addresses, and its timings. */
 import type { Timing } from "../hypervisor.ts";
-import { region } from "../names.ts";
+import { region, zones } from "../names.ts";
 
 export const clusterDomain = `k8s.${region}.i.lab.example.com`;
 
@@ -121,6 +121,12 @@ export const bank = {
   replicas: { "api-gateway": 3, accounts: 3, cards: 2, pots: 2, feed: 2, payments: 3 },
 } as const;
 
+/**
+ * The walled part of the specimen: machines in a VPC of their own, which only the masters of Kubernetes reach, on one
+ * port.
+ */
+export const vault = { group: `vault.${region}.i.lab.example.com`, role: "vault", port: 8200 } as const;
+
 /** The brokers of the specimen's events. */
 export const brokers = {
   namespace: "events",
@@ -131,6 +137,12 @@ export const brokers = {
   monitorPort: 8222,
 } as const;
 
+/** The name of each broker's pod, which stays the same for good. */
+export const brokerHosts: readonly string[] = Array.from(
+  { length: brokers.replicas },
+  (_, index) => `${brokers.name}-${index}.${brokers.name}.${brokers.namespace}.svc.cluster.local`,
+);
+
 /** The services that do nothing but consume events. */
 export const consumers = { ledger: 2, notifications: 2 } as const;
 
@@ -139,4 +151,19 @@ export const shop = {
   namespace: "shop",
   web: { name: "web", replicas: 6, minAvailable: 4, image: "lab/web", port: 8080 },
   agent: { name: "agent", image: "lab/web", port: 8081 },
+} as const;
+
+/** The way in for customers: a load balancer in all zones, in front of the gateway's pods. */
+export const edge = {
+  /** What customers know it by. Its own DNS name has a number in it that nobody chooses. */
+  host: `api.bank.${region}.i.lab.example.com`,
+  balancer: {
+    name: "edge",
+    zones: zones.map(({ name }) => name),
+    port: 80,
+    targetPort: bank.port,
+    healthPath: "/healthz",
+    drainSeconds: 5,
+    webAcl: "edge",
+  },
 } as const;

@@ -4,13 +4,14 @@
  */
 import { createClient } from "./client/index.ts";
 import { followSwitches } from "./switches.ts";
-import { instanceMetadata as metadata } from "../instance-metadata.ts";
+import { instanceMetadata as metadata } from "../ask-once.ts";
 import { serveKubelet } from "./kubelet/server.ts";
 import { startKubelet } from "./kubelet/index.ts";
-import { pause } from "./kubelet/pause.ts";
+import { pause } from "../time.ts";
 import { apiUrl, clusterTimings, kubeletPort } from "./names.ts";
 import { readSecrets } from "./secrets.ts";
 import { allTexts, apiVersions, firstText, query, type QueryApi } from "../query.ts";
+import { messageOf } from "../errors.ts";
 
 // Only loads and compiles the program, for the machines.
 if (process.argv[2] === "--check") process.exit(0);
@@ -25,7 +26,7 @@ async function patiently<T>(what: string, work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      log(`${what}: ${error instanceof Error ? error.message : String(error)}`);
+      log(`${what}: ${messageOf(error)}`);
       await pause(500);
     }
   }

@@ -15,7 +15,6 @@ export interface OwnerReference {
   name: string;
   uid: string;
   controller?: boolean;
-  blockOwnerDeletion?: boolean;
 }
 
 export interface ObjectMeta {
@@ -65,7 +64,6 @@ export interface Condition {
   message?: string;
   observedGeneration?: number;
   lastTransitionTime?: string | null;
-  lastUpdateTime?: string | null;
   lastProbeTime?: string | null;
   lastHeartbeatTime?: string | null;
 }
@@ -83,21 +81,13 @@ export interface ResourceRequirements {
 }
 
 export interface Probe {
-  httpGet?: {
-    path?: string;
-    port: number | string;
-    scheme?: string;
-    host?: string;
-    httpHeaders?: { name: string; value: string }[];
-  };
-  tcpSocket?: { port: number | string; host?: string };
-  exec?: { command?: string[] };
+  httpGet?: { path?: string; port: number | string; scheme?: string };
+  tcpSocket?: { port: number | string };
   initialDelaySeconds?: number;
   timeoutSeconds?: number;
   periodSeconds?: number;
   successThreshold?: number;
   failureThreshold?: number;
-  terminationGracePeriodSeconds?: number;
 }
 
 export interface EnvVar {
@@ -120,8 +110,7 @@ export interface Container {
   readinessProbe?: Probe;
   livenessProbe?: Probe;
   startupProbe?: Probe;
-  lifecycle?: { preStop?: { exec?: { command?: string[] }; sleep?: { seconds: number } } };
-  imagePullPolicy?: string;
+  lifecycle?: object;
   restartPolicy?: string;
 }
 
@@ -137,7 +126,6 @@ export interface Taint {
   key: string;
   value?: string;
   effect: string;
-  timeAdded?: string;
 }
 
 export interface TopologySpreadConstraint {
@@ -154,16 +142,13 @@ export interface PodSpec {
   initContainers?: Container[];
   restartPolicy?: string;
   terminationGracePeriodSeconds?: number;
-  activeDeadlineSeconds?: number;
   nodeSelector?: Record<string, string>;
   tolerations?: Toleration[];
   topologySpreadConstraints?: TopologySpreadConstraint[];
-  schedulerName?: string;
   hostNetwork?: boolean;
   hostPID?: boolean;
   shareProcessNamespace?: boolean;
   hostname?: string;
-  subdomain?: string;
   serviceAccountName?: string;
   overhead?: Record<string, string>;
   volumes?: Record<string, unknown>[];
@@ -214,7 +199,6 @@ export interface PodStatus {
   startTime?: string;
   containerStatuses?: ContainerStatus[];
   initContainerStatuses?: ContainerStatus[];
-  qosClass?: string;
 }
 
 export interface Pod extends KubeObject {
@@ -245,9 +229,7 @@ export interface Lease extends KubeObject {
     holderIdentity?: string;
     leaseDurationSeconds?: number;
     /** RFC 3339 with microseconds. */
-    acquireTime?: string;
     renewTime?: string;
-    leaseTransitions?: number;
   };
 }
 
@@ -275,7 +257,6 @@ export interface KubeEvent extends KubeObject {
   lastTimestamp?: string | null;
   count?: number;
   eventTime?: string | null;
-  action?: string;
   reportingComponent?: string;
   reportingInstance?: string;
 }

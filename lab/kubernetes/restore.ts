@@ -12,8 +12,7 @@ import {
 } from "./client/index.ts";
 import { makeSpecimens } from "./cluster.ts";
 import type { Node } from "./objects.ts";
-import { statefulSets } from "./workload-objects.ts";
-import { daemonSets, deployments, disruptionBudgets, namespacesIn, type Specimen } from "./workloads.ts";
+import { daemonSets, deployments, disruptionBudgets, namespacesIn, statefulSets, type Specimen } from "./workloads.ts";
 
 const apps = (kind: string, plural: string): Resource => defineResource("apps/v1", kind, plural);
 

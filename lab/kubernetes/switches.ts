@@ -1,6 +1,7 @@
 import { request } from "node:http";
 import { metadataAddress } from "../names.ts";
-import { pause } from "./kubelet/pause.ts";
+import { pause } from "../time.ts";
+import { messageOf } from "../errors.ts";
 
 /** The lab's sabotage switches, as far as they concern a Kubernetes machine. */
 export interface Switches {
@@ -45,7 +46,7 @@ export function followSwitches(log: (line: string) => void): Switches {
       try {
         await follow();
       } catch (error) {
-        if (!closing.signal.aborted) log(`sabotage: ${error instanceof Error ? error.message : String(error)}`);
+        if (!closing.signal.aborted) log(`sabotage: ${messageOf(error)}`);
       }
       await pause(retryMs, closing.signal);
     }

@@ -1,7 +1,56 @@
 import { defineResource, namespaces, services, type Resource } from "./client/index.ts";
 import { shop, workerCount } from "./names.ts";
-import type { KubeObject } from "./objects.ts";
-import { statefulSets } from "./workload-objects.ts";
+import type { KubeObject, PodTemplate } from "./objects.ts";
+
+/** Workloads and Services, as far as the lab reads them. */
+
+interface Deployment extends KubeObject {
+  spec: { replicas?: number; template: PodTemplate };
+  status?: {
+    observedGeneration?: number;
+    replicas?: number;
+    updatedReplicas?: number;
+    readyReplicas?: number;
+    availableReplicas?: number;
+  };
+}
+
+interface EndpointAddress {
+  ip: string;
+  hostname?: string;
+  nodeName?: string;
+  targetRef?: { kind: string; namespace?: string; name: string; uid?: string };
+}
+
+export interface EndpointSubset {
+  addresses?: EndpointAddress[];
+  notReadyAddresses?: EndpointAddress[];
+  ports?: { name?: string; port: number; protocol?: string }[];
+}
+
+export interface Endpoints extends KubeObject {
+  subsets?: EndpointSubset[];
+}
+
+export interface Endpoint {
+  addresses: string[];
+  conditions: { ready: boolean; serving: boolean; terminating: boolean };
+  hostname?: string;
+  targetRef?: { kind: string; namespace?: string; name: string; uid?: string };
+  nodeName?: string;
+  zone?: string;
+}
+
+interface EndpointSlice extends KubeObject {
+  addressType: string;
+  endpoints: Endpoint[] | null;
+  ports: { name: string; protocol: string; port: number }[] | null;
+}
+
+export const deployments = defineResource<Deployment>("apps/v1", "Deployment", "deployments");
+export const statefulSets = defineResource("apps/v1", "StatefulSet", "statefulsets");
+export const endpoints = defineResource<Endpoints>("v1", "Endpoints", "endpoints");
+export const endpointSlices = defineResource<EndpointSlice>("discovery.k8s.io/v1", "EndpointSlice", "endpointslices");
 
 /** A specimen object, and its resource type. */
 export interface Specimen {
@@ -9,7 +58,6 @@ export interface Specimen {
   readonly object: KubeObject & Readonly<Record<string, unknown>>;
 }
 
-export const deployments = defineResource<KubeObject>("apps/v1", "Deployment", "deployments");
 export const daemonSets = defineResource<KubeObject>("apps/v1", "DaemonSet", "daemonsets");
 export const disruptionBudgets = defineResource<KubeObject>("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 

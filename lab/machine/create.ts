@@ -1,10 +1,18 @@
-import { createAddressRoutes } from "./address-routes.ts";
-import { createConsole, type Console } from "./console.ts";
+import { spawn } from "node:child_process";
 import type { Hypervisor, MachineExit, MachineSpec } from "../hypervisor.ts";
-import { clearMachine, killMachine, shutDownMachine, startMachine, type Machine } from "./machine.ts";
+import { awsAddress, harnessAddress, networkOf } from "../names.ts";
 import { childrenOf } from "../procfs.ts";
-import { runScript } from "./run-script.ts";
+import { ip } from "../world/commands.ts";
 import { createFirewall } from "../world/firewall.ts";
+import {
+  clearMachine,
+  createConsole,
+  killMachine,
+  shutDownMachine,
+  startMachine,
+  type Console,
+  type Machine,
+} from "./machine.ts";
 import { createVolume, deleteVolume, eraseVolume, isMountedIn, plug, restoreVolume, unplug } from "./volumes.ts";
 
 /** The hypervisor, and what the lab itself wants to know of its machines. */
@@ -149,4 +157,93 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
     newestNamed: (name) =>
       [...consoles].findLast(([, each]) => each.name === name || each.name.startsWith(`${name}.`))?.[0],
   };
+}
+
+/** The router's routes to the machines' secondary addresses. */
+interface AddressRoutes {
+  /** These addresses are behind this machine from now on, replacing its previous ones. */
+  set(machine: MachineSpec, addresses: readonly string[]): Promise<void>;
+  /** The machine is gone, and its addresses with it. */
+  drop(machine: MachineSpec): Promise<void>;
+  /** The addresses that are behind a machine. */
+  of(instanceId: string): readonly string[];
+}
+
+/** @param change replaced in tests: takes lines for `ip -batch` */
+export function createAddressRoutes(change: (lines: readonly string[]) => Promise<unknown> = ip): AddressRoutes {
+  const routed = new Map<string, readonly string[]>();
+  let last: Promise<unknown> = Promise.resolve();
+
+  /** One change at a time, so that the latest request wins. */
+  function inTurn(work: () => Promise<void>): Promise<void> {
+    const mine = last.then(work);
+    last = mine.catch(() => {});
+    return mine;
+  }
+
+  async function replace(machine: MachineSpec, addresses: readonly string[]): Promise<void> {
+    const before = routed.get(machine.instanceId) ?? [];
+    routed.set(machine.instanceId, addresses);
+    const { bridge } = networkOf(machine.address);
+    for (const address of before.filter((each) => !addresses.includes(each))) {
+      // By its machine: another one may have the address by now, and keeps it.
+      await quietly(change, `route del ${address}/32 via ${machine.address} dev ${bridge}`);
+    }
+    const added = addresses.filter((each) => !before.includes(each));
+    // The harness comes from outside of the subnet here, too.
+    if (added.length > 0)
+      await change(
+        added.map((each) => `route replace ${each}/32 via ${machine.address} dev ${bridge} src ${harnessAddress}`),
+      );
+  }
+
+  return {
+    set: (machine, addresses) => inTurn(() => replace(machine, addresses)),
+    drop: (machine) =>
+      inTurn(async () => {
+        await replace(machine, []);
+        routed.delete(machine.instanceId);
+      }),
+    of: (instanceId) => routed.get(instanceId) ?? [],
+  };
+}
+
+async function quietly(change: (lines: readonly string[]) => Promise<unknown>, line: string): Promise<void> {
+  try {
+    await change([line]);
+  } catch (error) {
+    // The route has been another machine's for a while.
+    if (!/No such process/.test(String(error))) throw error;
+  }
+}
+
+/** Whether a machine can reach AWS, from which its agent fetches commands. */
+const asksAws = `timeout 2 bash -c 'exec 3<> /dev/tcp/${awsAddress}/80' 2> /dev/null`;
+const again = "sleep 0.3";
+
+/**
+ * Runs a script on a machine, as the Systems Manager agent does: once the machine can reach AWS over its own network.
+ *
+ * @param first the machine's first process
+ * @returns undefined when it didn't within this time, in milliseconds
+ */
+async function runScript(
+  first: number,
+  script: string,
+  withinMs: number,
+): Promise<{ readonly exitCode: number; readonly output: string } | undefined> {
+  const untilSeconds = Math.ceil(withinMs / 1_000);
+  const agent = `tries=0; until ${asksAws}; do tries=$((tries + 1)); [ $((tries / 3)) -ge ${untilSeconds} ] && exit 251; ${again}; done; exec /bin/sh -c "$1"`;
+  const child = spawn(
+    "nsenter",
+    ["-t", String(first), "-m", "-n", "-u", "-p", "--", "/bin/sh", "-c", agent, "agent", script],
+    { stdio: ["ignore", "pipe", "pipe"] },
+  );
+  let output = "";
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+  const exitCode = await new Promise<number>((resolve, reject) =>
+    child.once("error", reject).once("close", (code) => resolve(code ?? 251)),
+  );
+  return exitCode === 251 ? undefined : { exitCode, output };
 }

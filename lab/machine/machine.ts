@@ -2,14 +2,13 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import type { Readable } from "node:stream";
+import { setTimeout as wait } from "node:timers/promises";
 import type { MachineSpec } from "../hypervisor.ts";
 import { networkOf } from "../names.ts";
 import { childrenOf, familyOf, isAlive, kill } from "../procfs.ts";
 import { ip } from "../world/commands.ts";
 import { paths, resolverFile } from "../world/mounts.ts";
-import type { Console } from "./console.ts";
 import { initScriptPath } from "./init.ts";
 
 /** A running machine. */
@@ -132,4 +131,37 @@ function makeFolder(spec: MachineSpec): void {
 /** What a freshly booted system has: nothing of the environment that the lab was started in. */
 function environment(): NodeJS.ProcessEnv {
   return { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/root", LANG: "C.UTF-8" };
+}
+
+/** The last lines that a machine wrote, within fixed bounds. */
+export interface Console {
+  write(chunk: Buffer | string): void;
+  text(): string;
+  /** Called with all that is written from now on; returns a function to unsubscribe. */
+  follow(listener: (text: string) => void): () => void;
+}
+
+/** EC2 keeps the last 64 KiB too. */
+const keptChars = 65_536;
+
+export function createConsole(): Console {
+  let kept = "";
+  const followers = new Set<(text: string) => void>();
+  return {
+    write(chunk) {
+      const text = chunk.toString();
+      kept += text;
+      // Cut rarely and at a line's start, so that a chatty machine doesn't copy its whole console with every line.
+      if (kept.length > keptChars * 2) {
+        const cut = kept.slice(-keptChars);
+        kept = cut.slice(cut.indexOf("\n") + 1);
+      }
+      for (const follower of followers) follower(text);
+    },
+    text: () => (kept.length > keptChars ? kept.slice(kept.indexOf("\n", kept.length - keptChars) + 1) : kept),
+    follow(listener) {
+      followers.add(listener);
+      return () => followers.delete(listener);
+    },
+  };
 }

@@ -5,7 +5,7 @@ const program = [
   paths.node,
   "--disable-warning=ExperimentalWarning",
   "--max-semi-space-size=1",
-  `${paths.app}/lab/balancer/main${extension}`,
+  `${paths.app}/lab/aws/load-balancing/node/main${extension}`,
 ];
 
 /** Where the nodes of load balancers are told what to do. */

@@ -7,8 +7,9 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { instanceMetadata } from "../instance-metadata.ts";
+import { instanceMetadata } from "../ask-once.ts";
 import { allTexts, apiVersions, firstText, query, QueryError, type QueryApi } from "../query.ts";
+import { messageOf } from "../errors.ts";
 
 const { values } = parseArgs({
   options: {
@@ -107,6 +108,6 @@ async function boot(): Promise<void> {
 try {
   await boot();
 } catch (error) {
-  say(error instanceof Error ? error.message : String(error));
+  say(messageOf(error));
   process.exitCode = 1;
 }

@@ -10,8 +10,7 @@ import { bank, consumers, mesh } from "../kubernetes/names.ts";
 import type { PodSpec } from "../kubernetes/objects.ts";
 import { daemonSets, deployments, disruptionBudgets, type Specimen } from "../kubernetes/workloads.ts";
 import { eventLog } from "./events/manifests.ts";
-import { configKeys, configName } from "./linkerd/config.ts";
-import { delayAnnotations } from "./linkerd/delay.ts";
+import { configKeys, configName, delayAnnotations } from "./linkerd/config.ts";
 import { brokersKey, wrongAnnotation } from "./services/event-settings.ts";
 
 const rbac = "rbac.authorization.k8s.io";

@@ -1,6 +1,6 @@
 import { addressesOf } from "./linkerd/directory.ts";
 import type { Client } from "../kubernetes/client/index.ts";
-import { endpoints, type Endpoints } from "../kubernetes/workload-objects.ts";
+import { endpoints, type Endpoints } from "../kubernetes/workloads.ts";
 
 /** How long a healthy proxy in a pod on the same computer may take to answer. */
 const answerWithinMs = 2_000;

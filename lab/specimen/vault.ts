@@ -1,13 +1,8 @@
 import type { Aws } from "../aws/index.ts";
-import { web } from "../kubernetes/images/web.ts";
-import { environmentTag, region, walledSubnets } from "../names.ts";
+import { web } from "../kubernetes/images.ts";
+import { environmentTag, walledSubnets } from "../names.ts";
 import { saysEnd, startsNow, waitsToStart } from "../roles/service.ts";
-
-/**
- * The walled part of the specimen: machines in a VPC of their own, which only the masters of Kubernetes reach, on one
- * port.
- */
-export const vault = { group: `vault.${region}.i.lab.example.com`, role: "vault", port: 8200 } as const;
+import { vault } from "../kubernetes/names.ts";
 
 const program = "/srv/web";
 const userData = `#!/bin/sh

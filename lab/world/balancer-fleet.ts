@@ -1,9 +1,8 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
-import type { BalancerFleet, NodeHealth, NodePlace, NodeSettings } from "../balancer/settings.ts";
-import { createConsole } from "../machine/console.ts";
-import { clearMachine, killMachine, startMachine, type Machine } from "../machine/machine.ts";
+import type { BalancerFleet, NodeHealth, NodePlace, NodeSettings } from "../aws/load-balancing/node/settings.ts";
+import { clearMachine, createConsole, killMachine, startMachine, type Machine } from "../machine/machine.ts";
 import { balancerSocket, balancerUserData } from "../roles/balancer.ts";
 
 /** How often to check whether clients can reach a node, and the timeout for that. */

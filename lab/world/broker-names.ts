@@ -1,7 +1,7 @@
 import { pods, startInformer, type Client } from "../kubernetes/client/index.ts";
 import { brokers } from "../kubernetes/names.ts";
 import type { Pod } from "../kubernetes/objects.ts";
-import type { DnsZone } from "./dns-zone.ts";
+import type { DnsZone } from "./dns.ts";
 
 /**
  * As the DNS of a cluster does for a headless Service: the name of each broker's pod leads to the address that it has

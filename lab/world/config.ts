@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { EtcdProgram } from "../host/own-programs.ts";
+import type { EtcdProgram } from "../host/requirements.ts";
 import type { Timing } from "../hypervisor.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 

@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { once } from "node:events";
+import { messageOf } from "../errors.ts";
 
 /** One path of the control API: takes the request's parameters, returns what is sent back as JSON. */
 export type ControlRoute = (params: URLSearchParams) => unknown;
@@ -29,7 +30,7 @@ export async function serveControl(socket: string, api: ControlApi): Promise<voi
       const code = error instanceof ControlError ? error.code : "defect";
       if (!response.headersSent)
         response.writeHead(error instanceof ControlError ? 400 : 500, { "content-type": "application/json" });
-      response.end(JSON.stringify({ code, message: error instanceof Error ? error.message : String(error) }));
+      response.end(JSON.stringify({ code, message: messageOf(error) }));
     });
   });
   server.listen(socket);

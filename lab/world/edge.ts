@@ -1,11 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Aws } from "../aws/index.ts";
 import { startInformer, type Client } from "../kubernetes/client/index.ts";
-import { bank } from "../kubernetes/names.ts";
-import { endpointSlices } from "../kubernetes/workload-objects.ts";
+import { bank, edge } from "../kubernetes/names.ts";
+import { endpointSlices } from "../kubernetes/workloads.ts";
 import { awsEndpoint, region } from "../names.ts";
 import { allTexts, apiVersions, query } from "../query.ts";
-import { edge } from "../specimen/edge.ts";
+import { messageOf } from "../errors.ts";
 
 /** Even when nothing has changed in the cluster, as somebody may have changed the target group. */
 const lookEveryMs = 3_000;
@@ -63,7 +63,7 @@ export async function buildEdge(aws: Aws, client: Client, log: (line: string) =>
         await register();
         await Promise.race([wake.promise, wait(lookEveryMs)]);
       } catch (error) {
-        log(`edge: ${error instanceof Error ? error.message : String(error)}`);
+        log(`edge: ${messageOf(error)}`);
         await wait(againMs);
       }
     }

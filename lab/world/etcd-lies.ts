@@ -7,6 +7,7 @@ import { clientPort, members } from "../names.ts";
 import { command } from "./commands.ts";
 import type { Lab } from "./lab.ts";
 import { paths } from "./mounts.ts";
+import { messageOf } from "../errors.ts";
 
 /** A `.ts` beside a `.ts` in a checkout, a `.js` beside a `.js` in the published package. */
 const layerProgram = `lab/lies/etcd-layer-main${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`;
@@ -52,9 +53,7 @@ export function followEtcdLies(lab: Lab): { settled(): Promise<void> } {
     layer = wanted !== "" && machine ? await putInFront(machine, wanted) : undefined;
   };
   const settle = (): Promise<void> => {
-    working = working
-      .then(arrange)
-      .catch((error: unknown) => log(`etcd's lies: ${error instanceof Error ? error.message : String(error)}`));
+    working = working.then(arrange).catch((error: unknown) => log(`etcd's lies: ${messageOf(error)}`));
     return working;
   };
   const keepLooking = async (): Promise<void> => {

@@ -1,9 +1,10 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { messageOf } from "../errors.ts";
 import { ApiError, ConnectionError, pods } from "../kubernetes/client/index.ts";
-import { clusterStatus, hasLeader, type ClusterStatus } from "../kubernetes/cluster.ts";
-import { masterCount, masterGroup, mesh, workerGroup } from "../kubernetes/names.ts";
+import { clusterStatus, hasLeader, type ClusterStatus, type PodGlance } from "../kubernetes/cluster.ts";
+import { bank, consumers, masterCount, masterGroup, mesh, shop, workerGroup } from "../kubernetes/names.ts";
 import { clearNamespaces, restoreCluster } from "../kubernetes/restore.ts";
 import { staticPodPath } from "../kubernetes/static-pod-marks.ts";
 import { terminateInstances } from "../platform.ts";
@@ -12,7 +13,6 @@ import { meshTrouble } from "../specimen/mesh-view.ts";
 import { edgeTrouble } from "./edge.ts";
 import type { Lab, LabKubernetes } from "./lab.ts";
 import { wholeWithinMs } from "./readiness.ts";
-import { crowdedPod } from "./spread.ts";
 
 const lookEveryMs = 250;
 /** A node may have no room for a pod that should be in its zone. */
@@ -98,7 +98,7 @@ async function restore(lab: Lab, { client, specimens }: LabKubernetes): Promise<
     await restoreCluster(client, specimens);
     return true;
   } catch (error) {
-    lab.log(`reset: ${error instanceof Error ? error.message : String(error)}`);
+    lab.log(`reset: ${messageOf(error)}`);
     return false;
   }
 }
@@ -116,4 +116,32 @@ function hopeless(lab: Lab, { masters }: LabKubernetes, status: ClusterStatus, s
     const isJudged = spec.name === masterGroup || (spec.name === workerGroup && status.clusterUid !== null);
     return isJudged && !serves ? [spec.instanceId] : [];
   });
+}
+
+const services = [
+  ...[...Object.keys(bank.replicas), ...Object.keys(consumers)].map((name) => ({
+    namespace: bank.namespace as string,
+    name,
+  })),
+  { namespace: shop.namespace as string, name: shop.web.name },
+];
+
+/**
+ * A pod that shares its zone with another of its service while there is none in some zone: the replacements for a lost
+ * zone's pods stay where they are when that zone is back. Undefined if all are spread as at the start.
+ */
+export function crowdedPod({ nodes, pods }: Pick<ClusterStatus, "nodes" | "pods">): PodGlance | undefined {
+  const zoneOf = new Map(nodes.map(({ name, zone }) => [name, zone]));
+  const zones = new Set(zoneOf.values()).size;
+  for (const service of services) {
+    const own = pods.filter(
+      ({ namespace, name, terminating }) =>
+        namespace === service.namespace && name.startsWith(`${service.name}-`) && !terminating,
+    );
+    const byZone = [...Map.groupBy(own, ({ node }) => zoneOf.get(node ?? "")).values()].toSorted(
+      (a, b) => b.length - a.length,
+    );
+    if (byZone.length < zones && byZone[0] && byZone[0].length > 1) return byZone[0].at(-1);
+  }
+  return undefined;
 }

@@ -2,11 +2,10 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Aws } from "../aws/index.ts";
 import { cgroupName } from "../cgroups.ts";
-import { createApiProxy } from "../kubernetes/api-proxy.ts";
+import { createApiProxy, startLoadBalancer } from "../kubernetes/api-balancer.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 import { createClient } from "../kubernetes/client/index.ts";
-import { kubeconfigText } from "../kubernetes/kubeconfig.ts";
-import { startLoadBalancer } from "../kubernetes/load-balancer.ts";
+import { kubeconfigText, secretsFile, secretsFolder, type ClusterSecrets } from "../kubernetes/secrets.ts";
 import { makeSecrets } from "../kubernetes/make-secrets.ts";
 import {
   apiAddress,
@@ -20,7 +19,6 @@ import {
   workerGroup,
   workerType,
 } from "../kubernetes/names.ts";
-import { secretsFile, secretsFolder, type ClusterSecrets } from "../kubernetes/secrets.ts";
 import { specimens } from "../kubernetes/workloads.ts";
 import { environmentTag, ssh, vpcCidr, zones } from "../names.ts";
 import type { ProcessRef } from "../procfs.ts";

@@ -2,32 +2,29 @@
  * The world's first program: process 1 in its namespaces. It builds the VPC, serves DNS, metadata, AWS and the control
  * API, and is the hypervisor of the machines. When it ends, the kernel ends everything in the world with it.
  */
-import { createServer } from "node:http";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { flushCompileCache } from "node:module";
 import { join } from "node:path";
 import { createAws, lags, profiles, shutdownMs } from "../aws/index.ts";
+import { LabError, messageOf } from "../errors.ts";
+import { discard } from "../host/registry.ts";
+import { edge, masterGroup, vault, workerGroup } from "../kubernetes/names.ts";
 import { createHypervisor } from "../machine/create.ts";
 import { initScript, initScriptPath } from "../machine/init.ts";
-import { LabError } from "../errors.ts";
-import { masterGroup, workerGroup } from "../kubernetes/names.ts";
 import { accountId, awsAddress, dnsAddress, region, walledCidr, walledSubnets } from "../names.ts";
-import { edge } from "../specimen/edge.ts";
-import { vault } from "../specimen/vault.ts";
 import { buildPlatform } from "../platform.ts";
-import { createSabotage } from "../sabotage.ts";
+import { createSabotage, type SabotageRegistry } from "../sabotage.ts";
 import { createBalancerFleet } from "./balancer-fleet.ts";
+import { compileAhead } from "./compile-ahead.ts";
 import { cloudTrailFile, controlSocket, type WorldConfig } from "./config.ts";
 import { serveControl } from "./control.ts";
-import { discard } from "./discard.ts";
-import { createDnsZone } from "./dns-zone.ts";
+import { createDnsZone, serveDns } from "./dns.ts";
 import { followEtcdLies } from "./etcd-lies.ts";
-import { serveDns } from "./dns-server.ts";
 import type { Lab } from "./lab.ts";
 import { serveMetadata } from "./metadata.ts";
-import { compileAhead } from "./compile-ahead.ts";
-import { arrangeMounts } from "./mounts.ts";
+import { arrangeMounts, paths } from "./mounts.ts";
 import { buildNetwork } from "./network.ts";
 import { createProgress } from "./progress.ts";
 import {
@@ -37,8 +34,15 @@ import {
   waitUntilWhole,
   wantLogin,
 } from "./readiness.ts";
-import { followRestarts } from "./restarts.ts";
 import { labRoutes } from "./routes.ts";
+
+/** Tells machines whether to restart programs that have exited: they don't while the file exists. */
+function followRestarts(sabotage: Pick<SabotageRegistry, "isOn" | "onChange">): void {
+  sabotage.onChange(() => {
+    if (sabotage.isOn("no-restart")) writeFileSync(paths.noRestart, "");
+    else rmSync(paths.noRestart, { force: true });
+  });
+}
 
 const config = JSON.parse(process.argv[2] ?? "{}") as WorldConfig;
 const log = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
@@ -133,7 +137,7 @@ async function main(): Promise<void> {
     flushCompileCache();
   } catch (error) {
     log(error instanceof Error ? (error.stack ?? error.message) : String(error));
-    progress.failed(error instanceof Error ? error.message : String(error), error instanceof LabError);
+    progress.failed(messageOf(error), error instanceof LabError);
   }
 }
 

@@ -1,9 +1,21 @@
-import { existsSync, lstatSync, readFileSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { dnsAddress, etcdDomain, members } from "../names.ts";
 import { command } from "./commands.ts";
 import { kubernetesAuditFolder } from "./config.ts";
-import { installRoot } from "./install-root.ts";
+
+/**
+ * The folder that holds a program and all the packages it imports. Package managers put those beside the program, or
+ * further up, so it is the outermost one in which Node would look for them; the file system's own root is visible
+ * everywhere.
+ */
+export function installRoot(program: string, exists: (path: string) => boolean = existsSync): string {
+  let root = program;
+  for (let folder = program; dirname(folder) !== folder; folder = dirname(folder)) {
+    if (["node_modules", "package.json"].some((name) => exists(join(folder, name)))) root = folder;
+  }
+  return root;
+}
 
 /** Where machines and pods see the folder that firedrill and its packages are installed in. */
 const install = "/run/firedrill/install";

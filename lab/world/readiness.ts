@@ -1,9 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Aws } from "../aws/index.ts";
-import { LabError } from "../errors.ts";
-import { enableAuth } from "../etcd-gateway.ts";
-import { clusterHealth, type ClusterHealth } from "../health.ts";
+import { LabError, messageOf } from "../errors.ts";
+import { clusterHealth, enableAuth, type ClusterHealth } from "../health.ts";
 import type { Timing } from "../hypervisor.ts";
 import { failureIn } from "../kubernetes/assets/keep-running.ts";
 import { clusterStatus, makeSpecimens, type ClusterStatus } from "../kubernetes/cluster.ts";
@@ -138,7 +137,7 @@ async function specimensMade(lab: Lab, { client, specimens }: LabKubernetes): Pr
     await makeSpecimens(client, specimens);
     return true;
   } catch (error) {
-    lab.log(`the specimen workloads can't be created yet: ${error instanceof Error ? error.message : String(error)}`);
+    lab.log(`the specimen workloads can't be created yet: ${messageOf(error)}`);
     return false;
   }
 }

@@ -1,13 +1,12 @@
 import { configMaps, isNotFound, type Client } from "../kubernetes/client/index.ts";
-import { programOf } from "../kubernetes/images/init.ts";
-import { linkerd } from "../kubernetes/images/linkerd.ts";
-import { specimen as services } from "../kubernetes/images/specimen.ts";
+import { linkerd, programOf, specimen as services } from "../kubernetes/images.ts";
 import { bank } from "../kubernetes/names.ts";
-import { deployments } from "../kubernetes/workload-objects.ts";
+import { deployments } from "../kubernetes/workloads.ts";
 import type { SabotageRegistry } from "../sabotage.ts";
 import { configKeys } from "../specimen/linkerd/config.ts";
 import { dealsWithEvents, proxyConfig } from "../specimen/manifests.ts";
 import { wrongAnnotation, wrongs } from "../specimen/services/event-settings.ts";
+import { messageOf } from "../errors.ts";
 
 /** The programs of the specimen, each as a command that loads it and does nothing. */
 export const specimenPrograms = (): string[][] => [linkerd, services].map((image) => [...programOf(image), "--check"]);
@@ -89,7 +88,7 @@ export function followSpecimenSabotage(
       try {
         await write();
       } catch (error) {
-        log(`sabotage: ${error instanceof Error ? error.message : String(error)}`);
+        log(`sabotage: ${messageOf(error)}`);
         await new Promise((resolve) => setTimeout(resolve, retryMs));
       }
     }
@@ -113,7 +112,7 @@ export function followSpecimenSabotage(
       try {
         if ((await Promise.all(dealsWithEvents.map(isDone))).every(Boolean)) return;
       } catch (error) {
-        log(`sabotage: ${error instanceof Error ? error.message : String(error)}`);
+        log(`sabotage: ${messageOf(error)}`);
       }
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { setTimeout as wait } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Client } from "../../lab/kubernetes/client/index.ts";
-import { createStatusWriter } from "../../lab/kubernetes/kubelet/status-writer.ts";
+import { createStatusWriter } from "../../lab/kubernetes/kubelet/pod-status.ts";
 import type { PodStatus } from "../../lab/kubernetes/objects.ts";
 import { isConflict } from "../../runner/platform/kubernetes/failure.ts";
 import type { KubernetesClient, V1Pod } from "../../runner/platform/kubernetes/client.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { askEtcd, enableAuth } from "../../lab/etcd-gateway.ts";
+import { askEtcd, enableAuth } from "../../lab/health.ts";
 import { outerEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 

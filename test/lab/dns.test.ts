@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import * as dns from "dns-packet";
 import { awsAddress, etcdDomain, members } from "../../lab/names.ts";
-import { answerTo } from "../../lab/world/dns-server.ts";
-import { createDnsZone } from "../../lab/world/dns-zone.ts";
+import { answerTo, createDnsZone } from "../../lab/world/dns.ts";
 
 const peer3 = `peer-3.${etcdDomain}`;
 

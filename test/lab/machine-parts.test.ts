@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
-import { createConsole } from "../../lab/machine/console.ts";
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import type { MachineSpec } from "../../lab/hypervisor.ts";
+import { createAddressRoutes } from "../../lab/machine/create.ts";
+import { createConsole, shutDownMachine, type Machine } from "../../lab/machine/machine.ts";
 import { members, zones } from "../../lab/names.ts";
-import { familyOf, isAlive, processRef } from "../../lab/procfs.ts";
+import { familyOf, isAlive, kill, processRef, type ProcessRef } from "../../lab/procfs.ts";
 import { etcdMemberUserData } from "../../lab/roles/etcd-member.ts";
 import { createSabotage, isSabotageName } from "../../lab/sabotage.ts";
 import { createProgress, type ProgressEvent } from "../../lab/world/progress.ts";
@@ -99,5 +103,83 @@ describe("processes", () => {
       familyOf(process.pid).find((each) => each.pid === own.pid),
       own,
     );
+  });
+});
+
+describe("addresses behind a machine", () => {
+  const machine: MachineSpec = {
+    instanceId: "i-1",
+    zone: "eu-west-1a",
+    subnetId: "subnet-1",
+    address: "10.200.1.5",
+    instanceType: "m4.large",
+    name: "worker",
+    tags: {},
+    userData: "",
+  };
+
+  it("are routed to it, and no longer when they or the machine are gone", async () => {
+    const lines: string[] = [];
+    const routes = createAddressRoutes(async (some) => void lines.push(...some));
+    await Promise.all([
+      routes.set(machine, ["10.200.1.7", "10.200.1.8"]),
+      routes.set(machine, ["10.200.1.8", "10.200.1.9"]),
+    ]);
+    assert.deepEqual(lines, [
+      "route replace 10.200.1.7/32 via 10.200.1.5 dev zone-a src 10.200.0.10",
+      "route replace 10.200.1.8/32 via 10.200.1.5 dev zone-a src 10.200.0.10",
+      "route del 10.200.1.7/32 via 10.200.1.5 dev zone-a",
+      "route replace 10.200.1.9/32 via 10.200.1.5 dev zone-a src 10.200.0.10",
+    ]);
+    assert.deepEqual(routes.of("i-1"), ["10.200.1.8", "10.200.1.9"]);
+    await routes.drop(machine);
+    assert.deepEqual(routes.of("i-1"), []);
+    assert.equal(lines.length, 6);
+  });
+
+  it("that are another machine's by now stay there", async () => {
+    const routes = createAddressRoutes(async ([line]) => {
+      if (line?.startsWith("route del")) throw new Error("RTNETLINK answers: No such process");
+    });
+    await routes.set(machine, ["10.200.1.7"]);
+    await routes.drop(machine);
+  });
+});
+
+/** As on a machine: a shepherd, a first process that hears no signal, and what it runs. */
+function machineThatRuns(service: string): ChildProcess {
+  const first = `trap : TERM; sh -c '${service}' & wait; while :; do sleep 0.05; done`;
+  return spawn("sh", ["-c", `sh -c "$FIRST" & wait`], {
+    env: { ...process.env, FIRST: first },
+    stdio: ["ignore", "pipe", "ignore"],
+  });
+}
+
+describe("the shutdown of a machine", () => {
+  let shepherd: ChildProcess;
+  let family: ProcessRef[];
+  afterEach(() => {
+    for (const { pid } of familyOf(shepherd.pid!).reverse()) kill(pid);
+  });
+
+  const start = async (service: string): Promise<Pick<Machine, "shepherd">> => {
+    shepherd = machineThatRuns(service);
+    await once(shepherd.stdout!, "data");
+    family = familyOf(shepherd.pid!);
+    return { shepherd: shepherd.pid! };
+  };
+
+  it("lets what runs on it end in order, although its first process hears nothing", async () => {
+    const machine = await start('trap "echo bye; exit" TERM; echo up; while :; do sleep 0.02; done');
+    const said = once(shepherd.stdout!, "data");
+    await shutDownMachine(machine, 600_000);
+    assert.equal(String((await said)[0]), "bye\n");
+    assert.equal(family.filter(isAlive).length, 2, "the shepherd and the first process");
+  });
+
+  it("is over when its time is, whoever still runs", async () => {
+    const machine = await start('trap "" TERM; echo up; while :; do sleep 0.02; done');
+    await shutDownMachine(machine, 100);
+    assert.ok(family.filter(isAlive).length >= 3);
   });
 });

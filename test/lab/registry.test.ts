@@ -3,8 +3,16 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LabError, type LabErrorCode } from "../../lab/errors.ts";
-import type { LabEntry } from "../../lab/host/lab-entry.ts";
-import { checkName, claim, findLab, labFolder, listLabs, requireLab, runtimeFolder } from "../../lab/host/registry.ts";
+import {
+  checkName,
+  claim,
+  findLab,
+  labFolder,
+  listLabs,
+  requireLab,
+  runtimeFolder,
+  type LabEntry,
+} from "../../lab/host/registry.ts";
 import { processRef } from "../../lab/procfs.ts";
 
 describe("the list of labs", () => {

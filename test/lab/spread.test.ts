@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { NodeGlance, PodGlance } from "../../lab/kubernetes/cluster.ts";
-import { crowdedPod } from "../../lab/world/spread.ts";
+import { crowdedPod } from "../../lab/world/heal-kubernetes.ts";
 
 const nodes = ["a", "b", "c"].flatMap((zone) =>
   [1, 2].map((n): NodeGlance => ({ name: `${zone}${n}`, zone, instanceId: null, ready: true, unschedulable: false })),

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout as wait } from "node:timers/promises";
-import { mapEveryone, onceMapped } from "../../lab/host/user-namespace.ts";
+import { mapEveryone, onceMapped } from "../../lab/host/up.ts";
 import { childrenOf, isAlive, processRef } from "../../lab/procfs.ts";
 
 // Only root may give a namespace more than one user.

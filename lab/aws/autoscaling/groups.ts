@@ -1,15 +1,22 @@
 import { randomUUID } from "node:crypto";
 import type { Caller, Cloud } from "../cloud.ts";
+import { templateNamed, templateVersion } from "../ec2/launch-templates.ts";
 import { checkLaunchable } from "../ec2/launch.ts";
-import { templateNamed, templateVersion } from "../ec2/launch-template-lookup.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import { pageOf, type Action, type Actions } from "../protocol/action.ts";
 import { AwsError, validationError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
+import type { XmlObject } from "../protocol/xml.ts";
 import { isDenied, mayLaunchWith } from "../rights.ts";
-import type { Group, LaunchData, LaunchTemplateChoice } from "../state.ts";
+import {
+  scalingProcesses,
+  type Group,
+  type GroupMember,
+  type LaunchData,
+  type LaunchTemplateChoice,
+  type ScalingProcess,
+} from "../state.ts";
 import { causeTime } from "./activities.ts";
-import { describeAutoScalingGroups } from "./describe-groups.ts";
-import { readGroupTags } from "./group-tags.ts";
+import { groupTagViews, readGroupTags } from "./group-tags.ts";
 import { reconcile } from "./reconcile.ts";
 
 const settingsParameters = [
@@ -175,6 +182,110 @@ function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
     throw validationError(`You must use a valid fully-formed launch template. ${error.message}`);
   }
 }
+
+const serviceRole = "aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
+
+const describeAutoScalingGroups: Action = {
+  parameters: ["AutoScalingGroupNames", "MaxRecords", "NextToken"],
+  run(cloud, params) {
+    const names = params.strings("AutoScalingGroupNames");
+    const groups = [...cloud.state.groups.values()]
+      .filter((group) => names.length === 0 || names.includes(group.name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+    const page = pageOf(
+      groups,
+      (group) => group.name,
+      params.integer("MaxRecords", { min: 1, max: 100 }) ?? 50,
+      params.string("NextToken"),
+    );
+    return { AutoScalingGroups: page.items.map((group) => groupView(cloud, group)), NextToken: page.nextToken };
+  },
+};
+
+function groupView(cloud: Cloud, group: Group): XmlObject {
+  const zones = [...new Set(group.subnetIds.map((id) => cloud.state.subnets.get(id)!.zone))].sort();
+  const { id: LaunchTemplateId, name: LaunchTemplateName, version: Version } = group.launchTemplate;
+  return {
+    AutoScalingGroupName: group.name,
+    AutoScalingGroupARN: group.arn,
+    LaunchTemplate: { LaunchTemplateId, LaunchTemplateName, Version },
+    MinSize: group.min,
+    MaxSize: group.max,
+    DesiredCapacity: group.desired,
+    DefaultCooldown: 300,
+    AvailabilityZones: zones,
+    LoadBalancerNames: [],
+    TargetGroupARNs: [],
+    HealthCheckType: "EC2",
+    HealthCheckGracePeriod: group.healthCheckGracePeriodSeconds,
+    Instances: [...group.members.values()].map((member) => memberView(cloud, member)),
+    CreatedTime: group.createdAt,
+    SuspendedProcesses: [...group.suspended].map(([ProcessName, SuspensionReason]) => ({
+      ProcessName,
+      SuspensionReason,
+    })),
+    VPCZoneIdentifier: group.subnetIds.join(","),
+    EnabledMetrics: [],
+    Tags: groupTagViews(group),
+    TerminationPolicies: ["Default"],
+    NewInstancesProtectedFromScaleIn: false,
+    ServiceLinkedRoleARN: `arn:aws:iam::${cloud.accountId}:role/${serviceRole}`,
+    TrafficSources: [],
+  };
+}
+
+/** A member as it appears in its group. */
+function memberView(cloud: Cloud, member: GroupMember): XmlObject {
+  const { id: LaunchTemplateId, name: LaunchTemplateName, version: Version } = member.launchTemplate;
+  return {
+    InstanceId: member.instanceId,
+    InstanceType: cloud.state.instances.get(member.instanceId)?.instanceType,
+    AvailabilityZone: member.zone,
+    LifecycleState: member.lifecycle,
+    HealthStatus: member.health,
+    LaunchTemplate: { LaunchTemplateId, LaunchTemplateName, Version },
+    ProtectedFromScaleIn: false,
+  };
+}
+
+/** No list means all of them. */
+function readProcesses(params: Params): readonly ScalingProcess[] {
+  const names = params.strings("ScalingProcesses");
+  if (names.length === 0) return scalingProcesses;
+  return names.map((name) => {
+    const process = scalingProcesses.find((each) => each === name);
+    if (process === undefined)
+      throw validationError(`Process type ${name} is not valid. Valid types are: ${scalingProcesses.join(", ")}`);
+    return process;
+  });
+}
+
+const suspendProcesses: Action = {
+  parameters: ["AutoScalingGroupName", "ScalingProcesses"],
+  run(cloud, params) {
+    const group = groupNamed(cloud, params);
+    for (const process of readProcesses(params)) {
+      if (!group.suspended.has(process)) group.suspended.set(process, `User suspended at ${causeTime()}`);
+    }
+    return {};
+  },
+};
+
+const resumeProcesses: Action = {
+  parameters: ["AutoScalingGroupName", "ScalingProcesses"],
+  run(cloud, params) {
+    const group = groupNamed(cloud, params);
+    const resumed = readProcesses(params);
+    if (cloud.sabotage.isOn("launch-stays-suspended")) return {};
+    for (const process of resumed) group.suspended.delete(process);
+    return {};
+  },
+};
+
+export const processActions: Actions = {
+  SuspendProcesses: suspendProcesses,
+  ResumeProcesses: resumeProcesses,
+};
 
 export const groupActions: Actions = {
   CreateAutoScalingGroup: createAutoScalingGroup,

@@ -1,7 +1,6 @@
 import type { Cloud } from "../cloud.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import { pageOf, type Action, type Actions } from "../protocol/action.ts";
 import { validationError } from "../protocol/errors.ts";
-import { pageOf } from "../protocol/pages.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Activity, Group, GroupMember } from "../state.ts";
 import { causeTime } from "./activities.ts";

@@ -1,8 +1,13 @@
 import type { Cloud } from "../cloud.ts";
-import type { Group, GroupMember } from "../state.ts";
-import { causeTime } from "./activities.ts";
-import { launchMember } from "./launching.ts";
-import { standing, terminateMember } from "./members.ts";
+import { openEgress, openRule } from "../ec2/flow-rules.ts";
+import { templateNamed, templateVersion } from "../ec2/launch-templates.ts";
+import { launchFrom, subnetNamed } from "../ec2/launch.ts";
+import { vpcOf } from "../ec2/lookup.ts";
+import { newId } from "../ids.ts";
+import { AwsError } from "../protocol/errors.ts";
+import type { Group, GroupMember, LaunchData, Subnet, Tags } from "../state.ts";
+import { beginActivity, causeTime, endActivity, takeCause } from "./activities.ts";
+import { delayLaunches, standing, terminateMember } from "./members.ts";
 
 /**
  * One reconciliation of a group. Unhealthy members are terminated first; replacements are launched at the next one,
@@ -66,4 +71,122 @@ function chooseForScaleIn(group: Group): GroupMember | undefined {
   const load = (zone: string): number => members.filter((member) => member.zone === zone).length;
   const fullest = Math.max(...members.map((member) => load(member.zone)));
   return members.find((member) => load(member.zone) === fullest);
+}
+
+/** Launches one instance towards the desired capacity, or records why it couldn't be. */
+function launchMember(cloud: Cloud, group: Group): void {
+  const have = standing(group).length;
+  const subnet = emptiestSubnet(cloud, group);
+  const cause = takeCause(
+    group,
+    `At ${causeTime()} an instance was started in response to a difference between desired and actual capacity, ` +
+      `increasing the capacity from ${have} to ${have + 1}.`,
+  );
+  const activity = beginActivity(cloud, group, {
+    description: "Launching a new EC2 instance",
+    cause,
+    subnet,
+    status: "PreInService",
+  });
+  try {
+    const { data, version } = launchDataOf(cloud, group);
+    if (cloud.sabotage.isOn("no-replacement")) throw noCapacity(data, subnet);
+    const extraLaunchMs = cloud.sabotage.isOn("slow-replacement") ? cloud.slowLaunchExtraMs : 0;
+    const [instance] = launchFrom(
+      cloud,
+      cloud.sabotage.isOn("wall-opens-on-recovery") ? withOpenGroup(cloud, data, subnet) : data,
+      {
+        subnet,
+        count: 1,
+        tags: launchTags(group, version),
+        extraLaunchMs,
+      },
+    );
+    activity.description = `Launching a new EC2 instance: ${instance!.id}`;
+    group.members.set(instance!.id, {
+      instanceId: instance!.id,
+      zone: subnet.zone,
+      launchTemplate: { ...group.launchTemplate },
+      launchActivity: activity,
+      lifecycle: "Pending",
+      health: "Healthy",
+      terminateActivity: undefined,
+    });
+  } catch (error) {
+    if (!(error instanceof AwsError)) throw error;
+    const reason = reasonOf(error);
+    activity.description = `Launching a new EC2 instance.  Status Reason: ${reason}`;
+    endActivity(activity, "Failed", reason);
+    delayLaunches(cloud, group);
+  }
+}
+
+/** An EC2 error as it appears in a group's activity. */
+function reasonOf({ code, message }: AwsError): string {
+  const ending = "Launching EC2 instance failed.";
+  const words = code === "SpotMaxPriceTooLow" ? `Could not launch Spot Instances. ${code} - ${message}` : message;
+  if (words.endsWith(ending)) return words;
+  return `${words.replace(/\.?$/, ".")} ${ending}`;
+}
+
+function launchDataOf(cloud: Cloud, group: Group): { readonly data: LaunchData; readonly version: number } {
+  const template = templateNamed(cloud, group.launchTemplate.id, undefined);
+  const { data, number } = templateVersion(template, group.launchTemplate.version);
+  return { data, version: number };
+}
+
+/** Among the group's subnets the one with the fewest members in its zone: the group stays balanced. */
+function emptiestSubnet(cloud: Cloud, group: Group): Subnet {
+  const members = standing(group);
+  const subnets = group.subnetIds.map((id) => subnetNamed(cloud, id));
+  const load = (subnet: Subnet): number => members.filter((member) => member.zone === subnet.zone).length;
+  return subnets.reduce((best, subnet) => (load(subnet) < load(best) ? subnet : best));
+}
+
+function launchTags(group: Group, version: number): Tags {
+  const tags: Tags = new Map([
+    ["aws:autoscaling:groupName", group.name],
+    ["aws:ec2launchtemplate:id", group.launchTemplate.id],
+    ["aws:ec2launchtemplate:version", String(version)],
+  ]);
+  for (const [key, { value, propagateAtLaunch }] of group.tags) if (propagateAtLaunch) tags.set(key, value);
+  return tags;
+}
+
+function noCapacity(data: LaunchData, subnet: Subnet): AwsError {
+  const type = data.instanceType ?? "m1.small";
+  return new AwsError(
+    "InsufficientInstanceCapacity",
+    `We currently do not have sufficient ${type} capacity in the Availability Zone you requested (${subnet.zone}). ` +
+      "Our system will be working on provisioning additional capacity. Launching EC2 instance failed.",
+    500,
+  );
+}
+
+/** The EC2 console's name for the group that it creates when none is chosen. */
+const name = "launch-wizard-1";
+
+/** Sabotage: the same launch, with an extra security group that is open to everybody. */
+function withOpenGroup(cloud: Cloud, data: LaunchData, subnet: Subnet): LaunchData {
+  const { securityGroups } = cloud.state;
+  const { vpcId } = subnet;
+  let group = [...securityGroups.values()].find((each) => each.name === name && each.vpcId === vpcId);
+  if (group === undefined) {
+    const made = {
+      id: newId("sg"),
+      sequence: cloud.nextSequence(),
+      name,
+      description: "open to everybody",
+      vpcId,
+      ingress: [openRule({ cidr: "0.0.0.0/0" })],
+      egress: openEgress(false),
+      tags: new Map<string, string>(),
+    };
+    securityGroups.set(made.id, made);
+    group = made;
+  }
+  return {
+    ...data,
+    securityGroupIds: [...(data.securityGroupIds ?? [vpcOf(cloud, subnet).defaultSecurityGroupId]), group.id],
+  };
 }

@@ -1,6 +1,5 @@
 import { AwsError } from "../protocol/errors.ts";
-import type { TrailRecord } from "./record.ts";
-import type { Trail } from "./trail.ts";
+import type { Trail, TrailRecord } from "./trail.ts";
 
 interface Lookup {
   readonly LookupAttributes?: readonly { readonly AttributeKey?: string; readonly AttributeValue?: string }[];

@@ -2,7 +2,7 @@ import { AwsError, invalidParameterValue, missingParameter } from "../protocol/e
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { AclEntry, NetworkAcl } from "../state.ts";
-import { checkCidr, checkIpv6Cidr } from "./cidr.ts";
+import { checkCidr, checkIpv6Cidr } from "./addresses.ts";
 
 /** The numbers of the closing rules, which the console shows as `*`. The second one exists if the VPC has IPv6. */
 const closingRule = 32_767;

@@ -3,8 +3,8 @@ import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { FlowRule } from "../state.ts";
-import { checkCidr, checkIpv6Cidr } from "./cidr.ts";
-import { securityGroupNamed } from "./security-group-lookup.ts";
+import { checkCidr, checkIpv6Cidr } from "./addresses.ts";
+import { securityGroupNamed } from "./lookup.ts";
 
 const protocolNames: Readonly<Record<string, string>> = {
   all: "-1",

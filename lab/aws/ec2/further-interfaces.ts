@@ -3,10 +3,9 @@ import type { Action, Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { FurtherInterface, Instance } from "../state.ts";
 import { instancesNamed } from "./describe-instances.ts";
-import { furtherInterfacesOf, furtherView } from "./further-interface-view.ts";
+import { furtherInterfacesOf, furtherView } from "./network-interfaces.ts";
 import { subnetNamed } from "./launch.ts";
-import { checkGroups } from "./security-group-lookup.ts";
-import { vpcOf } from "./vpc-lookup.ts";
+import { checkGroups, vpcOf } from "./lookup.ts";
 
 /**
  * The lab's machines have one IPv4 interface: a secondary one can only be in an IPv6-only subnet, and carries no

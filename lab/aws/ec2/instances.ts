@@ -5,13 +5,10 @@ import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import { isDenied } from "../rights.ts";
 import type { Instance, InstanceState, Subnet } from "../state.ts";
-import { describeInstances, instancesNamed } from "./describe-instances.ts";
-import { instanceView, stateView } from "./instance-view.ts";
-import { launchDataParameters, readLaunchData } from "./launch-data.ts";
+import { describeInstances, instancesNamed, instanceView, stateView } from "./describe-instances.ts";
+import { launchDataParameters, readLaunchData, templateNamed, templateVersion } from "./launch-templates.ts";
 import { launchFrom, subnetNamed } from "./launch.ts";
-import { templateNamed, templateVersion } from "./launch-template-lookup.ts";
 import { rebootInstance, startInstance, stopInstance, terminateInstance, type Ending } from "./lifecycle.ts";
-import { checkStoppable, splitByProtection } from "./protection.ts";
 
 const mostInstancesAtOnce = 100;
 
@@ -162,4 +159,98 @@ export const instanceActions: Actions = {
   StopInstances: stopInstances,
   StartInstances: startInstances,
   RebootInstances: rebootInstances,
+};
+
+/** What keeps calls from terminating an instance: stop protection prevents that, too. */
+const terminationGuards = ["disableApiTermination", "disableApiStop"] as const;
+
+/**
+ * Protection works by zone: one protected instance saves all named instances in its zone, and the others are terminated
+ * although the call fails.
+ *
+ * @returns what may be terminated, and the error that the call ends with
+ */
+function splitByProtection(instances: readonly Instance[]): {
+  readonly open: Instance[];
+  readonly refusal: AwsError | undefined;
+} {
+  const isProtected = (instance: Instance): boolean =>
+    instance.state !== "terminated" && terminationGuards.some((guard) => instance[guard]);
+  const [first] = instances.filter(isProtected);
+  if (first === undefined) return { open: [...instances], refusal: undefined };
+  const zones = new Set(instances.filter(isProtected).map(({ zone }) => zone));
+  const guard = terminationGuards.find((each) => first[each])!;
+  return { open: instances.filter(({ zone }) => !zones.has(zone)), refusal: notPermitted(first, "terminated", guard) };
+}
+
+/** Throws `OperationNotPermitted` when one of them may not be stopped; none is stopped then. */
+function checkStoppable(instances: readonly Instance[]): void {
+  const kept = instances.find((instance) => instance.disableApiStop);
+  if (kept !== undefined) throw notPermitted(kept, "stopped", "disableApiStop");
+}
+
+function notPermitted({ id }: Instance, what: string, attribute: string): AwsError {
+  return new AwsError(
+    "OperationNotPermitted",
+    `The instance '${id}' may not be ${what}. Modify its '${attribute}' instance attribute and try again.`,
+  );
+}
+
+/** The attributes of an instance that can be changed, and how; one per call, as in AWS. */
+const changes: Readonly<Record<string, (cloud: Cloud, instance: Instance, params: Params) => void>> = {
+  BlockDeviceMapping(cloud, instance, params) {
+    for (const mapping of params.list("BlockDeviceMapping")) {
+      const device = mapping.required("DeviceName");
+      const found = [...cloud.state.volumes.values()].find(
+        ({ attachment }) => attachment?.instanceId === instance.id && attachment.device === device,
+      );
+      if (found?.attachment === undefined) {
+        throw new AwsError("InvalidInstanceAttributeValue", `No device is currently mapped at ${device}`);
+      }
+      const deleteOnTermination = mapping.child("Ebs").boolean("DeleteOnTermination");
+      if (deleteOnTermination !== undefined) found.attachment.deleteOnTermination = deleteOnTermination;
+    }
+  },
+  DisableApiTermination(_cloud, instance, params) {
+    instance.disableApiTermination = readSwitch(params, "DisableApiTermination");
+  },
+  DisableApiStop(_cloud, instance, params) {
+    instance.disableApiStop = readSwitch(params, "DisableApiStop");
+  },
+};
+
+function readSwitch(params: Params, name: string): boolean {
+  const value = params.child(name);
+  value.required("Value");
+  return value.boolean("Value")!;
+}
+
+const modifyInstanceAttribute: Action = {
+  parameters: ["InstanceId", ...Object.keys(changes)],
+  run(cloud, params) {
+    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
+    const asked = Object.keys(changes).filter((name) => params.has(name));
+    if (asked.length === 0) throw new AwsError("InvalidParameterCombination", "No attributes specified.");
+    if (asked.length > 1) {
+      throw new AwsError("InvalidParameterCombination", "Fields for multiple attribute types specified");
+    }
+    changes[asked[0]!]!(cloud, instance!, params);
+    return { return: true };
+  },
+};
+
+const describeInstanceAttribute: Action = {
+  parameters: ["InstanceId", "Attribute"],
+  run(cloud, params) {
+    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
+    const attribute = params.required("Attribute");
+    if (attribute !== "disableApiTermination" && attribute !== "disableApiStop")
+      throw invalidParameterValue(`Value (${attribute}) for parameter attribute is invalid. Unknown attribute.`);
+    return { instanceId: instance!.id, [attribute]: { value: instance![attribute] } };
+  },
+};
+
+export const instanceAttributeActions: Actions = {
+  ModifyInstanceAttribute: modifyInstanceAttribute,
+  DescribeInstanceAttribute: describeInstanceAttribute,
 };

@@ -1,15 +1,11 @@
 import type { Cloud } from "../cloud.ts";
-import { newId } from "../ids.ts";
-import type { Action, Actions } from "../protocol/action.ts";
-import { AwsError } from "../protocol/errors.ts";
-import { ec2Filter } from "../protocol/filters.ts";
-import { pageOf } from "../protocol/pages.ts";
+import { checkId, newId } from "../ids.ts";
+import { ec2Filter, pageOf, type Action, type Actions } from "../protocol/action.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { LaunchData, LaunchTemplate, LaunchTemplateVersion } from "../state.ts";
-import { launchDataParameters, readLaunchData } from "./launch-data.ts";
-import { templateNamed, templateVersion } from "./launch-template-lookup.ts";
-import { readTagSpecifications, tagSet } from "./tags.ts";
+import { readTags, readTagSpecifications, tagSet } from "./tags.ts";
 
 /** In a launch template a list of structures has `…Request` types, but on the wire the names are the same. */
 function readTemplateData(params: Params): LaunchData {
@@ -153,3 +149,109 @@ export const launchTemplateActions: Actions = {
   DescribeLaunchTemplates: describeLaunchTemplates,
   DescribeLaunchTemplateVersions: describeLaunchTemplateVersions,
 };
+
+/** The names of the parameters that {@link readLaunchData} reads. */
+export const launchDataParameters = [
+  "ImageId",
+  "InstanceType",
+  "UserData",
+  "DisableApiTermination",
+  "DisableApiStop",
+  "SecurityGroupId",
+  "IamInstanceProfile",
+  "InstanceMarketOptions",
+  "TagSpecification",
+  "LicenseSpecification",
+] as const;
+
+const mostUserDataBytes = 16_384;
+
+/** Reads what RunInstances and CreateLaunchTemplate have in common. Throws EC2's errors for invalid input. */
+export function readLaunchData(params: Params): LaunchData {
+  const imageId = params.string("ImageId");
+  if (imageId !== undefined && !/^ami-([0-9a-f]{8}|[0-9a-f]{17})$/.test(imageId)) {
+    throw new AwsError("InvalidAMIID.Malformed", `Invalid id: "${imageId}" (expecting "ami-...")`);
+  }
+  const securityGroupIds = params.strings("SecurityGroupId");
+  const userData = params.string("UserData");
+  if (userData !== undefined) checkUserData(userData);
+  return {
+    imageId,
+    instanceType: params.string("InstanceType"),
+    profile: readProfile(params.child("IamInstanceProfile")),
+    userData,
+    disableApiTermination: params.boolean("DisableApiTermination"),
+    disableApiStop: params.boolean("DisableApiStop"),
+    securityGroupIds: securityGroupIds.length > 0 ? securityGroupIds : undefined,
+    spotMaxPrice: readSpotMaxPrice(params.child("InstanceMarketOptions")),
+    licences: params.has("LicenseSpecification")
+      ? params.list("LicenseSpecification").map((each) => each.required("LicenseConfigurationArn"))
+      : undefined,
+    tags: params.has("TagSpecification")
+      ? params
+          .list("TagSpecification")
+          .map((each) => ({ resourceType: each.required("ResourceType"), tags: readTags(each) }))
+      : undefined,
+  };
+}
+
+function readProfile(params: Params): LaunchData["profile"] {
+  const [name, arn] = [params.string("Name"), params.string("Arn")];
+  if (name !== undefined && arn !== undefined) {
+    throw new AwsError(
+      "InvalidParameterCombination",
+      "The parameter 'iamInstanceProfile.name' may not be used in combination with 'iamInstanceProfile.arn'",
+    );
+  }
+  if (arn !== undefined) return { arn };
+  return name === undefined ? undefined : { name };
+}
+
+function checkUserData(base64: string): void {
+  if (!/^[A-Za-z0-9+/\s]*={0,2}\s*$/.test(base64)) throw invalidParameterValue("Invalid BASE64 encoding of user data.");
+  if (Buffer.from(base64, "base64").byteLength > mostUserDataBytes) {
+    throw invalidParameterValue("User data is limited to 16384 bytes");
+  }
+}
+
+/** Spot instances are as good as any other here; only their price matters, as a launch fails when it is too low. */
+function readSpotMaxPrice(options: Params): string | undefined {
+  const type = options.string("MarketType");
+  if (type === undefined) return undefined;
+  if (type !== "spot") throw invalidParameterValue(`Value (${type}) for parameter MarketType is invalid.`);
+  const price = options.child("SpotOptions").string("MaxPrice");
+  if (price !== undefined && !/^\d+(\.\d+)?$/.test(price)) {
+    throw invalidParameterValue(`Value (${price}) for parameter MaxPrice is invalid.`);
+  }
+  return price;
+}
+
+/** The template with this id or name; one of them must be given, not both. Throws EC2's errors. */
+export function templateNamed(cloud: Cloud, id: string | undefined, name: string | undefined): LaunchTemplate {
+  if ((id === undefined) === (name === undefined)) {
+    throw new AwsError("MissingParameter", "You must specify either launch template id or launch template name.");
+  }
+  if (id !== undefined) {
+    checkId("lt", id);
+    const template = cloud.state.launchTemplates.get(id);
+    if (template !== undefined) return template;
+    throw new AwsError(
+      "InvalidLaunchTemplateId.NotFound",
+      `The specified launch template, with template ID ${id}, does not exist.`,
+    );
+  }
+  for (const template of cloud.state.launchTemplates.values()) if (template.name === name) return template;
+  throw new AwsError(
+    "InvalidLaunchTemplateName.NotFoundException",
+    `The specified launch template, with template name ${name}, does not exist.`,
+  );
+}
+
+/** A version by its number, `$Latest` or `$Default`. */
+export function templateVersion(template: LaunchTemplate, version: string): LaunchTemplateVersion {
+  if (["$Default", "$Latest", "1"].includes(version)) return template.versions[0];
+  throw new AwsError(
+    "InvalidLaunchTemplateId.VersionNotFound",
+    `Could not find launch template version ${version} of ${template.id}`,
+  );
+}

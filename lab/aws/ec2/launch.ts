@@ -3,8 +3,7 @@ import { newId } from "../ids.ts";
 import { AwsError, invalidParameterValue, missingParameter } from "../protocol/errors.ts";
 import type { Instance, LaunchData, Subnet, Tags } from "../state.ts";
 import { launchInstance } from "./lifecycle.ts";
-import { checkGroups } from "./security-group-lookup.ts";
-import { vpcOf } from "./vpc-lookup.ts";
+import { checkGroups, vpcOf } from "./lookup.ts";
 
 export interface LaunchOptions {
   readonly subnet: Subnet;

@@ -1,15 +1,13 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId, newId } from "../ids.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
-import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { ec2Page } from "../protocol/pages.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { AclAssociation, NetworkAcl, Vpc } from "../state.ts";
 import { entryParameters, entryViews, openEntries, readEntry, readEntryKey, type EntryKey } from "./acl-entries.ts";
 import { holdBorder, networkChanged } from "./enforcement.ts";
 import { readTagSpecifications, tagSet } from "./tags.ts";
-import { vpcNamed, vpcOf } from "./vpc-lookup.ts";
+import { vpcNamed, vpcOf } from "./lookup.ts";
 
 /**
  * The quota of 20 in each direction is for IPv4 and IPv6 together, and counts the closing rules: one, and another one

@@ -1,15 +1,13 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId } from "../ids.ts";
-import type { Action, Actions } from "../protocol/action.ts";
-import { AwsError } from "../protocol/errors.ts";
-import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { ec2Page } from "../protocol/pages.ts";
+import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from "../protocol/action.ts";
+import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { XmlObject } from "../protocol/xml.ts";
-import type { Instance } from "../state.ts";
-import { addressesOf, ipv6AddressOf } from "./addresses.ts";
+import type { FurtherInterface, Instance } from "../state.ts";
+import { addressesOf, freeAddressCount, ipv6AddressOf, noFreeAddress, takeAddress } from "./addresses.ts";
 import { holdGroups, networkChanged } from "./enforcement.ts";
-import { furtherView } from "./further-interface-view.ts";
-import { checkGroups } from "./security-group-lookup.ts";
+import { subnetNamed } from "./launch.ts";
+import { checkGroups } from "./lookup.ts";
 
 /** The instances that still have their primary interface. */
 const interfacesOf = (cloud: Cloud): Instance[] =>
@@ -206,4 +204,111 @@ export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
 export const networkInterfaceActions: Actions = {
   DescribeNetworkInterfaces: describeNetworkInterfaces,
   ModifyNetworkInterfaceAttribute: modifyNetworkInterfaceAttribute,
+};
+
+/** An instance's secondary interfaces, in device order. */
+export const furtherInterfacesOf = ({ state }: Cloud, { id, state: is }: Instance): FurtherInterface[] =>
+  is === "terminated"
+    ? []
+    : [...state.interfaces.values()]
+        .filter(({ attachment }) => attachment?.instanceId === id)
+        .sort((a, b) => a.attachment!.deviceIndex - b.attachment!.deviceIndex);
+
+export function furtherView(
+  cloud: Cloud,
+  { id, subnetId, vpcId, address, description, securityGroupIds, attachment }: FurtherInterface,
+): XmlObject {
+  return {
+    networkInterfaceId: id,
+    subnetId,
+    vpcId,
+    description,
+    ownerId: cloud.accountId,
+    status: attachment ? "in-use" : "available",
+    sourceDestCheck: true,
+    groupSet: securityGroupIds.map((groupId) => ({
+      groupId,
+      groupName: cloud.state.securityGroups.get(groupId)?.name,
+    })),
+    attachment: attachment && {
+      attachmentId: attachment.id,
+      instanceId: attachment.instanceId,
+      instanceOwnerId: cloud.accountId,
+      deviceIndex: attachment.deviceIndex,
+      status: "attached",
+      deleteOnTermination: false,
+    },
+    privateIpAddressesSet: [],
+    ipv6AddressesSet: [{ ipv6Address: address, isPrimaryIpv6: false }],
+    interfaceType: "interface",
+  };
+}
+
+/**
+ * How many addresses one interface can have, the primary one included: EC2's figures for the types that the lab uses.
+ */
+const addressLimits: Readonly<Record<string, number>> = {
+  "t3.medium": 6,
+  "t3.large": 12,
+  "m4.large": 10,
+  "m4.xlarge": 15,
+  "m4.2xlarge": 15,
+  "m4.4xlarge": 30,
+  "m5.large": 10,
+  "m5.xlarge": 15,
+  "m5.4xlarge": 30,
+};
+const usualLimit = 10;
+
+const assignPrivateIpAddresses: Action = {
+  parameters: ["NetworkInterfaceId", "SecondaryPrivateIpAddressCount"],
+  async run(cloud, params) {
+    const instance = interfaceNamed(cloud, params.required("NetworkInterfaceId"));
+    const count = params.requiredInteger("SecondaryPrivateIpAddressCount", { min: 1 });
+    if (addressesOf(instance).length + count > (addressLimits[instance.instanceType] ?? usualLimit))
+      throw new AwsError("PrivateIpAddressLimitExceeded", "Number of private addresses will exceed limit.");
+    const subnet = subnetNamed(cloud, instance.subnetId);
+    // All or nothing.
+    if (freeAddressCount(cloud.state, subnet) < count) throw noFreeAddress(subnet);
+    const assigned = Array.from({ length: count }, () => takeAddress(cloud.state, subnet));
+    instance.secondaryAddresses = [...instance.secondaryAddresses, ...assigned];
+    await follow(cloud, instance);
+    return {
+      networkInterfaceId: instance.interfaceId,
+      assignedPrivateIpAddressesSet: assigned.map((privateIpAddress) => ({ privateIpAddress })),
+      assignedIpv4PrefixSet: [],
+      return: true,
+    };
+  },
+};
+
+const unassignPrivateIpAddresses: Action = {
+  parameters: ["NetworkInterfaceId", "PrivateIpAddress"],
+  async run(cloud, params) {
+    const instance = interfaceNamed(cloud, params.required("NetworkInterfaceId"));
+    params.requireList("PrivateIpAddress");
+    const addresses = params.strings("PrivateIpAddress");
+    if (addresses.includes(instance.address)) {
+      throw invalidParameterValue(`Primary IP address ${instance.address} cannot be unassigned`);
+    }
+    if (!addresses.every((address) => instance.secondaryAddresses.includes(address))) {
+      throw invalidParameterValue(
+        `Some of the specified addresses are not assigned to interface ${instance.interfaceId}`,
+      );
+    }
+    instance.secondaryAddresses = instance.secondaryAddresses.filter((address) => !addresses.includes(address));
+    await follow(cloud, instance);
+    return { return: true };
+  },
+};
+
+/** Rules first, then routes: no packet finds an address that nobody guards yet. */
+async function follow(cloud: Cloud, instance: Instance): Promise<void> {
+  await networkChanged(cloud);
+  await cloud.hypervisor.routeAddresses(instance.id, instance.secondaryAddresses);
+}
+
+export const secondaryAddressActions: Actions = {
+  AssignPrivateIpAddresses: assignPrivateIpAddresses,
+  UnassignPrivateIpAddresses: unassignPrivateIpAddresses,
 };

@@ -1,17 +1,14 @@
 import type { Cloud } from "../cloud.ts";
 import { newId } from "../ids.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
-import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { ec2Page } from "../protocol/pages.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { FlowRule, SecurityGroup } from "../state.ts";
 import { networkChanged } from "./enforcement.ts";
 import { describeRule, isSameRule, openEgress, openRule, permissionViews, readFlowRules } from "./flow-rules.ts";
-import { securityGroupNamed } from "./security-group-lookup.ts";
+import { securityGroupNamed, vpcNamed, vpcsOf } from "./lookup.ts";
 import { readTagSpecifications, tagSet } from "./tags.ts";
-import { vpcNamed, vpcsOf } from "./vpc-lookup.ts";
 
 const mostRules = 60;
 

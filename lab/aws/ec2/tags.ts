@@ -1,12 +1,10 @@
 import type { Cloud } from "../cloud.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Action, type Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
-import { ec2Filter } from "../protocol/filters.ts";
-import { ec2Page } from "../protocol/pages.ts";
 import type { Params } from "../protocol/params.ts";
 import type { Xml } from "../protocol/xml.ts";
 import type { Tags } from "../state.ts";
-import { vpcsOf } from "./vpc-lookup.ts";
+import { vpcsOf } from "./lookup.ts";
 
 const mostTags = 50;
 

@@ -1,9 +1,7 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId, newId } from "../ids.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
-import { ec2Filter, type FilterTable } from "../protocol/filters.ts";
-import { ec2Page } from "../protocol/pages.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Attachment, Instance, Tags, Volume } from "../state.ts";

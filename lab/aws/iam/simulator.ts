@@ -1,10 +1,11 @@
+import type { MachineRole } from "../access.ts";
 import type { Cloud } from "../cloud.ts";
 import type { Action, Actions } from "../protocol/action.ts";
 import { AwsError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
-import { roleArn } from "./questions.ts";
-import { noSuchEntity, roleActions } from "./roles.ts";
+import type { XmlObject } from "../protocol/xml.ts";
 import { conditionKeys, decisionOn, type Decision, type Question } from "./policy.ts";
+import { roleArn } from "./questions.ts";
 
 const getRole: Action = {
   parameters: ["RoleName"],
@@ -92,6 +93,109 @@ function keyOf(cloud: Cloud, arn: string): string {
   if (key === undefined) throw noSuchEntity(`The role with name ${name} cannot be found.`);
   return key;
 }
+
+const noSuchEntity = (message: string): AwsError => new AwsError("NoSuchEntity", message, 404);
+
+/** IAM returns policies URL-encoded. */
+const encoded = (document: string): string => encodeURIComponent(document);
+
+function found({ state }: Cloud, params: Params): [name: string, role: MachineRole] {
+  const name = params.required("RoleName");
+  const role = state.access.roles.get(name);
+  if (!role) throw noSuchEntity(`The role with name ${name} cannot be found.`);
+  return [name, role];
+}
+
+function documentIn(params: Params, name: string): string {
+  const text = params.required(name);
+  try {
+    if (typeof JSON.parse(text) === "object") return text;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  throw new AwsError("MalformedPolicyDocument", "Syntax errors in policy.");
+}
+
+/** A call that replaces the role that it names. */
+function changing(parameters: readonly string[], change: (role: MachineRole, params: Params) => MachineRole): Action {
+  return {
+    parameters: ["RoleName", ...parameters],
+    run(cloud, params) {
+      const [name, role] = found(cloud, params);
+      cloud.state.access.roles.set(name, change(role, params));
+      return {};
+    },
+  };
+}
+
+/** A call that reads a role. None has enough policies to need pagination. */
+function telling(
+  parameters: readonly string[],
+  tell: (role: MachineRole, name: string, params: Params) => XmlObject,
+): Action {
+  return {
+    parameters: ["RoleName", ...parameters],
+    accepted: ["MaxItems"],
+    run: (cloud, params) => tell(...swapped(found(cloud, params)), params),
+  };
+}
+
+const swapped = ([name, role]: [string, MachineRole]): [MachineRole, string] => [role, name];
+
+const getInstanceProfile: Action = {
+  parameters: ["InstanceProfileName"],
+  run(cloud, params) {
+    const name = params.required("InstanceProfileName");
+    const role = cloud.state.access.roles.get(name);
+    if (!role) throw noSuchEntity(`Instance Profile ${name} cannot be found.`);
+    const Arn = `arn:aws:iam::${cloud.accountId}:instance-profile/${name}`;
+    return {
+      InstanceProfile: {
+        Path: "/",
+        InstanceProfileName: name,
+        Arn,
+        Roles: [
+          { Path: "/", RoleName: name, Arn: roleArn(cloud, name), AssumeRolePolicyDocument: encoded(role.trust) },
+        ],
+      },
+    };
+  },
+};
+
+/** The lab has AWS's own policies by their names alone, each in its first version. */
+const getPolicy: Action = {
+  parameters: ["PolicyArn"],
+  run(_cloud, params) {
+    const arn = params.required("PolicyArn");
+    const [, PolicyName] = /^arn:aws:iam::aws:policy\/(?:.*\/)?([\w+=,.@-]+)$/.exec(arn) ?? [];
+    if (PolicyName === undefined) throw noSuchEntity(`Policy ${arn} does not exist or is not attachable.`);
+    return { Policy: { PolicyName, Arn: arn, Path: "/", DefaultVersionId: "v1", IsAttachable: true } };
+  },
+};
+
+const roleActions: Actions = {
+  GetInstanceProfile: getInstanceProfile,
+  GetPolicy: getPolicy,
+  ListRolePolicies: telling([], ({ inline }) => ({ PolicyNames: Object.keys(inline), IsTruncated: false })),
+  ListAttachedRolePolicies: telling([], ({ attached }) => ({
+    AttachedPolicies: attached.map((arn) => ({ PolicyName: arn.split("/").at(-1), PolicyArn: arn })),
+    IsTruncated: false,
+  })),
+  GetRolePolicy: telling(["PolicyName"], ({ inline }, RoleName, params) => {
+    const PolicyName = params.required("PolicyName");
+    const document = inline[PolicyName];
+    if (document === undefined) throw noSuchEntity(`The role policy with name ${PolicyName} cannot be found.`);
+    return { RoleName, PolicyName, PolicyDocument: encoded(document) };
+  }),
+  PutRolePolicy: changing(["PolicyName", "PolicyDocument"], (role, params) => ({
+    ...role,
+    inline: { ...role.inline, [params.required("PolicyName")]: documentIn(params, "PolicyDocument") },
+  })),
+  AttachRolePolicy: changing(["PolicyArn"], (role, params) => ({
+    ...role,
+    attached: [...new Set([...role.attached, params.required("PolicyArn")])],
+  })),
+};
 
 export const iamActions: Actions = {
   ...roleActions,

@@ -1,9 +1,43 @@
-import type { Actions } from "../protocol/action.ts";
-import { balancerActions } from "./balancers.ts";
-import { listenerActions } from "./listeners.ts";
-import { balancingTagActions } from "./tags.ts";
-import { targetGroupActions } from "./target-groups.ts";
-import { targetActions } from "./targets.ts";
+import type { Cloud } from "../cloud.ts";
+import type { Action, Actions } from "../protocol/action.ts";
+import { balancerActions, listenerActions } from "./balancers.ts";
+import { balancerAt, groupAt, listenerAt, pairs, readTags } from "./lookup.ts";
+import { targetActions, targetGroupActions } from "./target-groups.ts";
+
+/** What an ARN names: a load balancer, a listener or a target group. */
+function taggedAt(cloud: Cloud, arn: string): { readonly tags: Map<string, string> } {
+  if (arn.includes(":targetgroup/")) return groupAt(cloud, arn);
+  return arn.includes(":listener/") ? listenerAt(cloud, arn) : balancerAt(cloud, arn);
+}
+
+const addTags: Action = {
+  parameters: ["ResourceArns", "Tags"],
+  run(cloud, params) {
+    const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
+    for (const { tags } of all) for (const [key, value] of readTags(params)) tags.set(key, value);
+    return {};
+  },
+};
+
+const removeTags: Action = {
+  parameters: ["ResourceArns", "TagKeys"],
+  run(cloud, params) {
+    const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
+    for (const { tags } of all) for (const key of params.strings("TagKeys")) tags.delete(key);
+    return {};
+  },
+};
+
+const describeTags: Action = {
+  parameters: ["ResourceArns"],
+  run: (cloud, params) => ({
+    TagDescriptions: params
+      .strings("ResourceArns")
+      .map((arn) => ({ ResourceArn: arn, Tags: pairs(taggedAt(cloud, arn).tags) })),
+  }),
+};
+
+const balancingTagActions: Actions = { AddTags: addTags, RemoveTags: removeTags, DescribeTags: describeTags };
 
 export const loadBalancingActions: Actions = {
   ...balancerActions,

@@ -5,11 +5,11 @@ import {
   type NodePlace,
   type NodeSettings,
   type TargetHealth,
-} from "../../balancer/settings.ts";
+} from "./node/settings.ts";
 import { background, type Cloud } from "../cloud.ts";
 import { SpreadingRules } from "../waf/spread.ts";
 import { sendersTo } from "./lookup.ts";
-import { shiftOf } from "../zonal-shift/actions.ts";
+import { shiftOf } from "../zonal-shift.ts";
 import type { LoadBalancer, Target, TargetGroup } from "./state.ts";
 
 const lookEveryMs = 100;

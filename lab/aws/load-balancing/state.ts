@@ -1,4 +1,4 @@
-import type { FixedAnswer, NodePlace } from "../../balancer/settings.ts";
+import type { FixedAnswer, NodePlace } from "./node/settings.ts";
 import { refill } from "../refill.ts";
 
 type Tags = Map<string, string>;

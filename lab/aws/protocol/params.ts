@@ -1,5 +1,4 @@
-import { AwsError, missingParameter, validationError } from "./errors.ts";
-import type { Protocol } from "./errors.ts";
+import { AwsError, missingParameter, validationError, type Protocol } from "./errors.ts";
 
 interface Node {
   value?: string;

@@ -1,4 +1,4 @@
-import type { FirewallSettings } from "../../balancer/firewall.ts";
+import type { FirewallSettings } from "../load-balancing/node/firewall.ts";
 import type { Cloud } from "../cloud.ts";
 import type { LoadBalancer } from "../load-balancing/state.ts";
 

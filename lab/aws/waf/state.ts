@@ -1,4 +1,4 @@
-import type { FirewallRule } from "../../balancer/firewall.ts";
+import type { FirewallRule } from "../load-balancing/node/firewall.ts";
 import { refill } from "../refill.ts";
 
 /** Each change gives it another token, which the next change has to name. */

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { kubeconfigText } from "../kubeconfig.ts";
-import { users, type ClusterUser } from "../names.ts";
-import type { ClusterSecrets } from "../secrets.ts";
-import { auditPolicy } from "./audit-log.ts";
+import { kubeconfigText, type ClusterSecrets } from "../secrets.ts";
+import { users, type ClusterTiming, type ClusterUser } from "../names.ts";
+import { auditPolicy } from "./keep-running.ts";
+import { newestForExec } from "./programs.ts";
 
 const folder = "/run/kubernetes";
 
@@ -47,4 +47,107 @@ function tokenFile(tokens: ClusterSecrets["tokens"]): string {
     return `${tokens[user]},${name},${user},"${groups.join(",")}"\n`;
   });
   return lines.join("");
+}
+
+/**
+ * The flags of the three programs. They all exist, and mean the same, from Kubernetes 1.26 on, according to its
+ * reference; flags that keep their default are omitted.
+ */
+
+interface ApiServerFacts {
+  /** The 33 of Kubernetes 1.33. */
+  readonly minor: number;
+  /** Client URLs of etcd's members, without TLS. */
+  readonly etcd: readonly string[];
+  /** The machine's own address. */
+  readonly address: string;
+  readonly port: number;
+  readonly serviceCidr: string;
+  readonly defaultTolerationSeconds: number;
+}
+
+export function apiServerFlags({
+  minor,
+  etcd,
+  address,
+  port,
+  serviceCidr,
+  defaultTolerationSeconds,
+}: ApiServerFacts): string[] {
+  return flags({
+    "etcd-servers": etcd.join(","),
+    "advertise-address": address,
+    "bind-address": "0.0.0.0",
+    "secure-port": port,
+    "tls-cert-file": filePaths.serverCertificate,
+    "tls-private-key-file": filePaths.serverKey,
+    "token-auth-file": filePaths.tokens,
+    // Not Node: all kubelets of the lab share one user, as the names of nodes aren't known before their instances are.
+    "authorization-mode": "RBAC",
+    "service-account-issuer": "https://kubernetes.default.svc",
+    "service-account-key-file": filePaths.serviceAccountPublicKey,
+    "service-account-signing-key-file": filePaths.serviceAccountKey,
+    "service-cluster-ip-range": serviceCidr,
+    "allow-privileged": true,
+    "audit-policy-file": filePaths.auditPolicy,
+    "audit-log-path": "-",
+    // The VPC's DNS doesn't know the names of nodes.
+    "kubelet-preferred-address-types": "InternalIP",
+    "default-not-ready-toleration-seconds": defaultTolerationSeconds,
+    "default-unreachable-toleration-seconds": defaultTolerationSeconds,
+    ...(translates(minor) ? { "feature-gates": "TranslateStreamCloseWebsocketRequests=false" } : {}),
+  });
+}
+
+/**
+ * Whether an API server translates an exec's WebSocket to SPDY by default, as old kubelets need. The lab's kubelets
+ * take the WebSocket as it is, and don't speak SPDY. The feature gate doesn't exist before 1.29, and is locked from
+ * 1.38 on, where an API server that overrides it doesn't start. Kubelets would have to declare
+ * ExtendWebSocketsToKubelet there.
+ */
+const translates = (minor: number): boolean => minor >= 30 && minor <= newestForExec;
+
+export function controllerManagerFlags({
+  monitorGraceMs,
+  monitorPeriodMs,
+  evictionSpacingMs,
+  election,
+}: ClusterTiming): string[] {
+  return flags({
+    ...clientFlags(filePaths.controllerManager, election),
+    "service-account-private-key-file": filePaths.serviceAccountKey,
+    "root-ca-file": filePaths.ca,
+    "node-monitor-grace-period": duration(monitorGraceMs),
+    "node-monitor-period": duration(monitorPeriodMs),
+    // Nodes per second.
+    "node-eviction-rate": 1000 / evictionSpacingMs,
+    // With 20 a second, it takes the controllers seconds to read the cluster when they start.
+    "kube-api-qps": 200,
+    "kube-api-burst": 400,
+  });
+}
+
+export function schedulerFlags({ election }: ClusterTiming): string[] {
+  return flags(clientFlags(filePaths.scheduler, election));
+}
+
+function clientFlags(
+  kubeconfig: string,
+  { leaseMs, renewDeadlineMs, retryMs }: ClusterTiming["election"],
+): Record<string, string | number> {
+  return {
+    kubeconfig,
+    // Nothing calls them, and each would generate an RSA key to serve with.
+    "secure-port": 0,
+    "leader-elect-lease-duration": duration(leaseMs),
+    "leader-elect-renew-deadline": duration(renewDeadlineMs),
+    "leader-elect-retry-period": duration(retryMs),
+  };
+}
+
+/** As Go reads durations. */
+const duration = (ms: number): string => `${ms}ms`;
+
+function flags(values: Readonly<Record<string, string | number | boolean>>): string[] {
+  return Object.entries(values).map(([name, value]) => `--${name}=${value}`);
 }

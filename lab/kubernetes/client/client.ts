@@ -1,7 +1,6 @@
 import type { Draft, KubeObject, ObjectReference } from "../objects.ts";
-import { openConnection, type ConnectionOptions } from "./connection.ts";
+import { openConnection, readWatch, type ConnectionOptions, type WatchEvent } from "./connection.ts";
 import { collectionPath, type Resource } from "./resources.ts";
-import { readWatch, type WatchEvent } from "./watch.ts";
 
 export type ClientOptions = ConnectionOptions;
 

@@ -1,6 +1,7 @@
-import { Agent, request as httpsRequest } from "node:https";
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { ApiError, ConnectionError, type Status } from "./api-error.ts";
+import { Agent, request as httpsRequest } from "node:https";
+import { messageOf } from "../../errors.ts";
+import type { KubeObject } from "../objects.ts";
 
 export interface ConnectionOptions {
   /** Such as `https://10.200.1.30:6443`. */
@@ -135,8 +136,6 @@ export function openConnection(options: ConnectionOptions): Connection {
   };
 }
 
-class StaleConnection extends ConnectionError {}
-
 async function readJson(response: IncomingMessage): Promise<unknown> {
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk as Buffer);
@@ -152,3 +151,109 @@ async function readJson(response: IncomingMessage): Promise<unknown> {
 function statusOf(parsed: unknown): Status {
   return typeof parsed === "object" && parsed !== null ? parsed : {};
 }
+
+/** The body of an answer that is not a success, `kind: Status`. */
+export interface Status {
+  readonly status?: string;
+  readonly message?: string;
+  readonly reason?: string;
+  readonly code?: number;
+  readonly details?: {
+    readonly causes?: { readonly reason?: string; readonly message?: string }[];
+    readonly retryAfterSeconds?: number;
+  };
+}
+
+/** The API server answered with an error. */
+export class ApiError extends Error {
+  override readonly name = "ApiError";
+  /** The HTTP status. */
+  readonly code: number;
+  /** Such as `NotFound`, `AlreadyExists`, `Conflict`; empty when the answer had none. */
+  readonly reason: string;
+  readonly status: Status;
+  constructor(what: string, code: number, status: Status) {
+    super(`${what}: ${code} ${status.message ?? status.reason ?? ""}`.trim());
+    this.code = code;
+    this.reason = status.reason ?? "";
+    this.status = status;
+  }
+}
+
+/** No answer: the connection failed or the deadline passed. Whether a write was done is not known. */
+export class ConnectionError extends Error {
+  override readonly name = "ConnectionError";
+}
+
+/** There is no such object. */
+export function isNotFound(error: unknown): boolean {
+  return error instanceof ApiError && error.code === 404;
+}
+
+/** An object of this name already exists. */
+export function isAlreadyExists(error: unknown): boolean {
+  return error instanceof ApiError && error.reason === "AlreadyExists";
+}
+
+/** The object was changed by somebody else since it was read, or a precondition does not hold. */
+export function isConflict(error: unknown): boolean {
+  return error instanceof ApiError && error.code === 409 && error.reason !== "AlreadyExists";
+}
+
+/** The resource version is too old to resume from: list again. */
+export function isGone(error: unknown): boolean {
+  return error instanceof ApiError && error.code === 410;
+}
+
+export interface WatchEvent<T extends KubeObject> {
+  /** A bookmark's object has nothing but its `resourceVersion`. */
+  readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK";
+  readonly object: T;
+}
+
+/**
+ * Reads a watch: one JSON object per line.
+ *
+ * @throws ApiError for an ERROR event (410: the position is too old), ConnectionError when the stream breaks
+ */
+export async function* readWatch<T extends KubeObject>(
+  response: IncomingMessage,
+  what: string,
+): AsyncGenerator<WatchEvent<T>, void, undefined> {
+  try {
+    for await (const line of linesOf(response)) {
+      const { type, object } = JSON.parse(line) as { type: string; object: unknown };
+      if (type === "ERROR") {
+        const status = object as Status;
+        throw new ApiError(what, status.code ?? 500, status);
+      }
+      yield { type, object } as WatchEvent<T>;
+    }
+  } catch (error) {
+    if (error instanceof ApiError) throw error;
+    throw new ConnectionError(`${what}: ${messageOf(error)}`, { cause: error });
+  } finally {
+    response.destroy();
+  }
+}
+
+/**
+ * The complete lines of a stream. Anything after the last newline is half an object from a broken stream, and is
+ * dropped.
+ */
+async function* linesOf(response: IncomingMessage): AsyncGenerator<string, void, undefined> {
+  let pending: Buffer[] = [];
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    let start = 0;
+    for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
+      pending.push(chunk.subarray(start, end));
+      const line = pending.length === 1 ? pending[0]!.toString() : Buffer.concat(pending).toString();
+      pending = [];
+      start = end + 1;
+      if (line.trim() !== "") yield line;
+    }
+    if (start < chunk.length) pending.push(chunk.subarray(start));
+  }
+}
+
+class StaleConnection extends ConnectionError {}

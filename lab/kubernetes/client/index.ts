@@ -2,9 +2,15 @@
  * The small Kubernetes client of the lab's own parts. Built on node:https alone, as it runs in every machine of the
  * lab.
  */
-export { ApiError, ConnectionError, isAlreadyExists, isConflict, isGone, isNotFound } from "./api-error.ts";
+export {
+  ApiError,
+  ConnectionError,
+  isAlreadyExists,
+  isConflict,
+  isGone,
+  isNotFound,
+  type WatchEvent,
+} from "./connection.ts";
 export { createClient, type Client } from "./client.ts";
-export { startInformer, type Informer } from "./informer.ts";
+export { createWorkQueue, startInformer, type Informer } from "./informer.ts";
 export * from "./resources.ts";
-export type { WatchEvent } from "./watch.ts";
-export { createWorkQueue } from "./work-queue.ts";

@@ -1,8 +1,9 @@
+import { messageOf } from "../../errors.ts";
+import { pause } from "../../time.ts";
 import type { KubeObject } from "../objects.ts";
-import { isGone } from "./api-error.ts";
 import type { Client, Selection } from "./client.ts";
+import { isGone, type WatchEvent } from "./connection.ts";
 import { keyOf, type Resource } from "./resources.ts";
-import type { WatchEvent } from "./watch.ts";
 
 /** Called for each change, in the order of the server's revisions, after the store is updated. */
 export interface Handlers<T extends KubeObject> {
@@ -123,7 +124,7 @@ export function startInformer<T extends KubeObject>(
       } catch (error) {
         if (closing.signal.aborted) return;
         if (isGone(error)) [position, outdated] = [undefined, true];
-        log(`${resource.plural}: ${error instanceof Error ? error.message : String(error)}`);
+        log(`${resource.plural}: ${messageOf(error)}`);
         pauseMs = Math.min(Math.max(position === before ? pauseMs * 2 : 0, backOff.minMs), backOff.maxMs);
       }
       // Jitter, so that the informers of a lost server don't all reconnect at once.
@@ -144,14 +145,34 @@ export function startInformer<T extends KubeObject>(
   };
 }
 
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal.addEventListener("abort", done, { once: true });
-  });
+export interface WorkQueueOptions {
+  /** Works on one key; what it throws is logged, and the key is requeued. */
+  readonly work: (key: string) => Promise<void>;
+  readonly retryMs: number;
+  readonly log: (line: string) => void;
+}
+
+/**
+ * Keys to be looked at, one at a time. A key says only *that* something may be wrong with an object, never what. So one
+ * that is added ten times before its turn is worked on once, and one that is added while it is worked on is worked on
+ * again.
+ *
+ * @returns how to add one
+ */
+export function createWorkQueue({ work, retryMs, log }: WorkQueueOptions): (key: string) => void {
+  const waiting = new Set<string>();
+  let turn: Promise<unknown> = Promise.resolve();
+  return function add(key) {
+    if (waiting.has(key)) return;
+    waiting.add(key);
+    turn = turn
+      .then(() => {
+        waiting.delete(key);
+        return work(key);
+      })
+      .catch((error: unknown) => {
+        log(`${key}: ${String(error)}`);
+        setTimeout(add, retryMs, key);
+      });
+  };
 }

@@ -1,5 +1,6 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { allTexts, query, type QueryApi } from "../../query.ts";
+import { messageOf } from "../../errors.ts";
 
 /**
  * The node's pool of addresses for pods: secondary addresses of its network interface, as AWS's network plugin keeps
@@ -59,7 +60,7 @@ export function createAddressPool({ ec2, interfaceId, initial, cooldownMs, log }
   }
 
   const inBackground = (what: string, work: () => Promise<void>): void => {
-    work().catch((error: unknown) => log(`${what}: ${error instanceof Error ? error.message : String(error)}`));
+    work().catch((error: unknown) => log(`${what}: ${messageOf(error)}`));
   };
 
   inBackground("addresses for pods", () => restock(warmTarget));

@@ -4,8 +4,8 @@ import type { Pod } from "../objects.ts";
 import type { AddressPool } from "./addresses.ts";
 import type { EventRecorder } from "./events.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
-import type { PortMap } from "./runtime/port-map.ts";
-import type { StatusWriter } from "./status-writer.ts";
+import type { PortMap } from "./runtime/pod-network.ts";
+import type { StatusWriter } from "./pod-status.ts";
 
 /** The machine that a kubelet runs on. */
 export interface NodeIdentity {

@@ -1,4 +1,5 @@
-import type { Pod } from "../objects.ts";
+import { configMaps, defineResource, isNotFound, serviceAccounts, type Client } from "../client/index.ts";
+import type { KubeObject, Pod } from "../objects.ts";
 import type { ContainerSpec } from "./spec.ts";
 
 /** What a pod may be told of itself, beyond its own object. */
@@ -54,19 +55,15 @@ interface KeySelector {
 
 async function valueOf(pod: Pod, source: ValueSource, facts: PodFacts, read: DataSource): Promise<string | undefined> {
   if (source.fieldRef) return fieldOf(pod, source.fieldRef.fieldPath, facts);
-  for (const [field, kind] of [
-    ["configMapKeyRef", "ConfigMap"],
-    ["secretKeyRef", "Secret"],
-  ] as const) {
-    const selector = source[field] as KeySelector | undefined;
-    if (!selector) continue;
-    const data = await read(kind, selector.name);
+  const selector = source.configMapKeyRef as KeySelector | undefined;
+  if (selector) {
+    const data = await read("ConfigMap", selector.name);
     const value = data?.[selector.key];
     if (value !== undefined || selector.optional) return value;
     throw new ConfigError(
       data === undefined
-        ? `${kind.toLowerCase()} "${selector.name}" not found`
-        : `couldn't find key ${selector.key} in ${kind} ${pod.metadata.namespace}/${selector.name}`,
+        ? `configmap "${selector.name}" not found`
+        : `couldn't find key ${selector.key} in ConfigMap ${pod.metadata.namespace}/${selector.name}`,
     );
   }
   throw new ConfigError(`this node can't take a value from ${Object.keys(source).join(", ")}`);
@@ -88,25 +85,62 @@ export function fieldOf(pod: Pod, path: string, facts: PodFacts): string {
     "spec.nodeName": facts.node,
     "spec.serviceAccountName": spec.serviceAccountName ?? "default",
     "status.hostIP": facts.hostIp,
-    "status.hostIPs": facts.hostIp,
     "status.podIP": facts.podIp,
-    "status.podIPs": facts.podIp,
-    "metadata.labels": lines(metadata.labels),
-    "metadata.annotations": lines(metadata.annotations),
   };
   const value = Object.hasOwn(fields, path) ? fields[path] : undefined;
   if (value === undefined) throw new ConfigError(`the field path "${path}" is not supported`);
   return value;
 }
 
-const lines = (map: Record<string, string> = {}): string =>
-  Object.entries(map)
-    .map(([key, value]) => `${key}=${JSON.stringify(value)}\n`)
-    .join("");
-
 /** `$(NAME)` is the value of a variable, `$$` a dollar; an unknown name stays as it is. */
 export function expand(text: string, env: Readonly<Record<string, string>>): string {
   return text.replace(/\$\$|\$\(([^)]+)\)/g, (found, name: string | undefined) =>
     name === undefined ? "$" : Object.hasOwn(env, name) ? env[name]! : found,
   );
+}
+
+interface Secret extends KubeObject {
+  /** Base64. */
+  data?: Record<string, string>;
+}
+const secrets = defineResource<Secret>("v1", "Secret", "secrets");
+
+/** Reads ConfigMaps and Secrets of a namespace from the API. */
+export function dataSource(client: Client, namespace: string): DataSource {
+  return async (kind, name) => {
+    try {
+      if (kind === "ConfigMap") return (await client.get(configMaps, { namespace, name })).data ?? {};
+      const { data = {} } = await client.get(secrets, { namespace, name });
+      return Object.fromEntries(
+        Object.entries(data).map(([key, value]) => [key, Buffer.from(value, "base64").toString()]),
+      );
+    } catch (error) {
+      if (isNotFound(error)) return undefined;
+      throw error;
+    }
+  };
+}
+
+/** A token for the pod's service account, bound to the pod. */
+export async function serviceAccountToken(
+  client: Client,
+  pod: Pod,
+  audience?: string,
+  expirationSeconds = 3_607,
+): Promise<string> {
+  const { name, namespace, uid } = pod.metadata;
+  const request = {
+    apiVersion: "authentication.k8s.io/v1",
+    kind: "TokenRequest",
+    spec: {
+      audiences: audience === undefined ? [] : [audience],
+      expirationSeconds,
+      boundObjectRef: { apiVersion: "v1", kind: "Pod", name, uid },
+    },
+  };
+  const at = { namespace, name: pod.spec.serviceAccountName ?? "default" };
+  const answer = (await client.createSubresource(serviceAccounts, at, "token", request)) as {
+    status?: { token?: string };
+  };
+  return answer.status?.token ?? "";
 }

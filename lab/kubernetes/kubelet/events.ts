@@ -1,5 +1,7 @@
 import { events, isNotFound, type Client } from "../client/index.ts";
 import type { KubeEvent, KubeObject } from "../objects.ts";
+import { rfc3339 } from "../../time.ts";
+import { messageOf } from "../../errors.ts";
 
 /** Tells the cluster what happens to its pods and to the node. Never waits, never fails: events are for people. */
 export interface EventRecorder {
@@ -65,7 +67,7 @@ export function createEventRecorder(client: Client, node: string, log: (line: st
     record(about, { type, reason, message, container }) {
       const { name, namespace, uid = name, resourceVersion } = about.metadata;
       if (closed || !mayWrite(uid)) return;
-      const at = `${new Date().toISOString().slice(0, 19)}Z`;
+      const at = rfc3339();
       const fieldPath = container === undefined ? {} : { fieldPath: `spec.containers{${container}}` };
       const kind = about.kind ?? "Pod";
       const involvedObject = {
@@ -94,9 +96,7 @@ export function createEventRecorder(client: Client, node: string, log: (line: st
       };
       last = last
         .then(() => write(JSON.stringify([uid, fieldPath, type, reason, message]), draft))
-        .catch((error: unknown) =>
-          log(`the event ${reason} of ${name} is lost: ${error instanceof Error ? error.message : String(error)}`),
-        );
+        .catch((error: unknown) => log(`the event ${reason} of ${name} is lost: ${messageOf(error)}`));
     },
     close: () => void (closed = true),
   };

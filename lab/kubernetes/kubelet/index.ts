@@ -16,10 +16,9 @@ import { startPolicyAgent } from "./network-policies.ts";
 import { keepRegistered } from "./node-registration.ts";
 import { graceAtEnd, startPodWorker, type PodWorker } from "./pod-worker.ts";
 import { createResourceLimits } from "./resource-limits.ts";
-import { createPortMap } from "./runtime/port-map.ts";
-import { leftNetworks, prepareNode, removePodNetwork } from "./runtime/pod-network.ts";
-import { isMirrorOf, keepMirrors, startStaticPods } from "./static-pods/index.ts";
-import { createStatusWriter } from "./status-writer.ts";
+import { createPortMap, leftNetworks, prepareNode, removePodNetwork } from "./runtime/pod-network.ts";
+import { isMirrorOf, keepMirrors, startStaticPods } from "./static-pods.ts";
+import { createStatusWriter } from "./pod-status.ts";
 
 export type { NodeIdentity } from "./context.ts";
 
@@ -41,7 +40,6 @@ export interface KubeletOptions {
 export interface Kubelet {
   /** The pods on this node, by `namespace/name`. */
   pod(namespace: string, name: string): PodWorker | undefined;
-  pods(): Pod[];
 }
 
 export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
@@ -151,7 +149,6 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   return {
     pod: (namespace, name) =>
       [...workers.values()].find(({ pod: { metadata } }) => metadata.namespace === namespace && metadata.name === name),
-    pods: context.pods,
   };
 }
 

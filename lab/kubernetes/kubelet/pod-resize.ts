@@ -3,6 +3,7 @@ import type { Condition, Pod, ResourceRequirements } from "../objects.ts";
 import { podRequests, readQuantity, sumRequests } from "../quantity.ts";
 import type { RunningContainer } from "./container/index.ts";
 import { containersOf, initContainersOf } from "./spec.ts";
+import { messageOf } from "../../errors.ts";
 
 /** The resources allocated to a pod, which may be less or more than its spec now asks for. */
 export interface PodResize {
@@ -81,7 +82,7 @@ export function createPodResize({ first, allocatable, neighbours, containers }: 
       try {
         containers.get(name)?.resize(resources);
       } catch (error) {
-        failure = error instanceof Error ? error.message : String(error);
+        failure = messageOf(error);
       }
     }
   }

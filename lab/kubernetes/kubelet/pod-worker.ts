@@ -5,17 +5,17 @@ import type { Pod } from "../objects.ts";
 import { isStatic } from "../static-pod-marks.ts";
 import { startContainer, type ContainerHost, type RunningContainer } from "./container/index.ts";
 import { kubeletFolder, type KubeletContext } from "./context.ts";
-import { dataSource, serviceAccountToken } from "./data-sources.ts";
-import { ConfigError, environmentOf, type PodFacts } from "./environment.ts";
-import { nodeObject } from "./node-object.ts";
-import { pause } from "./pause.ts";
+import { ConfigError, dataSource, environmentOf, serviceAccountToken, type PodFacts } from "./environment.ts";
+import { nodeObject } from "./node-registration.ts";
+import { pause, rfc3339 } from "../../time.ts";
 import { createPodResize } from "./pod-resize.ts";
 import { podStatus } from "./pod-status.ts";
-import { createPodProcesses, type PodProcesses } from "./runtime/pod-processes.ts";
+import { createPodProcesses, type PodProcesses } from "./runtime/container-process.ts";
 import { createPodNetwork, removePodNetwork, type PodNetwork } from "./runtime/pod-network.ts";
 import { containersOf, graceOf, initContainersOf, inWords, type ContainerSpec } from "./spec.ts";
 import { makeVolumes, mountsOf } from "./volumes.ts";
 import { apiHost, apiPort } from "../names.ts";
+import { messageOf } from "../../errors.ts";
 
 /** One pod on this node, from when it is first seen until it is cleaned up. */
 export interface PodWorker {
@@ -38,7 +38,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
   const { client, node, events, statuses, addresses, ports, log } = context;
   const uid = first.metadata.uid!;
   const folder = join(kubeletFolder, "pods", uid);
-  const startTime = first.status?.startTime ?? `${new Date().toISOString().slice(0, 19)}Z`;
+  const startTime = first.status?.startTime ?? rfc3339();
   const ending = new AbortController();
   let graceSeconds = 0;
   const containers = new Map<string, RunningContainer>();
@@ -83,10 +83,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
       allocated: resize.allocated,
       resize: resize.conditions(),
     };
-    statuses.put(
-      worker.pod,
-      podStatus(worker.pod, view, statuses.last(uid) ?? worker.pod.status, `${new Date().toISOString().slice(0, 19)}Z`),
-    );
+    statuses.put(worker.pod, podStatus(worker.pod, view, statuses.last(uid) ?? worker.pod.status, rfc3339()));
   }
 
   /** A resize that doesn't fit now may fit later, when other pods end. */
@@ -105,7 +102,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
       try {
         return await attempt();
       } catch (error) {
-        const obstacle = error instanceof Error ? error.message : String(error);
+        const obstacle = messageOf(error);
         events.record(worker.pod, { type: "Warning", reason, message: `${prefix}${obstacle}` });
         if (!(error instanceof ConfigError)) log(`${inWords(first)}: ${obstacle}`);
         await pause(retryMs, ending.signal);
@@ -232,7 +229,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
         return;
       } catch (error) {
         if (isNotFound(error) || isConflict(error)) return;
-        log(`${inWords(first)} can't be deleted yet: ${error instanceof Error ? error.message : String(error)}`);
+        log(`${inWords(first)} can't be deleted yet: ${messageOf(error)}`);
         await pause(retryMs);
       }
     }

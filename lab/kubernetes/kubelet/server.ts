@@ -1,11 +1,14 @@
+import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
-import { once } from "node:events";
 import type { Duplex } from "node:stream";
+import type { WebSocket } from "ws";
+import { messageOf } from "../../errors.ts";
 import { formatLine, selectLines, type LogSelection } from "./container-log.ts";
-import type { RunningContainer } from "./container/index.ts";
-import type { ExecRequest } from "./exec-session.ts";
+import type { Inside, RunningContainer } from "./container/index.ts";
 import type { Kubelet } from "./index.ts";
+import { startExec } from "./runtime/container-process.ts";
+import { findInRoot } from "./runtime/root-folder.ts";
 import { inWords } from "./spec.ts";
 
 export interface KubeletServerOptions {
@@ -37,7 +40,7 @@ export async function serveKubelet(
       response.writeHead(error instanceof Refusal ? error.status : 500, {
         "content-type": "text/plain; charset=utf-8",
       });
-      response.end(error instanceof Error ? error.message : String(error));
+      response.end(messageOf(error));
     }
   });
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
@@ -62,11 +65,6 @@ function answer(kubelet: Kubelet, request: IncomingMessage, response: ServerResp
   const url = new URL(request.url ?? "/", "https://kubelet");
   const [, kind, namespace, pod, container] = url.pathname.split("/").map(decodeURIComponent);
   if (url.pathname === "/healthz") return void response.writeHead(200, { "content-type": "text/plain" }).end("ok");
-  if (url.pathname === "/pods") {
-    return void response
-      .writeHead(200, { "content-type": "application/json" })
-      .end(JSON.stringify({ kind: "PodList", apiVersion: "v1", metadata: {}, items: kubelet.pods() }));
-  }
   if (kind === "containerLogs")
     return sendLog(containerNamed(kubelet, namespace, pod, container), url.searchParams, response);
   throw new Refusal(404, "404 page not found");
@@ -143,10 +141,70 @@ async function upgrade(kubelet: Kubelet, request: IncomingMessage, socket: Duple
     tty: on("tty"),
   };
   // Only when it is needed: a kubelet is one of many on this computer.
-  const [{ WebSocketServer }, { execSession }] = await Promise.all([import("ws"), import("./exec-session.ts")]);
+  const { WebSocketServer } = await import("ws");
   const sockets = new WebSocketServer({
     noServer: true,
     handleProtocols: (offered) => protocols.find((each) => offered.has(each)) ?? false,
   });
   sockets.handleUpgrade(request, socket, head, (webSocket) => execSession(webSocket, inside, wanted));
+}
+
+/** The channels of the remote command protocol: the first byte of each frame. */
+const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
+
+interface ExecRequest {
+  readonly command: readonly string[];
+  readonly stdin: boolean;
+  readonly stdout: boolean;
+  readonly stderr: boolean;
+  readonly tty: boolean;
+}
+
+/** Runs a program in a container for somebody at the other end of a WebSocket, and tells how it ended. */
+function execSession(socket: WebSocket, inside: Inside, request: ExecRequest): void {
+  const send = (to: number, data: Buffer | string): void => {
+    if (socket.readyState === socket.OPEN)
+      socket.send(Buffer.concat([Buffer.from([to]), Buffer.from(data)]), { binary: true });
+  };
+  const end = (status: object): void => {
+    send(channel.error, JSON.stringify({ metadata: {}, ...status }));
+    socket.close(1000);
+  };
+  send(channel.stdout, "");
+  const [program = ""] = request.command;
+  if (findInRoot(inside.root, program, inside.env.PATH ?? "") === undefined) {
+    const missing = program.includes("/")
+      ? `stat ${program}: no such file or directory`
+      : "executable file not found in $PATH";
+    const message =
+      "Internal error occurred: error executing command in container: failed to exec in container: failed to start exec: " +
+      `OCI runtime exec failed: exec failed: unable to start container process: exec: "${program}": ${missing}`;
+    return end({ status: "Failure", message, reason: "InternalError", details: { causes: [{ message }] }, code: 500 });
+  }
+  const child = startExec({ ...inside, argv: request.command, tty: request.tty });
+  child.stdin?.on("error", () => {});
+  if (!request.stdin) child.stdin?.end();
+  if (request.stdout) child.stdout?.on("data", (chunk: Buffer) => send(channel.stdout, chunk));
+  else child.stdout?.resume();
+  if (request.stderr) child.stderr?.on("data", (chunk: Buffer) => send(channel.stderr, chunk));
+  else child.stderr?.resume();
+  socket.on("message", (data: Buffer) => {
+    const [to, first] = data;
+    if (to === channel.stdin && request.stdin) child.stdin?.write(data.subarray(1));
+    else if (to === channel.close && first === channel.stdin) child.stdin?.end();
+  });
+  // A client that hangs up doesn't want it to keep running.
+  socket.on("close", () => child.kill("SIGKILL"));
+  socket.on("error", () => child.kill("SIGKILL"));
+  child.on("error", (error) => end({ status: "Failure", message: error.message, reason: "InternalError", code: 500 }));
+  child.on("close", (code, signal) => {
+    const exit = code ?? (signal === "SIGTERM" ? 143 : 137);
+    if (exit === 0) return end({ status: "Success" });
+    end({
+      status: "Failure",
+      message: `command terminated with non-zero exit code: command terminated with exit code ${exit}`,
+      reason: "NonZeroExitCode",
+      details: { causes: [{ reason: "ExitCode", message: String(exit) }] },
+    });
+  });
 }

@@ -26,7 +26,7 @@ export interface Volume {
   hostPath?: { path: string; type?: string };
   configMap?: { name: string; items?: KeyToPath[]; optional?: boolean };
   secret?: { secretName: string; items?: KeyToPath[]; optional?: boolean };
-  downwardAPI?: ProjectedSource["downwardAPI"];
+
   projected?: { sources?: ProjectedSource[] };
   persistentVolumeClaim?: { claimName: string };
 }

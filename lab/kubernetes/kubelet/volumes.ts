@@ -67,7 +67,6 @@ async function filesOf(pod: Pod, volume: Volume, facts: PodFacts, sources: Volum
   if (volume.emptyDir) return [];
   if (volume.configMap) return dataFiles("ConfigMap", volume.configMap.name, volume.configMap, sources.read);
   if (volume.secret) return dataFiles("Secret", volume.secret.secretName, volume.secret, sources.read);
-  if (volume.downwardAPI) return projected({ downwardAPI: volume.downwardAPI }, pod, facts, sources);
   if (volume.projected) {
     return (
       await Promise.all((volume.projected.sources ?? []).map((source) => projected(source, pod, facts, sources)))
@@ -114,12 +113,10 @@ async function dataFiles(
 
 /** Where a container sees the volumes. @throws ConfigError for a volume that the pod doesn't have */
 export function mountsOf(container: ContainerSpec, volumes: ReadonlyMap<string, string>): Mount[] {
-  return (container.volumeMounts ?? []).map(({ name, mountPath, subPath, readOnly = false }) => {
+  return (container.volumeMounts ?? []).map(({ name, mountPath, readOnly = false }) => {
     const folder = volumes.get(name);
     if (folder === undefined)
       throw new ConfigError(`the container "${container.name}" mounts "${name}", which is not a volume of the pod`);
-    const source = subPath === undefined ? folder : join(folder, subPath);
-    if (statSync(source, { throwIfNoEntry: false }) === undefined) mkdirSync(source, { recursive: true });
-    return { source, target: mountPath, readOnly };
+    return { source: folder, target: mountPath, readOnly };
   });
 }

@@ -1,19 +1,12 @@
 import { configMaps, namespaces, services } from "../../kubernetes/client/index.ts";
 import type { ContainerSpec } from "../../kubernetes/kubelet/spec.ts";
-import { bank, brokers } from "../../kubernetes/names.ts";
+import { brokerHosts, bank, brokers } from "../../kubernetes/names.ts";
 import type { PodSpec } from "../../kubernetes/objects.ts";
-import { statefulSets } from "../../kubernetes/workload-objects.ts";
-import type { Specimen } from "../../kubernetes/workloads.ts";
+import { statefulSets, type Specimen } from "../../kubernetes/workloads.ts";
 import { brokersKey } from "../services/event-settings.ts";
 
 const { namespace, name, replicas, clientPort, routePort, monitorPort } = brokers;
 const labels = { app: name };
-
-/** The name of each broker's pod, which stays the same for good. */
-export const brokerHosts: readonly string[] = Array.from(
-  { length: replicas },
-  (_, index) => `${name}-${index}.${name}.${namespace}.svc.cluster.local`,
-);
 
 /** `$POD_NAME` is an environment variable. A tag lets a stream be pinned to one server. */
 const settings = `server_name: $POD_NAME

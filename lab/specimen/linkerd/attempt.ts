@@ -1,5 +1,5 @@
 import { request, type IncomingMessage } from "node:http";
-import type { Endpoint } from "./endpoint.ts";
+import type { Endpoint } from "./directory.ts";
 
 /** A request as it is sent to an endpoint. */
 export interface Outgoing {

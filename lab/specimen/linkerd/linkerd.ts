@@ -6,13 +6,10 @@ import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { keyOf, startInformer, type Client } from "../../kubernetes/client/index.ts";
-import { endpoints as endpointsResource, type Endpoints } from "../../kubernetes/workload-objects.ts";
-import { createAdminServer } from "./admin.ts";
-import { configKeys, followConfig } from "./config.ts";
-import { followDelays, noDelays } from "./delay.ts";
-import { createDirectory, type Directory } from "./directory.ts";
-import { createEndpoint, type EndpointOptions } from "./endpoint.ts";
-import { createMetrics } from "./metrics.ts";
+import { endpoints as endpointsResource, type Endpoints } from "../../kubernetes/workloads.ts";
+import { createAdminServer, createMetrics } from "./admin.ts";
+import { configKeys, followConfig, followDelays, noDelays } from "./config.ts";
+import { createDirectory, createEndpoint, type Directory, type EndpointOptions } from "./directory.ts";
 import { createProxy, type ProxyOptions } from "./proxy.ts";
 
 export interface LinkerdOptions

@@ -1,18 +1,20 @@
+import { randomBytes } from "node:crypto";
+import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from "node:http";
 import { pipeline } from "node:stream";
 import { setTimeout as wait } from "node:timers/promises";
 import { attempt, Ended, type AttemptTimeouts, type Outgoing, type Outcome } from "./attempt.ts";
-import type { Balancer } from "./balancer.ts";
-import { deadlineHeader, deadlineOf } from "./deadline.ts";
-import { logicalName, targetOf, type Target } from "./destination.ts";
-import type { Directory } from "./directory.ts";
-import type { Endpoint } from "./endpoint.ts";
+import { logicalName, targetOf, type Balancer, type Directory, type Endpoint, type Target } from "./directory.ts";
 import { headersForNextHop } from "./headers.ts";
-import type { Metrics } from "./metrics.ts";
-import { silenceOfNameServer } from "./name-server.ts";
+import type { Metrics } from "./admin.ts";
 import { createRetryBudget, type RetryBudget, type RetryBudgetOptions } from "./retry-budget.ts";
-import { traceHeaders } from "./trace.ts";
 
 export interface ProxyOptions extends AttemptTimeouts {
   readonly directory: Directory;
@@ -235,3 +237,86 @@ function whenClosed(response: ServerResponse, action: () => void): void {
 }
 
 const firstOf = (value: string | string[] | undefined): string | undefined => (Array.isArray(value) ? value[0] : value);
+
+/** In nanoseconds since 1970: when it was written, and the deadline. */
+const form = /^(\d{1,19}) (\d{1,19})$/;
+
+const deadlineHeader = "l5d-ctx-deadline";
+
+/** When a request has to be answered. */
+interface Deadline {
+  /** How much time is left; never more than the total timeout. */
+  readonly leftMs: number;
+  /** For the next hop. */
+  readonly header: string;
+}
+
+/**
+ * The deadline of a request: the one it came with, unless that is later than the total timeout allows.
+ *
+ * @param given the header, if there is one that can be read
+ * @param nowMs milliseconds since 1970
+ * @param longestMs the total timeout
+ */
+function deadlineOf(given: string | undefined, nowMs: number, longestMs: number): Deadline {
+  const asked = form.exec(given ?? "")?.[2];
+  const own = nowMs + longestMs;
+  const untilMs = asked === undefined ? own : Math.min(own, Number(BigInt(asked) / 1_000n) / 1_000);
+  return { leftMs: Math.max(0, untilMs - nowMs), header: `${nanoseconds(nowMs)} ${nanoseconds(untilMs)}` };
+}
+
+const nanoseconds = (ms: number): bigint => BigInt(Math.round(ms * 1_000)) * 1_000n;
+
+/**
+ * The headers by which a request can be followed through the services, in the three forms in common use. Those it came
+ * with stay as they are; those that are absent are generated, for the same trace if its id is known.
+ *
+ * @returns the headers that have to be added, and `l5d-reqid`
+ */
+function traceHeaders(given: IncomingHttpHeaders): Record<string, string> {
+  const trace = traceOf(given) ?? randomBytes(8).toString("hex");
+  const span = randomBytes(8).toString("hex");
+  const made: Record<string, string> = {};
+  if (given["x-b3-traceid"] === undefined)
+    Object.assign(made, { "x-b3-traceid": trace, "x-b3-spanid": span, "x-b3-sampled": "1" });
+  if (given.traceparent === undefined) made.traceparent = `00-${trace.padStart(32, "0")}-${span}-01`;
+  if (given["l5d-ctx-trace"] === undefined) made["l5d-ctx-trace"] = finagleTrace(trace.slice(-16), span);
+  return { ...made, "l5d-reqid": trace.slice(-16) };
+}
+
+/** The trace id, in hex; undefined when no header has it. */
+function traceOf(given: IncomingHttpHeaders): string | undefined {
+  const { "x-b3-traceid": b3, traceparent, "l5d-ctx-trace": linkerd } = given;
+  if (typeof b3 === "string" && /^(?:[0-9a-f]{16}|[0-9a-f]{32})$/.test(b3)) return b3;
+  const parent = typeof traceparent === "string" ? /^[0-9a-f]{2}-([0-9a-f]{32})-/.exec(traceparent)?.[1] : undefined;
+  if (parent !== undefined) return parent;
+  const bytes = Buffer.from(typeof linkerd === "string" ? linkerd : "", "base64");
+  return bytes.length >= 32 ? bytes.subarray(16, 24).toString("hex") : undefined;
+}
+
+/**
+ * As Finagle writes it: span, parent, trace and flags, 64 bits each, in Base64. The root of a trace is its own parent.
+ */
+function finagleTrace(trace: string, span: string): string {
+  const sampled = "0000000000000006";
+  return Buffer.from([span, span, trace, sampled].join(""), "hex").toString("base64");
+}
+
+const resolver = new Resolver({ timeout: 1_000, tries: 1 });
+/** A name server's replies for names that it doesn't know, or has no address for. */
+const answers = new Set(["ENOTFOUND", "ENODATA"]);
+
+/**
+ * Asks the name server for a service.
+ *
+ * @returns why there was no answer, as `ETIMEOUT`; undefined when there was one, whatever it says
+ */
+async function silenceOfNameServer(service: string): Promise<string | undefined> {
+  try {
+    await resolver.resolve4(`${service}.svc.cluster.local`);
+    return undefined;
+  } catch (error) {
+    const { code = "ESERVFAIL" } = error as NodeJS.ErrnoException;
+    return answers.has(code) ? undefined : code;
+  }
+}

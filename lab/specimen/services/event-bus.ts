@@ -10,6 +10,7 @@ import {
 } from "@nats-io/jetstream";
 import { connect, type NatsConnection } from "@nats-io/transport-node";
 import type { Wrong } from "./event-settings.ts";
+import { messageOf } from "../../errors.ts";
 
 export interface EventBus {
   /** Publishes to `payments.made` and the like: retries until a broker has it, without duplicates. */
@@ -87,7 +88,7 @@ function patience(connection: NatsConnection, log: BusOptions["log"]) {
         return await work();
       } catch (error) {
         if (connection.isClosed()) throw error;
-        const message = error instanceof Error ? error.message : String(error);
+        const message = messageOf(error);
         if (message !== said) log(`can't ${what} yet: ${message}`);
         said = message;
       }

@@ -1,8 +1,5 @@
-import type { Account } from "./accounts.ts";
-import type { Card } from "./cards.ts";
-import { isAccount } from "./customers.ts";
-import type { MeshAnswer } from "./mesh.ts";
-import { notFound, ok, refused, type Service, type Surroundings } from "./service.ts";
+import type { Account, Card } from "./accounts.ts";
+import { isAccount, notFound, ok, refused, type MeshAnswer, type Service, type Surroundings } from "./service.ts";
 
 /** This many payments are remembered; the oldest are forgotten first. */
 const mostRemembered = 1_000;

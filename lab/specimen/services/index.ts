@@ -1,11 +1,8 @@
-import { accounts } from "./accounts.ts";
+import { accounts, cards, pots } from "./accounts.ts";
 import { apiGateway } from "./api-gateway.ts";
-import { cards } from "./cards.ts";
 import { feed } from "./feed.ts";
-import { ledger } from "./ledger.ts";
-import { notifications } from "./notifications.ts";
+import { ledger, notifications } from "./consumers.ts";
 import { payments } from "./payments.ts";
-import { pots } from "./pots.ts";
 import type { Service, Surroundings } from "./service.ts";
 
 /** The services, by their names in the cluster. */

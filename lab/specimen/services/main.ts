@@ -3,9 +3,8 @@ import { parseArgs } from "node:util";
 import { endOnSignal } from "../end-on-signal.ts";
 import type { Wrong } from "./event-settings.ts";
 import { services } from "./index.ts";
-import { createMesh } from "./mesh.ts";
+import { createMesh, type EventSurroundings } from "./service.ts";
 import { serve } from "./serve.ts";
-import type { EventSurroundings } from "./service.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

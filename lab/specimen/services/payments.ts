@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Account } from "./accounts.ts";
-import { isAccount } from "./customers.ts";
-import { notFound, refused, type Answer, type Asked, type Service, type Surroundings } from "./service.ts";
+import { isAccount, notFound, refused, type Answer, type Asked, type Service, type Surroundings } from "./service.ts";
 
 interface Payment {
   readonly account: string;

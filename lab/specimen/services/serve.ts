@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { NoAnswer } from "./mesh.ts";
-import { refused, type Answer, type Asked, type Service } from "./service.ts";
+import { NoAnswer, refused, type Answer, type Asked, type Service } from "./service.ts";
 
 export interface ServeOptions {
   readonly host: string;

@@ -1,7 +1,7 @@
-import type { IncomingHttpHeaders } from "node:http";
+import { createHash } from "node:crypto";
+import { Agent, request, type IncomingHttpHeaders } from "node:http";
 import type { EventBus } from "./event-bus.ts";
 import type { Wrong } from "./event-settings.ts";
-import type { Mesh } from "./mesh.ts";
 
 /** A request, read to its end. */
 export interface Asked {
@@ -45,3 +45,81 @@ export interface EventSurroundings {
 export const ok = (body: unknown): Answer => ({ status: 200, body });
 export const refused = (status: number, error: string): Answer => ({ status, body: { error } });
 export const notFound = ({ path }: Asked): Answer => refused(404, `there is no ${path}`);
+
+export interface MeshAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+interface MeshCall {
+  readonly method?: string;
+  readonly path: string;
+  /** The headers of the incoming request: its context headers are passed on. */
+  readonly context: IncomingHttpHeaders;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Buffer | undefined;
+}
+
+/** The way to the other services: through the linkerd on the same node, and no other. */
+export interface Mesh {
+  /** @throws NoAnswer when linkerd can't be reached, or breaks off */
+  call(service: string, call: MeshCall): Promise<MeshAnswer>;
+  close(): void;
+}
+
+/** The service, or the way to it, did not answer. */
+export class NoAnswer extends Error {
+  override readonly name = "NoAnswer";
+}
+
+/** What has to go from hop to hop: deadline and trace. */
+const isContext = (name: string): boolean =>
+  name.startsWith("l5d-ctx-") || name.startsWith("x-b3-") || name === "traceparent" || name === "tracestate";
+
+/** Longer than linkerd takes to give up: its answer says more. */
+const timeoutMs = 12_000;
+
+/** @param proxy the address and port of linkerd */
+export function createMesh(proxy: { readonly host: string; readonly port: number }): Mesh {
+  const agent = new Agent({ keepAlive: true, maxFreeSockets: 32, timeout: 30_000, scheduling: "lifo" });
+  return {
+    call: (service, { method = "GET", path, context, headers = {}, body }) =>
+      new Promise((resolve, reject) => {
+        const fail = (error: Error): void => reject(new NoAnswer(`${service}: ${error.message}`, { cause: error }));
+        const passed = Object.entries(context).flatMap(([name, value]) =>
+          isContext(name) && typeof value === "string" ? [[name, value] as const] : [],
+        );
+        const length = body === undefined || body.length === 0 ? {} : { "content-length": String(body.length) };
+        const outgoing = request(
+          {
+            agent,
+            ...proxy,
+            method,
+            path: `http://${service}${path}`,
+            signal: AbortSignal.timeout(timeoutMs),
+            headers: { host: service, ...Object.fromEntries(passed), ...headers, ...length },
+          },
+          (answer) => {
+            const chunks: Buffer[] = [];
+            answer.on("data", (chunk: Buffer) => chunks.push(chunk));
+            answer.on("end", () =>
+              resolve({ status: answer.statusCode ?? 502, headers: answer.headers, body: Buffer.concat(chunks) }),
+            );
+            answer.on("error", fail);
+          },
+        );
+        outgoing.on("error", fail);
+        outgoing.end(body);
+      }),
+    close: () => agent.destroy(),
+  };
+}
+
+/** Every possible account exists: its data is derived from its number, the same in every pod. */
+export const isAccount = (id: string | undefined): id is string => id !== undefined && /^acc_[a-z0-9]{1,32}$/.test(id);
+
+/** @returns a whole number from 0 up to, but excluding, `below` */
+export function numberFrom(text: string, below: number): number {
+  return createHash("sha256").update(text).digest().readUInt32BE() % below;
+}

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { SuspendProcessesCommand } from "@aws-sdk/client-auto-scaling";
 import { CloudTrailClient, LookupEventsCommand, type LookupEventsCommandInput } from "@aws-sdk/client-cloudtrail";
 import { CreateTagsCommand, DescribeSubnetsCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
-import type { TrailRecord } from "../../../lab/aws/cloudtrail/record.ts";
+import type { TrailRecord } from "../../../lab/aws/cloudtrail/trail.ts";
 import { accountId, eventually, region, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab AWS: CloudTrail", () => {

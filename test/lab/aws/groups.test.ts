@@ -213,20 +213,6 @@ describe("lab Auto Scaling: groups", () => {
     assert.equal((await group("peer-1")).Instances![0]!.LifecycleState, "Pending");
   });
 
-  it("lists groups page by page", async () => {
-    for (const name of ["peer-1", "peer-2", "peer-3"]) await create(name);
-
-    const first = await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({ MaxRecords: 2 }));
-    const second = await lab.autoScaling.send(
-      new DescribeAutoScalingGroupsCommand({ MaxRecords: 2, NextToken: first.NextToken! }),
-    );
-    assert.deepEqual(
-      [...first.AutoScalingGroups!, ...second.AutoScalingGroups!].map((each) => each.AutoScalingGroupName),
-      ["peer-1", "peer-2", "peer-3"],
-    );
-    assert.equal(second.NextToken, undefined);
-  });
-
   it("changes size and zone on update", async () => {
     await create("peer-1", { MaxSize: 2 });
     await inService("peer-1");

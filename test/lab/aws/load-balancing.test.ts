@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import * as elb from "@aws-sdk/client-elastic-load-balancing-v2";
-import type { BalancerFleet, NodeHealth, NodeSettings } from "../../../lab/balancer/settings.ts";
-import { targetKey } from "../../../lab/balancer/settings.ts";
+import type { BalancerFleet, NodeHealth, NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
+import { targetKey } from "../../../lab/aws/load-balancing/node/settings.ts";
 import { eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 const targets = ["10.200.1.50", "10.200.2.50", "10.200.3.50"];

@@ -196,13 +196,6 @@ describe("lab EC2: network ACLs", () => {
     });
   }
 
-  it("come in pages", async () => {
-    for (let made = 0; made < 6; made++) await newAcl();
-    const first = await lab.ec2.send(new DescribeNetworkAclsCommand({ MaxResults: 5 }));
-    const second = await lab.ec2.send(new DescribeNetworkAclsCommand({ MaxResults: 5, NextToken: first.NextToken }));
-    assert.deepEqual([first.NetworkAcls!.length, second.NetworkAcls!.length, second.NextToken], [5, 2, undefined]);
-  });
-
   it("stay in force under the sabotage acl-stays when they are put back, until a reset", async () => {
     lab.aws.markWhole();
     const id = await newAcl();

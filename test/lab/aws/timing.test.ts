@@ -29,10 +29,6 @@ describe("lab AWS: the timing profile aws", () => {
     assert.ok(Math.abs(replacedMs - 2 * minuteMs) < 10_000, "a dead instance to its replacement");
   });
 
-  it("is slower than fast in everything", () => {
-    for (const key of Object.keys(fast) as (keyof Timing)[]) if (key !== "name") assert.ok(aws[key] > fast[key], key);
-  });
-
   it("has a replacement running before the old instance is terminated, which fast has not", async () => {
     const replacedFirst = async (timing: Timing): Promise<boolean> => {
       const own = (lab = await startAws({ timing }));

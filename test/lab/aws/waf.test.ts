@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { BalancerFleet, NodeSettings } from "../../../lab/balancer/settings.ts";
+import type { BalancerFleet, NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
 import { callWaf, eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 interface Acl {

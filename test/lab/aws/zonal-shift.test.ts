@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { BalancerFleet, NodeSettings } from "../../../lab/balancer/settings.ts";
+import type { BalancerFleet, NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
 import { realClock } from "../../../runner/core/clock.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";

@@ -1,14 +1,24 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
 import { KubeConfig } from "@kubernetes/client-node";
-import { controlPlaneFiles, filePaths } from "../../../lab/kubernetes/assets/files.ts";
-import { apiServerFlags, controllerManagerFlags, schedulerFlags } from "../../../lab/kubernetes/assets/flags.ts";
-import { failureIn } from "../../../lab/kubernetes/assets/keep-running.ts";
+import {
+  apiServerFlags,
+  controllerManagerFlags,
+  controlPlaneFiles,
+  filePaths,
+  schedulerFlags,
+} from "../../../lab/kubernetes/assets/files.ts";
+import { failureIn, openAuditLog } from "../../../lab/kubernetes/assets/keep-running.ts";
 import { missingWith } from "../../../lab/kubernetes/assets/programs.ts";
 import { makeSecrets } from "../../../lab/kubernetes/make-secrets.ts";
 import { clusterTimings } from "../../../lab/kubernetes/names.ts";
 import type { ClusterSecrets } from "../../../lab/kubernetes/secrets.ts";
+import { isAlive, processRef } from "../../../lab/procfs.ts";
 import { saysEnd, startsNow } from "../../../lab/roles/service.ts";
 
 const facts = {
@@ -135,5 +145,60 @@ describe("a master", () => {
       how: "SIGSEGV",
       lines: ["I0101 starting", "Error: no", "I0101 starting", "Error: no", "I0101 starting", "Error: no"],
     });
+  });
+});
+
+describe("an audit log", () => {
+  let folder: string;
+  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "firedrill-audit-"))));
+  afterEach(() => rmSync(folder, { recursive: true }));
+  const textOf = (file: string): string => readFileSync(join(folder, file), "utf8");
+
+  it("goes on with the file that is there", () => {
+    writeFileSync(join(folder, "m.log"), "0\n");
+    openAuditLog({ folder, name: "m", log: assert.fail })("1");
+    assert.equal(textOf("m.log"), "0\n1\n");
+  });
+
+  it("stays small: a full file is put aside, and only the newest of those is kept", () => {
+    const write = openAuditLog({ folder, name: "m", maxBytes: 4, log: assert.fail });
+    for (let n = 0; n < 7; n += 1) write(String(n));
+    const [aside = "", ...more] = readdirSync(folder).filter((file) => file !== "m.log");
+    assert.match(aside, /^m-\d{4}-\d\d-\d\dT[\d.-]+Z\.log$/);
+    assert.deepEqual([textOf(aside), textOf("m.log"), more], ["4\n5\n", "6\n", []]);
+  });
+});
+
+const keeper = new URL("../../../lab/kubernetes/assets/keep-running.ts", import.meta.url).href;
+
+describe("a program that is kept running", function () {
+  this.timeout("60s");
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "firedrill-keeper-"));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  it("is started again when it ended, is heard under its name, and goes with its keeper, however that ends", async () => {
+    const script = 'echo "pid $$"; [ -e seen ] || { touch seen; echo oh no >&2; exit 3; }; exec sleep 600';
+    const code = `const { keepRunning } = await import(${JSON.stringify(keeper)}); await keepRunning({ name: 'kube-test', program: '/bin/sh', args: ['-c', ${JSON.stringify(script)}], log: console.log });`;
+    const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
+      cwd: folder,
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    let heard = "";
+    const second = new Promise<number>((resolve) => {
+      child.stdout.on("data", (chunk: Buffer) => {
+        heard += chunk.toString();
+        const [, again] = [...heard.matchAll(/^kube-test: pid (\d+)$/gm)];
+        if (again) resolve(Number(again[1]));
+      });
+    });
+    const program = processRef(await second);
+    assert.match(heard, /^kube-test: oh no$/m);
+    assert.match(heard, /^service: restarting=kube-test uptime=\d+\.\ds exit=3$/m);
+    assert.ok(program && isAlive(program));
+    child.kill("SIGKILL");
+    while (isAlive(program)) await wait(20);
   });
 });

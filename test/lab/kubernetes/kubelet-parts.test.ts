@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
-import { findImage, pullError } from "../../../lab/kubernetes/images/index.ts";
+import { findImage, pullError } from "../../../lab/kubernetes/images.ts";
 import { openContainerLog, selectLines } from "../../../lab/kubernetes/kubelet/container-log.ts";
-import { ConfigError, environmentOf, expand, type DataSource } from "../../../lab/kubernetes/kubelet/environment.ts";
-import { ask } from "../../../lab/kubernetes/kubelet/probe.ts";
-import { startProber } from "../../../lab/kubernetes/kubelet/prober.ts";
-import { renderPorts } from "../../../lab/kubernetes/kubelet/runtime/port-map.ts";
-import type { Pod } from "../../../lab/kubernetes/objects.ts";
+import { keepProbing, whyNot } from "../../../lab/kubernetes/kubelet/container/probes.ts";
+import { ConfigError, environmentOf, type DataSource } from "../../../lab/kubernetes/kubelet/environment.ts";
+import { renderPorts } from "../../../lab/kubernetes/kubelet/runtime/pod-network.ts";
+import { makeVolumes } from "../../../lab/kubernetes/kubelet/volumes.ts";
+import type { Pod, Probe } from "../../../lab/kubernetes/objects.ts";
 
 const pod: Pod = {
   metadata: { name: "web-1", namespace: "shop", uid: "u1", labels: { app: "web" } },
@@ -78,12 +77,13 @@ describe("the environment of a container", () => {
   it("is refused when a reference leads to nothing", async () => {
     const of = (valueFrom: Record<string, unknown>) =>
       environmentOf(pod, { name: "app", env: [{ name: "A", valueFrom }] }, facts, none);
-    await assert.rejects(of({ secretKeyRef: { name: "keys", key: "a" } }), new ConfigError('secret "keys" not found'));
+    await assert.rejects(
+      of({ configMapKeyRef: { name: "keys", key: "a" } }),
+      new ConfigError('configmap "keys" not found'),
+    );
     await assert.rejects(of({ fieldRef: { fieldPath: "spec.colour" } }), ConfigError);
-    assert.deepEqual(await of({ secretKeyRef: { name: "keys", key: "a", optional: true } }), {});
+    assert.deepEqual(await of({ configMapKeyRef: { name: "keys", key: "a", optional: true } }), {});
   });
-
-  it("keeps a dollar that is written twice", () => assert.equal(expand("$$ $(A) $(B", { A: "1" }), "$ 1 $(B"));
 });
 
 describe("the log of a container", () => {
@@ -147,43 +147,63 @@ describe("the probes of a kubelet", () => {
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const { port } = server.address() as AddressInfo;
     const container = { name: "app", ports: [{ name: "http", containerPort: port }] };
-    const target = { address: "127.0.0.1", container, exec: async () => ({ code: 1, output: "no\n" }) };
-    assert.deepEqual(await ask({ httpGet: { path: "/good", port: "http" } }, target), { good: true, why: "" });
-    assert.deepEqual(await ask({ httpGet: { path: "/", port } }, target), {
-      good: false,
-      why: "HTTP probe failed with statuscode: 503",
-    });
-    assert.equal((await ask({ tcpSocket: { port } }, target)).good, true);
-    assert.deepEqual(await ask({ exec: { command: ["false"] } }, target), { good: false, why: "no" });
+    const ask = (probe: Probe) => whyNot(probe, "127.0.0.1", container);
+    assert.equal(await ask({ httpGet: { path: "/good", port: "http" } }), undefined);
+    assert.equal(await ask({ httpGet: { path: "/", port } }), "HTTP probe failed with statuscode: 503");
+    assert.equal(await ask({ tcpSocket: { port } }), undefined);
+    assert.equal(await ask({}), "nodes of the lab only probe by HTTP and TCP");
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
-    assert.equal(
-      (await ask({ tcpSocket: { port } }, target)).why,
-      `dial tcp 127.0.0.1:${port}: connect: connection refused`,
-    );
-    assert.match((await ask({ httpGet: { port: "nothing" } }, target)).why, /Invalid URL/);
+    assert.equal(await ask({ tcpSocket: { port } }), `dial tcp 127.0.0.1:${port}: connect: connection refused`);
+    assert.match((await ask({ httpGet: { port: "nothing" } }))!, /Invalid URL/);
   });
 
   it("change their mind after as many answers in a row as the pod says", async () => {
-    const answers = [1, 1, 0, 1, 1, 1, 0];
-    const decisions: boolean[] = [];
-    const failures: string[] = [];
+    const answers = [true, false, false, true, false, false, false, false, true];
+    const decisions: string[] = [];
+    const over = new AbortController();
     let asked = 0;
-    const prober = startProber({
-      kind: "Readiness",
-      probe: { exec: { command: [] }, periodSeconds: 0.01, failureThreshold: 3 },
-      target: {
-        address: "",
-        container: { name: "app" },
-        exec: async () => ({ code: answers[asked++] ?? 0, output: "no" }),
-      },
-      decided: (good) => decisions.push(good),
-      failed: (why) => failures.push(why),
-      isWaiting: () => false,
-    });
-    while (asked < answers.length + 1) await wait(5);
-    prober.stop();
-    assert.deepEqual(decisions, [true, false, true]);
-    assert.equal(failures.length, 5);
+    const attempt = async (): Promise<boolean> => {
+      if (asked === answers.length) over.abort();
+      return answers[asked++]!;
+    };
+    await keepProbing({ periodSeconds: 0.01 }, attempt, (good) => decisions.push(`${asked} ${good}`), over.signal);
+    assert.deepEqual(decisions, ["1 true", "4 true", "7 false", "9 true"]);
+  });
+});
+
+describe("volumes of a pod in the lab", () => {
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "firedrill-volumes-"));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  const facts = { podIp: "10.0.0.1", hostIp: "10.0.0.2", node: "node-1", zone: "a" };
+  const sources = () => ({ read: async () => undefined, token: async () => "", claims: join(folder, "claims/shop") });
+  const pod = (volume: object): Pod => ({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "p", namespace: "shop", uid: "u" },
+    spec: { containers: [], volumes: [{ name: "data", ...volume }] },
+  });
+
+  it("keep what is claimed from one pod to the next, on the node", async () => {
+    const claim = pod({ persistentVolumeClaim: { claimName: "runs" } });
+    const first = (await makeVolumes(claim, join(folder, "one"), facts, sources())).get("data")!;
+    writeFileSync(join(first, "file"), "x");
+    const second = (await makeVolumes(claim, join(folder, "two"), facts, sources())).get("data")!;
+    assert.ok(existsSync(join(second, "file")));
+    const other = (
+      await makeVolumes(pod({ persistentVolumeClaim: { claimName: "other" } }), join(folder, "two"), facts, sources())
+    ).get("data")!;
+    assert.notEqual(other, second);
+  });
+
+  it("begin empty where nothing is to be kept", async () => {
+    const first = (await makeVolumes(pod({ emptyDir: {} }), join(folder, "one"), facts, sources())).get("data")!;
+    writeFileSync(join(first, "file"), "x");
+    const second = (await makeVolumes(pod({ emptyDir: {} }), join(folder, "two"), facts, sources())).get("data")!;
+    assert.ok(!existsSync(join(second, "file")));
   });
 });

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { renderPolicies, type NetworkPolicy, type PolicyPod } from "../../../lab/kubernetes/kubelet/policy-rules.ts";
+import {
+  renderPolicies,
+  type NetworkPolicy,
+  type PolicyPod,
+} from "../../../lab/kubernetes/kubelet/network-policies.ts";
 
 const pod = (address: string, app: string, namespace = "shop"): PolicyPod => ({
   namespace,

@@ -3,8 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { cgroupName, cgroupTrees, sweepCgroups } from "../../../lab/cgroups.ts";
-import { createResourceLimits } from "../../../lab/kubernetes/kubelet/resource-limits.ts";
-import { limitsOf, makeCgroup } from "../../../lab/kubernetes/kubelet/runtime/cgroup.ts";
+import { createResourceLimits, limitsOf, makeCgroup } from "../../../lab/kubernetes/kubelet/resource-limits.ts";
 import { processRef } from "../../../lab/procfs.ts";
 
 /** Folders in the place of the kernel's: what is written can be read, though nothing is held. */

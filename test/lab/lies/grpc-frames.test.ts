@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { framesIn, hasEvents } from "../../../lab/lies/grpc-frames.ts";
+import { framesIn, hasEvents } from "../../../lab/lies/etcd-layer.ts";
 
 const frame = (...bytes: number[]): Buffer => Buffer.from([0, 0, 0, 0, bytes.length, ...bytes]);
 /** A header with one number in it; watch 3; that it is created. */

@@ -3,8 +3,7 @@ import { once } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
 import { connect } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
-import { configKeys } from "../../../lab/specimen/linkerd/config.ts";
-import { delayAnnotations } from "../../../lab/specimen/linkerd/delay.ts";
+import { configKeys, delayAnnotations } from "../../../lab/specimen/linkerd/config.ts";
 import { ParseError } from "../../../lab/specimen/linkerd/linkerd.ts";
 import { deadAddress, MeshUnderTest, until, type Answered } from "./mesh-under-test.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { writeEnvironmentFile } from "../../../lab/host/environment-file.ts";
 import { configMaps, namespaces, nodes, pods } from "../../../lab/kubernetes/client/index.ts";
 import { clusterStatus, makeSpecimens } from "../../../lab/kubernetes/cluster.ts";
-import { findImage } from "../../../lab/kubernetes/images/index.ts";
+import { findImage } from "../../../lab/kubernetes/images.ts";
 import { bank, mesh, workerCount } from "../../../lab/kubernetes/names.ts";
 import type { ConfigMap, KubeObject, PodSpec } from "../../../lab/kubernetes/objects.ts";
 import { restoreCluster } from "../../../lab/kubernetes/restore.ts";

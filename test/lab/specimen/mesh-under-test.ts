@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, request, type IncomingHttpHeaders, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
-import type { Endpoints } from "../../../lab/kubernetes/workload-objects.ts";
+import type { Endpoints } from "../../../lab/kubernetes/workloads.ts";
 import { configName } from "../../../lab/specimen/linkerd/config.ts";
 import { usualFailureAccrual } from "../../../lab/specimen/linkerd/failure-accrual.ts";
 import { startLinkerd, type Linkerd, type LinkerdOptions } from "../../../lab/specimen/linkerd/linkerd.ts";

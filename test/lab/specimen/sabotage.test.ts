@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ApiError, configMaps, type Client } from "../../../lab/kubernetes/client/index.ts";
 import { makeSpecimens } from "../../../lab/kubernetes/cluster.ts";
 import type { ConfigMap } from "../../../lab/kubernetes/objects.ts";
-import { deployments } from "../../../lab/kubernetes/workload-objects.ts";
+import { deployments } from "../../../lab/kubernetes/workloads.ts";
 import { createSabotage, type SabotageName, type SabotageRegistry } from "../../../lab/sabotage.ts";
 import { specimen, specimenWith } from "../../../lab/specimen/manifests.ts";
 import type { Lab } from "../../../lab/world/lab.ts";

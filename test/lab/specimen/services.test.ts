@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { services } from "../../../lab/specimen/services/index.ts";
-import { createMesh, type Mesh } from "../../../lab/specimen/services/mesh.ts";
+import { createMesh, type Mesh } from "../../../lab/specimen/services/service.ts";
 import { serve, type Served } from "../../../lab/specimen/services/serve.ts";
-import { shifted, shiftsIn } from "../../../lab/specimen/services/shift.ts";
+import { shifted, shiftsIn } from "../../../lab/specimen/services/api-gateway.ts";
 import { MeshUnderTest, until, type Answered } from "./mesh-under-test.ts";
 
 describe("the specimen’s services", function () {

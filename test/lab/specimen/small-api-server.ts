@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { createClient, type Client } from "../../../lab/kubernetes/client/index.ts";
 import type { ConfigMap, KubeObject, Pod } from "../../../lab/kubernetes/objects.ts";
-import type { Endpoints } from "../../../lab/kubernetes/workload-objects.ts";
+import type { Endpoints } from "../../../lab/kubernetes/workloads.ts";
 import { certificate, key } from "../kubernetes/loopback-certificate.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { readEntry } from "../../../lab/aws/ec2/acl-entries.ts";
-import { stateView } from "../../../lab/aws/ec2/instance-view.ts";
+import { stateView } from "../../../lab/aws/ec2/describe-instances.ts";
 import { readTags, readTagSpecifications } from "../../../lab/aws/ec2/tags.ts";
 import { AwsError } from "../../../lab/aws/protocol/errors.ts";
 import type { Params } from "../../../lab/aws/protocol/params.ts";

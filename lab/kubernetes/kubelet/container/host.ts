@@ -1,10 +1,11 @@
+import { rfc3339 } from "../../../time.ts";
 import type { ContainerStatus, Pod } from "../../objects.ts";
 import type { KubeletContext } from "../context.ts";
-import type { Cgroup } from "../runtime/cgroup.ts";
+import type { Cgroup } from "../resource-limits.ts";
 import type { ContainerProcess } from "../runtime/container-process.ts";
 import type { Mount } from "../runtime/root-folder.ts";
 import type { ContainerSpec } from "../spec.ts";
-import type { ContainerView } from "./view.ts";
+import type { ContainerView } from "../pod-status.ts";
 
 /** What is needed to run a program in a running container. */
 export interface Inside {
@@ -58,4 +59,30 @@ export interface ContainerParts {
   tell(type: "Normal" | "Warning", reason: string, message: string): void;
   /** Changes the view, and tells the pod. */
   show(change: Partial<ContainerView>): void;
+}
+
+/** How long a status shows the end of a run, or of a pull, before it shows that the next one has to wait. */
+export const shownEndedMs = 1_000;
+
+/** A run under a kubelet that is gone ended with it, and nobody saw how. */
+export function firstView(before: ContainerStatus | undefined): ContainerView {
+  const hasRun = before?.containerID !== undefined;
+  const lost = {
+    exitCode: 137,
+    reason: "ContainerStatusUnknown",
+    message: "The container could not be located when the kubelet was started",
+  };
+  const { running, terminated } = before?.state ?? {};
+  const ended =
+    terminated ?? (running ? { ...lost, startedAt: running.startedAt ?? "", finishedAt: rfc3339() } : undefined);
+  return {
+    state: { waiting: { reason: "ContainerCreating" } },
+    lastState: hasRun && ended ? { terminated: ended } : {},
+    ready: false,
+    started: false,
+    restartCount: hasRun ? before.restartCount + 1 : 0,
+    imageId: "",
+    containerId: undefined,
+    resources: undefined,
+  };
 }

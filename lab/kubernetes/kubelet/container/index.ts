@@ -2,23 +2,21 @@
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { imageId, type Image } from "../../images/index.ts";
+import { messageOf } from "../../../errors.ts";
+import { pause, rfc3339 } from "../../../time.ts";
+import { findImage, imageId, pullError, type Image } from "../../images.ts";
 import type { ResourceRequirements } from "../../objects.ts";
+import { readQuantity } from "../../quantity.ts";
 import { openContainerLog, type ContainerLog } from "../container-log.ts";
 import { ConfigError } from "../environment.ts";
-import { pause } from "../pause.ts";
-import { limitsOf } from "../runtime/cgroup.ts";
-import { graceOf, inWords, type ContainerSpec } from "../spec.ts";
-import { endRun } from "./end.ts";
-import type { ContainerHost, ContainerParts, Inside, Run } from "./host.ts";
-import { awaitImage } from "./image.ts";
-import { isChanged, obstacleToResize, restartsFor } from "./resize.ts";
-import { startProbers } from "./probes.ts";
+import { limitsOf, type Cgroup, type Limits } from "../resource-limits.ts";
+import { inWords, type ContainerSpec } from "../spec.ts";
+import { firstView, shownEndedMs, type ContainerHost, type ContainerParts, type Inside, type Run } from "./host.ts";
+import { startProbes } from "./probes.ts";
 import { reasonOf, startRun } from "./run.ts";
-import { firstView, rfc3339, shownEndedMs, type ContainerView } from "./view.ts";
+import type { ContainerView } from "../pod-status.ts";
 
 export type { ContainerHost, Inside } from "./host.ts";
-export type { ContainerView } from "./view.ts";
 
 /** One container of a pod, through all its runs. */
 export interface RunningContainer {
@@ -47,8 +45,6 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
   let spec = given;
   const view = firstView(host.before(spec.name));
   let current: Run | undefined;
-  /** The run that was asked to end so that the next one has other resources. */
-  let restarting: Run | undefined;
   let logs: ContainerLog[] = [];
 
   const tell: ContainerParts["tell"] = (type, reason, message) =>
@@ -91,16 +87,16 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
     tell("Normal", "Started", "Container started");
     show({
       state: { running: { startedAt } },
-      started: spec.startupProbe === undefined,
+      started: true,
       resources,
       imageId: imageId(from),
       containerId: containerID,
     });
-    const probers = startProbers(parts, run, (graceSeconds) => endRun(parts, graceSeconds));
+    const stopProbes = startProbes(parts, (graceSeconds) => endRun(parts, graceSeconds));
     // It was stopped while it was starting, when there was nothing yet to be stopped.
     if (ending.signal.aborted) run.process.kill();
     const { code } = await run.process.ended;
-    for (const prober of probers) prober.stop();
+    stopProbes();
     current = undefined;
     log.end();
     rmSync(runFolder, { recursive: true, force: true });
@@ -117,7 +113,7 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
   }
 
   function showFailure(error: unknown): void {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     const isConfig = error instanceof ConfigError;
     tell("Warning", "Failed", `Error: ${isConfig ? "" : `failed to start container "${spec.name}": `}${message}`);
     show({ state: { waiting: { reason: isConfig ? "CreateContainerConfigError" : "RunContainerError", message } } });
@@ -177,12 +173,6 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
     resize(resources) {
       const before = { ...spec, resources: view.resources ?? spec.resources ?? {} };
       spec = { ...spec, resources };
-      if (current && restartsFor(before, resources)) {
-        if (restarting === current) return;
-        restarting = current;
-        endRun(parts, graceOf(host.pod())).catch((error: unknown) => context.log(String(error)));
-        return;
-      }
       const limits = limitsOf(resources.limits);
       if (limits && isChanged(before, resources)) current?.cgroup?.change(limits);
       if (view.resources) view.resources = resources;
@@ -202,4 +192,93 @@ const waitingMessage = ({ state }: ContainerView): { message?: string } =>
 function inGo(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
+}
+
+/** Asks the running process to exit, and kills it when the grace period is over. */
+async function endRun(parts: ContainerParts, graceSeconds: number): Promise<void> {
+  const process = parts.current()?.process;
+  if (!process) return;
+  process.signal("SIGTERM");
+  // Any grace period lasts at least two seconds, as with the real kubelet.
+  const graceMs = graceSeconds > 0 ? Math.max(graceSeconds * 1000, 2_000) : 0;
+  if (await Promise.race([process.ended.then(() => true), pause(graceMs).then(() => false)])) return;
+  process.kill();
+  await process.ended;
+}
+
+/**
+ * Waits, with growing back-off, for an image that can't be pulled. Undefined when the container was stopped meanwhile.
+ */
+async function awaitImage({ spec, host, ending, tell, show }: ContainerParts): Promise<Image | undefined> {
+  const reference = spec.image ?? "";
+  const { timing } = host.context;
+  const found = findImage(reference);
+  if (found) {
+    tell(
+      "Normal",
+      "Pulled",
+      `Container image "${reference}" already present on machine and can be accessed by the pod`,
+    );
+    return found;
+  }
+  for (
+    let backoffMs = timing.backoffMs;
+    !ending.aborted;
+    backoffMs = Math.min(backoffMs * 2, timing.longestBackoffMs)
+  ) {
+    const reason = pullError(reference);
+    tell("Normal", "Pulling", `Pulling image "${reference}"`);
+    tell("Warning", "Failed", `Failed to pull image "${reference}": ${reason}`);
+    tell("Warning", "Failed", "Error: ErrImagePull");
+    show({ state: { waiting: { reason: "ErrImagePull", message: reason } } });
+    await pause(shownEndedMs, ending);
+    if (ending.aborted) break;
+    tell("Normal", "BackOff", `Back-off pulling image "${reference}"`);
+    tell("Warning", "Failed", "Error: ImagePullBackOff");
+    show({
+      state: {
+        waiting: {
+          reason: "ImagePullBackOff",
+          message: `Back-off pulling image "${reference}": ErrImagePull: ${reason}`,
+        },
+      },
+    });
+    await pause(backoffMs, ending);
+  }
+  return undefined;
+}
+
+const resizable = ["cpu", "memory"] as const;
+const limitOf: Readonly<Record<(typeof resizable)[number], keyof Limits>> = { cpu: "cpus", memory: "memoryBytes" };
+
+/** Whether a container would have other limits or requests. */
+function isChanged(spec: ContainerSpec, next: ResourceRequirements): boolean {
+  return changed(spec, next, "limits").length > 0 || changed(spec, next, "requests").length > 0;
+}
+
+/**
+ * Why the limits of a run can't be changed, undefined when they can.
+ *
+ * @param cgroup what enforces the run's limits
+ */
+export function obstacleToResize(
+  spec: ContainerSpec,
+  next: ResourceRequirements,
+  cgroup: Cgroup | undefined,
+): string | undefined {
+  if (spec.resizePolicy?.some(({ restartPolicy }) => restartPolicy === "RestartContainer"))
+    return "nodes of the lab don't restart a container to resize it";
+  const missing = changed(spec, next, "limits").find((name) => !cgroup?.holds(limitOf[name]));
+  if (missing === undefined) return undefined;
+  return spec.resources?.limits?.[missing] === undefined
+    ? `container ${spec.name} was started without a control group for ${missing}, and can't be moved into one while it runs`
+    : `limits of containers are not enforced on this node: container ${spec.name} has no control group for ${missing}`;
+}
+
+function changed(
+  spec: ContainerSpec,
+  next: ResourceRequirements,
+  of: "limits" | "requests",
+): (typeof resizable)[number][] {
+  return resizable.filter((name) => readQuantity(spec.resources?.[of]?.[name]) !== readQuantity(next[of]?.[name]));
 }

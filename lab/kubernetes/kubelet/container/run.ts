@@ -1,11 +1,11 @@
-import type { Image } from "../../images/index.ts";
+import type { Image } from "../../images.ts";
 import type { ContainerLog } from "../container-log.ts";
-import { expand } from "../environment.ts";
-import type { Cgroup } from "../runtime/cgroup.ts";
+import { ConfigError, expand } from "../environment.ts";
+import type { Cgroup } from "../resource-limits.ts";
 import { startProcess } from "../runtime/container-process.ts";
-import { usualPath } from "../runtime/programs.ts";
-import { findInRoot, makeRoot } from "../runtime/root-folder.ts";
+import { findInRoot, makeRoot, usualPath } from "../runtime/root-folder.ts";
 import type { ContainerParts, Run } from "./host.ts";
+import type { ContainerSpec } from "../spec.ts";
 
 /**
  * Starts a container's program in a root of its own, made in `folder`. Resolves when it is about to run.
@@ -19,6 +19,7 @@ export async function startRun(
   log: ContainerLog,
 ): Promise<Run> {
   const { hostname, hosts, network } = host;
+  refuseUnsupported(spec);
   const own = await host.environment(spec);
   const env = { PATH: usualPath, ...from.env, HOSTNAME: hostname, HOME: "/root", ...own };
   const brought = (from.mounts ?? []).map((mount) => ({ ...mount, readOnly: true }));
@@ -52,6 +53,13 @@ export async function startRun(
     cgroup?.remove();
     throw error;
   }
+}
+
+/** A container that relies on something the lab doesn't emulate fails to start, rather than running without it. */
+function refuseUnsupported({ lifecycle, startupProbe, volumeMounts = [] }: ContainerSpec): void {
+  const asked = { lifecycle, startupProbe, subPath: volumeMounts.find(({ subPath }) => subPath)?.subPath };
+  const [field] = Object.entries(asked).find(([, value]) => value !== undefined) ?? [];
+  if (field !== undefined) throw new ConfigError(`nodes of the lab don't support ${field}`);
 }
 
 /** The reason that the status gives for the end of a run. An OOM kill is reported as such, whatever the exit code. */

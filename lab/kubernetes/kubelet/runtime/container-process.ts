@@ -1,9 +1,9 @@
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { childrenOf, familyOf, kill } from "../../../procfs.ts";
-import { programPath } from "./programs.ts";
-import type { Root } from "./root-folder.ts";
+import { programPath, type Root } from "./root-folder.ts";
 
 export interface ProcessSpec {
   readonly root: Root;
@@ -37,18 +37,6 @@ export interface ContainerProcess {
   signal(name: NodeJS.Signals): void;
   kill(): void;
 }
-
-const signalNumbers: Readonly<Record<string, number>> = {
-  SIGHUP: 1,
-  SIGINT: 2,
-  SIGQUIT: 3,
-  SIGILL: 4,
-  SIGABRT: 6,
-  SIGKILL: 9,
-  SIGSEGV: 11,
-  SIGPIPE: 13,
-  SIGTERM: 15,
-};
 
 /**
  * What stands between the kernel and the program: names the host, mounts what the table says, joins its control groups,
@@ -126,7 +114,7 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
       trouble += error.message;
       resolve({ code: 128 });
     });
-    child.once("close", (code, signal) => resolve({ code: code ?? 128 + (signalNumbers[signal ?? ""] ?? 0) }));
+    child.once("close", (code, signal) => resolve({ code: code ?? 128 + (signal ? constants.signals[signal] : 0) }));
   });
   const started = await Promise.race([
     once(child.stdio[3] as Readable, "data").then(() => true),
@@ -144,7 +132,7 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
     first,
     signal(name) {
       const pid = first();
-      if (pid !== undefined) send(pid, name);
+      if (pid !== undefined) kill(pid, name);
     },
     kill() {
       // The first process, so that the kernel takes all the others with it before its exit is reported.
@@ -157,10 +145,65 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
   };
 }
 
-function send(pid: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(pid, name);
-  } catch (error) {
-    if (!(error instanceof Error && "code" in error && error.code === "ESRCH")) throw error;
-  }
+interface ExecSpec {
+  /** The container's first process. */
+  readonly first: number;
+  /** Files of the container's control groups by which it joins them. */
+  readonly joins: readonly string[];
+  readonly argv: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly workingDir: string;
+  /** With a terminal: what is written comes as one stream. */
+  readonly tty: boolean;
+}
+
+/** Starts a program in a running container: in its namespaces and its root. It ends with the kubelet. */
+export function startExec({ first, joins, argv, env, workingDir, tty }: ExecSpec): ChildProcess {
+  const inside = [programPath("env"), "-C", workingDir, ...argv];
+  // `script` gives it a terminal; its own record of the session goes nowhere.
+  const shown = tty ? [programPath("script"), "-qfec", inside.map(quoted).join(" "), "/dev/null"] : inside;
+  const [program, ...args] = [
+    ...[programPath("setpriv"), "--pdeathsig", "KILL"],
+    ...(joins.length === 0
+      ? []
+      : [
+          programPath("sh"),
+          "-c",
+          'for group in $1; do echo 0 > "$group"; done; shift; exec "$@"',
+          "sh",
+          joins.join(" "),
+        ]),
+    ...[programPath("nsenter"), "-t", String(first), "-m", "-n", "-p", "-i", "-u", "-r", "-w", "--", ...shown],
+  ];
+  return spawn(program!, args, { env: { ...env }, cwd: "/", stdio: ["pipe", "pipe", "pipe"] });
+}
+
+const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
+
+/** The processes of a pod whose containers share them. */
+export interface PodProcesses {
+  /** The file of their PID namespace. */
+  readonly path: string;
+  end(): void;
+}
+
+/** What stands for the pod: the first process, which reaps the others. */
+const pauseProgram = 'echo started; while :; do sleep 1000 & wait "$!"; done';
+
+export async function createPodProcesses(): Promise<PodProcesses> {
+  const argv = [
+    "--pdeathsig",
+    "KILL",
+    programPath("unshare"),
+    "--pid",
+    "--fork",
+    "--kill-child",
+    "--",
+    programPath("sh"),
+    "-c",
+    pauseProgram,
+  ];
+  const child = spawn(programPath("setpriv"), argv, { stdio: ["ignore", "pipe", "ignore"] });
+  await once(child.stdout, "data");
+  return { path: `/proc/${child.pid}/ns/pid_for_children`, end: () => void child.kill("SIGKILL") };
 }

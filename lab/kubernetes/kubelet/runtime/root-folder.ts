@@ -1,4 +1,6 @@
 import {
+  accessSync,
+  constants,
   existsSync,
   lstatSync,
   mkdirSync,
@@ -9,7 +11,6 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { isExecutable } from "./programs.ts";
 
 /** Something that a container sees at a place of its own. */
 export interface Mount {
@@ -142,4 +143,30 @@ export function findInRoot(root: string, program: string, path: string): string 
     .split(":")
     .map((folder) => join(folder || "/", program))
     .find(isThere);
+}
+
+const folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+
+export const usualPath = folders.join(":");
+
+/**
+ * The full path of a system program: a container's own PATH must not decide which `unshare` starts it.
+ *
+ * @throws when it isn't installed
+ */
+export function programPath(name: string): string {
+  const found = folders.map((folder) => join(folder, name)).find(isExecutable);
+  if (found === undefined) throw new Error(`the program "${name}" is not in ${usualPath}`);
+  return found;
+}
+
+/** Whether there is such a file and it may be run. */
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    // Missing or not executable: the same to the caller.
+    return false;
+  }
 }

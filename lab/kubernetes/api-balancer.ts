@@ -1,0 +1,205 @@
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { connect as connectTls, createSecureContext, TLSSocket } from "node:tls";
+import type { SabotageRegistry } from "../sabotage.ts";
+import { apiHost, mesh } from "./names.ts";
+import type { ClusterSecrets } from "./secrets.ts";
+
+/** A load balancer for TCP, like AWS's: it knows which targets answer, and drops those that don't. */
+export interface LoadBalancer {
+  /** The addresses that get connections now. */
+  healthy(): string[];
+  close(): void;
+}
+
+export interface LoadBalancerOptions {
+  readonly host: string;
+  readonly port: number;
+  readonly targetPort: number;
+  /** The addresses of the machines that are registered now. */
+  readonly targets: () => readonly string[];
+  readonly checkEveryMs: number;
+  /** Asked before a target gets its first connections: an API server listens long before it serves. */
+  readonly isReady: (address: string) => Promise<boolean>;
+  /** Joins a client with a target, and ends the client's connection when the target has ended its own. */
+  readonly relay: (client: Socket, server: Socket) => void;
+}
+
+/** This many failed checks in a row make a target unhealthy. */
+const threshold = 2;
+const answerWithinMs = 1_000;
+
+interface Target {
+  healthy: boolean;
+  /** In a row. */
+  failures: number;
+  /** A slow target isn't asked again before it has answered. */
+  checking?: Promise<void> | undefined;
+  readonly connections: Set<Socket>;
+}
+
+/** Listens and forwards bytes. A connection whose target is unhealthy or gone is closed, so that the client notices. */
+export async function startLoadBalancer({
+  host,
+  port,
+  targetPort,
+  targets,
+  checkEveryMs,
+  isReady,
+  relay,
+}: LoadBalancerOptions): Promise<LoadBalancer> {
+  const known = new Map<string, Target>();
+  let next = 0;
+
+  const open = (address: string): Promise<Socket | undefined> =>
+    new Promise((resolve) => {
+      const socket = connect({ host: address, port: targetPort, timeout: answerWithinMs });
+      const refuse = (): void => {
+        socket.destroy();
+        resolve(undefined);
+      };
+      socket.once("error", refuse);
+      socket.once("timeout", refuse);
+      socket.once("connect", () => {
+        socket.off("error", refuse);
+        socket.off("timeout", refuse);
+        socket.setTimeout(0);
+        resolve(socket);
+      });
+    });
+
+  function drop(target: Target): void {
+    for (const socket of target.connections) socket.destroy();
+  }
+
+  async function check(address: string, target: Target): Promise<void> {
+    const socket = await open(address);
+    socket?.on("error", () => {}).destroy();
+    const answers = socket !== undefined && (target.healthy || (await isReady(address)));
+    target.failures = answers ? 0 : target.failures + 1;
+    if (answers) target.healthy = true;
+    if (!target.healthy || target.failures < threshold) return;
+    target.healthy = false;
+    drop(target);
+  }
+
+  async function look(): Promise<void> {
+    const registered = targets();
+    for (const [address, target] of known) {
+      if (registered.includes(address)) continue;
+      known.delete(address);
+      drop(target);
+    }
+    for (const address of registered)
+      if (!known.has(address)) known.set(address, { healthy: false, failures: 0, connections: new Set() });
+    await Promise.all(
+      [...known].map(
+        ([address, target]) =>
+          (target.checking ??= check(address, target).finally(() => (target.checking = undefined))),
+      ),
+    );
+  }
+
+  /** Healthy targets in turn. */
+  async function forward(client: Socket): Promise<void> {
+    client.on("error", () => client.destroy());
+    const candidates = [...known].filter(([, target]) => target.healthy);
+    next++;
+    for (let tried = 0; tried < candidates.length && !client.destroyed; tried++) {
+      const [address, target] = candidates[(next + tried) % candidates.length]!;
+      const server = await open(address);
+      if (!server) continue;
+      if (client.destroyed) return void server.destroy();
+      target.connections.add(client);
+      server.on("error", () => client.destroy());
+      client.on("close", () => {
+        target.connections.delete(client);
+        server.destroy();
+      });
+      client.setNoDelay(true);
+      server.setNoDelay(true);
+      return relay(client, server);
+    }
+    client.resetAndDestroy();
+  }
+
+  const listener = createServer({ pauseOnConnect: true }, (client) => {
+    forward(client).catch(() => client.destroy());
+  });
+  listener.listen(port, host);
+  await once(listener, "listening");
+  const checking = setInterval(() => void look(), checkEveryMs);
+  await look();
+  return {
+    healthy: () => [...known].flatMap(([address, target]) => (target.healthy ? [address] : [])),
+    close() {
+      clearInterval(checking);
+      listener.close();
+      for (const target of known.values()) drop(target);
+    },
+  };
+}
+
+/**
+ * The proxy in front of the API servers. It terminates TLS and passes the bytes on unchanged, so clients talk to
+ * kube-apiserver itself, in HTTP/1.1 or HTTP/2. Under `stale-watch` and `mesh-stale-endpoints` it keeps watches open
+ * and forwards none of their events, until the sabotage is switched off.
+ */
+export function createApiProxy(
+  secrets: Pick<ClusterSecrets, "ca" | "serverKey" | "serverCertificate">,
+  sabotage: Pick<SabotageRegistry, "isOn" | "onChange">,
+): LoadBalancerOptions["relay"] {
+  const secureContext = createSecureContext({ key: secrets.serverKey, cert: secrets.serverCertificate });
+  const trusting = createSecureContext({ ca: secrets.ca });
+
+  function join(front: TLSSocket, back: TLSSocket): void {
+    /**
+     * The head of the latest request. In HTTP/2, watches share a connection with everything else: it goes silent as a
+     * whole.
+     */
+    let request = "";
+    let hasAnswered = false;
+    const isSilent = (): boolean => {
+      if (front.alpnProtocol === "h2") return sabotage.isOn("stale-watch");
+      if (!hasAnswered || !/^GET \S+[?&]watch=(1|true)\b/.test(request)) return false;
+      return (
+        sabotage.isOn("stale-watch") ||
+        (sabotage.isOn("mesh-stale-endpoints") &&
+          /^GET \S+\/endpoints\?/.test(request) &&
+          request.includes(`user-agent: ${mesh.proxy}\r`))
+      );
+    };
+    const pass = (): void => {
+      while (!isSilent() && !front.writableNeedDrain) {
+        const chunk = back.read() as Buffer | null;
+        if (chunk === null) return;
+        hasAnswered = true;
+        front.write(chunk);
+      }
+    };
+    front.on("data", (chunk: Buffer) => {
+      const head = chunk.toString("latin1", 0, 4096);
+      if (/^[A-Z]+ \S+ HTTP\/1/.test(head)) [request, hasAnswered] = [head, false];
+    });
+    front.pipe(back);
+    front.on("drain", pass).on("close", sabotage.onChange(pass));
+    back.on("readable", pass).on("end", () => front.end());
+  }
+
+  return (client, server) => {
+    // New clients get HTTP/1.1 during the sabotage, so that only their watches are silent.
+    const ALPNProtocols = sabotage.isOn("stale-watch") ? ["http/1.1"] : ["h2", "http/1.1"];
+    const front = new TLSSocket(client, { isServer: true, secureContext, ALPNProtocols });
+    front.on("error", () => front.destroy()).on("close", () => server.destroy());
+    front.once("secure", () => {
+      const back = connectTls({
+        socket: server,
+        servername: apiHost,
+        secureContext: trusting,
+        ALPNProtocols: [front.alpnProtocol || "http/1.1"],
+      });
+      back.on("error", () => front.destroy());
+      join(front, back);
+    });
+  };
+}

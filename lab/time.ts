@@ -1,0 +1,16 @@
+/** Waits, or returns early when the signal aborts. */
+export function pause(ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal?.aborted) return resolve();
+    const done = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", done);
+      resolve();
+    };
+    const timer = setTimeout(done, ms);
+    signal?.addEventListener("abort", done, { once: true });
+  });
+}
+
+/** Now, in whole seconds, as Kubernetes writes times. */
+export const rfc3339 = (): string => `${new Date().toISOString().slice(0, 19)}Z`;
