@@ -130,7 +130,7 @@ const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
     "kubernetes-bad-weather",
     "kubernetes-faults",
     "kubernetes-kill-at-every-step",
-    "kubernetes-kubectl",
+
     "kubernetes-lab",
     "kubernetes-permissions",
     "kubernetes-watchdog-job",

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { labStatus } from "../../lab/index.ts";
 import { knockedIn, knockingScript } from "../../runner/probes/shared/walls.ts";
 import type { Asked, Said } from "../e2e/ask-through-proxy.ts";
@@ -8,9 +7,8 @@ import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit, root } from "../e2e/firedrill.ts";
 import { runToVerdict } from "../e2e/run-to-verdict.ts";
 import { sharedSpecimenLab } from "../e2e/shared-lab.ts";
+import { waiter } from "../e2e/until.ts";
 
-/** Nothing here is measured: machines that run all tests at once are slow. */
-const patienceMs = 120_000;
 const program = join(root, "test/e2e/ask-through-proxy.ts");
 
 describe("a lab with the specimen", function () {
@@ -40,14 +38,7 @@ describe("a lab with the specimen", function () {
     [...new Set((await throughAll(url, through)).map(({ status }) => String(status)))].toSorted().join(" ");
   const sabotage = (name: string, state: "on" | "off") =>
     expectExit(0, "lab", "sabotage", "--lab", cluster.lab, name, state);
-  const until = async (what: string, holds: () => Promise<boolean>): Promise<void> => {
-    const deadline = performance.now() + patienceMs;
-    while (!(await holds())) {
-      if (performance.now() > deadline)
-        assert.fail(`waited ${patienceMs / 1000} s for: ${what}\n${await kubectl("get", "pods", "-A", "-o", "wide")}`);
-      await wait(250);
-    }
-  };
+  const until = waiter(() => kubectl("get", "pods", "-A", "-o", "wide"));
 
   it("answers through the linkerd of each node, for each service, and through the gateway", async () => {
     const paths = [

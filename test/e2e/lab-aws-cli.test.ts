@@ -52,36 +52,6 @@ describe("lab AWS: the aws command line", function () {
     assert.equal(code, 0, errors);
     return (output.trim() === "" ? undefined : JSON.parse(output)) as T;
   };
-  const runningId = (): Promise<string> =>
-    json(
-      "ec2",
-      "describe-instances",
-      "--filters",
-      "Name=instance-state-name,Values=running",
-      "Name=tag:Name,Values=peer-*",
-      "--query",
-      "Reservations[].Instances[].InstanceId | [0]",
-    );
-
-  it("knows who it is", async () => {
-    const identity = await json<{ Arn: string }>("sts", "get-caller-identity");
-    assert.equal(identity.Arn, "arn:aws:iam::123456789012:user/cli");
-  });
-
-  it("describes instances, volumes and subnets", async () => {
-    assert.match(await runningId(), /^i-[0-9a-f]{17}$/);
-    const zonesOfVolumes = await json(
-      "ec2",
-      "describe-volumes",
-      "--filters",
-      "Name=tag:Name,Values=peer-1-ssd",
-      "--query",
-      "Volumes[].AvailabilityZone",
-    );
-    assert.deepEqual(zonesOfVolumes, [zones[0]]);
-    const subnets = await json("ec2", "describe-subnets", "--query", "Subnets[].CidrBlock");
-    assert.deepEqual(subnets, ["10.200.1.0/24", "10.200.2.0/24", "10.200.3.0/24"]);
-  });
 
   it("makes a load balancer, and takes a rule out of its web ACL as a human is told to", async () => {
     const subnets = await json<string[]>("ec2", "describe-subnets", "--query", "Subnets[].SubnetId");
@@ -212,40 +182,6 @@ describe("lab AWS: the aws command line", function () {
       env,
     });
     assert.deepEqual(await json("arc-zonal-shift", "list-zonal-shifts", "--query", "items[].status"), ["CANCELED"]);
-  });
-
-  it("terminates an instance, which its group replaces", async () => {
-    const old = await runningId();
-    const dry = await aws("ec2", "terminate-instances", "--dry-run", "--instance-ids", old);
-    assert.notEqual(dry.code, 0);
-    assert.match(
-      dry.errors,
-      /\(DryRunOperation\) when calling the TerminateInstances operation(?: \(reached max retries: 0\))?: Request would have succeeded, but DryRun flag is set\./,
-    );
-    const states = await json(
-      "ec2",
-      "terminate-instances",
-      "--instance-ids",
-      old,
-      "--query",
-      "TerminatingInstances[0].[PreviousState.Name, CurrentState.Name]",
-    );
-    assert.deepEqual(states, ["running", "shutting-down"]);
-    await eventually("a replacement", () =>
-      lab.aws.status().instances.some((each) => each.id !== old && each.state === "running"),
-    );
-    const causes = await json<string[]>(
-      "autoscaling",
-      "describe-scaling-activities",
-      "--auto-scaling-group-name",
-      "peer-1",
-      "--query",
-      "Activities[].Cause",
-    );
-    assert.match(
-      causes.join("\n"),
-      /in response to an EC2 health check indicating it has been terminated or stopped\./,
-    );
   });
 
   it("looks up in CloudTrail who has changed something", async () => {

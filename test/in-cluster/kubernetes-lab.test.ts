@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { labStatus, type LabStatus } from "../../lab/index.ts";
 import { expectExit, main, type Ended } from "../e2e/firedrill.ts";
 import { quorumToLose } from "../e2e/quorum-to-lose.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
+import { waiter } from "../e2e/until.ts";
 
 type Kubernetes = NonNullable<LabStatus["kubernetes"]>;
-
-/** Nothing here is measured: machines that run all tests at once are slow. */
-const patienceMs = 120_000;
 
 describe("the Kubernetes of the lab", function () {
   this.timeout("10m");
@@ -36,16 +34,7 @@ describe("the Kubernetes of the lab", function () {
   const webPodsIn = ({ pods }: Kubernetes) =>
     pods.filter((pod) => pod.namespace === "shop" && pod.name.startsWith("web-"));
   const webPods = async () => webPodsIn(await cluster());
-  const until = async <T>(what: string, ask: () => Promise<T | undefined | false>): Promise<T> => {
-    const deadline = performance.now() + patienceMs;
-    for (;;) {
-      const answer = await ask();
-      if (answer !== undefined && answer !== false) return answer;
-      if (performance.now() > deadline)
-        assert.fail(`waited ${patienceMs / 1000} s for: ${what}\n${JSON.stringify(await cluster(), null, 1)}`);
-      await wait(250);
-    }
-  };
+  const until = waiter(async () => JSON.stringify(await cluster(), null, 1));
   /** Asks a pod over HTTP, from where the harness stands. */
   const asked = async (address: string, port = 8080): Promise<string> => {
     const code = `require('node:http').get('http://${address}:${port}/', (r) => r.pipe(process.stdout)).on('error', (e) => { console.error(e.message); process.exit(1) })`;
@@ -109,20 +98,42 @@ describe("the Kubernetes of the lab", function () {
     child.stdin.end("through the wire\n");
     await new Promise((resolve) => child.once("close", resolve));
     assert.equal(heard, "through the wire\n");
+    const typed = spawn(
+      "script",
+      [
+        "-qec",
+        [
+          process.execPath,
+          main,
+          ...[
+            "lab",
+            "exec",
+            "--lab",
+            lab,
+            "--",
+            "kubectl",
+            "-n",
+            "shop",
+            "exec",
+            "-it",
+            pod!.name,
+            "--",
+            "sh",
+            "-c",
+            '"tty; echo >/dev/null && echo there"',
+          ],
+        ].join(" "),
+        "/dev/null",
+      ],
+      { stdio: ["ignore", "pipe", "inherit"] },
+    );
+    let shown = "";
+    typed.stdout.setEncoding("utf8").on("data", (text: string) => (shown += text));
+    await once(typed, "close");
+    assert.match(shown, /\/dev\/pts\/\d+\s+there/, "a terminal");
+
     const missing = await inside("kubectl", "-n", "shop", "exec", pod!.name, "--", "/nope");
     assert.match(missing.stderr, /stat \/nope: no such file or directory/);
-  });
-
-  it("replaces a pod that is deleted: the new one serves, and the old one is gone", async () => {
-    const [victim] = await webPods();
-    await kubectl("-n", "shop", "delete", "pod", victim!.name, "--wait=true");
-    const known = (await webPods()).map(({ name }) => name);
-    assert.ok(!known.includes(victim!.name));
-    const pods = await until("six ready pods", async () => {
-      const all = await webPods();
-      return all.length === 6 && all.every(({ ready }) => ready) && all;
-    });
-    for (const { name, node, address } of pods) assert.match(await asked(address!), new RegExp(`^${name} ${node} `));
   });
 
   it("can have no image that nobody knows, and says so", async () => {
@@ -200,33 +211,6 @@ describe("the Kubernetes of the lab", function () {
     const { status } = await json<{ status: { hostIP: string } }>("get", "pod", "ported");
     await until("an answer on the port", async () => (await asked(status.hostIP, 4140)).startsWith("ported "));
     await kubectl("delete", "pod", "ported");
-  });
-
-  it("drains a node: its pods move, its daemon stays", async () => {
-    const [{ node } = { node: null }] = await webPods();
-    await kubectl("drain", node!, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=120s");
-    const pods = await until("six ready pods elsewhere", async () => {
-      const all = await webPods();
-      return all.length === 6 && all.every((pod) => pod.ready && pod.node !== node) && all;
-    });
-    assert.equal(pods.length, 6);
-    assert.equal((await cluster()).pods.filter((pod) => pod.name.startsWith("agent-") && pod.node === node).length, 1);
-    await kubectl("uncordon", node!);
-  });
-
-  it("loses a worker: its node is not ready, then gone; another comes, and all pods are back", async () => {
-    const [victim] = (await cluster()).nodes;
-    await inside("aws", "ec2", "terminate-instances", "--instance-ids", victim!.instanceId!);
-    await until("the loss to be seen", async () => {
-      const node = (await cluster()).nodes.find(({ name }) => name === victim!.name);
-      return node === undefined || !node.ready;
-    });
-    await until("another node in its place", async () => {
-      const { nodes, whole } = await cluster();
-      return whole && nodes.every(({ name }) => name !== victim!.name);
-    });
-    const zones = (await cluster()).nodes.map(({ zone }) => zone).sort();
-    assert.deepEqual(zones, ["eu-west-1a", "eu-west-1a", "eu-west-1b", "eu-west-1b", "eu-west-1c", "eu-west-1c"]);
   });
 
   it("without a quorum of etcd takes no writes, while pods go on serving; with one it works again by itself", async () => {

@@ -2,16 +2,15 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { cgroupName, cgroupTrees } from "../../lab/cgroups.ts";
 import { labList } from "../../lab/index.ts";
 import { isAlive } from "../../lab/procfs.ts";
 import { expectExit, firedrill } from "../e2e/firedrill.ts";
 import { noSharedLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
+import { waiter } from "../e2e/until.ts";
 
 const lab = `limits-${process.pid}`;
-const patienceMs = 120_000;
 
 interface Ended {
   exitCode: number;
@@ -63,16 +62,7 @@ describe("limits of containers, in the lab", function () {
   });
 
   const kubectl = async (...args: string[]): Promise<string> => (await expectInside(lab, "kubectl", ...args)).stdout;
-  const until = async <T>(what: string, ask: () => Promise<T | undefined | false>): Promise<T> => {
-    const deadline = performance.now() + patienceMs;
-    for (;;) {
-      const answer = await ask();
-      if (answer !== undefined && answer !== false) return answer;
-      if (performance.now() > deadline)
-        assert.fail(`waited ${patienceMs / 1000} s for: ${what}\n${await kubectl("get", "pods", "-o", "yaml")}`);
-      await wait(250);
-    }
-  };
+  const until = waiter(() => kubectl("get", "pods", "-o", "yaml"));
   const apply = async (name: string, limits: object, command: string[]): Promise<void> => {
     const file = join(folder, `${name}.json`);
     const spec = {

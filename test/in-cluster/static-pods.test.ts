@@ -3,15 +3,13 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile, labStatus } from "../../lab/index.ts";
 import { expectExit, main, RunsFolder, type Ended } from "../e2e/firedrill.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
+import { waiter } from "../e2e/until.ts";
 
-/** Nothing here is measured: machines that run all tests at once are slow. */
-const patienceMs = 120_000;
 const manifests = "/var/lib/kubelet/manifests";
 
 interface Shown {
@@ -51,16 +49,7 @@ describe("static pods of the lab", function () {
     child.stdin.end(stringify(manifest));
     assert.deepEqual((await once(child, "close"))[0], 0);
   };
-  const until = async <T>(what: string, ask: () => Promise<T | undefined | false>): Promise<T> => {
-    const deadline = performance.now() + patienceMs;
-    for (;;) {
-      const answer = await ask();
-      if (answer !== undefined && answer !== false) return answer;
-      if (performance.now() > deadline)
-        assert.fail(`waited ${patienceMs / 1000} s for: ${what}\n${await kubectl("get", "pods", "-o", "wide")}`);
-      await wait(250);
-    }
-  };
+  const until = waiter(() => kubectl("get", "pods", "-o", "wide"));
   const mirror = async (name: string): Promise<Shown | undefined> => {
     const { code, stdout } = await inside("kubectl", "-n", "kube-system", "get", "pod", name, "-o", "json");
     return code === 0 ? (JSON.parse(stdout) as Shown) : undefined;

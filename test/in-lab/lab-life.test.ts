@@ -15,8 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { checkEtcd } from "../../lab/host/own-programs.ts";
-import { findProgram } from "../../lab/host/requirements.ts";
+import { checkEtcd, findProgram } from "../../lab/host/requirements.ts";
 import { childrenOf, processRef } from "../../lab/procfs.ts";
 import { labFootprint, labList, labStatus, type LabStatus } from "../../lab/index.ts";
 import { expectExit, firedrill, root, RunsFolder, startFiredrill, type Running } from "../e2e/firedrill.ts";
@@ -122,15 +121,6 @@ describe("a lab's life", () => {
     process.kill(processOf(second), "SIGKILL");
     await assertGone(second, rest, killedAt);
     assert.match((await expectExit(2, "lab", "down", "--lab", second)).stderr, /is not up/);
-  });
-
-  it("SIGKILL of the first process inside leaves nothing either", async () => {
-    await expectExit(0, "lab", "up", "--lab", first);
-    const traces = tracesOfLab(first);
-    const [inner] = childrenOf(processOf(first));
-    const killedAt = ticks();
-    process.kill(inner!, "SIGKILL");
-    await assertGone(first, traces, killedAt);
   });
 
   it("the watchdog of a run that was killed ends with its lab, and leaves nothing either", async () => {

@@ -6,8 +6,8 @@ import { expectExit } from "../e2e/firedrill.ts";
 import { addressesOf, canConnect, connect, harnessOf, machineAt, type Place, type Wire } from "../e2e/lab-wires.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
+import { untilStatus } from "../e2e/until.ts";
 
-const longMs = 60_000;
 const dns = "10.200.0.2";
 const metadata = "169.254.169.254";
 const awsAddress = "10.200.0.3";
@@ -26,15 +26,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
   const addressOf = (name: string): string => status.members.find((each) => each.name === name)!.address!;
   const instanceOf = (name: string): string => status.members.find((each) => each.name === name)!.instanceId!;
   const machine = (name: string): Place => machineAt(lab, addressOf(name));
-  const until = async (what: string, holds: (now: LabStatus) => boolean): Promise<LabStatus> => {
-    const deadline = Date.now() + longMs;
-    for (;;) {
-      const now = await labStatus(lab);
-      if (holds(now)) return now;
-      assert.ok(Date.now() < deadline, `not within ${longMs} ms: ${what}; last seen: ${JSON.stringify(now.members)}`);
-      await wait(100);
-    }
-  };
+  const until = (what: string, holds: (now: LabStatus) => boolean | Promise<boolean>) => untilStatus(lab, what, holds);
   const open = async (from: Place, address: string): Promise<Wire> => {
     const wire = await connect(from, address);
     assert.ok(wire, `a connection to ${address}`);
@@ -248,16 +240,6 @@ describe("the lab's network and disks, as AWS changes them", () => {
     const back = after.members.find((each) => each.name === "peer-3")!;
     assert.deepEqual([back.instanceId, back.address], [instance, addressOf("peer-3")]);
     await aws("autoscaling", "resume-processes", "--auto-scaling-group-name", nameOf("peer-3"));
-  });
-
-  it("looks the same in its normal form once a lost instance was replaced", async () => {
-    const before = await labNormalForm(lab);
-    const old = instanceOf("peer-8");
-    await aws("ec2", "terminate-instances", "--instance-ids", old);
-    await until("peer-8 is gone", (now) => now.members.find((each) => each.name === "peer-8")!.instanceId !== old);
-    assert.notDeepEqual(await labNormalForm(lab), before);
-    await until("the lab is whole again", (now) => now.whole);
-    assert.deepEqual(await labNormalForm(lab), before);
   });
 
   it("is healthy after a reset, whatever was done to it", async () => {

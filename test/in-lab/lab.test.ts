@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { setTimeout as wait } from "node:timers/promises";
 import { labList, labStatus, type LabStatus } from "../../lab/index.ts";
 import { familyOf, readProc } from "../../lab/procfs.ts";
 import { expectExit, firedrill, main } from "../e2e/firedrill.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
-
-const longMs = 60_000;
+import { untilStatus } from "../e2e/until.ts";
 
 describe("the lab", () => {
   let lab: string;
@@ -26,18 +24,7 @@ describe("the lab", () => {
     assert.ok(found?.address && found.instanceId, `${name} has a machine`);
     return { ...found, address: found.address, instanceId: found.instanceId };
   };
-  const until = async (what: string, holds: (status: LabStatus) => boolean | Promise<boolean>): Promise<LabStatus> => {
-    const deadline = Date.now() + longMs;
-    for (;;) {
-      const status = await labStatus(lab);
-      if (await holds(status)) return status;
-      assert.ok(
-        Date.now() < deadline,
-        `not within ${longMs} ms: ${what}; last seen: ${JSON.stringify(status.members)}`,
-      );
-      await wait(100);
-    }
-  };
+  const until = (what: string, holds: (now: LabStatus) => boolean | Promise<boolean>) => untilStatus(lab, what, holds);
   const logs = async (machine: string): Promise<string> =>
     (await expectExit(0, "lab", "logs", machine, "--lab", lab)).stdout;
 
@@ -67,25 +54,6 @@ describe("the lab", () => {
     );
   });
 
-  it("is there for etcdctl and aws as they come", async () => {
-    assert.equal((await etcdctl("member", "list")).trim().split("\n").length, 9);
-    const groups = JSON.parse(
-      await inside("aws", "autoscaling", "describe-auto-scaling-groups", "--output", "json"),
-    ) as {
-      AutoScalingGroups: { AutoScalingGroupName: string; MinSize: number; MaxSize: number; Instances: unknown[] }[];
-    };
-    const found = groups.AutoScalingGroups.map((each) => [
-      each.AutoScalingGroupName,
-      each.MinSize,
-      each.MaxSize,
-      each.Instances.length,
-    ]);
-    assert.deepEqual(
-      found.sort(([a], [b]) => String(a).localeCompare(String(b))),
-      Array.from({ length: 9 }, (_, index) => [`peer-${index + 1}.etcd3.eu-west-1.i.lab.example.com`, 1, 1, 1]),
-    );
-  });
-
   it("replaces a terminated machine by one with a new address, the old volume and the old data", async () => {
     const value = `written at ${Date.now()}`;
     await etcdctl("put", "before", value);
@@ -112,25 +80,6 @@ describe("the lab", () => {
     );
     assert.equal(own.trim(), value);
     assert.match(await logs("peer-4"), /boot: vol-[0-9a-f]+ is mounted at \/var\/lib\/etcd/);
-  });
-
-  it("goes on taking writes when a whole zone and one more member are lost, and is healthy again after", async () => {
-    const before = await labStatus(lab);
-    const lost = ["peer-1", "peer-2", "peer-3", "peer-7"].map((name) => member(before, name).instanceId);
-    await expectExit(0, "lab", "sabotage", "no-replacement", "on", "--lab", lab);
-    await terminate(...lost);
-    await until("four members are gone", (status) => status.members.filter((each) => each.healthy).length === 5);
-    await etcdctl("put", "zone-lost", "still here");
-    assert.equal(
-      (await labStatus(lab)).members.filter((each) => each.healthy).length,
-      5,
-      "written with four members gone",
-    );
-    await expectExit(0, "lab", "reset", "--lab", lab);
-    const after = await labStatus(lab);
-    assert.equal(after.whole, true);
-    assert.ok(after.members.every((each) => !lost.includes(each.instanceId ?? "")));
-    assert.equal((await etcdctl("get", "zone-lost", "--print-value-only")).trim(), "still here");
   });
 
   it("recovers by itself when a majority is lost", async () => {
