@@ -191,13 +191,7 @@ export function createAws(options: AwsOptions): Aws {
     handle: createHandler(cloud, calls, createTrail(cloud, options.trailFile), replica),
     createVolume: (volume) => createPlatformVolume(cloud, volume),
     attachVolume: (volumeId, instanceId, device) =>
-      void beginAttach(
-        cloud,
-        cloud.state.volumes.get(volumeId)!,
-        cloud.state.instances.get(instanceId)!,
-        device,
-        false,
-      ),
+      void beginAttach(cloud, cloud.state.volumes.get(volumeId)!, cloud.state.instances.get(instanceId)!, device),
     createSecurityGroup: (group) => createPlatformSecurityGroup(cloud, group),
     createGroup: (group) => createPlatformGroup(cloud, group),
     createBalancer: (balancer) => createPlatformBalancer(cloud, balancer),
