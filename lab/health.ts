@@ -2,13 +2,11 @@ import { askOnce, type Answer } from "./ask-once.ts";
 import { messageOf } from "./errors.ts";
 import { clientPort, etcdRoot, members, peerPort, type Member } from "./names.ts";
 
-/** What one member of etcd reported about itself. */
 export interface MemberHealth {
   readonly member: Member;
   readonly address: string | undefined;
   /** Serves linearizable requests: it is up, and knows a leader. */
   readonly healthy: boolean;
-  /** Why it isn't. */
   readonly trouble: string | undefined;
   /** Ids as decimal numbers, as etcd's gateway gives them. */
   readonly clusterId: string | undefined;

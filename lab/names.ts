@@ -56,7 +56,6 @@ export const clientPort = 2379;
 /** The root user of an etcd that requires a login. It is no secret. */
 export const etcdRoot = { name: "root", password: "password-of-the-lab" } as const;
 export const peerPort = 2380;
-/** The ports of SSH servers. */
 export const ssh = { from: 22, to: 22 } as const;
 export const volumeDevice = "/dev/xvdf";
 export const etcdDataDir = "/var/lib/etcd";

@@ -60,14 +60,12 @@ function isInLab(): boolean {
   return /lab\/world\/main\.[jt]s\0/.test(readProc("/proc/1/cmdline") ?? "");
 }
 
-/** The ids of all visible processes. */
 export function listProcesses(): number[] {
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
     .map(Number);
 }
 
-/** The children of a process. */
 export function childrenOf(pid: number): number[] {
   return listProcesses().filter((candidate) => readStat(candidate)?.parent === pid);
 }

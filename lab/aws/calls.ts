@@ -8,7 +8,6 @@ export interface Call {
   readonly principal: string | undefined;
   readonly userAgent: string;
   readonly status: number;
-  /** The error's code, when it failed. */
   readonly error: string | undefined;
   readonly tookMs: number;
 }

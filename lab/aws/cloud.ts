@@ -14,7 +14,6 @@ export interface Cloud {
   /** How long an operating system may take to shut down before its power is cut; 0 when it is never asked. */
   readonly shutdownMs: number;
   readonly hypervisor: Hypervisor;
-  /** The machinery of load balancers. */
   readonly balancers: BalancerFleet;
   readonly sabotage: SabotageSwitches;
   /** By access key. One that has none may do everything. */
@@ -38,7 +37,6 @@ export interface Cloud {
   nextSequence(): number;
   /** Called at each change of an instance's state: the groups and the DNS follow it. */
   instanceChanged(instance: Instance): void;
-  /** Reports a background failure that no caller waits for. */
   trouble(what: string, error: unknown): void;
 }
 

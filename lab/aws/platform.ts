@@ -53,7 +53,6 @@ export interface PlatformBalancer {
   readonly zones: readonly string[];
   readonly port: number;
   readonly targetPort: number;
-  /** The health check path. */
   readonly healthPath: string;
   /** How long requests in flight may continue when a target is deregistered. */
   readonly drainSeconds: number;

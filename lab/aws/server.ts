@@ -96,7 +96,6 @@ interface Called {
   caller: Caller | undefined;
   params: Params | undefined;
   result: XmlObject | undefined;
-  /** The status of a successful response. */
   status: number;
 }
 

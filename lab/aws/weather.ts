@@ -7,7 +7,6 @@ const quickestMs = 1_000;
 
 /** The bad weather of an API: what happens to a call before it is handled. It is the same in each lab, call by call. */
 export interface Weather {
-  /** Whether the API can't be reached at all now. */
   isDown(): boolean;
   /** Delays or throttles a call. Throws the throttling error of EC2 or of the other services. */
   hit(service: Service): Promise<void>;

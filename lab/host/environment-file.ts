@@ -33,7 +33,6 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
   return path;
 }
 
-/** The parts of a lab's status that go into its environment file. */
 interface Reached extends Pick<LabStatus, "name" | "clusterId" | "sshConfig"> {
   readonly etcd: { readonly auth: boolean };
   readonly kubernetes: Pick<
@@ -42,7 +41,6 @@ interface Reached extends Pick<LabStatus, "name" | "clusterId" | "sshConfig"> {
   > | null;
 }
 
-/** The content of a lab's environment file. */
 export function environmentOf(status: Reached, lab: ProcessRef, before?: Written): object {
   return {
     name: status.name === "lab" ? "lab" : `lab-${status.name}`,

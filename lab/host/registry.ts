@@ -140,12 +140,10 @@ export function forget(name: string): void {
   sweepCgroups();
 }
 
-/** What is on disk about a lab. */
 export interface LabEntry {
   readonly name: string;
   readonly timing: string;
   readonly kubernetes: boolean;
-  /** Its etcd requires a user and a password. */
   readonly etcdAuth?: boolean;
   /** The lab's first process: its namespaces are the world's. The lab ends with it. */
   readonly process: ProcessRef;
@@ -220,7 +218,6 @@ function open(
   });
 }
 
-/** Explains a failed connection to a lab. */
 function explain(name: string, error: unknown): unknown {
   const code = systemCode(error);
   if (code === "ENOENT" || code === "ECONNREFUSED" || code === "ECONNRESET") {

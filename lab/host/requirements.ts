@@ -37,7 +37,6 @@ export function findProgram(name: string): string | undefined {
     .find(canRun);
 }
 
-/** Whether a file exists, is visible to this user, and is executable. */
 export function canRun(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);

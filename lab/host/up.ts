@@ -49,7 +49,6 @@ export interface LabUpOptions {
   readonly ipv6?: boolean;
   /** The etcd that its members run; the installed one by default. */
   readonly etcd?: string | undefined;
-  /** With an etcd that requires a user and a password. */
   readonly etcdAuth?: boolean;
   /** The nats-server that its brokers run; the installed one by default. */
   readonly nats?: string | undefined;
@@ -63,7 +62,6 @@ export interface LabUpOptions {
 export interface RunningLab {
   readonly name: string;
   readonly environmentFile: string;
-  /** The lab's first process. */
   readonly process: ProcessRef;
   /** Resolves when the lab has ended, whoever ended it. */
   readonly ended: Promise<void>;
@@ -164,7 +162,6 @@ async function wholeStatus(name: string, signal: AbortSignal | undefined): Promi
   }
 }
 
-/** Makes a lab that stays when this process ends. */
 export async function labUp(options: LabUpOptions): Promise<RunningLab> {
   const lab = await makeLab(options);
   await lab.stay();
@@ -251,7 +248,6 @@ async function refOf(world: ChildProcess): Promise<ProcessRef> {
   return ref;
 }
 
-/** Follows the lab while it comes up. */
 async function comeUp(
   name: string,
   world: ChildProcess,

@@ -15,7 +15,6 @@ import { isMirror } from "./static-pod-marks.ts";
 import { workloadsIn, type ExpectedWorkload, type Specimen } from "./workloads.ts";
 import { messageOf } from "../errors.ts";
 
-/** The cluster at a glance. */
 export interface ClusterStatus {
   /** The uid of the namespace kube-system, by which a cluster is known; null while the API doesn't answer. */
   readonly clusterUid: string | null;
@@ -23,7 +22,6 @@ export interface ClusterStatus {
   readonly whole: boolean;
   readonly nodes: readonly NodeGlance[];
   readonly pods: readonly PodGlance[];
-  /** Why it isn't healthy. */
   readonly trouble: string | null;
 }
 
@@ -43,7 +41,6 @@ export interface PodGlance {
   readonly phase: string;
   readonly ready: boolean;
   readonly terminating: boolean;
-  /** The mirror of a static pod. */
   readonly mirror: boolean;
 }
 

@@ -26,7 +26,6 @@ import { followSwitches } from "./switches.ts";
 
 const retryMs = 500;
 
-/** Who a master is. */
 interface MachineIdentity {
   readonly address: string;
   readonly hostname: string;

@@ -226,12 +226,10 @@ export function findImage(reference: string): Image | undefined {
   return images.find((image) => image.name === name || image.name === fullName(name)) ?? aliases[name];
 }
 
-/** What Node.status.images tells. */
 export function imagesOnNode(): { names: string[]; sizeBytes: number }[] {
   return images.map(({ name, sizeBytes }) => ({ names: [`${name}:latest`], sizeBytes }));
 }
 
-/** The digest that a container's status shows. */
 export const imageId = (image: Image): string =>
   `sha256:${createHash("sha256").update(JSON.stringify(image)).digest("hex")}`;
 

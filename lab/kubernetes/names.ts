@@ -43,7 +43,6 @@ export const users = {
 } as const;
 export type ClusterUser = keyof typeof users;
 
-/** How long things take in the cluster. */
 export interface ClusterTiming {
   /** A kubelet renews its Lease this often. */
   readonly leaseRenewMs: number;
@@ -127,7 +126,6 @@ export const bank = {
  */
 export const vault = { group: `vault.${region}.i.lab.example.com`, role: "vault", port: 8200 } as const;
 
-/** The brokers of the specimen's events. */
 export const brokers = {
   namespace: "events",
   name: "nats",

@@ -33,7 +33,6 @@ export interface ObjectMeta {
   finalizers?: string[];
 }
 
-/** What every object has. */
 export interface KubeObject {
   apiVersion?: string;
   kind?: string;

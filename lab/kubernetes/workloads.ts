@@ -52,7 +52,6 @@ export const statefulSets = defineResource("apps/v1", "StatefulSet", "statefulse
 export const endpoints = defineResource<Endpoints>("v1", "Endpoints", "endpoints");
 export const endpointSlices = defineResource<EndpointSlice>("discovery.k8s.io/v1", "EndpointSlice", "endpointslices");
 
-/** A specimen object, and its resource type. */
 export interface Specimen {
   readonly resource: Resource;
   readonly object: KubeObject & Readonly<Record<string, unknown>>;
@@ -171,6 +170,5 @@ export function workloadsIn(objects: readonly Specimen[]): ExpectedWorkload[] {
   });
 }
 
-/** The namespaces that these objects are in. */
 export const namespacesIn = (objects: readonly Specimen[]): string[] =>
   objects.flatMap(({ resource, object }) => (resource === namespaces ? [object.metadata.name] : []));

@@ -17,7 +17,6 @@ import { createVolume, deleteVolume, eraseVolume, isMountedIn, plug, restoreVolu
 
 /** The hypervisor, and what the lab itself wants to know of its machines. */
 export interface LabHypervisor extends Hypervisor {
-  /** The running machines. */
   machines(): readonly Machine[];
   /** The machine that has this address, as its primary or a secondary one. */
   machineAt(address: string): MachineSpec | undefined;

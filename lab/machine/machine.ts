@@ -11,7 +11,6 @@ import { ip } from "../world/commands.ts";
 import { paths, resolverFile } from "../world/mounts.ts";
 import { initScriptPath } from "./init.ts";
 
-/** A running machine. */
 export interface Machine {
   readonly spec: MachineSpec;
   readonly startedAt: number;

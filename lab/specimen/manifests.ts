@@ -203,5 +203,4 @@ export const specimenWith = (hasEvents: boolean): readonly Specimen[] => [
   ),
 ];
 
-/** The specimen without events. */
 export const specimen = specimenWith(false);

@@ -7,7 +7,6 @@ import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 export interface WorldConfig {
   readonly name: string;
   readonly timing: Timing["name"];
-  /** Whether the platform has Kubernetes, too. */
   readonly kubernetes: boolean;
   /** Whether the specimen runs on it: linkerd on each worker, and six services. */
   readonly specimen: boolean;
@@ -19,7 +18,6 @@ export interface WorldConfig {
   readonly ipv6: boolean;
   /** The etcd that all run instead of the system's. */
   readonly etcd: EtcdProgram | null;
-  /** Whether etcd requires a user and a password. */
   readonly etcdAuth: boolean;
   /** The nats-server that its brokers run instead of the system's. */
   readonly nats: string | null;

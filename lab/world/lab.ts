@@ -28,7 +28,6 @@ export interface Lab {
   kubernetes?: LabKubernetes;
 }
 
-/** The Kubernetes of a lab, seen from the world. */
 export interface LabKubernetes {
   /** As an administrator of the cluster. */
   readonly client: Client;

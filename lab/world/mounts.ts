@@ -71,7 +71,6 @@ export interface WorldFolders {
   readonly lab: string;
   /** The folder that holds the folders of all labs. */
   readonly runtime: string;
-  /** The Node binary. */
   readonly node: string;
   /** The root of this package. */
   readonly app: string;

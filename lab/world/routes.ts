@@ -10,7 +10,6 @@ import { heal } from "./heal.ts";
 import type { Lab, LabKubernetes } from "./lab.ts";
 import { diskBytes, labStatus } from "./status.ts";
 
-/** What the lab can be asked over its control socket. */
 export function labRoutes(lab: Lab, life: { stay(): void; end(): void }): ControlApi {
   return {
     routes: {

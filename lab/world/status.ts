@@ -17,7 +17,6 @@ export interface MemberStatus {
   readonly instanceId: string | null;
   readonly healthy: boolean;
   readonly leader: boolean;
-  /** Why it isn't healthy. */
   readonly trouble: string | null;
 }
 
@@ -49,17 +48,14 @@ export interface LabStatus {
     | null;
 }
 
-/** Which etcd the members run. */
 export interface EtcdStatus {
   /** As they report it, such as `3.4.23`; null while none answers. */
   readonly version: string | null;
   /** The file that it comes from; null for the one that is installed. */
   readonly program: string | null;
-  /** It requires a user and a password. */
   readonly auth: boolean;
 }
 
-/** Which API server the masters run. */
 export interface ApiServerStatus {
   /** As it reports it, such as `v1.36.2`; null while it doesn't answer. */
   readonly version: string | null;

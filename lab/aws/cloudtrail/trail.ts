@@ -5,7 +5,6 @@ import type { AnyProtocol } from "../protocol/errors.ts";
 import type { Params, ParamTree } from "../protocol/params.ts";
 import type { Xml, XmlObject } from "../protocol/xml.ts";
 
-/** What a lab's CloudTrail remembers, and where it writes it down. */
 export interface Trail {
   /** Records a call; it can be looked up, and is in the file, once it is delivered. */
   add(call: Answered): void;
@@ -85,7 +84,6 @@ export interface TrailRecord {
   readonly eventCategory: "Management";
 }
 
-/** One call that was answered. */
 interface Answered {
   readonly at: Date;
   readonly service: string;

@@ -20,12 +20,10 @@ export class AwsError extends Error {
   }
 }
 
-/** The body of an error answer in the JSON protocol. */
 export function jsonError(error: AwsError): string {
   return JSON.stringify({ __type: error.code, message: error.message, ...error.details });
 }
 
-/** The body of an error answer in the shape of the protocol. */
 export function renderError(protocol: Protocol, error: AwsError, requestId: string, xmlns: string | undefined): string {
   if (protocol === "ec2") {
     const body = { Errors: { Error: { Code: error.code, Message: error.message } }, RequestID: requestId };

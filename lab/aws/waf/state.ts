@@ -37,7 +37,6 @@ export const copyOfWaf = ({ acls, ipSets, associations }: Waf): Waf => ({
   associations: new Map(associations),
 });
 
-/** Its settings. */
 export function wafSettings({ acls, ipSets, associations }: Waf): unknown {
   const settings = ({ lockToken: _lockToken, ...rest }: Locked): unknown => rest;
   return { acls: [...acls.values()].map(settings), ipSets: [...ipSets.values()].map(settings), associations };

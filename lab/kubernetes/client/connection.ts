@@ -164,7 +164,6 @@ export interface Status {
   };
 }
 
-/** The API server answered with an error. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
   /** The HTTP status. */
@@ -185,12 +184,10 @@ export class ConnectionError extends Error {
   override readonly name = "ConnectionError";
 }
 
-/** There is no such object. */
 export function isNotFound(error: unknown): boolean {
   return error instanceof ApiError && error.code === 404;
 }
 
-/** An object of this name already exists. */
 export function isAlreadyExists(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "AlreadyExists";
 }

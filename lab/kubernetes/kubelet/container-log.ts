@@ -84,7 +84,6 @@ function parseLog(text: string): LogLine[] {
   });
 }
 
-/** Which part of a log is requested. */
 export interface LogSelection {
   readonly tailLines: number | undefined;
   readonly sinceSeconds: number | undefined;

@@ -19,7 +19,6 @@ export interface NodeIdentity {
   readonly interfaceId: string;
 }
 
-/** What the parts of one kubelet share. */
 export interface KubeletContext {
   readonly client: Client;
   readonly node: NodeIdentity;
@@ -29,9 +28,7 @@ export interface KubeletContext {
   readonly events: EventRecorder;
   readonly statuses: StatusWriter;
   readonly limits: ResourceLimits;
-  /** The pods on this node. */
   readonly pods: () => Pod[];
-  /** The lab's sabotage switches. */
   readonly sabotage: { isOn(name: "slow-start" | "no-network-policies"): boolean };
   readonly log: (line: string) => void;
 }

@@ -105,7 +105,6 @@ interface Secret extends KubeObject {
 }
 const secrets = defineResource<Secret>("v1", "Secret", "secrets");
 
-/** Reads ConfigMaps and Secrets of a namespace from the API. */
 export function dataSource(client: Client, namespace: string): DataSource {
   return async (kind, name) => {
     try {

@@ -13,7 +13,6 @@ export interface EventText {
   readonly type: "Normal" | "Warning";
   readonly reason: string;
   readonly message: string;
-  /** The container that it is about. */
   readonly container?: string | undefined;
 }
 

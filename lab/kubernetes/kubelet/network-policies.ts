@@ -79,7 +79,6 @@ function asPolicyPod({ metadata, spec, status }: Pod): PolicyPod[] {
   return [{ namespace: metadata.namespace ?? "", labels: metadata.labels ?? {}, address: status.podIP, ports }];
 }
 
-/** What a NetworkPolicy says. */
 export interface NetworkPolicy extends KubeObject {
   spec: {
     podSelector?: LabelSelector;
@@ -114,7 +113,6 @@ interface PolicyWorld {
   readonly policies: readonly NetworkPolicy[];
   /** The pods of this node, which the rules are for. */
   readonly local: readonly PolicyPod[];
-  /** All pods of the cluster. */
   readonly pods: readonly PolicyPod[];
   readonly namespaces: readonly { readonly name: string; readonly labels: Readonly<Record<string, string>> }[];
 }

@@ -19,7 +19,6 @@ export interface PodResizeOptions {
   readonly first: Pod;
   /** What the node has for pods. */
   readonly allocatable: Readonly<Record<string, string>>;
-  /** The other pods of the node. */
   readonly neighbours: () => readonly Pod[];
   readonly containers: ReadonlyMap<string, RunningContainer>;
 }

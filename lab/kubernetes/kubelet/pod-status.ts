@@ -12,7 +12,6 @@ import type {
 } from "../objects.ts";
 import { containersOf, initContainersOf, type ContainerSpec } from "./spec.ts";
 
-/** What a status says about a container. */
 export interface ContainerView {
   state: ContainerState;
   lastState: ContainerState;
@@ -25,7 +24,6 @@ export interface ContainerView {
   resources: ResourceRequirements | undefined;
 }
 
-/** What a kubelet knows of a pod that it runs. */
 export interface PodView {
   readonly hostIp: string;
   readonly podIp: string | undefined;
@@ -40,14 +38,11 @@ export interface PodView {
   readonly over: boolean;
   /** What its containers are given, by name. */
   allocated(container: string): ResourceRequirements;
-  /** The conditions of a resize. */
   readonly resize: readonly Pick<Condition, "type" | "status" | "reason" | "message">[];
 }
 
-/** The condition types that a kubelet owns. */
 export const ownConditions = ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady"] as const;
 
-/** The conditions that are present during a resize. */
 export const resizeConditions = ["PodResizePending", "PodResizeInProgress"] as const;
 
 /**

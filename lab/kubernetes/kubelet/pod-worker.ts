@@ -19,7 +19,6 @@ import { messageOf } from "../../errors.ts";
 
 /** One pod on this node, from when it is first seen until it is cleaned up. */
 export interface PodWorker {
-  /** Its latest object from the API. */
   readonly pod: Pod;
   /** Takes a new object from the API: its containers are resized while they run, where possible. */
   update(pod: Pod): void;

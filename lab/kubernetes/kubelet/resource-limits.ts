@@ -39,18 +39,15 @@ export function createResourceLimits({ folder, tell, trees = cgroupTrees() }: Li
   };
 }
 
-/** What one run of a container may take. */
 export interface Limits {
   readonly memoryBytes: number | undefined;
   /** In cores. */
   readonly cpus: number | undefined;
 }
 
-/** The control groups of one run. */
 export interface Cgroup {
   /** A process that writes `0` to each of these files joins it, along with all its children. */
   readonly joins: readonly string[];
-  /** Whether this limit is enforced. */
   holds(limit: keyof Limits): boolean;
   /** Changes the limits that are enforced for the run. @throws the kernel's error */
   change(limits: Limits): void;

@@ -74,7 +74,6 @@ export function startStaticPods({ context, workers, changed }: StaticPodOptions)
 
 interface FolderOptions {
   readonly folder: string;
-  /** The node's name. */
   readonly node: string;
   /** All static pods that the folder asks for; called at the start and when that changes. */
   readonly changed: (pods: readonly Pod[]) => void;
@@ -148,7 +147,6 @@ async function read(path: string, { node, log }: Pick<FolderOptions, "node" | "l
   }
 }
 
-/** A manifest that doesn't describe a valid pod. */
 export class ManifestError extends Error {
   override readonly name = "ManifestError";
 }

@@ -33,7 +33,6 @@ export interface AttemptTimeouts {
   readonly attemptTimeoutMs: number;
 }
 
-/** Why the signal aborted a request. */
 export class Ended extends Error {
   override readonly name = "Ended";
   readonly failure: "deadline" | "cancelled";

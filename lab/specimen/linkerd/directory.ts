@@ -85,7 +85,6 @@ interface Destination {
   readonly port: string | undefined;
 }
 
-/** A parsed request line. */
 export interface Target {
   readonly destination: Destination;
   /** What the service gets as its Host header. */

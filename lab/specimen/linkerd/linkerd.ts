@@ -35,7 +35,6 @@ export interface Linkerd {
   close(withinMs: number): Promise<void>;
 }
 
-/** The list of endpoints can't be parsed. */
 export class ParseError extends Error {
   override readonly name = "ParseError";
 }

@@ -17,7 +17,6 @@ const { values } = parseArgs({
     "total-timeout-ms": { type: "string", default: "10000" },
     /** How long one endpoint has to begin its answer; by default, up to the request's deadline. */
     "attempt-timeout-ms": { type: "string", default: "0" },
-    /** Loads the program and exits. */
     check: { type: "boolean", default: false },
   },
 });

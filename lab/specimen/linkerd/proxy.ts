@@ -24,11 +24,8 @@ export interface ProxyOptions extends AttemptTimeouts {
   readonly budget: RetryBudgetOptions;
   /** The time limit from a request's arrival to the end of its response, unless its deadline is earlier. */
   readonly totalTimeoutMs: number;
-  /** Whether the sabotage that disables retries is on. */
   readonly isWithoutRetries: () => boolean;
-  /** Whether the sabotage that does a DNS lookup before each request is on. */
   readonly needsDns: () => boolean;
-  /** Whether the sabotage that queues requests behind delayed ones is on. */
   readonly isOneLine: () => boolean;
   /** How long a request for a service is held back before it is sent, in milliseconds. */
   readonly delayOf: (service: string) => number;

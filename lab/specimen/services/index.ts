@@ -5,7 +5,6 @@ import { ledger, notifications } from "./consumers.ts";
 import { payments } from "./payments.ts";
 import type { Service, Surroundings } from "./service.ts";
 
-/** The services, by their names in the cluster. */
 export const services: Readonly<Record<string, (surroundings: Surroundings) => Service>> = {
   "api-gateway": apiGateway,
   accounts,

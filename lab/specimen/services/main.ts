@@ -9,7 +9,6 @@ import { serve } from "./serve.ts";
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    /** Loads the program and exits. */
     check: { type: "boolean", default: false },
   },
 });

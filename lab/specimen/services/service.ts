@@ -21,12 +21,9 @@ export interface Answer {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** What a service does with a request. */
 export type Service = (asked: Asked) => Answer | Promise<Answer>;
 
-/** A service's environment. */
 export interface Surroundings {
-  /** The other services. */
   readonly mesh: Mesh;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Left out where there are no brokers. */

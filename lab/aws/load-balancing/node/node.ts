@@ -29,7 +29,6 @@ export interface BalancerNode {
 
 export interface BalancerNodeOptions {
   readonly host: string;
-  /** Called when a target's health changes. */
   readonly onHealth: () => void;
 }
 

@@ -17,11 +17,9 @@ export interface Inside {
   readonly workingDir: string;
 }
 
-/** What a container needs of its pod. */
 export interface ContainerHost {
   readonly context: KubeletContext;
   pod(): Pod;
-  /** The pod's own folder. */
   readonly folder: string;
   /** Undefined for a pod in the node's network. */
   readonly network: string | undefined;
@@ -35,11 +33,9 @@ export interface ContainerHost {
   before(container: string): ContainerStatus | undefined;
   environment(container: ContainerSpec): Promise<Record<string, string>>;
   mounts(container: ContainerSpec): Mount[];
-  /** Something in the view has changed. */
   changed(): void;
 }
 
-/** A container's current run. */
 export interface Run {
   readonly process: ContainerProcess;
   readonly inside: Omit<Inside, "first">;
@@ -54,7 +50,6 @@ export interface ContainerParts {
   readonly view: ContainerView;
   /** Aborted when the container is to end for good. */
   readonly ending: AbortSignal;
-  /** The current run. */
   current(): Run | undefined;
   tell(type: "Normal" | "Warning", reason: string, message: string): void;
   /** Changes the view, and tells the pod. */

@@ -79,7 +79,6 @@ export function leftNetworks(): string[] {
   }
 }
 
-/** A port of the node that leads to a port of a pod. */
 interface HostPort {
   readonly nodeAddress: string;
   readonly podAddress: string;

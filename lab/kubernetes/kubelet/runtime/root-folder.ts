@@ -22,7 +22,6 @@ export interface Mount {
 export interface RootSpec {
   /** The container's own folder; its root and its mount table are made in it. */
   readonly folder: string;
-  /** The text of /etc/hosts. */
   readonly hosts: string;
   readonly hostname: string;
   readonly files: Readonly<Record<string, string>>;
@@ -160,7 +159,6 @@ export function programPath(name: string): string {
   return found;
 }
 
-/** Whether there is such a file and it may be run. */
 function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
