@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { parseEnvironment } from "../../../runner/environment/environment-file.ts";
 import { createMask } from "../../../runner/core/mask.ts";
-import { outsideHours, type Calendar } from "../../../runner/planning/calendar.ts";
+import { longestDrillMs, longestFaultMs, outsideHours, type Calendar } from "../../../runner/planning/calendar.ts";
 import { timeZoneSchema } from "../../../scenarios/calendar.ts";
-import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { faultOn, machinesOf } from "./sample-plan.ts";
+import { sampleScenario } from "../sample-scenario.ts";
 
 const minuteMs = 60_000;
 const office = { days: ["mon", "tue", "wed", "thu", "fri"], from: "09:00", to: "17:00" };
@@ -231,4 +233,58 @@ describe("the hours in which drills may run", () => {
       await assert.rejects(parseEnvironment(text, "x.yaml", { variables: {}, mask: createMask() }), { message: says });
     });
   }
+});
+
+describe("the longest that a drill may take", () => {
+  const targets = machinesOf(samplePlatform(), 1, 2, 3);
+  // The sample: 5 s for a baseline, 60 s for the recovery.
+  const drills: [what: string, faults: object[], seconds: number][] = [
+    ["a baseline and the recovery", [{ id: "a" }], 65],
+    [
+      "the last fault to start",
+      [
+        { id: "a", at: 9_000 },
+        { id: "b", at: 2_000 },
+      ],
+      74,
+    ],
+    [
+      "the last fault to end",
+      [
+        { id: "a", at: 9_000 },
+        { id: "b", at: 2_000, for: 30_000 },
+      ],
+      97,
+    ],
+    [
+      "faults that come after others",
+      [
+        { id: "c", after: "b", at: 1_000 },
+        { id: "b", after: "a" },
+        { id: "a", at: 3_000 },
+      ],
+      69,
+    ],
+    [
+      "evictions that may be refused for a while",
+      [
+        { id: "a", waitsMs: 30_000 },
+        { id: "b", after: "a" },
+      ],
+      95,
+    ],
+    ["a recovery between two targets of a rolling fault", [{ id: "a", rolling: true }], 185],
+  ];
+  for (const [what, faults, seconds] of drills) {
+    it(`waits for ${what}`, () => {
+      const plan = faults.map((fault) => faultOn(targets, fault));
+      assert.equal(longestDrillMs(sampleScenario({ faults: faults as never }), plan), seconds * 1_000);
+    });
+  }
+
+  it("from one injection on is what that fault lasts and its recovery", () => {
+    const { recovery } = sampleScenario();
+    assert.equal(longestFaultMs({}, faultOn(targets), recovery), 60_000);
+    assert.equal(longestFaultMs({ for: 20_000 }, faultOn(targets, { waitsMs: 5_000 }), recovery), 85_000);
+  });
 });

@@ -11,28 +11,14 @@ import {
   seedOf,
   type Fingerprinted,
 } from "../../../runner/planning/approval.ts";
-import type { Plan, PlannedFault } from "../../../runner/core/plan.ts";
-import { targetOf } from "../../../runner/kinds/select.ts";
+import type { PlannedFault } from "../../../runner/core/plan.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
+import { faultOn, machinesOf, planOf } from "./sample-plan.ts";
 
-const platform = samplePlatform();
-const targets = platform.instances.slice(0, 2).map((instance) => targetOf(instance, platform));
-const fault: PlannedFault = {
-  id: "f",
-  kind: "instance-stop",
-  when: "0s",
-  says: "stop them",
-  undo: { ids: ["a", "b"], was: { x: 1, y: 2 } },
-  targets,
-  objections: [],
-};
-const plan: Plan = {
-  faults: [fault],
-  zones: {},
-  blastRadius: { instances: 2, zonesLost: [], etcdMembersDown: 2 },
-  quorum: null,
-};
+const targets = machinesOf(samplePlatform(), 1, 2);
+const fault = faultOn(targets, { kind: "instance-stop", undo: { ids: ["a", "b"], was: { x: 1, y: 2 } } });
+const plan = planOf(fault);
 const base: Fingerprinted = {
   scenario: sampleScenario(),
   environment: sampleEnvironment(),

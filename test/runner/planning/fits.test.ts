@@ -10,6 +10,7 @@ import { FakeKubernetesApi } from "../fake-kubernetes-api.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { FakeMachines } from "../faults/fake-machines.ts";
 import { simulatedClock } from "../simulated-clock.ts";
+import { identity } from "./sample-plan.ts";
 
 const kinds = await loadKinds();
 const scenarios = await Promise.all(
@@ -169,13 +170,6 @@ describe("which drills of the catalogue a platform can run", () => {
         kubernetes: async () => kubernetes,
         environment,
       } as unknown as World;
-      const identity = {
-        accountId: aws.accountId,
-        regions: [aws.region],
-        groupAccounts: [],
-        etcdClusterId: etcd.clusterId,
-        clusterUid: undefined,
-      };
       const all = await clock.until(fitsOf(scenarios, { world, kinds, inventory, identity, seed: 1, clock }));
       assert.equal(all.length, scenarios.length);
       const fits = all.flatMap(({ scenario, reason }) => (reason === undefined ? [scenario.name] : []));

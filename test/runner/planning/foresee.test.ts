@@ -8,6 +8,7 @@ import { makePlan } from "../../../runner/planning/plan.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
+import { faultOn, machinesOf, planOf } from "./sample-plan.ts";
 
 const kinds = await loadKinds();
 
@@ -61,102 +62,74 @@ describe("what follows from a plan", () => {
       : { name: probe, probe, recoversWithin: 60_000 },
   );
 
-  async function of(
-    fault: object,
-    inventory: Inventory = { ...samplePlatform(), kubernetes },
-  ): Promise<Map<string, Expectation>> {
-    const scenario = sampleScenario({
-      faults: [{ id: "some", at: 0, ...fault } as Scenario["faults"][number]],
-      probes: probes as unknown as Scenario["probes"],
-      slos,
-    });
+  const drillOf = (fault: object) =>
+    sampleScenario({ faults: [{ id: "f", at: 0, ...fault }] as never, probes, slos });
+
+  /** For each SLO, the verdict that is expected (or "open") and why. */
+  const told = (expected: readonly Expectation[]) =>
+    Object.fromEntries(expected.map(({ slo, verdict = "open", says }) => [slo, `${verdict}: ${says}`]));
+
+  async function of(fault: object, inventory: Inventory = { ...samplePlatform(), kubernetes }) {
+    const scenario = drillOf(fault);
     const world = {
       environment: sampleEnvironment(),
       ec2: async () => ({ isProtected: async () => false }),
     } as unknown as World;
     const plan = await makePlan({ scenario, world, kinds, inventory, seed: 7 });
-    return new Map(foresee(scenario, kinds, { plan, inventory }).map((one) => [one.slo, one]));
+    return told(foresee(scenario, kinds, { plan, inventory }));
   }
 
-  it("a follower that is lost takes neither the quorum nor a write, but itself until it is replaced", async () => {
-    const expected = await of({ kind: "instance-terminate", select: { names: ["i-5"] } });
-    assert.deepEqual(expected.get("quorum"), {
-      slo: "quorum",
-      runs: 0,
-      verdict: "held",
-      says: "8 of 9 voters are left, and 5 are needed",
+  const terminate = (select: object) => ({ kind: "instance-terminate", select });
+  const killPod = { kind: "pod-kill", graceSeconds: 0, select: { namespace: "bank", names: ["pay-1"] } };
+  const replaced = "open: down until peer-5 is replaced";
+  const rows: [what: string, fault: object, expected: Record<string, string>][] = [
+    [
+      "a lost follower is down until it is replaced, and costs neither the quorum nor a write",
+      terminate({ names: ["i-5"] }),
+      {
+        quorum: "held: 8 of 9 voters are left, and 5 are needed",
+        writes: "held",
+        pay: "held",
+        members: replaced,
+        machines: replaced,
+      },
+    ],
+    [
+      "with the leader lost, writes wait for an election",
+      terminate({ names: ["i-1"] }),
+      { writes: "open: the leader may be hit, which would force an election" },
+    ],
+    [
+      "while etcd refuses writes, every member is there",
+      { kind: "etcd-space", for: 20_000 },
+      { writes: "open: etcd refuses all writes, for 20s", quorum: "held", members: "held" },
+    ],
+    [
+      "with a majority killed, the quorum is lost",
+      terminate({ role: "etcd", pick: 5 }),
+      { quorum: "broken: 4 of 9 voters are left, and 5 are needed" },
+    ],
+    [
+      "one pod of two is enough only where one is needed",
+      killPod,
+      {
+        pay: "broken: 1 of 2 pods is not hit; down until 2 are ready",
+        one: "held: 1 of 2 pods is not hit, which is enough",
+      },
+    ],
+  ];
+  for (const [what, fault, expected] of rows) {
+    it(what, async () => {
+      const found = await of(fault);
+      for (const [slo, text] of Object.entries(expected)) assert.equal(found[slo]!.slice(0, text.length), text);
     });
-    assert.equal(expected.get("writes")!.verdict, "held");
-    for (const one of ["members", "machines"])
-      assert.deepEqual(
-        [expected.get(one)!.verdict, expected.get(one)!.says],
-        [undefined, "down until peer-5 is replaced"],
-      );
-    assert.equal(expected.get("pay")!.verdict, "held");
-  });
+  }
 
-  it("with the leader lost, writes wait for an election", async () => {
-    const expected = await of({ kind: "instance-terminate", select: { names: ["i-1"] } });
-    assert.deepEqual(
-      [expected.get("writes")!.verdict, expected.get("writes")!.says],
-      [undefined, "the leader may be hit, which would force an election"],
-    );
-  });
-
-  it("what is only cut off is down for as long as the drill says", async () => {
-    const scenario = sampleScenario({
-      faults: [{ id: "some", at: 0, kind: "network-cut", for: 30_000 }] as Scenario["faults"],
-      probes: probes as unknown as Scenario["probes"],
-      slos,
-    });
-    const target = {
-      kind: "instance" as const,
-      name: "peer-5",
-      id: "i-5",
-      zone: "",
-      roles: [],
-      group: undefined,
-      etcdMember: "555",
-    };
-    const plan = {
-      faults: [{ id: "some", kind: "network-cut", when: "0s", targets: [target], says: "", undo: {}, objections: [] }],
-      zones: {},
-      quorum: null,
-      blastRadius: { instances: 1, zonesLost: [], etcdMembersDown: 1 },
-    };
-    const members = foresee(scenario, kinds, { plan, inventory: samplePlatform() }).find(
-      ({ slo }) => slo === "members",
-    )!;
-    assert.deepEqual([members.verdict, members.says], [undefined, "hit: peer-5, for 30s"]);
-  });
-
-  it("while etcd refuses writes, every member is there and nothing is written", async () => {
-    const expected = await of({ kind: "etcd-space", for: 20_000 });
-    assert.deepEqual(
-      [expected.get("writes")!.verdict, expected.get("writes")!.says],
-      [undefined, "etcd refuses all writes, for 20s"],
-    );
-    for (const one of ["quorum", "members"]) assert.equal(expected.get(one)!.verdict, "held");
-  });
-
-  it("with a majority killed, the quorum is lost", async () => {
-    const expected = await of({ kind: "instance-terminate", select: { role: "etcd", pick: 5 } });
-    assert.deepEqual(
-      [expected.get("quorum")!.verdict, expected.get("quorum")!.says],
-      ["broken", "4 of 9 voters are left, and 5 are needed"],
-    );
-  });
-
-  it("one pod of two is one less than all, and enough for who needs one", async () => {
-    const expected = await of({ kind: "pod-kill", graceSeconds: 0, select: { namespace: "bank", names: ["pay-1"] } });
-    assert.deepEqual(
-      [expected.get("pay")!.verdict, expected.get("pay")!.says],
-      ["broken", "1 of 2 pods is not hit; down until 2 are ready"],
-    );
-    assert.deepEqual(
-      [expected.get("one")!.verdict, expected.get("one")!.says],
-      ["held", "1 of 2 pods is not hit, which is enough"],
-    );
+  it("what is only cut off is down for as long as the drill says", () => {
+    const inventory = samplePlatform();
+    const plan = planOf(faultOn(machinesOf(inventory, 5), { kind: "network-cut", undo: {} }));
+    const expected = foresee(drillOf({ kind: "network-cut", for: 30_000 }), kinds, { plan, inventory });
+    assert.equal(told(expected)["members"], "open: hit: peer-5, for 30s");
   });
 
   it("pods of Jobs and static ones stand in for none", async () => {
@@ -171,13 +144,6 @@ describe("what follows from a plan", () => {
       ...samplePlatform(),
       kubernetes: { ...kubernetes, pods: [pod(1), pod(2), pod(3), ...Array.from({ length: 10 }, (_, n) => job(n))] },
     };
-    const expected = await of(
-      { kind: "pod-kill", graceSeconds: 0, select: { namespace: "bank", names: ["pay-1"] } },
-      inventory,
-    );
-    assert.deepEqual(
-      [expected.get("most")!.verdict, expected.get("most")!.says],
-      [undefined, "2 of 3 pods are not hit; down until 3 are ready"],
-    );
+    assert.equal((await of(killPod, inventory))["most"], "open: 2 of 3 pods are not hit; down until 3 are ready");
   });
 });

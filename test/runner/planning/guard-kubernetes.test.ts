@@ -1,16 +1,14 @@
 import assert from "node:assert/strict";
-import type { Cluster } from "../../../runner/core/inventory.ts";
-import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
+import { refusalsFor } from "../../../runner/planning/guard.ts";
 import { allowedNamespaces } from "../../../runner/planning/target-policy.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
-import { nodeTarget, podTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
+import { nodeTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
 import { limitsSchema, type Limits } from "../../../scenarios/schema.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
-
-const kubernetes = { kubeconfig: "/k", context: "staging", clusterUid: "cluster-1" };
+import { faultOn, guardInput, identity, kubernetes, nodesOf, podsOf } from "./sample-plan.ts";
 
 describe("guard, of Kubernetes", () => {
   let aws: FakeAws;
@@ -18,63 +16,20 @@ describe("guard, of Kubernetes", () => {
     aws = new FakeAws();
   });
 
-  const pods = (...names: string[]): Target[] =>
-    aws.kubernetes
-      .cluster()
-      .pods.filter(({ name }) => names.includes(name))
-      .map(podTarget);
+  const pods = (...names: string[]): Target[] => podsOf(aws.inventory(), ...names);
   const web = (...numbers: number[]): Target[] => pods(...numbers.map((n) => `web-${n}`));
 
   function refusals(
     targets: readonly Target[],
-    {
-      limits = {},
-      environment = {},
-      rolling,
-      clusterUid = "cluster-1",
-      cluster,
-      unseen,
-    }: {
-      limits?: object;
-      environment?: object;
-      rolling?: true;
-      clusterUid?: string;
-      cluster?: Cluster;
-      unseen?: true;
-    } = {},
+    { limits = {}, environment = {}, clusterUid = "cluster-1", seen = {}, fault = {} } = {},
   ): string[] {
-    const inventory = {
-      ...aws.inventory(),
-      ...(cluster ? { kubernetes: cluster } : {}),
-      ...(unseen ? { kubernetes: undefined } : {}),
-    };
-    const input: GuardInput = {
-      scenario: sampleScenario({ limits: { quorumLoss: "refuse", ...limits } }),
-      environment: sampleEnvironment({ kubernetes, ...environment }),
-      inventory,
-      before: inventory,
-      faults: [
-        {
-          id: "f",
-          kind: "pod-kill",
-          when: "0s",
-          says: "",
-          undo: null,
-          targets,
-          objections: [],
-          ...(rolling ? { rolling } : {}),
-        },
-      ],
-      hit: [],
-      identity: {
-        accountId: "123456789012",
-        regions: ["eu-west-1"],
-        groupAccounts: [],
-        etcdClusterId: "cafe",
-        clusterUid,
-      },
-    };
-    return refusalsFor(input);
+    return refusalsFor(
+      guardInput({ ...aws.inventory(), ...seen }, [faultOn(targets, { kind: "pod-kill", ...fault })], {
+        scenario: sampleScenario({ limits: { quorumLoss: "refuse", ...limits } }),
+        environment: sampleEnvironment({ kubernetes, ...environment }),
+        identity: { ...identity, clusterUid },
+      }),
+    );
   }
 
   it("lets some of the replicas go", () => {
@@ -98,7 +53,7 @@ describe("guard, of Kubernetes", () => {
   });
 
   it("counts one at a time of a rolling fault", () => {
-    assert.deepEqual(refusals(web(1, 2, 3, 4, 5, 6), { rolling: true }), []);
+    assert.deepEqual(refusals(web(1, 2, 3, 4, 5, 6), { fault: { rolling: true } }), []);
   });
 
   it("holds a number and a share of one workload", () => {
@@ -108,16 +63,6 @@ describe("guard, of Kubernetes", () => {
       /4 of 6 .*limits\.podsOfWorkload is 50%/,
     );
     assert.deepEqual(refusals(web(1, 2, 3), { limits: { podsOfWorkload: "50%" } }), []);
-  });
-
-  it("holds the environment's limit although the drill would take all", () => {
-    assert.match(
-      refusals(web(1, 2, 3, 4), {
-        limits: { podsOfWorkload: "all" },
-        environment: { limits: { podsOfWorkload: "50%" } },
-      })[0]!,
-      /limits\.podsOfWorkload is 50%/,
-    );
   });
 
   it("refuses the only pod of a workload, and one that nothing replaces", () => {
@@ -151,7 +96,7 @@ describe("guard, of Kubernetes", () => {
       const inventory = aws.inventory();
       const everything = [
         ...inventory.instances.map((instance) => targetOf(instance, inventory)),
-        ...inventory.kubernetes!.nodes.map(nodeTarget),
+        ...inventory.kubernetes.nodes.map(nodeTarget),
         ...web(1, 2),
       ];
       assert.match(refusals(everything, { environment, limits: { [key]: loosest } }).join("\n"), refusal);
@@ -192,27 +137,23 @@ describe("guard, of Kubernetes", () => {
   });
 
   it("refuses what the cluster does not tell of, and all while it was not looked at", () => {
-    const seen = aws.inventory().kubernetes;
-    assert.match(
-      refusals(web(1), { cluster: { ...seen, pods: [] } }).join("\n"),
-      /fault f would hit web-1, about which Kubernetes reports too little; look again/,
-    );
-    assert.match(
-      refusals(web(1), { cluster: { ...seen, namespaces: [] } }).join("\n"),
-      /fault f would hit pods in shop, a namespace that Kubernetes does not list/,
-    );
-    assert.match(
-      refusals([workloadTarget(seen.workloads[0]!, 1)], { cluster: { ...seen, workloads: [] } }).join("\n"),
-      /fault f would hit web, about which Kubernetes/,
-    );
-    assert.match(
-      refusals(web(1), { cluster: { ...seen, workloads: [] } }).join("\n"),
-      /fault f would hit web-1, about which Kubernetes/,
-    );
-    assert.match(
-      refusals([nodeTarget(seen.nodes[0]!)], { unseen: true }).join("\n"),
-      /fault f would hit node-1, about which Kubernetes/,
-    );
+    const cluster = aws.inventory().kubernetes;
+    for (const [targets, known, says] of [
+      [
+        web(1),
+        { ...cluster, pods: [] },
+        /fault f would hit web-1, about which Kubernetes reports too little; look again/,
+      ],
+      [web(1), { ...cluster, namespaces: [] }, /would hit pods in shop, a namespace that Kubernetes does not list/],
+      [
+        [workloadTarget(cluster.workloads[0]!, 1)],
+        { ...cluster, workloads: [] },
+        /would hit web, about which Kubernetes/,
+      ],
+      [web(1), { ...cluster, workloads: [] }, /would hit web-1, about which Kubernetes/],
+      [nodesOf(aws.inventory(), 1), undefined, /would hit node-1, about which Kubernetes/],
+    ] as const)
+      assert.match(refusals(targets, { seen: { kubernetes: known } }).join("\n"), says);
   });
 
   it("counts pods and nodes", () => {

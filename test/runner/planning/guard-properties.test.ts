@@ -8,8 +8,8 @@ import { targetOf } from "../../../runner/kinds/select.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
+import { faultOn, identity, kubernetes } from "./sample-plan.ts";
 
-const kubernetes = { kubeconfig: "/k", context: "staging", clusterUid: "cluster-1" };
 const fake = new FakeAws();
 fake.kubernetes.objects.get("namespaces /shop").metadata.labels = { kept: "yes" };
 const platform = {
@@ -71,13 +71,6 @@ const limitsOfDrills: readonly object[] = [
   {},
   {},
 ];
-const identity = {
-  accountId: "123456789012",
-  regions: ["eu-west-1"],
-  groupAccounts: ["123456789012"],
-  etcdClusterId: "cafe",
-  clusterUid: "cluster-1",
-};
 
 /** A question to the guard in which all is known. */
 const questions: fc.Arbitrary<GuardInput> = fc
@@ -108,11 +101,12 @@ const questions: fc.Arbitrary<GuardInput> = fc
     environment,
     inventory: platform,
     before: platform,
-    faults: [{ id: "f", kind: "k", when: "0s", says: "", undo: null, objections: [], targets, groups }],
+    faults: [faultOn(targets, { kind: "k", groups })],
     hit: [],
     // Whose cluster it is counts where Kubernetes is touched: there it is looked at.
     identity: {
       ...identity,
+      groupAccounts: [identity.accountId],
       ...("clusterUid" in wrong && targets.every(({ kind }) => kind === "instance") ? {} : wrong),
     },
     span: { wallMs: Date.UTC(2026, 0, 5, 12), takesMs: 600_000 },

@@ -25,10 +25,51 @@ import { nothingWritten, sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import http from "../../../runner/probes/http.ts";
+import { planText } from "../../../cli/plan/plan.ts";
+import type { Scenario } from "../../../scenarios/schema.ts";
+
+const { faults: plainFaults, probes: plainProbes } = serviceKinds(new Service());
+const kinds = await loadKinds();
+
+const drillOf = (faults: Scenario["faults"], probes: Scenario["probes"] = { p: { kind: "ping" } }) =>
+  sampleScenario({ probes, faults });
+const stopping = [{ id: "f", kind: "stop", at: 0 }];
+
+/** A world with nothing but what is given. */
+function bareWorld(environment: object = {}, clients: object = {}): World {
+  return {
+    environment: sampleEnvironment({ aws: undefined, etcd: undefined, ...environment }),
+    written: nothingWritten,
+    ...clients,
+  } as World;
+}
+
+function awsWorld(clients: object = {}, aws = new FakeAws()): World {
+  return { ...aws.world(), etcd: async () => fakeEtcd(aws), ...clients };
+}
+
+/** Prepares a drill that stops a service, unless `more` says otherwise. */
+function prepared(world: World, more: Partial<Parameters<typeof prepare>[0]> = {}, clock = simulatedClock()) {
+  return clock.until(
+    prepare({
+      scenario: drillOf(stopping),
+      world,
+      kinds: { faults: plainFaults, probes: plainProbes },
+      seed: 1,
+      clock,
+      ...more,
+    }),
+  );
+}
+
+/** The kinds, with a fault `stop` that is changed. */
+const stopWith = (change: Partial<Fault>) => ({
+  faults: { stop: { ...plainFaults["stop"]!, ...change } },
+  probes: plainProbes,
+});
 
 /** Prepares a drill on a cluster of three of which, at each look, so many answer; the last number goes on. */
 async function prepareWith(...answering: readonly number[]) {
-  const clock = simulatedClock();
   const ids = ["a", "b", "c"];
   const listed = ids.map((id) => ({
     id,
@@ -49,15 +90,9 @@ async function prepareWith(...answering: readonly number[]) {
       return ids.map((id, index) => (index < answer ? self(id) : new EtcdFailure("silent", "no answer within 800 ms")));
     },
   } as unknown as EtcdFleet;
-  const environment = sampleEnvironment({
-    aws: undefined,
-    etcd: { endpoints: ids.map((id) => `http://${id}:2379`), clusterId: "c1" },
-  });
-  const world = { environment, written: nothingWritten, etcd: async () => fleet } as unknown as World;
-  const service = new Service();
-  const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
-  const prepared = await clock.until(prepare({ scenario, world, kinds: serviceKinds(service), seed: 1, clock }));
-  return { looks, down: quorumSum([], prepared.inventory)!.down, refusals: prepared.refusals };
+  const etcd = { endpoints: ids.map((id) => `http://${id}:2379`), clusterId: "c1" };
+  const { inventory, refusals } = await prepared(bareWorld({ etcd }, { etcd: async () => fleet }));
+  return { looks, down: quorumSum([], inventory)!.down, refusals };
 }
 
 describe("a look before a drill", () => {
@@ -79,36 +114,18 @@ describe("a look before a drill", () => {
 
 describe("a drill that compares the data of etcd", () => {
   it("is refused where its user may not read their hashes", async () => {
-    const clock = simulatedClock();
     const member = {
       host: "a",
       port: 2379,
       members: async () => [],
       hash: async () => Promise.reject(new EtcdFailure("refused", "etcdserver: permission denied")),
     };
-    const environment = sampleEnvironment({
-      aws: undefined,
-      etcd: { endpoints: ["http://a:2379"], clusterId: "c1", username: "drills", password: "p" },
+    const etcd = { endpoints: ["http://a:2379"], clusterId: "c1", username: "drills", password: "p" };
+    const fleet = { members: [member], warm: async () => {}, statuses: async () => [] };
+    const { refusals } = await prepared(bareWorld({ etcd }, { etcd: async () => fleet }), {
+      scenario: drillOf(stopping, { data: { kind: "etcd-hash" } }),
+      kinds: { faults: plainFaults, probes: { "etcd-hash": plainProbes["ping"]! } },
     });
-    const world = {
-      environment,
-      written: nothingWritten,
-      etcd: async () => ({ members: [member], warm: async () => {}, statuses: async () => [] }),
-    } as unknown as World;
-    const { faults, probes } = serviceKinds(new Service());
-    const scenario = sampleScenario({
-      probes: { data: { kind: "etcd-hash" } },
-      faults: [{ id: "f", kind: "stop", at: 0 }],
-    });
-    const { refusals } = await clock.until(
-      prepare({
-        scenario,
-        world,
-        kinds: { faults, probes: { ...probes, "etcd-hash": probes["ping"]! } },
-        seed: 1,
-        clock,
-      }),
-    );
     assert.match(
       refusals.join("\n"),
       /^probe data: etcd gives the hash of its data \(HashKV\) only to users with the root role/m,
@@ -121,24 +138,14 @@ describe("a drill on what an earlier run has marked", () => {
   const refusalsWhen = async (toldForMs: number): Promise<readonly string[]> => {
     const clock = simulatedClock();
     const untilMs = clock.now() + toldForMs;
-    const { faults, probes } = serviceKinds(new Service());
-    const stop: Fault = {
-      ...faults["stop"]!,
-      async plan(spec, context) {
-        const { marked } = await waitOutStaleTags(context, async () => ({
-          marked: clock.now() < untilMs ? ["it carries the tags of run a"] : [],
-        }));
-        return { ...(await faults["stop"]!.plan(spec, context)), objections: marked };
-      },
+    const plan: Fault["plan"] = async (spec, context) => {
+      const { marked } = await waitOutStaleTags(context, async () => ({
+        marked: clock.now() < untilMs ? ["it carries the tags of run a"] : [],
+      }));
+      return { ...(await plainFaults["stop"]!.plan(spec, context)), objections: marked };
     };
-    const scenario = sampleScenario({
-      probes: { p: { kind: "ping" } },
-      faults: ["f", "g"].map((id) => ({ id, kind: "stop", at: 0 })),
-    });
-    const world = { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) } as World;
-    const { refusals } = await clock.until(
-      prepare({ scenario, world, kinds: { faults: { stop }, probes }, seed: 1, clock }),
-    );
+    const scenario = drillOf(["f", "g"].map((id) => ({ id, kind: "stop", at: 0 })));
+    const { refusals } = await prepared(bareWorld(), { scenario, kinds: stopWith({ plan }) }, clock);
     assert.ok(clock.now() < untilMs || toldForMs < 30_000, "it does not wait for each fault");
     return refusals;
   };
@@ -154,25 +161,14 @@ describe("a drill on what an earlier run has marked", () => {
 
 describe("a drill whose fault looks at the platform while that throttles", () => {
   const plannedAfter = async (failures: number): Promise<number> => {
-    const clock = simulatedClock();
-    const { faults, probes } = serviceKinds(new Service());
+    const throttled = Object.assign(new Error("Rate exceeded"), { name: "Throttling", $metadata: { attempts: 5 } });
     let looks = 0;
-    const stop: Fault = {
-      ...faults["stop"]!,
-      async plan(spec, context) {
-        looks += 1;
-        if (looks <= failures)
-          throw explain(
-            Object.assign(new Error("Rate exceeded"), { name: "Throttling", $metadata: { attempts: 5 } }),
-            "DescribeAutoScalingGroups",
-            sampleEnvironment().aws!,
-          );
-        return faults["stop"]!.plan(spec, context);
-      },
+    const plan: Fault["plan"] = async (spec, context) => {
+      looks += 1;
+      if (looks <= failures) throw explain(throttled, "DescribeAutoScalingGroups", sampleEnvironment().aws!);
+      return plainFaults["stop"]!.plan(spec, context);
     };
-    const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
-    const world = { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) } as World;
-    await clock.until(prepare({ scenario, world, kinds: { faults: { stop }, probes }, seed: 1, clock }));
+    await prepared(bareWorld(), { kinds: stopWith({ plan }) });
     return looks;
   };
 
@@ -191,20 +187,8 @@ describe("a drill whose fault looks at the platform while that throttles", () =>
 
 describe("a drill and the hours in which it may run", () => {
   /** It is 03:04:05 UTC, and the drill may take 65 seconds. */
-  const refusalsWithin = async (from: string, to: string): Promise<readonly string[]> => {
-    const clock = simulatedClock();
-    const environment = sampleEnvironment({
-      aws: undefined,
-      etcd: undefined,
-      timeZone: "Europe/Berlin",
-      windows: [{ from, to }],
-    });
-    const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
-    const { refusals } = await clock.until(
-      prepare({ scenario, world: { environment } as World, kinds: serviceKinds(new Service()), seed: 1, clock }),
-    );
-    return refusals;
-  };
+  const refusalsWithin = async (from: string, to: string) =>
+    (await prepared(bareWorld({ timeZone: "Europe/Berlin", windows: [{ from, to }] }))).refusals;
 
   it("is let through when all of it fits, the whole timeout of its recovery included", async () => {
     assert.deepEqual(await refusalsWithin("04:04", "04:06"), []);
@@ -226,6 +210,8 @@ describe("a drill and the hours in which it may run", () => {
 });
 
 describe("the rights on AWS that a drill needs", () => {
+  const realFaults = { ...kinds, probes: plainProbes };
+
   /** @param carriesOut the calls that this AWS makes though it is only asked whether one may */
   const preparing = async (carriesOut: (action: string) => boolean) => {
     const clock = simulatedClock();
@@ -247,18 +233,14 @@ describe("the rights on AWS that a drill needs", () => {
       ...(await aws.world().ec2()),
       ...dryRunCalls({ sdk, client: client as never, call: (_action, _signal, work) => work({}) }),
     };
-    const world = { ...aws.world(), etcd: async () => fakeEtcd(aws), ec2: async () => ec2 } as World;
-    const kinds = { ...(await loadKinds()), probes: serviceKinds(new Service()).probes };
-    const scenario = sampleScenario({
-      probes: { p: { kind: "ping" } },
-      faults: [{ id: "f", kind: "instance-stop", at: 0, for: 1_000, select: { names: ["peer-1"] } }],
-    });
+    const world = awsWorld({ ec2: async () => ec2 }, aws);
+    const scenario = drillOf([{ id: "f", kind: "instance-stop", at: 0, for: 1_000, select: { names: ["peer-1"] } }]);
     const lacking = async (instancesFor: InstancesFor) => {
-      const diagnosis = await examine(rightsOf([scenario], kinds), world, instancesFor);
+      const diagnosis = await examine(rightsOf([scenario], realFaults), world, instancesFor);
       return { says: shortcomings(diagnosis), deniedBy: diagnosis.deniedBy };
     };
-    const refusals = clock.until(prepare({ scenario, world, kinds, seed: 1, clock, shortcomings: lacking })).then(
-      (prepared) => prepared.refusals,
+    const refusals = prepared(world, { scenario, kinds: realFaults, shortcomings: lacking }, clock).then(
+      (result) => result.refusals,
       (error: unknown) => error,
     );
     return {
@@ -274,61 +256,37 @@ describe("the rights on AWS that a drill needs", () => {
     assert.deepEqual(changes.toSorted(), ["CreateTags", "DeleteTags", "StartInstances", "StopInstances"]);
   });
 
-  it("are asked for on what needs them, as a role may be allowed other things on other machines", async () => {
-    const clock = simulatedClock();
-    const aws = new FakeAws();
-    const world = { ...aws.world(), etcd: async () => fakeEtcd(aws) } as World;
-    const kinds = { ...(await loadKinds()), probes: serviceKinds(new Service()).probes };
-    const faults = ["instance-stop", "instance-reboot"].map((kind, index) => ({
-      id: kind,
-      kind,
-      at: index * 10_000,
-      for: 1_000,
-      select: { names: [`peer-${index + 1}`] },
-    }));
-    let about: (readonly unknown[])[] = [];
-    const shortcomingsOn = async (instancesFor: InstancesFor) => {
-      about = ["ec2:StopInstances", "ec2:RebootInstances", "ec2:DescribeTags"].map(instancesFor);
+  /** What each action would be checked on. */
+  async function checkedOn(faults: Scenario["faults"], aws?: FakeAws): Promise<InstancesFor> {
+    let found!: InstancesFor;
+    const lacking = async (instancesFor: InstancesFor) => {
+      found = instancesFor;
       return { says: [], deniedBy: [] };
     };
-    await clock.until(
-      prepare({
-        scenario: sampleScenario({ probes: { p: { kind: "ping" } }, faults }),
-        world,
-        kinds,
-        seed: 1,
-        clock,
-        shortcomings: shortcomingsOn,
-      }),
-    );
-    assert.deepEqual(about, [["i-1"], ["i-2"], ["i-1", "i-2"]]);
+    await prepared(awsWorld({}, aws), { scenario: drillOf(faults), kinds: realFaults, shortcomings: lacking });
+    return found;
+  }
+
+  it("are asked for on what needs them, as a role may be allowed other things on other machines", async () => {
+    const instancesFor = await checkedOn([
+      { id: "a", kind: "instance-stop", at: 0, for: 1_000, select: { names: ["peer-1"] } },
+      { id: "b", kind: "instance-reboot", at: 10_000, for: 1_000, select: { names: ["peer-2"] } },
+    ]);
+    assert.deepEqual(["ec2:StopInstances", "ec2:RebootInstances", "ec2:DescribeTags"].map(instancesFor), [
+      ["i-1"],
+      ["i-2"],
+      ["i-1", "i-2"],
+    ]);
   });
 
   it("are asked for on the machines of a group, and on what it launches", async () => {
-    const clock = simulatedClock();
     const aws = new FakeAws();
     aws.instances.get("i-2")!.state = "stopped";
-    const world = { ...aws.world(), etcd: async () => fakeEtcd(aws) } as World;
-    const kinds = { ...(await loadKinds()), probes: serviceKinds(new Service()).probes };
-    const faults = [
-      { id: "f", kind: "asg-launch-failure", at: 0, for: 1_000, select: { names: ["peer-1", "peer-2"] } },
-    ];
-    let about: readonly unknown[] = [];
-    const shortcomingsOn = async (instancesFor: InstancesFor) => {
-      about = instancesFor("iam:PassRole");
-      return { says: [], deniedBy: [] };
-    };
-    await clock.until(
-      prepare({
-        scenario: sampleScenario({ probes: { p: { kind: "ping" } }, faults }),
-        world,
-        kinds,
-        seed: 1,
-        clock,
-        shortcomings: shortcomingsOn,
-      }),
-    );
-    assert.deepEqual(about, ["i-1", { template: { id: "lt-1", version: "$Default" }, subnet: undefined }]);
+    const fault = { id: "f", kind: "asg-launch-failure", at: 0, for: 1_000, select: { names: ["peer-1", "peer-2"] } };
+    assert.deepEqual((await checkedOn([fault], aws))("iam:PassRole"), [
+      "i-1",
+      { template: { id: "lt-1", version: "$Default" }, subnet: undefined },
+    ]);
   });
 
   it("are not known where AWS looks though it is only asked, as emulators do: then it is asked about no change", async () => {
@@ -353,17 +311,11 @@ describe("the rights on AWS that a drill needs", () => {
 describe("a drill on a session of AWS", () => {
   /** It is 03:04:05 UTC, and the drill may take 65 seconds. */
   const preparedWith = async (endsAtMs: number | "unknown") => {
-    const clock = simulatedClock();
-    const aws = new FakeAws();
     const sts = {
       accountId: async () => "123456789012",
       endsBefore: async (ms: number) => (endsAtMs === "unknown" || endsAtMs < ms ? endsAtMs : undefined),
     };
-    const world = { ...aws.world(), etcd: async () => fakeEtcd(aws), sts: async () => sts } as unknown as World;
-    const scenario = sampleScenario({ probes: { p: { kind: "ping" } }, faults: [{ id: "f", kind: "stop", at: 0 }] });
-    const { refusals, warnings = [] } = await clock.until(
-      prepare({ scenario, world, kinds: serviceKinds(new Service()), seed: 1, clock }),
-    );
+    const { refusals, warnings = [] } = await prepared(awsWorld({ sts: async () => sts }));
     return { refusals, warnings };
   };
 
@@ -386,14 +338,13 @@ describe("a drill on a session of AWS", () => {
 });
 
 describe("a probe that cannot work as the drill has it", () => {
+  const realProbes = { ...kinds, faults: plainFaults };
+
   it("is refused before anything is touched, as the run would", async () => {
-    const clock = simulatedClock();
-    const environment = sampleEnvironment({ aws: undefined, etcd: undefined });
-    const probes = { p: { kind: "http", url: "http://payments/", via: "direct", rate: 2, badAbove: 0 } };
-    const scenario = sampleScenario({ probes, faults: [{ id: "f", kind: "stop", at: 0 }] });
-    const kinds = { ...serviceKinds(new Service()), probes: { http } };
-    const prepared = prepare({ scenario, world: { environment } as World, kinds, seed: 1, clock });
-    await assert.rejects(clock.until(prepared), {
+    const scenario = drillOf(stopping, {
+      p: { kind: "http", url: "http://payments/", via: "direct", rate: 2, badAbove: 0 },
+    });
+    await assert.rejects(prepared(bareWorld(), { scenario, kinds: realProbes }), {
       exitCode: 2,
       message: /^probe p: every is 100ms, and 2\/s is less than one request per window/,
     });
@@ -407,7 +358,6 @@ describe("a probe that cannot work as the drill has it", () => {
     const { clock, api } = sampleClusterApi();
     for (const name of ["kube-system", "shop"])
       api.put("namespaces", { metadata: { name }, status: { phase: "Active" } });
-    const aws = new FakeAws();
     const environment = sampleEnvironment({
       kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["shop"] },
       ...more,
@@ -416,21 +366,16 @@ describe("a probe that cannot work as the drill has it", () => {
       query: async (query: string) =>
         query === "up" ? [] : Promise.reject(new QueryRefused(`parse error in ${query}`)),
     };
-    const world = {
-      ...aws.world(),
+    const world = awsWorld({
       environment,
-      etcd: async () => fakeEtcd(aws),
       kubernetes: async () => clientOn(api as never),
       prometheus: async () => prometheus,
-    } as unknown as World;
-    const { probes } = await loadKinds();
+    });
     const { select, ...own } = probe;
-    const spec = { ...probes[own["kind"] as string]!.schema.loose().parse(own), ...(select ? { select } : {}) };
-    const scenario = sampleScenario({ probes: { p: spec as never }, faults: [{ id: "f", kind: "stop", at: 0 }] });
-    const kinds = { ...serviceKinds(new Service()), probes };
-    return (await clock.until(prepare({ scenario, world, kinds, seed: 1, clock }))).refusals.filter((line) =>
-      /environment file/.test(line),
-    );
+    const spec = { ...kinds.probes[own["kind"] as string]!.schema.loose().parse(own), ...(select ? { select } : {}) };
+    const scenario = drillOf(stopping, { p: spec as never });
+    const { refusals } = await prepared(world, { scenario, kinds: realProbes }, clock);
+    return refusals.filter((line) => /environment file/.test(line));
   };
 
   const misfits: [probe: Record<string, unknown>, mistyped: Record<string, unknown>, why: RegExp][] = [
@@ -482,24 +427,15 @@ describe("a probe that cannot work as the drill has it", () => {
   }
 
   it("is refused where the environment does not name what it asks", async () => {
-    const lacks = async (probe: Record<string, unknown>, environment: Record<string, unknown>) =>
-      (await preparing(probe, environment)).join();
-    assert.equal(
-      await lacks({ kind: "etcd-write" }, { etcd: undefined }),
-      "the environment file has no section etcd, which this needs: add it there",
-    );
-    assert.equal(
-      await lacks({ kind: "prometheus", query: "up", is: "== 1" }, {}),
-      "the environment file has no section prometheus, which this needs: add it there",
-    );
-    assert.equal(
-      await lacks({ kind: "pods-ready" }, { kubernetes: undefined }),
-      "the environment file has no section kubernetes, which this needs: add it there",
-    );
-    assert.equal(
-      await lacks({ kind: "asg-capacity" }, { aws: undefined }),
-      "the environment file has no section aws, which this needs: add it there",
-    );
+    for (const [section, probe] of Object.entries({
+      etcd: { kind: "etcd-write" },
+      prometheus: { kind: "prometheus", query: "up", is: "== 1" },
+      kubernetes: { kind: "pods-ready" },
+      aws: { kind: "asg-capacity" },
+    }))
+      assert.deepEqual(await preparing(probe, { [section]: undefined }), [
+        `the environment file has no section ${section}, which this needs: add it there`,
+      ]);
   });
 
   it("is refused by the number of nodes that share its rate", () => {
@@ -513,6 +449,32 @@ describe("a probe that cannot work as the drill has it", () => {
     assert.throws(
       () => http.suits!({ ...(spec as object), select: { names: ["d"] } } as never, outlook),
       /matches no node/,
+    );
+  });
+});
+
+describe("what a plan says was not tried", () => {
+  async function linesOf(kind: string, untried: readonly string[] = []): Promise<string[]> {
+    const faults = { ...plainFaults, tried: stopWith({ triesUndo: true }).faults.stop };
+    const [scenario, world] = [drillOf([{ id: "f", kind }]), bareWorld()];
+    const result = await prepared(world, {
+      scenario,
+      kinds: { faults, probes: plainProbes },
+      shortcomings: async () => ({ says: [], deniedBy: [], untried }),
+    });
+    const text = planText(scenario, world.environment, result, { columns: undefined });
+    return [...text.matchAll(/^not tried +(.*)$/gm)].map(([, what]) => what!);
+  }
+
+  it("is each undo that is not tried, and nothing of faults that have none", async () => {
+    assert.deepEqual(await linesOf("stop"), ["the undo of f (stop) can't be tried before the fault"]);
+    assert.deepEqual([await linesOf("tried"), await linesOf("kill")], [[], []]);
+  });
+
+  it("is each permission that no dry run tells of", async () => {
+    assert.match(
+      (await linesOf("tried", ["kms:CreateGrant"])).join(),
+      /^no dry run tells whether AWS allows kms:CreateGrant;/,
     );
   });
 });

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
 import type { Inventory } from "../../../runner/core/inventory.ts";
-import type { Plan, PlannedFault } from "../../../runner/core/plan.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { parseEnvironment } from "../../../runner/environment/environment-file.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
-import { targetOf } from "../../../runner/kinds/select.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
-import { missingBounds, openLimits } from "../../../runner/planning/limits.ts";
+import { limitsInForce, missingBounds, openLimits } from "../../../runner/planning/limits.ts";
 import { boundsFor } from "../../../runner/planning/propose-limits.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
+import { faultOn, guardInput, identity, machinesOf, planOf } from "./sample-plan.ts";
+import { limitsSchema, type Limits } from "../../../scenarios/schema.ts";
 
 const file = {
   name: "staging",
@@ -18,44 +18,18 @@ const file = {
   etcd: { endpoints: ["https://peer-1.example.com:2379"], clusterId: "cafe" },
   roles: { etcd: { role: "*.etcd3" } },
 };
-const identity = { accountId: "123456789012", regions: ["eu-west-1"], groupAccounts: [], etcdClusterId: "cafe" };
 
 /** The environment file as it is after somebody has pasted what was proposed. */
 const withProposal = (proposal: string): Promise<Environment> =>
   parseEnvironment(`${stringify(file)}${proposal}`, "staging.yaml", { variables: {}, mask: createMask() });
 
-function killing(inventory: Inventory, ...numbers: number[]): Plan {
-  const targets = numbers.map((n) => targetOf(inventory.instances[n - 1]!, inventory));
-  const fault: PlannedFault = {
-    id: "f",
-    kind: "instance-terminate",
-    when: "0s",
-    says: "kill",
-    undo: null,
-    targets,
-    objections: [],
-  };
-  return {
-    faults: [fault],
-    zones: {},
-    blastRadius: { instances: numbers.length, zonesLost: [], etcdMembersDown: 0 },
-    quorum: null,
-  };
-}
+const killing = (inventory: Inventory, ...numbers: number[]) => planOf(faultOn(machinesOf(inventory, ...numbers)));
 
 describe("what an environment without limits is asked for", () => {
   const inventory = samplePlatform();
   const scenario = sampleScenario();
   const refusals = (environment: Environment, ...numbers: number[]) =>
-    refusalsFor({
-      scenario,
-      environment,
-      inventory,
-      before: inventory,
-      faults: killing(inventory, ...numbers).faults,
-      hit: [],
-      identity,
-    });
+    refusalsFor(guardInput(inventory, killing(inventory, ...numbers).faults, { environment }));
   const propose = (...kills: number[][]) =>
     boundsFor({
       environment: sampleEnvironment(),
@@ -82,15 +56,7 @@ describe("what an environment without limits is asked for", () => {
     assert.deepEqual(environment.optIn, { tags: { role: "*.etcd3" } });
     const other = samplePlatform({ instance: (n) => (n === 1 ? { tags: { role: "bank" } } : {}) });
     assert.match(
-      refusalsFor({
-        scenario,
-        environment,
-        inventory: other,
-        before: other,
-        faults: killing(other, 1).faults,
-        hit: [],
-        identity,
-      }).join(),
+      refusalsFor(guardInput(other, killing(other, 1).faults, { environment })).join(),
       /without the opt-in/,
     );
   });
@@ -147,4 +113,27 @@ describe("an environment", () => {
   it("is not asked when it is a lab", () => {
     assert.equal(openLimits(sampleEnvironment({ enter: { pid: 1, startTime: 1 } })), undefined);
   });
+});
+
+describe("the limits that hold for a drill", () => {
+  const rows: [own: Partial<Limits>, its: Parameters<typeof limitsInForce>[1]["limits"], inForce: object][] = [
+    [
+      { instances: 3, etcdMembersDown: 3 },
+      { instances: 1, etcdMembersDown: 4 },
+      { instances: 1, etcdMembersDown: 3 },
+    ],
+    [{}, { pods: 2 }, { pods: 2 }],
+    [{ groupPercent: "50%" }, { groupPercent: "100%" }, { groupPercent: "50%" }],
+    [{ podsOfWorkload: "all" }, { podsOfWorkload: 1 }, { podsOfWorkload: 1 }],
+    [{ podsOfWorkload: 2 }, { podsOfWorkload: "50%" }, { podsOfWorkload: "2 and 50%" }],
+    [{ quorumLoss: "expected" }, { quorumLoss: "never" }, { quorumLoss: "refuse" }],
+  ];
+  for (const [own, its, inForce] of rows) {
+    it(`are ${JSON.stringify(inForce)} for ${JSON.stringify(own)} where the environment says ${JSON.stringify(its)}`, () => {
+      assert.deepEqual(limitsInForce({ limits: limitsSchema.parse(own) }, { limits: its }), {
+        quorumLoss: "refuse",
+        ...inForce,
+      });
+    });
+  }
 });

@@ -4,68 +4,33 @@ import type { Inventory } from "../../../runner/core/inventory.ts";
 import { asksForPods, targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { PlannedFault } from "../../../runner/core/plan.ts";
-import { nodeTarget, podTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
-import { targetOf } from "../../../runner/kinds/select.ts";
+import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-
-const kubernetes = { kubeconfig: "/k", context: "staging", clusterUid: "cluster-1" };
+import { faultOn, kubernetes, machinesOf, nodesOf, podsOf } from "./sample-plan.ts";
 
 /**
  * What is on machine n: its group peer-n, node-n, pod agent-n and, up to 6, web-n, all in namespace shop; on 7 also
  * db-0.
  */
-describe("the leash of an environment", () => {
+describe("what an environment allows to be hit", () => {
   let aws: FakeAws;
   beforeEach(() => {
     aws = new FakeAws();
   });
 
-  type Choice = (inventory: Inventory) => Partial<PlannedFault>;
-  const machines =
-    (...numbers: number[]): Choice =>
-    (inventory) => ({
-      targets: numbers.map((n) =>
-        targetOf(
-          inventory.instances.find(({ id }) => id === `i-${n}`)!,
-          inventory,
-        ),
-      ),
-    });
-  const pods =
-    (...names: string[]): Choice =>
-    ({ kubernetes: cluster }) => ({ targets: cluster!.pods.filter(({ name }) => names.includes(name)).map(podTarget) });
-  const node =
-    (n: number): Choice =>
-    ({ kubernetes: cluster }) => ({ targets: [nodeTarget(cluster!.nodes.find(({ name }) => name === `node-${n}`)!)] });
-  const deployment: Choice = ({ kubernetes: cluster }) => ({ targets: [workloadTarget(cluster!.workloads[0]!, 6)] });
-  const groups =
-    (...names: string[]): Choice =>
-    () => ({ targets: [], groups: names });
-  const both =
-    (one: Choice, other: Choice): Choice =>
-    (inventory) => ({ targets: [...(one(inventory).targets ?? []), ...(other(inventory).targets ?? [])] });
+  const sample = new FakeAws().inventory();
+  const machines = (...numbers: number[]) => faultOn(machinesOf(sample, ...numbers));
+  const pods = (...names: string[]) => faultOn(podsOf(sample, ...names));
+  const node = (n: number) => faultOn(nodesOf(sample, n));
+  const deployment = faultOn([workloadTarget(sample.kubernetes.workloads[0]!, 6)]);
+  const groups = (...names: string[]) => faultOn([], { groups: names });
 
-  function refusals(
-    choice: Choice,
-    leash: object,
-    see: (inventory: Inventory) => Inventory = (inventory) => inventory,
-  ): string[] {
-    const inventory = aws.inventory();
-    const fault: PlannedFault = {
-      id: "f",
-      kind: "any",
-      when: "0s",
-      says: "",
-      undo: null,
-      objections: [],
-      targets: [],
-      ...choice(inventory),
-    };
-    return targetPolicyRefusals(fault, sampleEnvironment({ kubernetes, ...leash }), see(inventory));
+  function refusals(fault: PlannedFault, rules: object, see = (inventory: Inventory) => inventory): string[] {
+    return targetPolicyRefusals(fault, sampleEnvironment({ kubernetes, ...rules }), see(aws.inventory()));
   }
 
-  const allowed: [what: string, choice: Choice, leash: object, set?: (fake: FakeAws) => void][] = [
+  const allowed: [what: string, fault: PlannedFault, rules: object, set?: (fake: FakeAws) => void][] = [
     ["anything where nothing is said", machines(1, 2), {}],
     [
       "what no rule names",
@@ -98,18 +63,18 @@ describe("the leash of an environment", () => {
     ["a group that carries the opt-in", groups("peer-1"), { optIn: { tags: { role: "peer-1.etcd3" } } }],
     [
       "pods that come down with a machine that carries the opt-in of machines",
-      both(machines(1), pods("web-1", "agent-1")),
+      faultOn([...machines(1).targets, ...pods("web-1", "agent-1").targets]),
       { optIn: { tags: { role: "peer-*" } } },
     ],
   ];
-  for (const [what, choice, leash, set] of allowed) {
+  for (const [what, fault, rules, set] of allowed) {
     it(`allows ${what}`, () => {
       set?.(aws);
-      assert.deepEqual(refusals(choice, leash), []);
+      assert.deepEqual(refusals(fault, rules), []);
     });
   }
 
-  const refused: [what: string, choice: Choice, leash: object, says: RegExp][] = [
+  const refused: [what: string, fault: PlannedFault, rules: object, says: RegExp][] = [
     [
       "a machine by its name",
       machines(1, 2),
@@ -240,17 +205,17 @@ describe("the leash of an environment", () => {
       /^fault f does not report what it would hit, but environment staging restricts what may be hit/,
     ],
   ];
-  for (const [what, choice, leash, says] of refused) {
+  for (const [what, fault, rules, says] of refused) {
     it(`holds back ${what}`, () => {
       aws.groups.get("peer-3")!.tags = { team: "payments" };
       aws.kubernetes.objects.get("namespaces /shop").metadata.labels = { kept: "yes" };
-      const told = refusals(choice, leash);
+      const told = refusals(fault, rules);
       assert.equal(told.length, 1, told.join("\n"));
       assert.match(told[0]!, says);
     });
   }
 
-  const missing: [what: string, choice: Choice, leash: object, commands: string][] = [
+  const missing: [what: string, fault: PlannedFault, rules: object, commands: string][] = [
     [
       "a machine, and what replaces it",
       machines(3),
@@ -273,9 +238,9 @@ describe("the leash of an environment", () => {
       "kubectl --kubeconfig /k --context staging label node node-2 chaos=yes",
     ],
   ];
-  for (const [what, choice, leash, commands] of missing) {
+  for (const [what, fault, rules, commands] of missing) {
     it(`tells the command that lets drills hit ${what}`, () => {
-      const alone = refusals(choice, leash, (seen) => ({
+      const alone = refusals(fault, rules, (seen) => ({
         ...seen,
         instances: seen.instances.map((one) => ({ ...one, roles: [] })),
       }));
@@ -294,10 +259,7 @@ describe("the leash of an environment", () => {
     assert.match(refusals(pods("web-1"), { optIn: { labels: { app: "x*" } } }).join(), /or opt these in$/));
 
   it("holds back what stands in the way as well", () => {
-    const bystanders: Choice = (inventory) => ({
-      ...machines(1)(inventory),
-      bystanders: machines(2)(inventory).targets ?? [],
-    });
+    const bystanders = { ...machines(1), bystanders: machines(2).targets };
     assert.match(refusals(bystanders, { deny: { names: ["peer-2"] } }).join(), /would hit peer-2 \(i-2\)/);
   });
 
@@ -305,7 +267,18 @@ describe("the leash of an environment", () => {
     deny: { namespaces: ["x"], tags: { x: "y" }, labels: { x: "y" }, names: ["x"] },
     optIn: { tags: { role: "*" }, labels: { app: "*" } },
   };
-  const blind: [what: string, choice: Choice, see: (inventory: Inventory) => Inventory, says: RegExp][] = [
+  const unlisted = (what: string) => (seen: Inventory) => ({
+    ...seen,
+    kubernetes: { ...seen.kubernetes!, [what]: [] },
+  });
+  const withoutMachines = (seen: Inventory): Inventory => ({
+    ...seen,
+    kubernetes: {
+      ...seen.kubernetes!,
+      nodes: seen.kubernetes!.nodes.map((one) => ({ ...one, instanceId: undefined })),
+    },
+  });
+  const blind: [what: string, fault: PlannedFault, see: (inventory: Inventory) => Inventory, says: RegExp][] = [
     [
       "machines that EC2 does not tell of",
       machines(1),
@@ -321,27 +294,22 @@ describe("the leash of an environment", () => {
     [
       "pods that Kubernetes does not list",
       pods("web-1"),
-      (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, pods: [] } }),
+      unlisted("pods"),
       /pod web-1 in shop, whose labels are not known/,
     ],
     [
       "namespaces that Kubernetes does not list",
       pods("web-1"),
-      (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, namespaces: [] } }),
+      unlisted("namespaces"),
       /pod web-1 in shop, whose labels are not known/,
     ],
     [
       "workloads that Kubernetes does not list",
       deployment,
-      (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, workloads: [] } }),
+      unlisted("workloads"),
       /deployment\/web in shop, whose labels are not known/,
     ],
-    [
-      "nodes that Kubernetes does not list",
-      node(1),
-      (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, nodes: [] } }),
-      /node node-1, whose labels are not known/,
-    ],
+    ["nodes that Kubernetes does not list", node(1), unlisted("nodes"), /node node-1, whose labels are not known/],
     [
       "the machine of a node that EC2 does not tell of",
       node(1),
@@ -351,14 +319,7 @@ describe("the leash of an environment", () => {
     [
       "a node while neither its machine nor any other is told",
       node(1),
-      (seen) => ({
-        ...seen,
-        instances: [],
-        kubernetes: {
-          ...seen.kubernetes!,
-          nodes: seen.kubernetes!.nodes.map((one) => ({ ...one, instanceId: undefined })),
-        },
-      }),
+      (seen) => ({ ...withoutMachines(seen), instances: [] }),
       /the machine of node node-1, whose name is not known/,
     ],
     [
@@ -370,13 +331,7 @@ describe("the leash of an environment", () => {
     [
       "machines while a node does not tell its own",
       machines(1),
-      (seen) => ({
-        ...seen,
-        kubernetes: {
-          ...seen.kubernetes!,
-          nodes: seen.kubernetes!.nodes.map((one) => ({ ...one, instanceId: undefined })),
-        },
-      }),
+      withoutMachines,
       /would hit peer-1, and the pods running there are unknown/,
     ],
     [
@@ -386,12 +341,12 @@ describe("the leash of an environment", () => {
       /pod web-1 in shop, whose labels are not known/,
     ],
   ];
-  for (const [what, choice, see, says] of blind) {
-    it(`holds back ${what}`, () => assert.match(refusals(choice, everything, see).join("\n"), says));
+  for (const [what, fault, see, says] of blind) {
+    it(`holds back ${what}`, () => assert.match(refusals(fault, everything, see).join("\n"), says));
   }
 
   it("has Kubernetes looked at only where pods count", () => {
-    const asks = (leash: object): boolean => asksForPods(sampleEnvironment({ kubernetes, ...leash }));
+    const asks = (rules: object): boolean => asksForPods(sampleEnvironment({ kubernetes, ...rules }));
     assert.deepEqual(
       [{}, { optIn: { tags: { a: "b" } } }, { optIn: { labels: { a: "b" } } }, { deny: { names: ["x"] } }].map(asks),
       [false, false, true, true],

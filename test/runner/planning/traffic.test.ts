@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import { environmentSchema } from "../../../../runner/environment/environment.ts";
-import { refusalsFor } from "../../../../runner/planning/guard.ts";
-import { loadKinds } from "../../../../runner/kinds/kinds.ts";
-import type { TrafficDemand } from "../../../../runner/kinds/probe.ts";
-import { demandsOf, trafficRefusals } from "../../../../runner/planning/traffic.ts";
-import { vantageWarnings } from "../../../../runner/planning/foresee.ts";
-import { loadScenario } from "../../../../scenarios/load.ts";
-import { sampleEnvironment, samplePlatform } from "../../sample-platform.ts";
-import { sampleScenario } from "../../sample-scenario.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import type { TrafficDemand } from "../../../runner/kinds/probe.ts";
+import { demandsOf, etcdDemandsOf, etcdRateRefusal, trafficRefusals } from "../../../runner/planning/traffic.ts";
+import { vantageWarnings } from "../../../runner/planning/foresee.ts";
+import { loadScenario } from "../../../scenarios/load.ts";
+import { samplePlatform } from "../sample-platform.ts";
+import { faultOn, machinesOf } from "./sample-plan.ts";
 
 const kinds = await loadKinds();
 const traffic = { hosts: ["payments", "*.example.com", "10.200.1.20:4140"], maxRate: "100/s", maxRequests: 10_000 };
@@ -63,25 +62,6 @@ describe("which requests an environment allows", () => {
       trafficRefusals([demand("payments:80")], environment, undefined)[0]!,
       /cannot tell how many requests.*; look again/,
     );
-  });
-
-  it("is looked at by the guard", () => {
-    const inventory = samplePlatform();
-    const given = {
-      scenario: sampleScenario(),
-      environment: sampleEnvironment(),
-      inventory,
-      before: inventory,
-      faults: [],
-      hit: [],
-      identity: { accountId: "123456789012", region: "eu-west-1", etcdClusterId: "cafe", clusterUid: undefined },
-    };
-    const refusals = refusalsFor({ ...given, traffic: [demand("payments:80")] });
-    assert.ok(
-      refusals.some((line) => /allows no requests/.test(line)),
-      refusals.join("\n"),
-    );
-    assert.ok(!refusalsFor(given).some((line) => /allows no requests/.test(line)));
   });
 });
 
@@ -145,76 +125,48 @@ describe("a drill that sends requests", () => {
     );
   });
 
-  for (const { shadow, says } of [
-    {
-      shadow: "{ to: http://shop-next, of: [read, buy] }",
-      says: /load\.shop\.shadow\.of\[1\] is "buy"; it sends POST, which may change something: give endpoints that send GET/,
-    },
-    {
-      shadow: "{ to: http://shop-next, of: [raed] }",
-      says: /load\.shop\.shadow\.of\[0\] is "raed"; give the name of an endpoint: read, near, buy/,
-    },
-    { shadow: "{ to: http://shop-next, of: [] }", says: /load\.shop\.shadow\.of is .*; give at least 1/ },
-    {
-      shadow: "{ to: https://shop-next, of: [near] }",
-      says: /load\.shop\.shadow\.of\[0\] is "near"; it goes through a proxy, and https cannot/,
-    },
-    {
-      shadow: '{ to: "http://shop-next/?a=1", of: [read] }',
-      says: /load\.shop\.shadow\.to is .*; give it without \? and #/,
-    },
-    { shadow: '{ to: "http://me:secret@shop-next", of: [read] }', says: /leave out the user and password/ },
-    {
-      shadow: '{ to: http://shop-next, of: [read], normalise: ["("] }',
-      says: /load\.shop\.shadow\.normalise\[0\] is "\("; give a JavaScript regular expression/,
-    },
-  ]) {
+  for (const [shadow, says] of [
+    [
+      "{ to: http://shop-next, of: [read, buy] }",
+      /load\.shop\.shadow\.of\[1\] is "buy"; it sends POST, which may change something: give endpoints that send GET/,
+    ],
+    [
+      "{ to: http://shop-next, of: [raed] }",
+      /load\.shop\.shadow\.of\[0\] is "raed"; give the name of an endpoint: read, near, buy/,
+    ],
+    ["{ to: http://shop-next, of: [] }", /load\.shop\.shadow\.of is .*; give at least 1/],
+    [
+      "{ to: https://shop-next, of: [near] }",
+      /load\.shop\.shadow\.of\[0\] is "near"; it goes through a proxy, and https cannot/,
+    ],
+    ['{ to: "http://shop-next/?a=1", of: [read] }', /load\.shop\.shadow\.to is .*; give it without \? and #/],
+    ['{ to: "http://me:secret@shop-next", of: [read] }', /leave out the user and password/],
+    [
+      '{ to: http://shop-next, of: [read], normalise: ["("] }',
+      /load\.shop\.shadow\.normalise\[0\] is "\("; give a JavaScript regular expression/,
+    ],
+  ] as const) {
     it(`is told what is wrong with shadow: ${shadow}`, () => {
-      assert.throws(
-        () => load(pay, shadowed(shadow)),
-        (error: Error) => says.test(error.message) || assert.fail(error.message),
-      );
+      assert.throws(() => load(pay, shadowed(shadow)), { message: says });
     });
   }
 
-  for (const { probe, says } of [
-    { probe: "{ kind: http }", says: /pay\.yaml:4:\d+ probes\.pay\.url is missing; give an address such as/ },
-    { probe: "{ kind: http, url: ftp://x/ }", says: /probes\.pay\.url is "ftp:\/\/x\/"; give an address such as/ },
-    { probe: '{ kind: http, url: "http://me:secret@x/" }', says: /leave out the user and password/ },
-    {
-      probe: "{ kind: http, url: http://x/, rate: 50 }",
-      says: /probes\.pay\.rate is 50; give a rate with its unit, such as 50\/s/,
-    },
-    {
-      probe: "{ kind: http, url: http://x/, expect: { status: 20 } }",
-      says: /probes.pay.expect.status is 20; give at least 200/,
-    },
-    {
-      probe: '{ kind: http, url: http://x/, expect: { bodyMatches: "(" } }',
-      says: /give a JavaScript regular expression/,
-    },
-    { probe: "{ kind: http, url: http://x/, proxy: nowhere }", says: /give a host and a port/ },
-  ]) {
+  for (const [probe, says] of [
+    ["{ kind: http }", /pay\.yaml:4:\d+ probes\.pay\.url is missing; give an address such as/],
+    ["{ kind: http, url: ftp://x/ }", /probes\.pay\.url is "ftp:\/\/x\/"; give an address such as/],
+    ['{ kind: http, url: "http://me:secret@x/" }', /leave out the user and password/],
+    ["{ kind: http, url: http://x/, rate: 50 }", /probes\.pay\.rate is 50; give a rate with its unit, such as 50\/s/],
+    ["{ kind: http, url: http://x/, expect: { status: 20 } }", /probes.pay.expect.status is 20; give at least 200/],
+    ['{ kind: http, url: http://x/, expect: { bodyMatches: "(" } }', /give a JavaScript regular expression/],
+    ["{ kind: http, url: http://x/, proxy: nowhere }", /give a host and a port/],
+  ] as const) {
     it(`is told what is wrong with ${probe}`, () => {
-      assert.throws(
-        () => load(probe),
-        (error: Error) => says.test(error.message) || assert.fail(error.message),
-      );
+      assert.throws(() => load(probe), { message: says });
     });
   }
 
   it("is warned when a probe stands in what is to be hit", () => {
-    const target = {
-      kind: "instance" as const,
-      name: "w-1",
-      id: "i-1",
-      zone: "eu-west-1a",
-      roles: [],
-      group: undefined,
-      etcdMember: undefined,
-      node: "node-1",
-    };
-    const faults = [{ id: "f", kind: "x", when: "0s", targets: [target], says: "", undo: null, objections: [] }];
+    const faults = [faultOn([{ ...machinesOf(samplePlatform(), 1)[0]!, name: "w-1", node: "node-1" }])];
     const warnings = (from: string): string[] =>
       vantageWarnings(load(`{ kind: http, url: http://x/, ${from} }`), {
         faults,
@@ -229,5 +181,26 @@ describe("a drill that sends requests", () => {
     assert.match(warnings("from: { node: node-1 }").join(), /^probe pay runs on node node-1/);
     assert.match(warnings("via: node-local, select: { zone: any }").join(), /^probe pay runs in zone eu-west-1a/);
     assert.match(warnings("via: node-local, select: { names: [node-1] }").join(), /^probe pay runs on node node-1/);
+  });
+});
+
+describe("what may be asked of etcd", () => {
+  const refusal = (rates: number[], maxRate?: string): string | undefined => {
+    const probes = Object.fromEntries([
+      ["writes", { kind: "etcd-write", every: 20 }],
+      ...rates.map((rate, index) => [`lies-${index}`, { kind: "etcd-consistency", rate }] as const),
+    ]);
+    const etcd = { endpoints: ["http://127.0.0.1:2379"], clusterId: "cafe", maxRate };
+    return etcdRateRefusal(etcdDemandsOf({ probes }, kinds), environmentSchema.parse({ name: "staging", etcd }));
+  };
+
+  it("is 200 operations a second over all probes, unless the environment sets another rate", () => {
+    assert.equal(refusal([200]), undefined);
+    assert.equal(
+      refusal([201]),
+      "probe lies-0 would query etcd at 201/s, but etcd.maxRate of environment staging is 200/s; give a lower rate, or raise the limit",
+    );
+    assert.match(refusal([50], "10/s")!, /would query etcd at 50\/s, but .* is 10\/s;/);
+    assert.match(refusal([150, 60])!, /^probe lies-0, probe lies-1 would query etcd at 210\/s together, /);
   });
 });
