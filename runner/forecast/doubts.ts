@@ -1,4 +1,4 @@
-import { isLost, placeAsThing, type Place, type Thing } from "./failure.ts";
+import { isLost, placeAsThing, type Place, type Thing } from "./places.ts";
 import { lossOf, type Returns } from "./effect.ts";
 import { movedBy, surelyFits, type Room } from "./room.ts";
 import type { Service } from "./services.ts";

@@ -1,5 +1,4 @@
-import { controlPlaneOf } from "./control-plane.ts";
-import { isLost, type Place, type Thing } from "./failure.ts";
+import { isLost, placeAsThing, zoneOf, type Place, type Thing } from "./places.ts";
 import { candidatesFor, movedBy, surelyFits, type Candidate, type Room } from "./room.ts";
 import { unreadOf, type Service } from "./services.ts";
 import type { PodNeeds, SeenGroup, SeenPod, Snapshot } from "./snapshot.ts";
@@ -26,6 +25,8 @@ export interface Effect {
   readonly why?: string;
 }
 
+export const worstFirst = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;
+
 /** What one failure does to a service. */
 export interface Cell extends Effect {
   readonly things: readonly Thing[];
@@ -40,8 +41,7 @@ export function lossOf(
   const own = lossAmong(replicas, needs, things);
   if (!besides) return own;
   const all = [own, ...besides.map((places) => lossAmong(places, needs, things))];
-  const worst =
-    (["down", "unknown", "weaker"] as const).flatMap((state) => all.find((one) => one.state === state) ?? [])[0] ?? own;
+  const worst = all.toSorted((a, b) => worstFirst[a.state] - worstFirst[b.state])[0]!;
   return { ...worst, left: Math.min(...all.map(({ left }) => left)) };
 }
 
@@ -191,4 +191,135 @@ export function whyNoLaunch({ name, suspended, lostTemplate }: SeenGroup): strin
   const paused = suspended.filter((process) => replacing.includes(process));
   if (paused.length > 0) return `group ${name} has ${paused.join(", ")} suspended`;
   return lostTemplate === undefined ? undefined : `the launch template ${lostTemplate} of group ${name} is gone`;
+}
+
+/** The nodes that the API server and its etcd run on. */
+export interface ControlPlane {
+  /** The working nodes. */
+  readonly places: readonly Place[];
+  /** The majority. With fewer, nothing is scheduled or replaced. */
+  readonly needs: number;
+  /** How many there are. */
+  readonly wants: number;
+}
+
+/** The labels of these nodes. If etcd has its own nodes, those need the majority. */
+const roles = [
+  "node-role.kubernetes.io/etcd",
+  "node-role.kubernetes.io/control-plane",
+  "node-role.kubernetes.io/master",
+];
+
+/** Undefined if the cluster shows none, as with a managed control plane. */
+export function controlPlaneOf({ nodes }: Pick<Room, "nodes">): ControlPlane | undefined {
+  const own = roles.map((role) => nodes.filter(({ node }) => role in node.labels)).find((some) => some.length > 0);
+  if (!own) return undefined;
+  return {
+    places: own.filter(({ node }) => node.ready).map(({ place }) => place),
+    needs: Math.floor(own.length / 2) + 1,
+    wants: own.length,
+  };
+}
+
+/** What a service loses with a majority of the control plane. */
+export interface WithoutApi extends Effect {
+  readonly things: readonly Thing[];
+  /** It keeps running, but anything else that fails in the meantime is not replaced. */
+  readonly frozen?: true;
+}
+
+/**
+ * Predicts what is left of each service when the control plane loses its majority, taking the worst such failure for
+ * that service.
+ *
+ * @param nameServers the cluster's DNS workloads
+ */
+export function lossWithoutApi(
+  { places, needs }: ControlPlane,
+  nameServers: readonly Service[],
+  returns: Returns,
+): (service: Service) => WithoutApi {
+  const lost = Math.max(1, places.length - needs + 1);
+  const worstFor = (replicas: readonly Place[]): Thing[] => {
+    const counts = new Map(places.map((place) => [place, replicas.filter((one) => one === place).length]));
+    return places
+      .toSorted((a, b) => counts.get(b)! - counts.get(a)! || (a.name < b.name ? -1 : 1))
+      .slice(0, lost)
+      .map(placeAsThing);
+  };
+  const [first] = nameServers;
+  const namesLost = first && worstFor(first.replicas);
+  const mayLoseNames = namesLost !== undefined && nameServers.every((one) => lossOf(one, namesLost).state === "down");
+  return (service) => {
+    const [worst] = [service.replicas, ...(service.besides ?? [])]
+      .map((replicas) => {
+        const things = worstFor(replicas);
+        return { things, ...lossOf(service, things) };
+      })
+      .sort((a, b) => worstFirst[a.state] - worstFirst[b.state] || a.left - b.left);
+    const { state } = worst!;
+    // A service that runs directly on machines needs no API server.
+    if (!service.pod) return state === "down" ? { ...worst!, ...returns.of(service, worst!.things) } : worst!;
+    if (state === "down") return { ...worst!, back: "stays", why: "nothing is rescheduled without an API server" };
+    if (state === "unknown") return worst!;
+    if (mayLoseNames && !nameServers.includes(service)) {
+      return {
+        ...worst!,
+        things: namesLost,
+        state: "unknown",
+        why: "names may not resolve in the meantime: the cluster DNS may be lost with these nodes",
+      };
+    }
+    return { ...worst!, frozen: true };
+  };
+}
+
+/** Failures of more things at once are beyond a forecast. */
+const mostAtOnce = 3;
+
+/**
+ * The minimal failures that leave fewer than `needs` of these places: every set of up to three things that does, and
+ * has no subset that would.
+ *
+ * Each place is either lost, alone or with its zone, or spared, and at most `needs - 1` can be spared. So the search
+ * has few branches, however many places there are.
+ *
+ * @param places one per replica; several may be the same
+ * @returns a single empty set if there are already too few
+ */
+function smallestFailures(places: readonly Place[], needs: number): Thing[][] {
+  const found: Thing[][] = [];
+  search(0, [], needs - 1);
+  return withoutLarger(found);
+
+  function search(from: number, things: readonly Thing[], maySpare: number): void {
+    if (maySpare < 0) return;
+    let next = from;
+    while (next < places.length && isLost(places[next]!, things) === true) next += 1;
+    const place = places[next];
+    if (!place) {
+      found.push([...things]);
+      return;
+    }
+    if (things.length < mostAtOnce)
+      for (const thing of [...zoneOf(place), placeAsThing(place)]) search(next + 1, [...things, thing], maySpare);
+    search(next + 1, things, maySpare - 1);
+  }
+}
+
+/** The same for several sets of places that each need that many: whatever takes down one takes down the service. */
+export function smallestOfAny(sets: readonly (readonly Place[])[], needs: number): Thing[][] {
+  return withoutLarger(sets.flatMap((places) => smallestFailures(places, needs)));
+}
+
+/** Removes duplicates, and sets that contain another. */
+function withoutLarger(sets: readonly Thing[][]): Thing[][] {
+  const keyOf = ({ kind, name }: Thing): string => `${kind} ${name}`;
+  const bySize = sets.toSorted((a, b) => a.length - b.length);
+  const kept: { readonly set: Thing[]; readonly keys: readonly string[] }[] = [];
+  for (const set of bySize) {
+    const keys = set.map(keyOf);
+    if (!kept.some(({ keys: smaller }) => smaller.every((key) => keys.includes(key)))) kept.push({ set, keys });
+  }
+  return kept.map(({ set }) => set);
 }

@@ -1,15 +1,23 @@
-import { controlPlaneOf, type ControlPlane } from "./control-plane.ts";
+import {
+  controlPlaneOf,
+  lossOf,
+  lossWithoutApi,
+  returnsOn,
+  smallestOfAny,
+  worstFirst,
+  type Back,
+  type Cell,
+  type ControlPlane,
+  type Effect,
+  type Returns,
+  type WithoutApi,
+} from "./effect.ts";
 import { doubtsOn, nameServersAmong, type Doubts } from "./doubts.ts";
-import { lossOf, returnsOn, type Back, type Cell, type Effect, type Returns } from "./effect.ts";
-import { isLost, placeAsThing, type Place, type Thing } from "./failure.ts";
 import { lossWithoutMesh, meshOf, type Mesh, type WithoutMesh } from "./mesh.ts";
-import { placesOf, type Places } from "./places.ts";
-import { lossesByRole, type RoleCells } from "./roles.ts";
+import { isLost, placeAsThing, placesOf, type Place, type Places, type Thing } from "./places.ts";
 import { roomOf, type Room } from "./room.ts";
 import { servicesOf, type Service } from "./services.ts";
-import { smallestOfAny } from "./smallest.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { lossWithoutApi, type WithoutApi } from "./without-api.ts";
 
 /** A failure that takes a service down, and how it comes back. */
 export interface Downfall {
@@ -73,7 +81,7 @@ export function outlookOf(snapshot: Snapshot): Outlook {
   const mesh = meshOf(snapshot);
   const withoutApi = control && lossWithoutApi(control, nameServersAmong(services, snapshot), returns);
   const withoutMesh = mesh && lossWithoutMesh(mesh, snapshot);
-  const byRole = lossesByRole(places, services, doubts, worstAmong, (service, things) => ({
+  const byRole = lossesByRole(places, services, doubts, (service, things) => ({
     things,
     ...effectOn(service, things),
   }));
@@ -176,4 +184,40 @@ function worstPlace(replicas: readonly Place[]): Place | undefined {
   const counts = new Map<Place, number>();
   for (const place of replicas) counts.set(place, (counts.get(place) ?? 0) + 1);
   return [...counts].sort(([a, many], [b, few]) => few - many || (a.name < b.name ? -1 : 1))[0]?.[0];
+}
+
+/** For each role, in order, the machine whose loss hurts a service most. */
+type RoleCells = (service: Service) => Cell[];
+
+/**
+ * Predicts what the loss of one machine of each role does to a service.
+ */
+function lossesByRole(
+  { all, roles }: Places,
+  services: readonly Service[],
+  { suspectsAmong }: Doubts,
+  cellFor: (service: Service, things: readonly Thing[]) => Cell,
+): RoleCells {
+  const used = new Set(services.flatMap(({ replicas, besides = [] }) => [...replicas, ...besides.flat()]));
+  const known = roles.map((role) => {
+    const own = new Set(all.filter((place) => place.roles?.includes(role)));
+    return { own, isUsed: [...own].some((place) => used.has(place)), suspects: suspectsAmong([...own]) };
+  });
+  return (service) =>
+    known.map(({ own, isUsed, suspects }): Cell => {
+      const now = cellFor(service, []);
+      if (now.state === "down" || service.unknown !== undefined) return now;
+      if (!isUsed)
+        return { things: [], state: "unknown", left: 0, why: "nothing that was read runs on machines of this role" };
+      const worst = worstAmong(service, own);
+      // Even with no replica there, the service may be preempted or lose DNS.
+      const cells = (worst ? [worst] : suspects).map((place) => cellFor(service, [placeAsThing(place)]));
+      const cell = cells.sort((a, b) => worstFirst[a.state] - worstFirst[b.state])[0] ?? now;
+      const why =
+        service.vague ??
+        ([service.replicas, ...(service.besides ?? [])].some((some) => some.some((place) => place.roles === undefined))
+          ? "the roles of some of its machines are not known"
+          : undefined);
+      return cell.state === "down" || why === undefined ? cell : { ...cell, state: "unknown", why };
+    });
 }

@@ -1,8 +1,6 @@
 import { lossOf, type Effect } from "./effect.ts";
 import type { Service } from "./services.ts";
-import type { Snapshot } from "./snapshot.ts";
-
-type SeenWorkload = Snapshot["workloads"][number];
+import type { SeenWorkload, Snapshot } from "./snapshot.ts";
 
 /** The port that linkerd listens on at each node, and that `via: node-local` uses. */
 export const usualProxyPort = 4140;
@@ -26,7 +24,7 @@ export interface WithoutMesh extends Effect {
 }
 
 const keyOf = ({ namespace }: { readonly namespace: string }, ref: string | undefined): string => `${namespace}/${ref}`;
-const isDaemon = ({ ref }: SeenWorkload): boolean => ref.startsWith("daemonset/");
+export const isDaemon = ({ ref }: SeenWorkload): boolean => ref.startsWith("daemonset/");
 
 /** Undefined if no pods are seen to send through a daemon on their node. */
 export function meshOf({ workloads, pods, nodes }: Pick<Snapshot, "workloads" | "pods" | "nodes">): Mesh | undefined {

@@ -24,14 +24,11 @@ export interface Proof {
 
 /** A weakness of the platform, with its evidence. */
 export interface Finding {
-  /** Stable for the same risk: its kind and its subject. */
+  /** Stable for the same risk: its kind, then its subject after a space. */
   readonly id: string;
-  readonly kind: string;
   readonly severity: Severity;
   /** The id of the service that it takes down. */
   readonly service?: string;
-  /** One failure takes a service down, or it is down now. */
-  readonly takesDown: boolean;
   readonly says: string;
   readonly evidence: readonly Evidence[];
   readonly leads: string;
@@ -43,6 +40,9 @@ export interface Finding {
 
 /** A finding, with its acceptance and drill results. */
 export interface Risk extends Finding {
+  readonly kind: string;
+  /** One failure takes a service down, or it is down now. */
+  readonly takesDown: boolean;
   /** Nobody has accepted it. */
   readonly open: boolean;
   readonly accepted?: { readonly why: string; readonly until: string; readonly isOver: boolean };

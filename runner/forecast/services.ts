@@ -1,5 +1,4 @@
-import type { Place } from "./failure.ts";
-import { unknownPlace, type Places } from "./places.ts";
+import { unknownPlace, type Place, type Places } from "./places.ts";
 import type { Part, SeenPod, SeenTargetGroup, SeenTopic, Snapshot } from "./snapshot.ts";
 
 /** Something that others depend on, and that stays up while enough of its replicas work. */

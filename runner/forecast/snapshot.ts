@@ -260,6 +260,7 @@ export const snapshotSchema = z.object({
 export type Snapshot = z.output<typeof snapshotSchema>;
 export type SeenNode = Snapshot["nodes"][number];
 export type SeenPod = Snapshot["pods"][number];
+export type SeenWorkload = Snapshot["workloads"][number];
 export type PodNeeds = Snapshot["needs"][number];
 export type NodeTerm = z.output<typeof nodeTerm>;
 export type SeenTargetGroup = NonNullable<Snapshot["targetGroups"]>[number];

@@ -3,7 +3,6 @@
  * keeps a second run out.
  */
 export { awsCommand, etcdctl, kubectl, outputOf } from "./by-hand.ts";
-export { deleteLeftLeases, deleteLeftSecrets, environmentKey, findLeftKeys, type LeftLeases } from "./leftovers.ts";
 export { fileStore, lockName, locksOfMachine } from "./lock/file-store.ts";
 export {
   askToStop,
@@ -64,7 +63,16 @@ export {
   type OpenFault,
   type RecoverInput,
 } from "./recover.ts";
-export { sweep, titleOf, type Swept } from "./sweep.ts";
+export {
+  deleteLeftLeases,
+  deleteLeftSecrets,
+  environmentKey,
+  findLeftKeys,
+  sweep,
+  titleOf,
+  type LeftLeases,
+  type Swept,
+} from "./sweep.ts";
 export { discoveryPermissions, findTaggedResources, nameOf } from "./tagged-resources.ts";
 export {
   lateMs,

@@ -7,21 +7,16 @@ import {
   whereToList,
   type KubernetesConnection,
   type Resource,
-  type V1DaemonSet,
-  type V1Deployment,
   type V1EndpointSlice,
   type V1Node,
   type V1PersistentVolume,
   type V1PersistentVolumeClaim,
   type V1Pod,
   type V1PodDisruptionBudget,
-  type V1ReplicaSet,
   type V1Service,
-  type V1StatefulSet,
 } from "../../platform/index.ts";
-import type { Part, SeenNode, SeenPod, Snapshot } from "../snapshot.ts";
-import { needsOf, termsOf } from "./pod-needs.ts";
-import { workloadOf } from "./workload.ts";
+import type { Part, SeenNode, SeenPod, SeenWorkload, Snapshot } from "../snapshot.ts";
+import { needsOf, termsOf, workloadOf, type RawWorkload } from "./workload.ts";
 
 /** Reads one part, retrying if that may help. On failure, records why and returns the fallback. */
 export type Attempt = <T>(part: Part, read: () => Promise<T>, otherwise: T, tries?: number) => Promise<T>;
@@ -89,6 +84,14 @@ export async function readCluster({
   const ofCluster = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<readonly T[]> =>
     (await listAll<Raw, T>(connection, resource, {}, keep, { signal, deadlineMs: pageDeadlineMs })).items;
 
+  // A ReplicaSet that has a controller is part of that workload.
+  const workloadsOf = (kind: "deployment" | "statefulset" | "daemonset" | "replicaset"): Promise<SeenWorkload[]> =>
+    list(resources[`${kind}s`], (raw: RawWorkload) =>
+      kind === "replicaset" && raw.metadata?.ownerReferences?.some(({ controller }) => controller)
+        ? undefined
+        : workloadOf(kind, raw),
+    );
+
   const seen = podReader(podAt);
   const [nodes, found, workloads, services, slices, budgets, volumes] = await Promise.all([
     attempt("nodes", async () => [...(await ofCluster<V1Node, SeenNode>(resources.nodes, nodeOf))], []),
@@ -98,20 +101,10 @@ export async function readCluster({
       async () =>
         (
           await Promise.all([
-            list<V1Deployment, Snapshot["workloads"][number]>(resources.deployments, (raw) =>
-              workloadOf("deployment", raw),
-            ),
-            list<V1StatefulSet, Snapshot["workloads"][number]>(resources.statefulsets, (raw) =>
-              workloadOf("statefulset", raw),
-            ),
-            list<V1DaemonSet, Snapshot["workloads"][number]>(resources.daemonsets, (raw) =>
-              workloadOf("daemonset", raw),
-            ),
-            list<V1ReplicaSet, Snapshot["workloads"][number]>(resources.replicasets, (raw) =>
-              raw.metadata?.ownerReferences?.some(({ controller }) => controller)
-                ? undefined
-                : workloadOf("replicaset", raw),
-            ),
+            workloadsOf("deployment"),
+            workloadsOf("statefulset"),
+            workloadsOf("daemonset"),
+            workloadsOf("replicaset"),
           ])
         ).flat(),
       [],

@@ -36,13 +36,13 @@ export async function readMachines(
   const running = [...instances.filter(({ state }) => state === "running"), ...listedMachines(world.environment)];
   return {
     instances: running,
-    machines: running.map(({ id, name, zone, group, roles, ...rest }) => ({
-      id,
-      name,
-      zone,
-      ...(group === undefined ? {} : { group }),
-      roles: [...roles],
-      diesWithIt: dataVolumes({ id, name, zone, group, roles, ...rest })
+    machines: running.map((one) => ({
+      id: one.id,
+      name: one.name,
+      zone: one.zone,
+      ...(one.group === undefined ? {} : { group: one.group }),
+      roles: [...one.roles],
+      diesWithIt: dataVolumes(one)
         .filter(({ deleteOnTermination }) => deleteOnTermination)
         .map(({ device }) => device),
     })),

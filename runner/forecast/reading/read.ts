@@ -1,21 +1,20 @@
 import { exitCodes, ExpectedError, messageOf, type Clock, type Instance } from "../../core/index.ts";
 import { isHealthy } from "../../planning/index.ts";
 import {
+  etcdCertificates,
   hostsOf,
   isAmong,
   isPassing,
+  pauseAfter,
   takeInventory,
   withInstances,
-  pauseAfter,
+  type SeenCertificate,
   type World,
 } from "../../platform/index.ts";
 import { emptySnapshot, type Part, type SeenNode, type SeenPod, type Snapshot } from "../snapshot.ts";
-import { placed, readBalancing } from "./balancing.ts";
-import { readCertificates } from "./certificates.ts";
+import { finderIn, placed, readBalancing, readTopics, withBrokers, withMachines } from "./endpoints.ts";
 import { readCluster, type Attempt, type ClusterParts } from "./cluster.ts";
 import { readMachines } from "./machines.ts";
-import { readTopics, withBrokers } from "./topics.ts";
-import { finderIn, withMachines } from "./whereabouts.ts";
 
 /** How many times to read a platform that keeps changing, or a part that doesn't answer; and the pause in between. */
 const readings = 3;
@@ -168,3 +167,51 @@ function whatDoesNotFit({ nodes, pods, unread }: Snapshot): string | undefined {
     `they changed while being read: pod ${lost.namespace}/${lost.name} is on node ${lost.node}, which was not listed`
   );
 }
+
+/** Reads the certificates of the API server, the kubeconfig and etcd, over separate connections. */
+async function readCertificates(
+  world: World,
+  clock: Clock,
+  attempt: Attempt,
+  signal: AbortSignal | undefined,
+): Promise<SeenCertificate[]> {
+  const { etcd, kubernetes } = world.environment;
+  const seen = await Promise.all([
+    kubernetes
+      ? attempt("certificates", async () => (await world.kubernetes()).connection.certificates({ signal }), [])
+      : [],
+    etcd
+      ? attempt("certificates", async () => etcdCertificates(etcd, { dns: await world.dns(), clock }, signal), [])
+      : [],
+  ]);
+  return seen.flat();
+}
+
+/** What a forecast needs to list and read. If some of it is denied, the rest is still reported. */
+export const forecastRights = {
+  /** Resources that are listed. */
+  kubernetes: [
+    "nodes",
+    "pods",
+    "services",
+    "persistentvolumes",
+    "persistentvolumeclaims",
+    "endpointslices",
+    "deployments",
+    "statefulsets",
+    "daemonsets",
+    "replicasets",
+    "poddisruptionbudgets",
+  ],
+  iam: [
+    "ec2:DescribeInstances",
+    "ec2:DescribeLaunchTemplates",
+    "ec2:DescribeSubnets",
+    "autoscaling:DescribeAutoScalingGroups",
+    "elasticloadbalancing:DescribeTargetGroups",
+    "elasticloadbalancing:DescribeTargetHealth",
+    "elasticloadbalancing:DescribeLoadBalancers",
+    "elasticloadbalancing:DescribeTargetGroupAttributes",
+    "elasticloadbalancing:DescribeLoadBalancerAttributes",
+  ],
+} as const;

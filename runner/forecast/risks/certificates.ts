@@ -48,9 +48,7 @@ export function certificatesThatExpire({ snapshot: { certificates = [], seenAt }
     const { name, leads, fix } = kinds[of];
     return {
       id: `certificate-expires ${of}`,
-      kind: "certificate-expires",
       severity: severityOf(ending[0]!, leftMs),
-      takesDown: false,
       part: "certificates",
       says: `${name} ${leftMs < 0 ? "has expired" : days === 0 ? "expires within a day" : `expires in ${days} ${days === 1 ? "day" : "days"}`}`,
       evidence: ending.map(({ at, until }) => ({

@@ -1,7 +1,6 @@
 import { lossOf } from "../effect.ts";
 import type { Finding, Seen } from "../risk.ts";
-import { fallsOf } from "./falls.ts";
-import { objectOf } from "./workloads.ts";
+import { fallsOf, objectOf } from "./workloads.ts";
 
 const drill = "control-plane-quorum-loss";
 
@@ -13,7 +12,6 @@ export function controlPlaneMajority({ outlook: { control, places }, forecasts }
     lossOf({ replicas: nodes, needs, unknown: undefined }, [{ kind, name }]).state === "down";
   const base = {
     severity: "medium",
-    takesDown: false,
     proof: { drill, set: {} },
     leads: "Running pods keep running, but nothing that fails in the meantime is replaced.",
     fix: "Run three control-plane nodes, in three zones.",
@@ -33,7 +31,6 @@ export function controlPlaneMajority({ outlook: { control, places }, forecasts }
           {
             ...base,
             id: "control-plane-one-machine",
-            kind: "control-plane-one-machine",
             says: `the control plane loses its majority if ${node.name} is lost`,
             evidence,
           },
@@ -42,7 +39,6 @@ export function controlPlaneMajority({ outlook: { control, places }, forecasts }
     ...zones.map((zone) => ({
       ...base,
       id: `control-plane-one-zone ${zone}`,
-      kind: "control-plane-one-zone",
       says: `the control plane loses its majority if ${zone} is lost`,
       evidence: [
         ...evidence,
@@ -65,9 +61,7 @@ export function controlPlaneMajority({ outlook: { control, places }, forecasts }
       return [
         {
           id: `with-control-plane ${id}`,
-          kind: "with-control-plane",
           severity: "medium",
-          takesDown: false,
           says: `${name} goes down if a majority of the control plane is lost`,
           evidence: [
             {

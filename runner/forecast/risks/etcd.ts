@@ -22,9 +22,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
     return [
       {
         id: "etcd-down",
-        kind: "etcd-down",
         severity: "high",
-        takesDown: true,
         service: "etcd",
         says: `etcd is down: ${works} of ${wants} members are healthy, and it needs ${needs}`,
         evidence: silent,
@@ -37,9 +35,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
   if (worst?.state === "down") {
     risks.push({
       id: "etcd-one-machine",
-      kind: "etcd-one-machine",
       severity: "high",
-      takesDown: true,
       service: "etcd",
       says: `etcd goes down if ${worst.things[0]!.name} is lost`,
       evidence: [{ object: "etcd", field: "healthy voters", value: `${works} of ${wants}` }, ...silent],
@@ -56,9 +52,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
       const zone = things[0]!.name;
       risks.push({
         id: `etcd-one-zone ${zone}`,
-        kind: "etcd-one-zone",
         severity: "high",
-        takesDown: true,
         service: "etcd",
         says: `etcd goes down if ${zone} is lost`,
         evidence: [
@@ -73,9 +67,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
     if (sick.length > 0) {
       risks.push({
         id: "etcd-member-down",
-        kind: "etcd-member-down",
         severity: "medium",
-        takesDown: false,
         says: `${sick.length} of ${wants} etcd members ${sick.length === 1 ? "is" : "are"} not healthy`,
         evidence: silent,
         leads: "It takes fewer further failures to lose quorum.",
@@ -95,13 +87,13 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
   const alarmed = members.filter(({ alarms }) => alarms.length > 0);
   const risks: Finding[] = [];
   const add = (
-    kind: string,
+    id: string,
     severity: Finding["severity"],
     says: string,
     evidence: Finding["evidence"],
     leads: string,
     fix: string,
-  ): void => void risks.push({ id: kind, kind, severity, takesDown: false, says, evidence, leads, fix });
+  ): void => void risks.push({ id, severity, says, evidence, leads, fix });
   if (alarmed.length > 0) {
     add(
       "etcd-alarm",

@@ -16,9 +16,7 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
     return [
       {
         id: `group-no-launch ${name}`,
-        kind: "group-no-launch",
         severity: hasMember ? "high" : "medium",
-        takesDown: false,
         says: `group ${name} would not replace a lost machine`,
         evidence: [
           lostTemplate === undefined
@@ -49,9 +47,7 @@ export function disksThatDie({ snapshot: { machines, etcd } }: Seen): Finding[] 
     return [
       {
         id: `etcd-disk-dies ${name}`,
-        kind: "etcd-disk-dies",
         severity: "high",
-        takesDown: false,
         says: `the data of etcd member ${member} is deleted with its machine`,
         evidence: diesWithIt.map((disk) => ({
           object: `instance ${id}`,
@@ -95,9 +91,7 @@ export function subnetsWithoutAddresses({ snapshot: { groups, subnets = [], mach
     return [
       {
         id: `subnet-full ${name}`,
-        kind: "subnet-full",
         severity: "medium",
-        takesDown: false,
         part: "subnets",
         says: `group ${name} has ${short.length > 0 ? `too few free addresses if ${zone} is lost` : `no free address in ${zone}`}`,
         evidence: [
@@ -127,9 +121,7 @@ export function groupsThatCannotGrow({ snapshot: { groups, nodes } }: Seen): Fin
     .filter(({ min, max, desired, machines }) => min < max && desired >= max && machines.some((id) => ofNodes.has(id)))
     .map(({ name, max }) => ({
       id: `group-at-maximum ${name}`,
-      kind: "group-at-maximum",
       severity: "low",
-      takesDown: false,
       says: `group ${name} has reached its maximum of ${max}`,
       evidence: [{ object: `Auto Scaling Group ${name}`, field: "MaxSize", value: String(max) }],
       leads: "It cannot add a machine when pods are Pending.",

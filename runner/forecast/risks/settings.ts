@@ -1,3 +1,4 @@
+import { isDaemon } from "../mesh.ts";
 import type { Finding, Seen } from "../risk.ts";
 import { objectOf } from "./workloads.ts";
 
@@ -8,9 +9,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
       return [
         {
           id: `budget-empty ${namespace}/${name}`,
-          kind: "budget-empty",
           severity: "low",
-          takesDown: false,
           says: `the disruption budget ${namespace}/${name} protects nothing`,
           evidence: [{ object, field: "status.expectedPods", value: "0" }],
           leads: "Maintenance may evict all the pods it was meant to protect at once.",
@@ -22,9 +21,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
     return [
       {
         id: `budget-blocks ${namespace}/${name}`,
-        kind: "budget-blocks",
         severity: "medium",
-        takesDown: false,
         says: `the disruption budget ${namespace}/${name} blocks every drain`,
         evidence: [
           { object, field: "spec", value: says },
@@ -50,9 +47,7 @@ export function withoutReadinessCheck({ snapshot, forecasts }: Seen): Finding[] 
     .filter(({ service: { id } }) => served.has(id) && unchecked.has(id))
     .map(({ service }) => ({
       id: `no-readiness ${service.id}`,
-      kind: "no-readiness",
       severity: "medium",
-      takesDown: false,
       says: `${service.name} has no readiness check`,
       evidence: [{ object: objectOf(service), field: "spec.template.spec.containers[].readinessProbe", value: "none" }],
       leads: "Its pods get requests as soon as they start, and keep getting them when they hang.",
@@ -65,9 +60,7 @@ export function servicesWithoutAddresses({ snapshot: { services } }: Seen): Find
     .filter(({ ready }) => ready === 0)
     .map(({ namespace, name }) => ({
       id: `no-addresses ${namespace}/${name}`,
-      kind: "no-addresses",
       severity: "low",
-      takesDown: false,
       says: `the Service ${namespace}/${name} has no ready address`,
       evidence: [{ object: `Service ${namespace}/${name}`, field: "ready endpoints", value: "0" }],
       leads: "Its callers are refused; some proxies have failed to start because of a Service like this.",
@@ -85,9 +78,7 @@ export function daemonsAllAtOnce({ snapshot: { workloads } }: Seen): Finding[] {
       const name = `${namespace}/${ref.slice("daemonset/".length)}`;
       return {
         id: `daemon-at-once ${name}`,
-        kind: "daemon-at-once",
         severity: "medium",
-        takesDown: false,
         says: `a rollout of the DaemonSet ${name} replaces it on all ${wants} nodes at once`,
         evidence: [
           {
@@ -104,7 +95,6 @@ export function daemonsAllAtOnce({ snapshot: { workloads } }: Seen): Finding[] {
 
 /** Pods that talk to a daemon on their own node: only a drill can show whether they can do without it. */
 export function daemonsThatOthersNeed({ snapshot: { workloads }, outlook: { mesh } }: Seen): Finding[] {
-  const isDaemon = ({ ref }: { readonly ref: string }): boolean => ref.startsWith("daemonset/");
   const others = workloads.filter((workload) => workload.wants > 0 && !isDaemon(workload));
   return workloads
     .filter((workload) => workload.hostPort && isDaemon(workload))
@@ -128,9 +118,7 @@ export function daemonsThatOthersNeed({ snapshot: { workloads }, outlook: { mesh
       return [
         {
           id: `node-daemon ${name}`,
-          kind: "node-daemon",
           severity: "medium",
-          takesDown: false,
           says: `${needing.length} ${needing.length === 1 ? "workload" : "workloads"} ${isSure ? (needing.length === 1 ? "sends through" : "send through") : "may need"} ${name} on their own node`,
           evidence: [
             { object: `DaemonSet ${name}`, field: "spec.template.spec.containers[].ports[].hostPort", value: "set" },

@@ -1,8 +1,7 @@
 import type { Evidence, Finding, Proof, Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { SeenTargetGroup, Snapshot } from "../snapshot.ts";
-import { fallsOf } from "./falls.ts";
-import { afterwards, proofOf } from "./workloads.ts";
+import { afterwards, fallsOf, proofOf } from "./workloads.ts";
 
 /** Target groups that one failure takes down, or that are down. */
 export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Finding[] {
@@ -10,14 +9,13 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
     const group = groupOf(service, snapshot);
     if (!group) return [];
     const { id, name, works, wants } = forecast;
-    const base = { severity: "high", takesDown: true, service: id, part: "balancers" } as const;
+    const base = { severity: "high", service: id, part: "balancers" } as const;
     const healthy = { object: name, field: "healthy targets (TargetHealth)", value: `${works} of ${wants}` };
     return fallsOf(forecast).map((fall): Finding => {
       if (fall.kind === "down") {
         return {
           ...base,
           id: `down ${id}`,
-          kind: "down",
           says: `${name} is down: none of its ${wants} targets is healthy`,
           evidence: [healthy],
           leads: `${inFront(group, "L")} may send requests to all of them, healthy or not.`,
@@ -29,7 +27,6 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
       return {
         ...base,
         id: `${fall.kind} ${id}`,
-        kind: fall.kind,
         says: `${name} goes down if ${fall.name} is lost`,
         evidence: [
           healthy,
@@ -65,9 +62,7 @@ export function zonesWithFewTargets({ snapshot, forecasts }: Seen): Finding[] {
     return [
       {
         id: `few-in-zone ${forecast.id}`,
-        kind: "few-in-zone",
         severity: "medium",
-        takesDown: false,
         part: "balancers",
         says: `${forecast.name} has at most one machine in ${few.length === 1 ? "a zone" : `each of ${few.length} zones`} of ${inFront(group, "l")}`,
         evidence: [{ object: forecast.name, field: "load_balancing.cross_zone.enabled", value: "false" }, ...few],

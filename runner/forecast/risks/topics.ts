@@ -1,8 +1,8 @@
+import { quoted } from "../../../scenarios/shell.ts";
 import type { Finding, Proof, Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { SeenTopic } from "../snapshot.ts";
-import { fallsOf, type Fall } from "./falls.ts";
-import { afterwards } from "./workloads.ts";
+import { afterwards, fallsOf, type Fall } from "./workloads.ts";
 
 /** Topics that can't be published to now, or after one failure. */
 export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, forecasts }: Seen): Finding[] {
@@ -12,11 +12,12 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
     const on = placeOf.get(broker) ?? broker;
     return on === broker ? broker : `${broker} on ${on}`;
   };
-  return forecasts.flatMap(({ service, forecast: { id, name, works, ...forecast } }): Finding[] => {
+  return forecasts.flatMap(({ service, forecast }): Finding[] => {
+    const { id, name, works } = forecast;
     const topic = service.kind === "topic" ? byId.get(id) : undefined;
     if (!topic) return [];
     const { kind, copies, needs, inSync } = topic;
-    const base = { severity: "high", takesDown: true, service: id, part: "topics" } as const;
+    const base = { severity: "high", service: id, part: "topics" } as const;
     const least = inSync.toSorted((a, b) => a.length - b.length)[0] ?? [];
     const wanted =
       kind === "stream"
@@ -26,13 +27,12 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
       { object: name, ...wanted },
       { object: name, field: "copies up to date", value: least.map(standingOn).join(", ") || "none" },
     ];
-    return fallsOf({ id, name, works, ...forecast }).map((fall): Finding => {
+    return fallsOf(forecast).map((fall): Finding => {
       if (fall.kind === "down") {
         const says = `${name} is down: ${works} of its ${copies} copies are up to date, and it needs ${needs}`;
         return {
           ...base,
           id: `down ${id}`,
-          kind: "down",
           says,
           evidence,
           leads: "Nothing can be published to it now.",
@@ -42,7 +42,6 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
       return {
         ...base,
         id: `${fall.kind} ${id}`,
-        kind: fall.kind,
         says: `${name} goes down if ${fall.name} is lost`,
         evidence,
         leads: `Nothing could be published to it. ${afterwards(fall.cell)}`,
@@ -56,7 +55,7 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
 function fixOf({ kind, name, copies, needs }: SeenTopic): string {
   if (copies >= 3 && needs < copies) return "Put its brokers on nodes in different zones.";
   return kind === "stream"
-    ? `nats stream edit ${name} --replicas 3, with servers in different zones.`
+    ? `nats stream edit ${quoted(name)} --replicas 3, with servers in different zones.`
     : "Keep three copies with min.insync.replicas=2, on brokers in different zones.";
 }
 

@@ -1,6 +1,7 @@
 import { quoted } from "../../../scenarios/shell.ts";
 import { time } from "../../core/index.ts";
 import type { Cell } from "../effect.ts";
+import type { ServiceForecast } from "../forecast.ts";
 import type { Evidence, Finding, Proof, Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { Snapshot } from "../snapshot.ts";
@@ -24,14 +25,13 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
     const { id, name, kind, wants, works, worst, zones, unknown, at } = forecast;
     if (kind !== "workload" || unknown !== undefined) return [];
     const object = objectOf(service);
-    const base = { severity: "high", takesDown: true, service: id } as const;
+    const base = { severity: "high", service: id } as const;
     const replicas = { object, field: "spec.replicas", value: String(wants) };
     if (works === 0) {
       return [
         {
           ...base,
           id: `down ${id}`,
-          kind: "down",
           says: `${name} is down: none of its ${wants} pods is ready`,
           evidence: [{ object, field: "status.readyReplicas", value: "0" }],
           leads: "It is not serving any requests.",
@@ -45,7 +45,6 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
         {
           ...base,
           id: `one-machine ${id}`,
-          kind: "one-machine",
           says: `${name} goes down if ${at[0]} is lost`,
           evidence: [
             replicas,
@@ -71,7 +70,6 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
         return {
           ...base,
           id: `one-zone ${id}`,
-          kind: "one-zone",
           says: `${name} goes down if ${zone} is lost`,
           evidence: [replicas, { object, field: `zone of all its ${works} ready pods`, value: zone }],
           leads: afterwards(cell),
@@ -144,9 +142,7 @@ export function zonesWithoutRoom({ outlook: { room, places } }: Seen): Finding[]
     return [
       {
         id: `no-room ${zone}`,
-        kind: "no-room",
         severity: "medium",
-        takesDown: false,
         says: `the pods of ${zone} don't all fit elsewhere`,
         evidence: lacks,
         leads: "If the zone is lost, some stay Pending until it is back or new nodes are added.",
@@ -162,3 +158,22 @@ const words = {
   memoryBytes: { name: "memory", of: (bytes: number) => `${Math.floor(bytes / 1024 ** 2 / 102.4) / 10} GiB` },
   pods: { name: "pod slots", of: String },
 } as const;
+
+/** The smallest failure that takes a service down. */
+export type Fall =
+  | { readonly kind: "down" }
+  /** One machine, or else one zone. */
+  | { readonly kind: "one-machine" | "one-zone"; readonly name: string; readonly cell: Cell };
+
+/**
+ * The smallest failure that takes a service down: it is already down, one machine, or each zone that does. Empty if it
+ * takes more.
+ */
+export function fallsOf({ works, needs, worst, zones, unknown }: ServiceForecast): Fall[] {
+  if (unknown !== undefined) return [];
+  if (works < needs || !worst) return [{ kind: "down" }];
+  if (worst.state === "down") return [{ kind: "one-machine", name: worst.things[0]!.name, cell: worst }];
+  return zones
+    .filter(({ state }) => state === "down")
+    .map((cell) => ({ kind: "one-zone", name: cell.things[0]!.name, cell }));
+}

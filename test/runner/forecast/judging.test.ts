@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { withAccepted } from "../../../runner/forecast/accepted.ts";
+import { forecast, withAccepted, withProofs } from "../../../runner/forecast/report.ts";
 import { mostImportant, type ProvingRun } from "../../../runner/forecast/claims.ts";
-import { compareForecasts } from "../../../runner/forecast/compare.ts";
-import { exitCodeOf } from "../../../runner/forecast/gate.ts";
-import { forecast, withProofs } from "../../../runner/forecast/report.ts";
+import { compareForecasts, exitCodeOf } from "../../../runner/forecast/compare.ts";
 import { platformWith, soundPlatform } from "./sound-platform.ts";
 
 const sound = forecast(soundPlatform());

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { seeded, type Rng } from "../../../runner/core/rng.ts";
-import type { Thing } from "../../../runner/forecast/failure.ts";
+import type { Thing } from "../../../runner/forecast/places.ts";
 import { outlookOf } from "../../../runner/forecast/forecast.ts";
 import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
 import { drawPlatform } from "./drawn-platform.ts";

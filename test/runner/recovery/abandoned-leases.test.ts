@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { deleteLeftLeases } from "../../../runner/recovery/leftovers.ts";
+import { deleteLeftLeases } from "../../../runner/recovery/sweep.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";

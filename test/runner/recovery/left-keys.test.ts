@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { findLeftKeys } from "../../../runner/recovery/leftovers.ts";
+import { findLeftKeys } from "../../../runner/recovery/sweep.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 
 describe("the keys that probes of dead runs have left in etcd", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { KubernetesRequest } from "../../../runner/platform/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { deleteLeftSecrets } from "../../../runner/recovery/leftovers.ts";
+import { deleteLeftSecrets } from "../../../runner/recovery/sweep.ts";
 import { sharedSecret } from "../../../runner/recovery/watchdog/secret.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
