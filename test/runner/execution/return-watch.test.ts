@@ -1,23 +1,16 @@
 import assert from "node:assert/strict";
-import { journalWords } from "../../../reports/words/endings.ts";
+import { absenceInWords, journalWords } from "../../../reports/words/endings.ts";
 import type { Cluster, Pod, Target } from "../../../runner/core/index.ts";
-import { failedJobs, failedRefreshes } from "../../../runner/execution/return-watch.ts";
-import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
+import type { Group, Inventory } from "../../../runner/core/inventory.ts";
+import { failedJobs, failedRefreshes, stillMissing } from "../../../runner/execution/return-watch.ts";
 import type { KubernetesClient } from "../../../runner/platform/index.ts";
-import { startQueryServer, type Said } from "../platform/monitoring/query-server.ts";
+import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import { worldAt } from "../platform/aws/world-at.ts";
+import { startQueryServer, type Said } from "../platform/monitoring/query-server.ts";
+import { podTarget } from "../probes/sample-cluster.ts";
+import { samplePlatform } from "../sample-platform.ts";
 
-const pod: Target = {
-  kind: "pod",
-  name: "export-x",
-  id: "u-1",
-  zone: "",
-  roles: [],
-  group: undefined,
-  etcdMember: undefined,
-  namespace: "shop",
-  workload: "job/export",
-};
+const pod = podTarget("export-x", { workload: "job/export" });
 const machine: Target = {
   kind: "instance",
   name: "worker",
@@ -141,4 +134,92 @@ describe("the instance refresh of a group that was hit", () => {
     assert.deepEqual(missing, []);
     assert.match(notes.join(), /lack autoscaling:DescribeInstanceRefreshes$/);
   });
+});
+
+const peer: Target = { ...machine, name: "peer-1", group: "peers", etcdMember: "111" };
+const webPod = podTarget("web-1", { workload: "deployment/web" });
+
+/** Machines in service, and pods of a workload that are ready, of as many as are wanted. */
+function platform({
+  machines = 3,
+  of = 3,
+  suspended = [],
+  pods = 3,
+  wants = 3,
+  silent,
+}: {
+  machines?: number;
+  of?: number;
+  suspended?: string[];
+  pods?: number;
+  wants?: number;
+  silent?: boolean;
+}): Inventory {
+  const members = Array.from({ length: machines }, (_, index) => ({
+    instanceId: `i-${index}`,
+    zone: "a",
+    lifecycle: "InService",
+    healthy: true,
+  }));
+  const peers: Group = {
+    name: "peers",
+    min: 0,
+    max: 9,
+    desired: of,
+    zones: [],
+    tags: {},
+    roles: [],
+    members,
+    suspended,
+  };
+  const web = {
+    kind: "deployment" as const,
+    namespace: "shop",
+    name: "web",
+    uid: "w",
+    ref: "deployment/web",
+    desired: wants,
+    ready: pods,
+    labels: {},
+    annotations: {},
+  };
+  const all = samplePlatform({
+    instance: (n) => (n === 1 && (silent || machines < 3) ? { state: "terminated" } : {}),
+    member: (n) => (n === 1 && silent ? { status: undefined, silence: "connection refused" } : {}),
+  });
+  return { ...all, groups: [peers], kubernetes: { uid: "k", nodes: [], pods: [], workloads: [web], namespaces: [] } };
+}
+
+describe("what was hit", () => {
+  for (const [what, hit, now, missing, before] of [
+    ["is back where all is as before", [peer, webPod], {}, []],
+    [
+      "is missing where its member of etcd is silent",
+      [peer],
+      { silent: true },
+      ["etcd member peer-1 does not answer (connection refused)"],
+    ],
+    [
+      "is missing where its group is short of a machine",
+      [peer],
+      { machines: 2 },
+      ["group peers has 2 of 3 machines in service"],
+    ],
+    ["is not missed by a group that somebody has made smaller", [peer], { machines: 2, of: 2 }, []],
+    ["is not missed where its group may launch nothing", [peer], { machines: 2, suspended: ["Launch"] }, []],
+    ["is not missed where no group replaces it", [{ ...peer, group: undefined }], { silent: true }, []],
+    [
+      "is missing where its workload is short of a pod",
+      [webPod],
+      { pods: 2 },
+      ["deployment/web in shop has 2 of 3 pods ready"],
+    ],
+    ["is not missed by a workload that wants fewer by now", [webPod], { pods: 2, wants: 2 }, []],
+    ["is not missed where as many were down before", [webPod], { pods: 2 }, [], { pods: 2 }],
+    ["is not missed where no workload makes it anew", [{ ...webPod, workload: undefined }], { pods: 2 }, []],
+  ] as [string, Target[], object, string[], object?][]) {
+    it(what, () =>
+      assert.deepEqual(stillMissing(hit, platform(before ?? {}), platform(now)).map(absenceInWords), missing),
+    );
+  }
 });

@@ -1,17 +1,9 @@
 import assert from "node:assert/strict";
-import type { Target } from "../../../runner/core/shapes.ts";
 import { Strikes } from "../../../runner/execution/injection.ts";
+import { podTarget } from "../probes/sample-cluster.ts";
 
 describe("what one injection has hit", () => {
-  const targets = ["a", "b", "c"].map((id): Target => ({
-    kind: "pod",
-    name: id,
-    id,
-    zone: "z",
-    roles: [],
-    group: undefined,
-    etcdMember: undefined,
-  }));
+  const targets = ["a", "b", "c"].map((id) => podTarget(id, { id }));
   const hitBy = async (isOver: (strikes: Strikes) => void): Promise<string[]> => {
     const strikes = new Strikes(targets, () => 5_000);
     await strikes.strike(["a"], async () => "done");

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
+import { ExpectedError } from "../../../runner/core/errors.ts";
 import { takenByOthers } from "../../../runner/execution/taken-by-others.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
+import { defineProbe } from "../../../runner/kinds/probe.ts";
 import { judge } from "../../judged.ts";
+import { runDrill, Service, serviceKinds } from "../engine.ts";
 import { answers, drill, JournalBuilder } from "../journal-builder.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 
@@ -55,5 +58,118 @@ describe("what others remove while firedrill measures", () => {
       takenByOthers({ scenario: drill(), inventory, environment: sampleEnvironment(), journal: { append: () => {} } }),
       undefined,
     );
+  });
+});
+
+const observing = { faults: [], observe: 3_600_000, slos: [{ name: "s", probe: "p", longestOutage: 10_000 }] };
+
+describe("a drill without faults of its own", () => {
+  let service: Service;
+  /** The service is down for a while, as if others worked on it. */
+  const breakFor = (
+    clock: { now(): number; schedule(atMs: number, task: () => void): unknown },
+    atMs: number,
+    forMs: number,
+  ): void => {
+    clock.schedule(clock.now() + atMs, () => service.broken.add("others"));
+    clock.schedule(clock.now() + atMs + forMs, () => service.broken.delete("others"));
+  };
+  beforeEach(() => {
+    service = new Service();
+  });
+
+  it("measures for its time, breaks nothing, and tells for how long something was down", async () => {
+    const { outcome, entries } = await runDrill(service, observing, {
+      during: (clock) => breakFor(clock, 1_800_000, 4_000),
+    });
+    assert.equal(outcome, "finished");
+    assert.deepEqual(service.log, ["close"]);
+    const run = judge(entries);
+    assert.equal(run.verdict.exitCode, 0);
+    assert.ok(run.run.endMs >= 3_600_000, `${run.run.endMs} ms`);
+    const { min, max } = run.slos[0]!.times![0]!.length;
+    assert.ok(min <= 4_000 && max >= 4_000 && max - min < 500, `${min} to ${max} ms`);
+    assert.deepEqual(
+      { ...run.measured, toMs: 0 },
+      {
+        of: "others",
+        says: "nothing is broken by firedrill: it measures for 1 h while others work",
+        fromMs: 0,
+        toMs: 0,
+      },
+    );
+    assert.match(run.verdict.headline, /^Held: The platform was watched for .* Probe p was failing for 4/);
+  });
+
+  it("says that an objective was missed", async () => {
+    const { entries } = await runDrill(service, observing, { during: (clock) => breakFor(clock, 60_000, 20_000) });
+    assert.equal(judge(entries).verdict.exitCode, 1);
+  });
+
+  for (const [what, brokenMs, exitCode] of [
+    ["all is good", 10_000, 0],
+    ["something is down, which nobody knows the length of", 60_000, 4],
+    ["something was down for too long already", 75_000, 1],
+  ] as const) {
+    it(`is ended by hand at any time, with a verdict, when ${what}`, async () => {
+      const { outcome, entries, of } = await runDrill(service, observing, {
+        during(clock, interrupt) {
+          breakFor(clock, exitCode === 1 ? 50_000 : brokenMs, exitCode === 0 ? 2_000 : 3_600_000);
+          clock.schedule(clock.now() + (exitCode === 4 ? 65_000 : 75_000), () =>
+            interrupt.abort(new ExpectedError("interrupted by SIGINT")),
+          );
+        },
+      });
+      assert.equal(outcome, "finished");
+      assert.match(
+        of("run.ended")[0]!.reason,
+        exitCode === 0 ? /SIGINT.*with every probe good/ : /SIGINT.*still failing \(probe p: broken\)/,
+      );
+      assert.equal(judge(entries).verdict.exitCode, exitCode);
+    });
+  }
+
+  it("has measured nothing when it is ended before the platform is steady", async () => {
+    const { entries } = await runDrill(service, observing, {
+      during: (clock, interrupt) =>
+        void clock.schedule(clock.now() + 300, () => interrupt.abort(new ExpectedError("interrupted by SIGINT"))),
+    });
+    assert.equal(judge(entries).verdict.exitCode, 130);
+  });
+
+  it("measures the rest where something is down already, which is no work of those that it watches", async () => {
+    const short = defineProbe({
+      ...serviceKinds(service).probes["ping"]!,
+      open: async (_, { name }) => ({
+        streams: [{ name, ask: async () => ({ value: "bad", why: "1 of 2 is ready" }) }],
+        close: async () => {},
+      }),
+    });
+    const drill = {
+      ...observing,
+      probes: { p: { kind: "ping" }, pods: { kind: "short" } },
+      slos: [...observing.slos, { name: "pods", probe: "pods", longestOutage: 600_000 }],
+    };
+    const { outcome, entries } = await runDrill(service, drill, {
+      probes: { short },
+      during: (clock) => breakFor(clock, 1_800_000, 4_000),
+    });
+    assert.equal(outcome, "finished");
+    const run = judge(entries);
+    assert.deepEqual(
+      run.slos.map(({ verdict }) => verdict),
+      ["held", "inconclusive"],
+    );
+    assert.equal(run.slos[1]!.reason, "probe pods was already failing when the measurement began: 1 of 2 is ready");
+    assert.ok(run.run.endMs < 4_000_000, "nobody waits for what was never there");
+  });
+
+  it("may run where nothing may be broken, and sends no load there", async () => {
+    const environment = {
+      protected: true,
+      timeZone: "UTC",
+      blackouts: [{ from: "1970-01-01", to: "2100-01-01", why: "always" }],
+    };
+    assert.equal((await runDrill(service, observing, { environment })).outcome, "finished");
   });
 });

@@ -24,6 +24,7 @@ import { copyOf } from "../copy-of.ts";
 import { nothingWritten, sampleEnvironment, samplePlatform, zones } from "../sample-platform.ts";
 import { Past, type Late } from "./fake-aws-past.ts";
 import { FakeCommands, sampleCommands } from "./fake-commands.ts";
+import { awsError, found } from "./fake-errors.ts";
 import { FakeEtcd } from "./fake-etcd.ts";
 import { FakeFis } from "./fake-fis.ts";
 import { FakeKubernetes } from "./fake-kubernetes.ts";
@@ -628,17 +629,6 @@ export class FakeAws {
         }),
     };
   }
-}
-
-/** As the SDK throws it. */
-function awsError(code: string, message: string): Error {
-  return Object.assign(new Error(message), { name: code });
-}
-
-function found<T>(things: ReadonlyMap<string, T>, id: string, code: string): T {
-  const thing = things.get(id);
-  if (thing === undefined) throw awsError(code, `${id} does not exist`);
-  return thing;
 }
 
 /** Those of a VPC's own ACL. */

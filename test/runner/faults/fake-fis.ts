@@ -1,4 +1,5 @@
 import { readExperiment, readTemplate, type Chosen, type FisClient } from "../../../runner/platform/aws/fis.ts";
+import { awsError, found } from "./fake-errors.ts";
 
 interface Machine {
   readonly id: string;
@@ -124,7 +125,7 @@ export class FakeFis {
         this.#change(`StopExperiment ${id}`, () => {
           const experiment = one(id);
           if (over.includes(experiment.status))
-            throw failure("ValidationException", `Experiment ${id} cannot be stopped`);
+            throw awsError("ValidationException", `Experiment ${id} cannot be stopped`);
           this.#startAgain(experiment);
           experiment.status = "stopping";
         }),
@@ -198,14 +199,4 @@ export class FakeFis {
       actions: Object.fromEntries(actions),
     });
   }
-}
-
-function failure(code: string, message: string): Error {
-  return Object.assign(new Error(message), { name: code });
-}
-
-function found<T>(things: ReadonlyMap<string, T>, id: string): T {
-  const thing = things.get(id);
-  if (thing === undefined) throw failure("ResourceNotFoundException", `${id} does not exist`);
-  return thing;
 }

@@ -2,6 +2,7 @@ import type { LoadBalancer } from "../../../runner/platform/aws/load-balancing.t
 import type { ZonalShift, ZonalShiftClient } from "../../../runner/platform/aws/zonal-shift.ts";
 import { tagsOfShift } from "../../../runner/recovery/untaggable.ts";
 import { zones } from "../sample-platform.ts";
+import { awsError } from "./fake-errors.ts";
 
 /** One in all zones, which can be shifted. */
 export const front: LoadBalancer = {
@@ -18,10 +19,6 @@ export const zoneIds: Readonly<Record<string, string>> = Object.fromEntries(
 
 /** The nodes of every load balancer, by their zones. */
 export const nodes = zones.map((zone, index) => ({ zone, address: `192.0.2.${index + 1}` }));
-
-function failure(code: string, message: string): Error {
-  return Object.assign(new Error(message), { name: code });
-}
 
 /** Zonal shifts by the states and errors of AWS's documentation. */
 export class FakeShifts {
@@ -67,9 +64,9 @@ export class FakeShifts {
           : this.inForce().flatMap((shift) => (shift.resource === resource ? [shift.awayFrom] : [])),
       start: async ({ resource, awayFrom, comment }) => {
         if (!this.#balancers().some(({ arn }) => arn === resource))
-          throw failure("ResourceNotFoundException", "The specified resource was not found");
+          throw awsError("ResourceNotFoundException", "The specified resource was not found");
         if (this.inForce().some((shift) => shift.resource === resource))
-          throw failure("ConflictException", "There is already an active zonal shift for this resource");
+          throw awsError("ConflictException", "There is already an active zonal shift for this resource");
         const id = `shift-${this.shifts.size + 1}`;
         await this.#change(
           `StartZonalShift ${resource}`,
@@ -92,7 +89,7 @@ export class FakeShifts {
         ),
       cancel: async (id) => {
         const shift = this.shifts.get(id);
-        if (!shift) throw failure("ResourceNotFoundException", "The specified resource was not found");
+        if (!shift) throw awsError("ResourceNotFoundException", "The specified resource was not found");
         if (shift.status !== "ACTIVE") return false;
         await this.#change(`CancelZonalShift ${id}`, () => void (shift.status = "CANCELED"));
         return true;
