@@ -164,7 +164,17 @@ function judge(path: string, found: Import, dependencies: string[]): string | un
   if (from === "reports" && to !== from && !found.typeOnly)
     return `reports/ may only "import type" from ${target}: ${rule.why}`;
   if (from === "cli" && to === "lab") return judgeLab(target, found);
-  return to === "runner" ? judgeRooms(path, target) : undefined;
+  return to === "runner" ? (judgeRooms(path, target) ?? judgeClients(path, target, found)) : undefined;
+}
+
+/**
+ * The folders of runner/platform/ have doors too. Only the list of clients goes past them, to load one on first use.
+ */
+function judgeClients(path: string, target: string, { dynamic }: Import): string | undefined {
+  const folder = /^runner\/platform\/[^/]+\//.exec(target)?.[0];
+  if (folder === undefined || path.startsWith(folder) || target === `${folder}index.ts`) return undefined;
+  if (dynamic && path === "runner/platform/clients.ts") return undefined;
+  return `${target} is inside a folder of clients; import it by ${folder}index.ts, and export it there if others need it`;
 }
 
 function judgeLab(target: string, { typeOnly, dynamic }: Import): string | undefined {

@@ -81,7 +81,7 @@ export function isOwn(file: string): boolean {
 
 async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment["kubernetes"]>): Promise<Program[]> {
   const { filesOf, loginProgram } = await import("../../runner/platform/index.ts");
-  if (kubeconfig === inCluster || filesOf(kubeconfig).every(isOwn)) return [];
+  if (kubeconfig === inCluster || (await filesOf(kubeconfig)).every(isOwn)) return [];
   try {
     const program = await loginProgram(kubeconfig, context);
     return program

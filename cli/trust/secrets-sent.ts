@@ -52,7 +52,7 @@ export function whatIsReached(environment: Environment): string[] {
 
 async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment["kubernetes"]>): Promise<Program[]> {
   const { filesOf, sentTokenFile } = await import("../../runner/platform/index.ts");
-  if (kubeconfig === inCluster || filesOf(kubeconfig).every(isOwn)) return [];
+  if (kubeconfig === inCluster || (await filesOf(kubeconfig)).every(isOwn)) return [];
   try {
     const token = await sentTokenFile(kubeconfig, context);
     return token

@@ -1,14 +1,18 @@
 import { ExpectedError, type Clock, type Mask } from "../core/index.ts";
-import type { Environment, EnvironmentPart } from "../environment/index.ts";
+import { inCluster, type Environment, type EnvironmentPart } from "../environment/index.ts";
+import { callPace, type AwsHooks, type AwsLink, type CallCounts } from "./aws/index.ts";
 import { changeFeed } from "./changes.ts";
-import type { OwnPlace } from "./own-place.ts";
-import type { AwsLink } from "./aws/link.ts";
-import type { AwsHooks } from "./aws/sdk.ts";
-import { callPace, type CallCounts } from "./aws/call-pace.ts";
-import { lookupBy } from "./lookup.ts";
-import type { LoadedKubeconfig } from "./kubernetes/config.ts";
-import type { KubernetesConnection, KubernetesOptions } from "./kubernetes/connection.ts";
+import { connectDns, lookupBy } from "./network.ts";
+import type { KubernetesConnection, KubernetesOptions, LoadedKubeconfig } from "./kubernetes/index.ts";
 import type { Variables } from "./proxy.ts";
+
+/** Where the harness itself runs, if it is a pod, according to the downward API. Undefined: not provided. */
+export interface OwnPlace {
+  readonly pod?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly node?: string | undefined;
+  readonly zone?: string | undefined;
+}
 
 export interface ConnectOptions {
   /** The run's id, for the user agent that audit logs show; left out by commands that belong to no run. */
@@ -31,9 +35,8 @@ export interface ConnectOptions {
 const throttledEveryMs = 5000;
 
 /**
- * The platform that an environment file names. Nothing is loaded or dialled before somebody asks for a client.
- *
- * To add a client, add its file and a line here.
+ * The list of all clients: to add one, add its file and a line here. Nothing is loaded or dialled before somebody asks
+ * for a client, so this file loads each by its path, and not through its folder's door.
  */
 export function connect(
   environment: Environment,
@@ -72,7 +75,7 @@ export function connect(
     variables,
     link: once(links.aws ?? (async () => (await import("./aws/link.ts")).linkToAws(part("aws"), { variables, mask }))),
   };
-  const dns = client(async () => (await import("./dns.ts")).connectDns(environment.dns?.server));
+  const dns = client(async () => connectDns(environment.dns?.server));
   const ssm = client(async () => (await import("./aws/ssm.ts")).connectSsm(part("aws"), hooks));
   const kubernetes = client(async () =>
     (await import("./kubernetes/client.ts")).connectKubernetes(part("kubernetes"), {
@@ -106,11 +109,11 @@ export function connect(
     fis: client(async () => (await import("./aws/fis.ts")).connectFis(part("aws"), hooks)),
     iam: client(async () => (await import("./aws/iam.ts")).connectIam(part("aws"), hooks)),
     s3: client(async () => (await import("./aws/s3.ts")).connectS3(part("aws"), hooks)),
-    sts: client(async () => (await import("./aws/sts.ts")).connectSts(part("aws"), hooks, variables)),
+    sts: client(async () => (await import("./aws/sts.ts")).connectSts(part("aws"), hooks)),
     /** Credentials stored in files, if they state their expiry. */
     written: {
-      kubernetes: async () => (await import("./written-credentials.ts")).kubeconfigCredential(part("kubernetes")),
-      etcd: async () => (await import("./written-credentials.ts")).etcdCredential(part("etcd")),
+      kubernetes: async () => (await import("./kubernetes/certificates.ts")).kubeconfigCredential(part("kubernetes")),
+      etcd: async () => (await import("./etcd/certificates.ts")).etcdCredential(part("etcd")),
     },
     etcd: client(async () =>
       (await import("./etcd/client.ts")).connectEtcd(part("etcd"), { dns: await dns(), clock, userAgent, mask }),
@@ -201,7 +204,10 @@ function notesFor(clock: Clock) {
 
 /** The API server of the cluster in which this process runs as a pod, using its service account. */
 export async function connectInCluster(options: KubernetesOptions): Promise<KubernetesConnection> {
-  return (await import("./kubernetes/connection.ts")).openInCluster(options);
+  return (await import("./kubernetes/connection.ts")).openKubernetes(
+    { kubeconfig: inCluster, context: inCluster },
+    options,
+  );
 }
 
 function once<T>(make: () => Promise<T>): () => Promise<T> {

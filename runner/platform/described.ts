@@ -3,10 +3,9 @@ import type { Duplex } from "node:stream";
 import { exitCodes, type Inventory } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { connect } from "./clients.ts";
-import type { EtcdFleet } from "./etcd/client.ts";
-import type { KubernetesConnection, KubernetesRequest } from "./kubernetes/connection.ts";
-import { KubernetesFailure } from "./kubernetes/failure.ts";
-import type { MachinesClient } from "./machines/client.ts";
+import type { EtcdFleet } from "./etcd/index.ts";
+import { clientOn, KubernetesFailure, type KubernetesConnection, type KubernetesRequest } from "./kubernetes/index.ts";
+import type { MachinesClient } from "./machines/index.ts";
 import { takeInventory, withInstances } from "./discovery.ts";
 import type { World } from "./world.ts";
 
@@ -57,7 +56,7 @@ export async function connectDescribed(
           return { exitCode: 0, output: "" };
         },
       }) as unknown as MachinesClient,
-    kubernetes: async () => (await import("./kubernetes/client.ts")).clientOn(apiOf(objects, skipped)),
+    kubernetes: () => clientOn(apiOf(objects, skipped)),
   };
   const found = await takeInventory(
     { ...world, environment: { ...environment, etcd: undefined } },

@@ -4,15 +4,15 @@ import {
   type Cluster,
   type EtcdMember,
   type Group,
+  type GroupMember,
   type Instance,
   type Inventory,
   type Node,
+  type Volume,
 } from "../core/index.ts";
-import type { Ec2Instance } from "./aws/ec2.ts";
-import { hostsOf, isAmong } from "./etcd/address.ts";
-import { resources } from "./kubernetes/list.ts";
-import { whereToList } from "./kubernetes/review.ts";
-import { discoverEtcd } from "./etcd-discovery.ts";
+import type { Activity, Ec2Instance } from "./aws/index.ts";
+import { discoverEtcd, hostsOf, isAmong } from "./etcd/index.ts";
+import { resources, whereToList } from "./kubernetes/index.ts";
 import type { World } from "./world.ts";
 
 /**
@@ -175,4 +175,53 @@ export function withInstances(members: readonly EtcdMember[], instances: readonl
       alive.find((instance) => hosts.includes(instance.name)) ?? alive.find((instance) => isAmong(hosts, instance));
     return { ...member, instanceId: host?.id };
   });
+}
+
+/**
+ * The members of a group that really exist. The group's own list isn't enough: it includes dead instances for a while.
+ *
+ * @param gone the ids of instances that are known to be going, or gone
+ */
+export function membersThere(
+  { members }: Pick<Group, "members">,
+  { instances }: Pick<Inventory, "instances">,
+  gone: ReadonlySet<string> = new Set(),
+): GroupMember[] {
+  const running = new Set(instances.flatMap(({ id, state }) => (state === "running" ? [id] : [])));
+  return members.filter(
+    ({ instanceId, lifecycle, healthy }) =>
+      lifecycle === "InService" && healthy && running.has(instanceId) && !gone.has(instanceId),
+  );
+}
+
+/** How much of a group's desired capacity members make up: where instances have weights, it counts units of those. */
+export function unitsOf(members: readonly Pick<GroupMember, "weight">[]): number {
+  return members.reduce((units, { weight = 1 }) => units + weight, 0);
+}
+
+/** Instances and groups as they were at some moment between the two times, on `Clock.now`. */
+export interface PlatformView {
+  readonly instances: readonly Instance[];
+  readonly groups: readonly Group[];
+  readonly askedMs: number;
+  readonly seenMs: number;
+}
+
+/**
+ * The single poller of the platform's APIs: probes share its results, so that the APIs aren't queried for each of them.
+ */
+export interface PlatformWatch {
+  /** The newest view; undefined before the first. */
+  latest(): PlatformView | undefined;
+  /**
+   * A view requested after this call, so that it is no older than now.
+   *
+   * @throws what the API's client threw; the signal's reason
+   */
+  next(signal: AbortSignal): Promise<PlatformView>;
+  /** The volumes likewise. */
+  nextVolumes(signal: AbortSignal): Promise<readonly Volume[]>;
+  /** The latest activities that Auto Scaling has reported; they arrive a few seconds late. */
+  activities(): readonly Activity[];
+  close(): Promise<void>;
 }

@@ -1,6 +1,8 @@
-import type { Inventory } from "../core/index.ts";
+import { Refused, withDeadline, type Clock, type Grantor, type Inventory } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { isCluster } from "./etcd/data.ts";
+import { isDenied } from "./aws/index.ts";
+import { etcdRefusals } from "./etcd/index.ts";
+import { KubernetesFailure, versionOf, whoAreWe } from "./kubernetes/index.ts";
 import type { World } from "./world.ts";
 
 /** The platform's identity, according to its APIs. Undefined: the environment file doesn't call for it. */
@@ -70,14 +72,6 @@ export function awsRefusals({ aws }: Environment, { accountId, regions = [], gro
   ];
 }
 
-/** Why this is not the etcd cluster that the environment file names; empty when it is, or it names none. */
-export function etcdRefusals({ etcd }: Environment, { etcdClusterId }: Pick<Identity, "etcdClusterId">): string[] {
-  if (!etcd || isCluster(etcd.clusterId, etcdClusterId)) return [];
-  return [
-    `the endpoints are those of etcd cluster ${shown(etcdClusterId ?? "")}, the environment file names ${etcd.clusterId}; check etcd.endpoints`,
-  ];
-}
-
 /** Why this is not the Kubernetes cluster that the environment file names; empty when it is, or it names none. */
 export function kubernetesRefusals(
   { kubernetes }: Environment,
@@ -104,4 +98,90 @@ export function otherPlatform(environment: Environment, identity: Identity): str
 
 function shown(value: string): string {
   return value || "(unknown)";
+}
+
+/** Our identity on each platform; omitted if it isn't reported. */
+export interface KnownAs {
+  readonly aws?: string;
+  readonly kubernetes?: string;
+}
+
+const deadlineMs = 5_000;
+
+/**
+ * Asks the platforms that a drill uses who we are. This is only for the record: a platform that doesn't answer, or is
+ * too old to support the call, doesn't stop a run.
+ */
+export async function askWhoWeAre(
+  world: World,
+  { kubernetes }: { readonly kubernetes?: object | undefined },
+  clock: Clock,
+): Promise<KnownAs> {
+  const [aws, user] = await Promise.all([
+    world.environment.aws &&
+      ifTold(clock, async (signal) => {
+        const sts = await world.sts();
+        if (sts.callerArn() === undefined) await sts.accountId(signal);
+        return sts.callerArn();
+      }),
+    kubernetes && ifTold(clock, async (signal) => whoAreWe((await world.kubernetes()).connection, { signal })),
+  ]);
+  return { ...(aws ? { aws } : {}), ...(user ? { kubernetes: user } : {}) };
+}
+
+/** Which platform refused something for lack of a permission; none if it failed for another reason. */
+export function deniedBy(error: unknown): readonly Grantor[] {
+  if (error instanceof Refused) return error.deniedBy;
+  if (error instanceof KubernetesFailure && error.status === 403) return ["kubernetes"];
+  if (isDenied(error)) return ["aws"];
+  return error instanceof Error && error.cause !== undefined ? deniedBy(error.cause) : [];
+}
+
+/** For a query that is only for the record; undefined if it gets no answer. */
+async function ifTold(
+  clock: Clock,
+  ask: (signal: AbortSignal) => Promise<string | undefined>,
+): Promise<string | undefined> {
+  try {
+    return await withDeadline(clock, deadlineMs, "who we are", ask);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * What distinguishes a platform from others with the same name: `{ 'etcd cluster': 'cafe' }`. A lab is recreated for
+ * each use, so its ids mean nothing; it is identified by its components instead.
+ *
+ * @param firedrill the lab's version
+ */
+export async function whichPlatform(
+  world: World,
+  { identity, inventory }: { readonly identity: Identity; readonly inventory: Inventory },
+  firedrill: string,
+  clock: Clock,
+): Promise<Readonly<Record<string, string>>> {
+  const { enter, kubernetes } = world.environment;
+  const all = enter
+    ? {
+        "the lab of firedrill": firedrill,
+        etcd: inventory.etcd?.members.find(({ status }) => status)?.status?.version,
+        Kubernetes:
+          kubernetes &&
+          ((await ifTold(clock, async (signal) => versionOf((await world.kubernetes()).connection, { signal }))) ??
+            undefined),
+      }
+    : platformIds(identity);
+  return known(all);
+}
+
+/** The same for a permanent platform, from its identity alone. Pure. */
+export function platformIds({ accountId, etcdClusterId, clusterUid }: Identity): Readonly<Record<string, string>> {
+  return known({ "AWS account": accountId, "etcd cluster": etcdClusterId, "Kubernetes cluster": clusterUid });
+}
+
+function known(all: Readonly<Record<string, string | undefined>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(all).filter((one): one is [string, string] => one[1] !== undefined && one[1] !== ""),
+  );
 }

@@ -1,7 +1,6 @@
 import { Agent, type AgentOptions } from "node:https";
 import { HttpsProxyAgent } from "hpagent";
 import { ExpectedError, messageOf } from "../core/index.ts";
-import { ProxyFailure } from "./proxy-failure.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -56,4 +55,15 @@ export function agentBehind(proxy: URL, variables: Variables, options: AgentOpti
     });
   };
   return agent;
+}
+
+/** The proxy itself is unreachable, or refuses the connection. */
+export class ProxyFailure extends Error {
+  override readonly name = "ProxyFailure";
+  /** Node's error code, if any: it decides whether the failure is retried. */
+  readonly code: string | undefined;
+  constructor(message: string, code: string | undefined, options: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
 }

@@ -1,6 +1,6 @@
 import { addressesIn, type Environment } from "../environment/index.ts";
-import { configuredEndpoints } from "./aws/endpoints.ts";
-import { isLoopback } from "./loopback.ts";
+import { configuredEndpoints } from "./aws/index.ts";
+import { isLoopback } from "./network.ts";
 import type { Variables } from "./proxy.ts";
 import type { World } from "./world.ts";
 

@@ -56,9 +56,15 @@ function pastDoors(text: string, folder: string, file: string): string {
 }
 
 function sourceOf(folder: string, file: string, name: string): { file: string; name: string } {
-  for (const [, word, , names = "", from = ""] of readFileSync(join(folder, file), "utf8").matchAll(statement)) {
+  const text = readFileSync(join(folder, file), "utf8");
+  for (const [, word, , names = "", from = ""] of text.matchAll(statement)) {
     const passed = word === "export" ? namesIn(names).find(({ as }) => as === name) : undefined;
     if (passed) return sourceOf(folder, join(dirname(file), declared(from)), passed.name);
+  }
+  for (const [, from = ""] of text.matchAll(/^export (?:type )?\* from ["'](.+)["'];$/gm)) {
+    const door = join(dirname(file), declared(from));
+    const source = sourceOf(folder, door, name);
+    if (source.file !== door) return source;
   }
   return { file, name };
 }

@@ -5,29 +5,25 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { connect } from "../../runner/platform/clients.ts";
-import { connectDns } from "../../runner/platform/dns.ts";
 import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
-import { connectEtcd } from "../../runner/platform/etcd/client.ts";
-import { realClock as clock } from "../../runner/core/clock.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
 import { lacksAtEtcd } from "../../runner/planning/doctor.ts";
-import { createMask } from "../../runner/core/mask.ts";
 import { etcds, someEtcds } from "./etcds.ts";
 import { firedrill, RunsFolder } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { worldOf } from "../runner/platform/worlds.ts";
+
+const password = "correct horse battery staple";
+
+function ask(etcdctl: string, { endpoints }: LocalEtcd, args: readonly string[]): string {
+  const env = { ...process.env, ETCDCTL_API: "3" };
+  return execFileSync(etcdctl, ["--endpoints", endpoints[0]!, ...args], { env, encoding: "utf8", stdio: "pipe" });
+}
 
 for (const { name, program, etcdctl: client } of etcds)
   describe(`${name} that wants a user and a password`, () => {
-    const password = "correct horse battery staple";
     let etcd: LocalEtcd;
     let runs: RunsFolder;
-    const etcdctl = (...args: string[]): string =>
-      execFileSync(client, ["--endpoints", etcd.endpoints[0]!, ...args], {
-        env: { ...process.env, ETCDCTL_API: "3" },
-        encoding: "utf8",
-        stdio: "pipe",
-      });
+    const etcdctl = (...args: string[]): string => ask(client, etcd, args);
     const plan = async (user: object) => {
       const env = join(runs.drills(), "environment.yaml");
       writeFileSync(env, stringify({ name: "locked", etcd: { endpoints: etcd.endpoints, clusterId: "0", ...user } }));
@@ -86,13 +82,7 @@ for (const { name, program, etcdctl: client } of etcds)
 
     it("is asked beforehand for the hashes that probes need, which it tells to root alone", async () => {
       const asked = async (username: string, secret: string) => {
-        const world = connect(
-          environmentSchema.parse({
-            name: "locked",
-            etcd: { endpoints: etcd.endpoints, clusterId: "0", username, password: secret },
-          }),
-          { version: "0", clock, mask: createMask() },
-        );
+        const world = worldOf({ etcd: { endpoints: etcd.endpoints, clusterId: "0", username, password: secret } });
         const probe = { every: 1000, timeout: 1000 };
         const found = await lacksAtEtcd(
           [
@@ -141,13 +131,7 @@ for (const { name, program, etcdctl: client } of etcds)
         ["root", password],
         ["drills", "drills-password"],
       ] as const) {
-        const world = connect(
-          environmentSchema.parse({
-            name: "locked",
-            etcd: { endpoints: etcd.endpoints, clusterId: "0", username, password: secret },
-          }),
-          { version: "0", clock, mask: createMask() },
-        );
+        const world = worldOf({ etcd: { endpoints: etcd.endpoints, clusterId: "0", username, password: secret } });
         const { shortcomings } = await lacksAtEtcd(
           [{ faults: [{ id: "space", kind: "etcd-space" }], probes: {} }],
           world,
@@ -169,33 +153,18 @@ for (const { name, program, etcdctl: client } of etcds)
 
 for (const { name, program, etcdctl: client } of someEtcds)
   describe(`a cluster of ${name} that wants a user and a password`, () => {
-    const password = "correct horse battery staple";
     let etcd: LocalEtcd;
     before(async () => {
       etcd = await startLocalEtcd(3, { program });
-      for (const words of [
-        ["user", "add", `root:${password}`],
-        ["auth", "enable"],
-      ]) {
-        execFileSync(client, ["--endpoints", etcd.endpoints[0]!, ...words], {
-          env: { ...process.env, ETCDCTL_API: "3" },
-          stdio: "pipe",
-        });
-      }
+      ask(client, etcd, ["user", "add", `root:${password}`]);
+      ask(client, etcd, ["auth", "enable"]);
     });
     after(() => etcd.close());
 
     it("tells its state also while it has no quorum, which alone gives tokens, and all of it afterwards", async () => {
-      const { etcd: settings } = environmentSchema.parse({
-        name: "locked",
+      const fleet = await worldOf({
         etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
-      });
-      const fleet = await connectEtcd(settings!, {
-        dns: connectDns(undefined),
-        clock,
-        userAgent: "firedrill/test",
-        mask: createMask(),
-      });
+      }).etcd();
       const until = async (what: string, holds: (leaders: (string | undefined)[]) => boolean): Promise<void> => {
         const deadline = Date.now() + 60_000;
         for (;;) {
@@ -219,15 +188,9 @@ for (const { name, program, etcdctl: client } of someEtcds)
 
 for (const { name, program, etcdctl: client } of etcds)
   describe(`${name} whose tokens are signed`, () => {
-    const password = "correct horse battery staple";
     let etcd: LocalEtcd;
     let folder: string;
-    const etcdctl = (...args: string[]): string =>
-      execFileSync(client, ["--endpoints", etcd.endpoints[0]!, ...args], {
-        env: { ...process.env, ETCDCTL_API: "3" },
-        encoding: "utf8",
-        stdio: "pipe",
-      });
+    const etcdctl = (...args: string[]): string => ask(client, etcd, args);
 
     before(async () => {
       folder = mkdtempSync(join(tmpdir(), "firedrill-keys-"));
@@ -250,16 +213,9 @@ for (const { name, program, etcdctl: client } of etcds)
     });
 
     it("takes every write while users change, by which each token goes stale: a new one is asked for", async () => {
-      const { etcd: settings } = environmentSchema.parse({
-        name: "locked",
+      const fleet = await worldOf({
         etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
-      });
-      const fleet = await connectEtcd(settings!, {
-        dns: connectDns(undefined),
-        clock,
-        userAgent: "firedrill/test",
-        mask: createMask(),
-      });
+      }).etcd();
       try {
         const [member] = fleet.members;
         await member!.put("k", "1", 20_000);

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "../../runner/platform/clients.ts";
-import { connectDns } from "../../runner/platform/dns.ts";
+import { connectDns } from "../../runner/platform/network.ts";
 import { connectEtcd } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";

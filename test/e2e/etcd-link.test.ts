@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectEtcd, type EtcdFleet } from "../../runner/platform/etcd/client.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
@@ -14,21 +13,21 @@ for (const { name, program } of someEtcds)
     let port: number;
     let address: string | undefined;
     let lookUps = 0;
+    const connectAt = (at: number | string): Promise<EtcdFleet> => {
+      const addresses = async (): Promise<string[]> => {
+        lookUps += 1;
+        return address === undefined ? [] : [address];
+      };
+      const etcd = { endpoints: [`http://peer-1.test:${at}`], clusterId: "0", prefix: "firedrill/" };
+      return connectEtcd(etcd, { dns: { addresses }, clock, userAgent: "firedrill/test", mask: createMask() });
+    };
     before(async () => {
       first = await startLocalEtcd(1, { program });
       port = Number(new URL(first.endpoints[0]!).port);
     });
     beforeEach(async () => {
       address = "127.0.0.1";
-      const { etcd } = environmentSchema.parse({
-        name: "x",
-        etcd: { endpoints: [`http://peer-1.test:${port}`], clusterId: "0" },
-      });
-      const addresses = async (): Promise<string[]> => {
-        lookUps += 1;
-        return address === undefined ? [] : [address];
-      };
-      fleet = await connectEtcd(etcd!, { dns: { addresses }, clock, userAgent: "firedrill/test", mask: createMask() });
+      fleet = await connectAt(port);
     });
     afterEach(() => fleet.close());
     after(() => first.close());
@@ -74,6 +73,22 @@ for (const { name, program } of someEtcds)
       assert.equal(lookUps, before);
     });
 
+    it("writes with a lease, reports the revision, and knows that a write to a dead member was never sent", async () => {
+      const [store, lease] = [member().store("leased/"), "9223372036854775807"];
+      await store.grant(lease, 60, 10_000);
+      const { r } = await store.put("k", "v", lease, 10_000);
+      assert.deepEqual((await store.get("k", {}, 10_000)).kv, ["v", r, r, 1, lease]);
+      await assert.rejects(store.put("k", "v", "7", 10_000), {
+        kind: "answered",
+        message: /requested lease not found/,
+      });
+      await first.kill(0);
+      await assert.rejects(member().status(5000));
+      await assert.rejects(store.put("k", "w", undefined, 5000), { unsent: true });
+      first.start(0);
+      await untilAnswered(() => true);
+    });
+
     it("says at once that there is none while the name has no address, and is found when it has", async () => {
       address = undefined;
       await assert.rejects(member().status(5000), { kind: "refused", message: "peer-1.test has no address" });
@@ -93,16 +108,7 @@ for (const { name, program } of someEtcds)
 
     it("tells that the process of a member runs, though it answers only with a majority", async () => {
       const three = await startLocalEtcd(3);
-      const { etcd } = environmentSchema.parse({
-        name: "x",
-        etcd: { endpoints: [`http://peer-1.test:${new URL(three.endpoints[0]!).port}`], clusterId: "0" },
-      });
-      const own = await connectEtcd(etcd!, {
-        dns: { addresses: async () => ["127.0.0.1"] },
-        clock,
-        userAgent: "firedrill/test",
-        mask: createMask(),
-      });
+      const own = await connectAt(new URL(three.endpoints[0]!).port);
       const [one] = own.members;
       const answers = (): Promise<boolean> =>
         one!.status(100).then(

@@ -1,5 +1,5 @@
 import { realClock } from "../../runner/core/clock.ts";
-import { openGrpcSession } from "../../runner/platform/etcd/grpc-session.ts";
+import { openGrpcSession } from "../../runner/platform/etcd/session.ts";
 
 /**
  * Asks more than the server takes at once, gives up, tells so, and asks again when told to: in a process of its own, as

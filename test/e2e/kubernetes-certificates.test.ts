@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { whoAreWe } from "../../runner/platform/kubernetes/review.ts";
+import { whoAreWe } from "../../runner/platform/kubernetes/api.ts";
 import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 import { createAuthority } from "./certificates.ts";
 import { openWire } from "./cut-connections.ts";

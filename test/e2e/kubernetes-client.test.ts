@@ -10,10 +10,10 @@ import {
   isPassing,
 } from "../../runner/platform/kubernetes/failure.ts";
 import type { KubernetesConnection } from "../../runner/platform/kubernetes/connection.ts";
-import { listAll, resources } from "../../runner/platform/kubernetes/list.ts";
-import type { PodRef } from "../../runner/platform/kubernetes/pods.ts";
-import { mayWe, versionOf, whoAreWe } from "../../runner/platform/kubernetes/review.ts";
-import type { KubernetesClient, V1EndpointSlice } from "../../runner/platform/kubernetes/client.ts";
+import { listAll } from "../../runner/platform/kubernetes/list.ts";
+import { mayWe, resources, versionOf, whoAreWe } from "../../runner/platform/kubernetes/api.ts";
+import type { KubernetesClient, PodRef } from "../../runner/platform/kubernetes/client.ts";
+import type { V1EndpointSlice } from "../../runner/platform/kubernetes/index.ts";
 import { patiently } from "../../runner/recovery/ownership-annotations.ts";
 import { openWire } from "./cut-connections.ts";
 import { connectTo, withClient } from "./kubernetes-clients.ts";

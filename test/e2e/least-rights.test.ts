@@ -20,7 +20,7 @@ import { namespacesHit } from "../../runner/planning/target-policy.ts";
 import { rightsOf } from "../../runner/planning/permissions.ts";
 import { bindingsFor, rolesFor, type Role } from "../../runner/planning/roles.ts";
 import { connect } from "../../runner/platform/clients.ts";
-import { mayWe } from "../../runner/platform/kubernetes/review.ts";
+import { mayWe } from "../../runner/platform/kubernetes/api.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
 import { takeInventory } from "../../runner/platform/discovery.ts";
 import type { World } from "../../runner/platform/world.ts";

@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import type { Duplex } from "node:stream";
 import { quoted } from "../../scenarios/shell.ts";
-import { type Ran } from "../../runner/platform/machines/shell.ts";
+import type { Ran } from "../../runner/platform/machines/way.ts";
 import { clientOf, type MachinesClient } from "../../runner/platform/machines/client.ts";
 
 const usr = resolve(import.meta.dirname, "../programs/bookworm/usr");

@@ -150,6 +150,12 @@ describe("the import-direction check", () => {
     });
   }
 
+  it("refuses to go past the door of a folder of clients, except to load a client on first use", () => {
+    const [violation] = check({ "runner/platform/identity.ts": `import { a } from './aws/api.ts';` });
+    assert.match(violation ?? "nothing", /inside a folder of clients; import it by runner\/platform\/aws\/index\.ts/);
+    assert.deepEqual(check({ "runner/platform/clients.ts": `await import('./aws/ec2.ts');` }), []);
+  });
+
   it("refuses a file of runner/ that is in none of its rooms", () => {
     for (const path of ["runner/a.ts", "runner/attic/a.ts"]) {
       const [violation, ...more] = check({ [path]: `export const a = 1;` });

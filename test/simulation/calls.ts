@@ -1,6 +1,6 @@
 import type { Rng } from "../../runner/core/rng.ts";
 import type { Clock } from "../../runner/core/clock.ts";
-import { codeOf } from "../../runner/platform/aws/codes.ts";
+import { codeOf } from "../../runner/platform/aws/api.ts";
 import { explain } from "../../runner/platform/aws/sdk.ts";
 import { failure } from "../runner/faults/fake-kubernetes.ts";
 import type { Moment, Weather } from "./life.ts";

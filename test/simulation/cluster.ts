@@ -1,7 +1,7 @@
 import type { Clock } from "../../runner/core/clock.ts";
 import type { Rng } from "../../runner/core/rng.ts";
 import { delayKeys } from "../../runner/faults/mesh-latency.ts";
-import { chaosKinds, chaosResource } from "../../runner/platform/kubernetes/chaos-mesh.ts";
+import { chaosKinds, chaosResource } from "../../runner/platform/kubernetes/api.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
 import { addNode, fill } from "./cluster-objects.ts";
 import { isOfEarlierRun } from "./earlier-run.ts";

@@ -186,9 +186,9 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an eviction that is only asked about is made",
-    file: "runner/platform/kubernetes/pods.ts",
-    code: 'path, body, ...(dryRun ? { query: { dryRun: "All" } } : {}) }',
-    instead: "path, body }",
+    file: "runner/platform/kubernetes/client.ts",
+    code: '"eviction"), body, ...asDryRun(dryRun) }',
+    instead: '"eviction"), body }',
   },
   {
     name: "of a list of Kubernetes the first page is read",
@@ -199,8 +199,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: "of several pages of machines the first is read",
     file: "runner/platform/aws/ec2.ts",
-    code: "found.push(...Instances.map(toInstance));",
-    instead: "found.push(...Instances.map(toInstance));\n          break;",
+    code: "(page.Reservations ?? []).flatMap(",
+    instead: "(page.Reservations ?? []).slice(0, 1).flatMap(",
   },
   {
     name: "what a call is about to kill counts as gone",

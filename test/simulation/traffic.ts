@@ -2,7 +2,7 @@ import type { Clock } from "../../runner/core/clock.ts";
 import type { Rng } from "../../runner/core/rng.ts";
 import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { HttpClient } from "../../runner/platform/http/client.ts";
-import type { Outcome } from "../../runner/platform/http/outcome.ts";
+import type { Outcome } from "../../runner/platform/http/request.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
 import { note, type Truth } from "./truth.ts";
 import type { SimulatedProcess } from "./process.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { seeded } from "../../runner/core/rng.ts";
-import { codeOf } from "../../runner/platform/aws/codes.ts";
-import { resources } from "../../runner/platform/kubernetes/list.ts";
+import { codeOf } from "../../runner/platform/aws/api.ts";
+import { resources } from "../../runner/platform/kubernetes/api.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { foundLives } from "./found.ts";
 import type { Weather } from "./life.ts";

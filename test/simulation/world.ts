@@ -2,7 +2,7 @@ import { createMask } from "../../runner/core/mask.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import type { AutoScalingClient } from "../../runner/platform/aws/auto-scaling.ts";
 import type { StsClient } from "../../runner/platform/aws/sts.ts";
-import { noAlarmId } from "../../runner/platform/etcd/alarms.ts";
+import { noAlarmId } from "../../runner/platform/etcd/members.ts";
 import type { EtcdMemberClient } from "../../runner/platform/etcd/client.ts";
 import type { EventLog } from "../../runner/platform/events/event-log.ts";
 import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
@@ -11,7 +11,7 @@ import type {
   KubernetesConnection,
   KubernetesRequest,
 } from "../../runner/platform/kubernetes/connection.ts";
-import { resources } from "../../runner/platform/kubernetes/list.ts";
+import { resources } from "../../runner/platform/kubernetes/api.ts";
 import type { PodsClient } from "../../runner/platform/kubernetes/pod-probing.ts";
 import type { CommandsClient } from "../../runner/platform/machines/commands.ts";
 import type { World } from "../../runner/platform/world.ts";

@@ -1,8 +1,8 @@
 import type { Activity as SdkActivity, AutoScalingGroup } from "@aws-sdk/client-auto-scaling";
 import type { Group } from "../../core/index.ts";
-import { codeOf } from "./codes.ts";
+import { codeOf } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
-import { awsConfig, calling, hookInto, type AwsHooks } from "./sdk.ts";
+import { allPages, openService, tagList, tagsOf, type AwsHooks } from "./sdk.ts";
 
 export interface Activity {
   readonly id: string;
@@ -27,153 +27,100 @@ export interface FailedRefresh {
   readonly failedAtMs: number;
 }
 
-export interface AutoScalingClient {
-  /** Every group, or only those of these names (names that don't exist are left out). */
-  groups(options?: { names?: readonly string[]; signal?: AbortSignal }): Promise<Omit<Group, "roles">[]>;
-  /**
-   * The newest activities of one group, or of all together, which takes long where there are many groups; newest first.
-   * One request.
-   */
-  activities(options?: { group?: string; signal?: AbortSignal }): Promise<Activity[]>;
-  /** The group's newest instance refresh, if it has failed or is rolled back. */
-  failedRefresh(group: string, signal?: AbortSignal): Promise<FailedRefresh | undefined>;
-  suspend(group: string, processes: readonly string[], signal?: AbortSignal): Promise<void>;
-  resume(group: string, processes: readonly string[], signal?: AbortSignal): Promise<void>;
-  /** Sets tags on several groups at once; launches don't inherit them. */
-  tag(groups: readonly string[], tags: Readonly<Record<string, string>>, signal?: AbortSignal): Promise<void>;
-  untag(groups: readonly string[], tags: Readonly<Record<string, string>>, signal?: AbortSignal): Promise<void>;
-  setLaunchTemplate(group: string, template: { id: string; version: string }, signal?: AbortSignal): Promise<void>;
-  /**
-   * TerminateInstanceInAutoScalingGroup: the orderly way, which the group learns of at once. Its desired size doesn't
-   * change.
-   */
-  terminate(instance: string, signal?: AbortSignal): Promise<void>;
-  close(): void;
-}
+export type AutoScalingClient = Awaited<ReturnType<typeof connectAutoScaling>>;
 
 /** The service's limits: groups per response, and names per request. */
 const pageSize = 100;
 const mostNames = 50;
 
-/** Loads the SDK: only when Auto Scaling is needed. */
-export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks): Promise<AutoScalingClient> {
+export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks) {
   const sdk = await import("@aws-sdk/client-auto-scaling");
-  const client = new sdk.AutoScalingClient(await awsConfig(aws, hooks, "Auto Scaling"));
-  hookInto(client, hooks, "autoscaling");
-  const call = <T>(
-    action: string,
-    signal: AbortSignal | undefined,
-    work: (options: { abortSignal?: AbortSignal }) => Promise<T>,
-  ) => calling(aws, action, signal, work(signal ? { abortSignal: signal } : {}));
-  return {
-    async groups({ names, signal } = {}) {
-      if (names?.length === 0) return [];
-      const collect = async (): Promise<Omit<Group, "roles">[]> => {
-        const found: Omit<Group, "roles">[] = [];
-        for (let from = 0; from < (names?.length ?? 1); from += mostNames) {
-          const input = names ? { AutoScalingGroupNames: names.slice(from, from + mostNames) } : {};
-          for await (const page of sdk.paginateDescribeAutoScalingGroups({ client, pageSize }, input, {
-            abortSignal: signal,
-          })) {
-            found.push(...(page.AutoScalingGroups ?? []).map(toGroup));
-          }
-        }
-        return found;
-      };
-      return calling(aws, "DescribeAutoScalingGroups", signal, collect());
-    },
-    async activities({ group, signal } = {}) {
-      const command = new sdk.DescribeScalingActivitiesCommand({
-        MaxRecords: pageSize,
-        ...(group === undefined ? {} : { AutoScalingGroupName: group }),
-      });
-      const answer = await calling(
-        aws,
-        "DescribeScalingActivities",
-        signal,
-        client.send(command, { abortSignal: signal }),
+  const { send, close } = await openService(sdk.AutoScalingClient, "autoscaling", aws, hooks);
+  const onProcesses =
+    (Command: typeof sdk.SuspendProcessesCommand | typeof sdk.ResumeProcessesCommand) =>
+    async (group: string, processes: readonly string[], signal?: AbortSignal): Promise<void> => {
+      // Naming no process means all of them.
+      if (processes.length === 0) return;
+      await send(new Command({ AutoScalingGroupName: group, ScalingProcesses: [...processes] }), signal);
+    };
+  const onTags =
+    (Command: typeof sdk.CreateOrUpdateTagsCommand | typeof sdk.DeleteTagsCommand) =>
+    async (groups: readonly string[], tags: Readonly<Record<string, string>>, signal?: AbortSignal): Promise<void> => {
+      const Tags = groups.flatMap((ResourceId) =>
+        tagList(tags).map((tag) => ({
+          ResourceId,
+          ResourceType: "auto-scaling-group",
+          ...tag,
+          PropagateAtLaunch: false,
+        })),
       );
-      return (answer.Activities ?? []).map(toActivity);
+      await send(new Command({ Tags }), signal);
+    };
+  return {
+    /** Every group, or only those with these names (names that don't exist are left out). */
+    async groups({ names, signal }: { names?: readonly string[]; signal?: AbortSignal } = {}): Promise<
+      Omit<Group, "roles">[]
+    > {
+      const found: Omit<Group, "roles">[] = [];
+      for (let from = 0; from < (names?.length ?? 1); from += mostNames) {
+        const input = { AutoScalingGroupNames: names?.slice(from, from + mostNames), MaxRecords: pageSize };
+        const some = await allPages(async (NextToken) => {
+          const page = await send(new sdk.DescribeAutoScalingGroupsCommand({ ...input, NextToken }), signal);
+          return [page.AutoScalingGroups?.map(toGroup) ?? [], page.NextToken];
+        });
+        found.push(...some);
+      }
+      return found;
     },
-    failedRefresh: (group, signal) =>
-      call("DescribeInstanceRefreshes", signal, async (options) => {
-        const { InstanceRefreshes: [newest] = [] } = await client.send(
-          new sdk.DescribeInstanceRefreshesCommand({ AutoScalingGroupName: group, MaxRecords: 1 }),
-          options,
-        );
-        const {
-          InstanceRefreshId: id = "",
-          Status: status = "",
-          StatusReason: reason,
-          RollbackDetails: rollback,
-          EndTime,
-        } = newest ?? {};
-        if (!/^(Failed|Rollback)/.test(status)) return undefined;
-        return {
-          id,
-          status,
-          reason: rollback?.RollbackReason ?? reason,
-          failedAtMs: (rollback?.RollbackStartTime ?? EndTime)?.getTime() ?? 0,
-        };
-      }),
-    suspend: (group, processes, signal) =>
-      call("SuspendProcesses", signal, async (options) => {
-        // Naming no process means all of them, here and below.
-        if (processes.length === 0) return;
-        await client.send(
-          new sdk.SuspendProcessesCommand({ AutoScalingGroupName: group, ScalingProcesses: [...processes] }),
-          options,
-        );
-      }),
-    resume: (group, processes, signal) =>
-      call("ResumeProcesses", signal, async (options) => {
-        if (processes.length === 0) return;
-        await client.send(
-          new sdk.ResumeProcessesCommand({ AutoScalingGroupName: group, ScalingProcesses: [...processes] }),
-          options,
-        );
-      }),
-    tag: (groups, tags, signal) =>
-      call("CreateOrUpdateTags", signal, async (options) => {
-        await client.send(new sdk.CreateOrUpdateTagsCommand({ Tags: groupTags(groups, tags) }), options);
-      }),
-    untag: (groups, tags, signal) =>
-      call("DeleteTags", signal, async (options) => {
-        await client.send(new sdk.DeleteTagsCommand({ Tags: groupTags(groups, tags) }), options);
-      }),
-    setLaunchTemplate: (group, { id, version }, signal) =>
-      call("UpdateAutoScalingGroup", signal, async (options) => {
-        const LaunchTemplate = { LaunchTemplateId: id, Version: version };
-        await client.send(
-          new sdk.UpdateAutoScalingGroupCommand({ AutoScalingGroupName: group, LaunchTemplate }),
-          options,
-        );
-      }),
-    terminate: (instance, signal) =>
-      call("TerminateInstanceInAutoScalingGroup", signal, async (options) => {
-        const input = { InstanceId: instance, ShouldDecrementDesiredCapacity: false };
-        try {
-          await client.send(new sdk.TerminateInstanceInAutoScalingGroupCommand(input), options);
-        } catch (error) {
-          // If the call was retried, the first attempt may already have started the termination.
-          const isAgain = error instanceof sdk.AutoScalingServiceException && error.$metadata.attempts !== 1;
-          if (codeOf(error) !== "ValidationError" || !isAgain) throw error;
-        }
-      }),
-    close: () => client.destroy(),
+    /**
+     * The latest activities, newest first, in one request: of one group, or of all, which is slow if there are many.
+     */
+    async activities({ group, signal }: { group?: string; signal?: AbortSignal } = {}): Promise<Activity[]> {
+      const input = { MaxRecords: pageSize, AutoScalingGroupName: group };
+      const { Activities = [] } = await send(new sdk.DescribeScalingActivitiesCommand(input), signal);
+      return Activities.map(toActivity);
+    },
+    /** The group's latest instance refresh, if it has failed or is rolled back. */
+    async failedRefresh(group: string, signal?: AbortSignal): Promise<FailedRefresh | undefined> {
+      const input = { AutoScalingGroupName: group, MaxRecords: 1 };
+      const { InstanceRefreshes = [] } = await send(new sdk.DescribeInstanceRefreshesCommand(input), signal);
+      const {
+        InstanceRefreshId = "",
+        Status = "",
+        StatusReason,
+        RollbackDetails,
+        EndTime,
+      } = InstanceRefreshes[0] ?? {};
+      if (!/^(Failed|Rollback)/.test(Status)) return undefined;
+      return {
+        id: InstanceRefreshId,
+        status: Status,
+        reason: RollbackDetails?.RollbackReason ?? StatusReason,
+        failedAtMs: (RollbackDetails?.RollbackStartTime ?? EndTime)?.getTime() ?? 0,
+      };
+    },
+    suspend: onProcesses(sdk.SuspendProcessesCommand),
+    resume: onProcesses(sdk.ResumeProcessesCommand),
+    /** Sets tags on several groups at once; launches don't inherit them. */
+    tag: onTags(sdk.CreateOrUpdateTagsCommand),
+    untag: onTags(sdk.DeleteTagsCommand),
+    async setLaunchTemplate(group: string, { id, version }: { id: string; version: string }, signal?: AbortSignal) {
+      const LaunchTemplate = { LaunchTemplateId: id, Version: version };
+      await send(new sdk.UpdateAutoScalingGroupCommand({ AutoScalingGroupName: group, LaunchTemplate }), signal);
+    },
+    /** The orderly way, which the group learns of at once. Its desired size doesn't change. */
+    async terminate(instance: string, signal?: AbortSignal) {
+      const input = { InstanceId: instance, ShouldDecrementDesiredCapacity: false };
+      try {
+        await send(new sdk.TerminateInstanceInAutoScalingGroupCommand(input), signal);
+      } catch (error) {
+        // If the call was retried, the first attempt may already have started the termination.
+        const isAgain = error instanceof sdk.AutoScalingServiceException && error.$metadata.attempts !== 1;
+        if (codeOf(error) !== "ValidationError" || !isAgain) throw error;
+      }
+    },
+    close,
   };
-}
-
-function groupTags(groups: readonly string[], tags: Readonly<Record<string, string>>) {
-  return groups.flatMap((group) =>
-    Object.entries(tags).map(([Key, Value]) => ({
-      ResourceId: group,
-      ResourceType: "auto-scaling-group",
-      Key,
-      Value,
-      PropagateAtLaunch: false,
-    })),
-  );
 }
 
 function toGroup(group: AutoScalingGroup): Omit<Group, "roles"> {
@@ -185,7 +132,7 @@ function toGroup(group: AutoScalingGroup): Omit<Group, "roles"> {
     desired: group.DesiredCapacity ?? 0,
     zones: group.AvailabilityZones ?? [],
     ...(group.VPCZoneIdentifier ? { subnets: group.VPCZoneIdentifier.split(",") } : {}),
-    tags: Object.fromEntries((group.Tags ?? []).map(({ Key, Value }) => [Key ?? "", Value ?? ""])),
+    tags: tagsOf(group.Tags),
     members: (group.Instances ?? []).map((member) => ({
       instanceId: member.InstanceId ?? "",
       zone: member.AvailabilityZone ?? "",

@@ -1,5 +1,5 @@
 import type { Clock } from "../../core/index.ts";
-import { isLook } from "./codes.ts";
+import { isLook } from "./api.ts";
 
 /** API calls by action, and their peak rate. */
 export interface CallCounts {

@@ -1,11 +1,10 @@
 import { z } from "zod";
 import { messageOf } from "../../core/index.ts";
-import { codeOf, isDenied } from "./codes.ts";
+import { codeOf, isDenied } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
-import type { AwsHooks } from "./sdk.ts";
-import { allPages, anything, connectDescribed, number, text, texts } from "./described-service.ts";
-import type { Point, TimeRange } from "../monitoring/query.ts";
-import { QueryRefused } from "../monitoring/query-refused.ts";
+import { allPages, type AwsHooks } from "./sdk.ts";
+import { openDescribed, listOf } from "./described-service.ts";
+import { QueryRefused, type Point, type TimeRange } from "../monitoring/index.ts";
 
 export interface CloudWatchMetric {
   readonly namespace: string;
@@ -42,11 +41,6 @@ export interface CloudWatchClient {
 
 const mostNamesPerCall = 100;
 
-const listOf = <T extends z.ZodType>(item: T) =>
-  z
-    .array(item)
-    .nullish()
-    .transform((list) => list ?? []);
 const period = z.number().nullish();
 const alarmSchema = z.object({
   AlarmName: z.string(),
@@ -73,36 +67,14 @@ const dataPage = z.object({
   NextToken: z.string().nullish(),
 });
 
-/** Loads the SDK. */
 export async function connectCloudWatch(aws: AwsEnvironment, hooks: AwsHooks): Promise<CloudWatchClient> {
-  const { AwsJson1_0Protocol } = await import("@aws-sdk/core/protocols");
-  const service = await connectDescribed(aws, hooks, {
-    name: "monitoring",
-    id: "CloudWatch",
-    namespace: "com.amazonaws.cloudwatch",
-    protocol: AwsJson1_0Protocol,
-    settings: { version: "2010-08-01", serviceTarget: "GraniteServiceVersion20100801" },
-  });
-  const getMetricData = service.operation<object, object>(
-    "GetMetricData",
-    { MetricDataQueries: anything, StartTime: number, EndTime: number, NextToken: text },
-    { MetricDataResults: anything, NextToken: text },
-  );
-  const describeAlarms = service.operation<object, object>(
-    "DescribeAlarms",
-    { AlarmNames: texts, AlarmTypes: texts, ChildrenOfAlarmName: text, NextToken: text },
-    { MetricAlarms: anything, CompositeAlarms: anything, NextToken: text },
-  );
+  const settings = { version: "2010-08-01", serviceTarget: "GraniteServiceVersion20100801" };
+  const { call, close } = await openDescribed(aws, hooks, { name: "monitoring", protocol: "json1.0", settings });
   const describe = (input: object, signal: AbortSignal): Promise<Alarm[]> =>
     allPages(async (NextToken) => {
-      const page = alarmsPage.parse(await describeAlarms({ ...input, NextToken }, signal).catch(rethrow));
-      return {
-        found: [
-          ...page.MetricAlarms.map((one) => alarmOf(one, false)),
-          ...page.CompositeAlarms.map((one) => alarmOf(one, true)),
-        ],
-        next: page.NextToken,
-      };
+      const page = await call("DescribeAlarms", { ...input, NextToken }, alarmsPage, signal).catch(rethrow);
+      const metrics = page.MetricAlarms.map((one) => alarmOf(one, false));
+      return [[...metrics, ...page.CompositeAlarms.map((one) => alarmOf(one, true))], page.NextToken];
     });
   return {
     points({ namespace, name, dimensions, stat }, { fromMs, toMs, periodMs }, signal) {
@@ -117,16 +89,19 @@ export async function connectCloudWatch(aws: AwsEnvironment, hooks: AwsHooks): P
         EndTime: toMs / 1_000,
       };
       return allPages(async (NextToken) => {
-        const { MetricDataResults, NextToken: next } = dataPage.parse(
-          await getMetricData({ ...input, NextToken }, signal).catch(rethrow),
-        );
+        const { MetricDataResults, NextToken: next } = await call(
+          "GetMetricData",
+          { ...input, NextToken },
+          dataPage,
+          signal,
+        ).catch(rethrow);
         const found = MetricDataResults.flatMap(({ StatusCode, Timestamps, Values }) => {
           if (StatusCode === "Forbidden")
             throw new QueryRefused(`CloudWatch does not let these credentials read ${namespace} ${name}`);
           if (StatusCode !== "Complete" && !next) throw new Error(`its answer is incomplete (${StatusCode})`);
           return Values.map((value, index) => ({ labels: name, value, atMs: Timestamps[index]! * 1_000 }));
         });
-        return { found, next };
+        return [found, next];
       });
     },
     async alarms(names, signal) {
@@ -144,7 +119,7 @@ export async function connectCloudWatch(aws: AwsEnvironment, hooks: AwsHooks): P
     },
     childrenOf: async (ChildrenOfAlarmName, signal) =>
       (await describe({ ChildrenOfAlarmName }, signal)).map(({ name }) => name),
-    close: () => service.close(),
+    close,
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Instance, InstanceBlockDeviceMapping, LaunchTemplate, NetworkAcl } from "@aws-sdk/client-ec2";
-import { isLook } from "./codes.ts";
+import { isLook } from "./api.ts";
 import type { Ec2Connection } from "./ec2-connection.ts";
 
 /** What a group launches. */
@@ -261,26 +261,6 @@ function aboutVolumes(
 
 function groupOf(instance: Instance | undefined): string | undefined {
   return instance?.SecurityGroups?.[0]?.GroupId;
-}
-
-/** The dry runs that set what is already set: even if carried out, they change nothing. */
-export const changesNothing: readonly string[] = [
-  "DeleteTags",
-  "ModifyInstanceAttribute",
-  "ModifyNetworkInterfaceAttribute",
-  "ReplaceNetworkAclAssociation",
-  "RevokeSecurityGroupEgress",
-  "StartInstances",
-];
-/**
- * The order of dry runs, from 0: the more a call would do if it were carried out, the later it comes, once the earlier
- * ones have proved to be real dry runs.
- */
-export function turnOf(action: string): number {
-  if (isLook(action)) return 0;
-  if (changesNothing.includes(action)) return 1;
-  // A created resource can be deleted again, see below; nothing else can be reverted, or not quickly.
-  return action.startsWith("Create") ? 2 : 3;
 }
 
 /** The call that reverts a dry run that was carried out for real; undefined if there is none. */

@@ -1,15 +1,8 @@
 import type { Instance } from "@aws-sdk/client-ec2";
 import { exitCodes, messageOf } from "../../core/index.ts";
-import { codeOf, DryRunIgnored, isDenied, isLook, missingRight } from "./codes.ts";
-import { pagesOf, type Ec2Connection, type FilterMap } from "./ec2-connection.ts";
-import {
-  changesNothing,
-  questionsAbout,
-  takeBack,
-  unmarkedQuestion,
-  type Examples,
-  type Launch,
-} from "./ec2-dry-run-questions.ts";
+import { changesNothing, codeOf, DryRunIgnored, isDenied, isLook, missingRight } from "./api.ts";
+import type { Ec2Connection, FilterMap } from "./ec2-connection.ts";
+import { questionsAbout, takeBack, unmarkedQuestion, type Examples, type Launch } from "./ec2-dry-run-questions.ts";
 
 /**
  * The result of a dry run: EC2 checks permissions first, but not every action can be tested. `ignored`: the service
@@ -43,7 +36,7 @@ export interface Ec2DryRun {
   examples(actions: readonly string[], targets: readonly (string | Launch)[], signal?: AbortSignal): Promise<Examples>;
 }
 
-export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
+export function dryRunCalls({ sdk, client, send, describe }: Ec2Connection): Ec2DryRun {
   /** Reverts what was done, and says how that went. */
   const clean = async (action: string, command: Command, done: object): Promise<string> => {
     if (changesNothing.includes(action)) return "it changed nothing";
@@ -59,7 +52,7 @@ export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
   };
   const ask = async (action: string, command: Command, signal: AbortSignal | undefined): Promise<DryRun> => {
     try {
-      const done = await client.send(command as never, signal ? { abortSignal: signal } : {});
+      const done = (await client.send(command as never, { abortSignal: signal })) as object;
       if (isLook(action)) return "ignored";
       throw new DryRunIgnored(
         `AWS carried out ${action}, although it was only a dry run (DryRun): ${await clean(action, command, done)}; no more requests are sent to this endpoint`,
@@ -99,33 +92,23 @@ export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
       const targets = about.filter((one) => typeof one === "string");
       const launches = about.filter((one) => typeof one !== "string");
       const isAbout = (sort: RegExp): boolean => actions.some((action) => sort.test(action));
-      const [instances = [], acls = [], templates = []] = await Promise.all([
-        look("DescribeInstances", async (options) => {
-          const found: Instance[] = [];
-          // Use a filter, since one of them may be gone by now.
-          const filters: FilterMap =
-            targets.length > 0 ? { "instance-id": targets } : { "instance-state-name": ["running"] };
-          const pages = pagesOf(filters, async function* (input) {
-            yield await client.send(new sdk.DescribeInstancesCommand(input), options);
-          });
-          for await (const { Reservations = [] } of pages)
-            found.push(...Reservations.flatMap(({ Instances = [] }) => Instances));
-          return targets.length > 0 ? found : fullest(found);
-        }),
-        isAbout(/NetworkAcl/)
-          ? look(
-              "DescribeNetworkAcls",
-              async (options) => (await client.send(new sdk.DescribeNetworkAclsCommand({}), options)).NetworkAcls,
-            )
-          : [],
-        isAbout(/LaunchTemplate|RunInstances/)
-          ? look(
-              "DescribeLaunchTemplates",
-              async (options) =>
-                (await client.send(new sdk.DescribeLaunchTemplatesCommand({}), options)).LaunchTemplates,
-            )
-          : [],
-      ]);
+      // Use a filter, since one of them may be gone by now.
+      const filters: FilterMap =
+        targets.length > 0 ? { "instance-id": targets } : { "instance-state-name": ["running"] };
+      const [found = [], { NetworkAcls: acls = [] } = {}, { LaunchTemplates: templates = [] } = {}] = await Promise.all(
+        [
+          unlessDenied(
+            describe(sdk.DescribeInstancesCommand, { filters, signal, input: { MaxResults: undefined } }, (page) =>
+              (page.Reservations ?? []).flatMap(({ Instances = [] }) => Instances),
+            ),
+          ),
+          isAbout(/NetworkAcl/) ? unlessDenied(send(new sdk.DescribeNetworkAclsCommand({}), signal)) : undefined,
+          isAbout(/LaunchTemplate|RunInstances/)
+            ? unlessDenied(send(new sdk.DescribeLaunchTemplatesCommand({}), signal))
+            : undefined,
+        ],
+      );
+      const instances = targets.length > 0 ? found : fullest(found);
       const launchedFrom = instances[0]?.Tags?.find(({ Key }) => Key === "aws:ec2launchtemplate:id")?.Value;
       const template = templates.find(({ LaunchTemplateId }) => LaunchTemplateId === launchedFrom) ?? templates[0];
       const subnets = new Set(
@@ -139,21 +122,17 @@ export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
         ...(template && { template }),
         ...(actions.includes("DetachVolume") && { tagsVolumes: true }),
       };
-
-      /** Undefined if the lookup itself is denied. */
-      async function look<T>(
-        action: string,
-        work: (options: { abortSignal?: AbortSignal }) => Promise<T | undefined>,
-      ): Promise<T | undefined> {
-        try {
-          return await call(action, signal, work);
-        } catch (error) {
-          if (isDenied(error)) return undefined;
-          throw error;
-        }
-      }
     },
   };
+}
+
+async function unlessDenied<T>(lookup: Promise<T>): Promise<T | undefined> {
+  try {
+    return await lookup;
+  } catch (error) {
+    if (isDenied(error)) return undefined;
+    throw error;
+  }
 }
 
 function isRefused(answer: DryRun): boolean {

@@ -1,15 +1,14 @@
-import type { NetworkAcl as SdkAcl, NetworkAclEntry } from "@aws-sdk/client-ec2";
-import { allProtocols, isIpv6, type AclRule } from "./acl-rule.ts";
-import { codeOf } from "./codes.ts";
-import {
-  onceEach,
-  pagesOf,
-  tagSpecification,
-  tagsOf,
-  type Ec2Connection,
-  type FilterMap,
-  type Tags,
-} from "./ec2-connection.ts";
+import type {
+  IpPermission,
+  NetworkAcl as SdkAcl,
+  NetworkAclEntry,
+  Route,
+  RouteTable as SdkRouteTable,
+  Subnet as SdkSubnet,
+} from "@aws-sdk/client-ec2";
+import { allProtocols, isIpv6, type AclRule } from "./api.ts";
+import type { Ec2Connection, FilterMap, Tags } from "./ec2-connection.ts";
+import { ignoring, tagList, tagsOf } from "./sdk.ts";
 
 export interface Subnet {
   readonly id: string;
@@ -52,210 +51,172 @@ export interface NetworkInterface {
   readonly description?: string;
 }
 
-/** The calls on networks. All throw as {@link Ec2Connection.call} does. */
-export interface Ec2Network {
-  /** The region that the endpoint reports for its zones; several, or none, only if something is wrong. */
-  regions(signal?: AbortSignal): Promise<string[]>;
-  /** The ids of zones by their names: `euw1-az3` is the same place in every account, `eu-west-1a` is not. */
-  zoneIds(signal?: AbortSignal): Promise<Readonly<Record<string, string>>>;
-  /** The addresses of the nodes that AWS runs for a load balancer, by its ARN, and the zones that they are in. */
-  balancerAddresses(
-    balancer: string,
-    signal?: AbortSignal,
-  ): Promise<{ readonly zone: string; readonly address: string }[]>;
-  subnets(filters: FilterMap, signal?: AbortSignal): Promise<Subnet[]>;
-  networkAcls(filters: FilterMap, signal?: AbortSignal): Promise<NetworkAcl[]>;
-  /** A new ACL denies everything until it has rules. */
-  createNetworkAcl(vpc: string, tags: Tags, signal?: AbortSignal): Promise<string>;
-  addAclRule(acl: string, rule: AclRule, signal?: AbortSignal): Promise<void>;
-  /** Puts the subnet of that association under another ACL. Returns the association's new id. */
-  replaceAclAssociation(association: string, acl: string, signal?: AbortSignal): Promise<string>;
-  deleteNetworkAcl(acl: string, signal?: AbortSignal): Promise<void>;
-  securityGroups(filters: FilterMap, signal?: AbortSignal): Promise<SecurityGroup[]>;
-  createSecurityGroup(
-    group: { name: string; description: string; vpc: string; tags: Tags },
-    signal?: AbortSignal,
-  ): Promise<string>;
-  /** Removes the rules that every new group has: allow all egress, over IPv6 too if the VPC has it. */
-  revokeDefaultEgress(group: string, signal?: AbortSignal): Promise<void>;
-  deleteSecurityGroup(group: string, signal?: AbortSignal): Promise<void>;
-  /** @param withManaged also those that AWS manages and may hide, such as the nodes of EKS Auto Mode */
-  networkInterfaces(filters: FilterMap, signal?: AbortSignal, withManaged?: true): Promise<NetworkInterface[]>;
-  setInterfaceGroups(networkInterface: string, groups: readonly string[], signal?: AbortSignal): Promise<void>;
+/** A security group with its rules. */
+export interface GroupRules {
+  readonly id: string;
+  readonly name: string;
+  /** Each as one line, in canonical form: `in tcp 5432 from 10.0.0.0/16`. */
+  readonly rules: readonly string[];
 }
 
-/** The maximum page size. */
-const pageSize = 1000;
+export interface RouteTable {
+  readonly id: string;
+  readonly vpc: string;
+  /** It applies to all subnets that have none of their own. */
+  readonly isMain: boolean;
+  readonly subnets: readonly string[];
+  /** Where packets go, by their destination. */
+  readonly routes: Readonly<Record<string, string>>;
+}
+
 /** The rule at the end of every ACL. The IPv6 one comes after it. */
 const lastRule = 32767;
 
-export function networkCalls({ sdk, client, call }: Ec2Connection): Ec2Network {
+export function networkCalls({ sdk, send, describe }: Ec2Connection) {
+  const zones = async (signal: AbortSignal | undefined) =>
+    (await send(new sdk.DescribeAvailabilityZonesCommand({}), signal)).AvailabilityZones ?? [];
   return {
-    regions: (signal) =>
-      call("DescribeAvailabilityZones", signal, async (options) => {
-        const { AvailabilityZones = [] } = await client.send(new sdk.DescribeAvailabilityZonesCommand({}), options);
-        return [...new Set(AvailabilityZones.map(({ RegionName = "" }) => RegionName))];
-      }),
-    zoneIds: (signal) =>
-      call("DescribeAvailabilityZones", signal, async (options) => {
-        const { AvailabilityZones = [] } = await client.send(new sdk.DescribeAvailabilityZonesCommand({}), options);
-        return Object.fromEntries(AvailabilityZones.map(({ ZoneName = "", ZoneId = "" }) => [ZoneName, ZoneId]));
-      }),
-    balancerAddresses: (balancer, signal) =>
-      call("DescribeNetworkInterfaces", signal, async (options) => {
-        const found: { zone: string; address: string }[] = [];
-        // No load balancer call returns them, but their interfaces' descriptions name the owner.
-        const filters = { description: [`ELB ${balancer.split(":loadbalancer/")[1] ?? balancer}`] };
-        for await (const page of pagesOf(filters, (input) =>
-          sdk.paginateDescribeNetworkInterfaces({ client, pageSize }, input, options),
-        )) {
-          for (const {
-            AvailabilityZone: zone = "",
-            PrivateIpAddresses = [],
-            Ipv6Addresses = [],
-          } of page.NetworkInterfaces ?? []) {
-            const addresses = [
-              ...PrivateIpAddresses.flatMap(({ PrivateIpAddress, Association }) => [
-                PrivateIpAddress,
-                Association?.PublicIp,
-              ]),
-              ...Ipv6Addresses.map(({ Ipv6Address }) => Ipv6Address),
-            ];
-            found.push(...addresses.flatMap((address) => (address ? [{ zone, address }] : [])));
-          }
-        }
-        return found;
-      }),
-    subnets: (filters, signal) =>
-      call("DescribeSubnets", signal, async (options) => {
-        const found: Subnet[] = [];
-        for await (const page of pagesOf(filters, (input) =>
-          sdk.paginateDescribeSubnets({ client, pageSize }, input, options),
-        )) {
-          for (const {
-            SubnetId = "",
-            AvailabilityZone = "",
-            VpcId = "",
-            CidrBlock,
-            AvailableIpAddressCount,
-            Ipv6CidrBlockAssociationSet = [],
-          } of page.Subnets ?? []) {
-            const ipv6 = Ipv6CidrBlockAssociationSet.filter(
-              ({ Ipv6CidrBlockState }) => Ipv6CidrBlockState?.State !== "disassociated",
-            );
-            const cidrs = [CidrBlock, ...ipv6.map(({ Ipv6CidrBlock }) => Ipv6CidrBlock)].flatMap((cidr) => cidr || []);
-            // An IPv6-only subnet has no IPv4 addresses, and needs none.
-            found.push({
-              id: SubnetId,
-              zone: AvailabilityZone,
-              vpc: VpcId,
-              cidrs,
-              ...(CidrBlock && AvailableIpAddressCount !== undefined ? { freeAddresses: AvailableIpAddressCount } : {}),
-            });
-          }
-        }
-        return onceEach(found);
-      }),
-    networkAcls: (filters, signal) =>
-      call("DescribeNetworkAcls", signal, async (options) => {
-        const found: NetworkAcl[] = [];
-        for await (const page of pagesOf(filters, (input) =>
-          sdk.paginateDescribeNetworkAcls({ client, pageSize }, input, options),
-        )) {
-          found.push(...(page.NetworkAcls ?? []).map(toAcl));
-        }
-        return onceEach(found);
-      }),
-    createNetworkAcl: (vpc, tags, signal) =>
-      call("CreateNetworkAcl", signal, async (options) => {
-        const input = { VpcId: vpc, TagSpecifications: tagSpecification("network-acl", tags) };
-        const { NetworkAcl } = await client.send(new sdk.CreateNetworkAclCommand(input), options);
-        return NetworkAcl?.NetworkAclId ?? "";
-      }),
-    addAclRule: (acl, rule, signal) =>
-      call("CreateNetworkAclEntry", signal, async (options) => {
-        await client.send(new sdk.CreateNetworkAclEntryCommand({ NetworkAclId: acl, ...toEntry(rule) }), options);
-      }),
-    replaceAclAssociation: (association, acl, signal) =>
-      call("ReplaceNetworkAclAssociation", signal, async (options) => {
-        const input = { AssociationId: association, NetworkAclId: acl };
-        return (await client.send(new sdk.ReplaceNetworkAclAssociationCommand(input), options)).NewAssociationId ?? "";
-      }),
-    deleteNetworkAcl: (acl, signal) =>
-      call("DeleteNetworkAcl", signal, async (options) => {
-        await client.send(new sdk.DeleteNetworkAclCommand({ NetworkAclId: acl }), options);
-      }),
-    securityGroups: (filters, signal) =>
-      call("DescribeSecurityGroups", signal, async (options) => {
-        const found: SecurityGroup[] = [];
-        for await (const page of pagesOf(filters, (input) =>
-          sdk.paginateDescribeSecurityGroups({ client, pageSize }, input, options),
-        )) {
-          for (const { GroupId = "", GroupName = "", VpcId = "", Tags } of page.SecurityGroups ?? []) {
-            found.push({ id: GroupId, name: GroupName, vpc: VpcId, tags: tagsOf(Tags) });
-          }
-        }
-        return onceEach(found);
-      }),
-    createSecurityGroup: ({ name, description, vpc, tags }, signal) =>
-      call("CreateSecurityGroup", signal, async (options) => {
-        const TagSpecifications = tagSpecification("security-group", tags);
-        const input = { GroupName: name, Description: description, VpcId: vpc, TagSpecifications };
-        return (await client.send(new sdk.CreateSecurityGroupCommand(input), options)).GroupId ?? "";
-      }),
-    revokeDefaultEgress: (group, signal) =>
-      call("RevokeSecurityGroupEgress", signal, async (options) => {
-        for (const everybody of [{ IpRanges: [{ CidrIp: "0.0.0.0/0" }] }, { Ipv6Ranges: [{ CidrIpv6: "::/0" }] }]) {
-          try {
-            await client.send(
-              new sdk.RevokeSecurityGroupEgressCommand({
-                GroupId: group,
-                IpPermissions: [{ IpProtocol: allProtocols, ...everybody }],
-              }),
-              options,
-            );
-          } catch (error) {
-            // A VPC without IPv6 gives no such rule.
-            if (codeOf(error) !== "InvalidPermission.NotFound") throw error;
-          }
-        }
-      }),
-    deleteSecurityGroup: (group, signal) =>
-      call("DeleteSecurityGroup", signal, async (options) => {
-        await client.send(new sdk.DeleteSecurityGroupCommand({ GroupId: group }), options);
-      }),
-    networkInterfaces: (filters, signal, IncludeManagedResources) =>
-      call("DescribeNetworkInterfaces", signal, async (options) => {
-        const found: NetworkInterface[] = [];
-        for await (const page of pagesOf(filters, (input) =>
-          sdk.paginateDescribeNetworkInterfaces({ client, pageSize }, { ...input, IncludeManagedResources }, options),
-        )) {
-          for (const {
-            NetworkInterfaceId = "",
-            Attachment,
-            VpcId = "",
-            Groups = [],
-            Description,
-            RequesterId,
-          } of page.NetworkInterfaces ?? []) {
+    /** The region that the endpoint reports for its zones; several, or none, only if something is wrong. */
+    async regions(signal?: AbortSignal): Promise<string[]> {
+      return [...new Set((await zones(signal)).map(({ RegionName = "" }) => RegionName))];
+    },
+    /** The ids of zones by their names: `euw1-az3` is the same place in every account, `eu-west-1a` is not. */
+    async zoneIds(signal?: AbortSignal): Promise<Readonly<Record<string, string>>> {
+      return Object.fromEntries((await zones(signal)).map(({ ZoneName = "", ZoneId = "" }) => [ZoneName, ZoneId]));
+    },
+    /** The addresses of the nodes that AWS runs for a load balancer, with their zones. */
+    balancerAddresses(
+      arn: string,
+      signal?: AbortSignal,
+    ): Promise<{ readonly zone: string; readonly address: string }[]> {
+      // No load balancer call returns them, but their interfaces' descriptions name the owner.
+      const filters = { description: [`ELB ${arn.split(":loadbalancer/")[1] ?? arn}`] };
+      return describe(sdk.DescribeNetworkInterfacesCommand, { filters, signal }, ({ NetworkInterfaces = [] }) =>
+        NetworkInterfaces.flatMap(({ AvailabilityZone: zone = "", PrivateIpAddresses = [], Ipv6Addresses = [] }) =>
+          [
+            ...PrivateIpAddresses.flatMap((one) => [one.PrivateIpAddress, one.Association?.PublicIp]),
+            ...Ipv6Addresses.map(({ Ipv6Address }) => Ipv6Address),
+          ].flatMap((address) => (address ? [{ zone, address }] : [])),
+        ),
+      );
+    },
+    subnets: (filters: FilterMap, signal?: AbortSignal): Promise<Subnet[]> =>
+      describe(sdk.DescribeSubnetsCommand, { filters, signal }, ({ Subnets = [] }) => Subnets.map(toSubnet)),
+    routeTables: (filters: FilterMap, signal?: AbortSignal): Promise<RouteTable[]> =>
+      describe(
+        sdk.DescribeRouteTablesCommand,
+        { filters, signal, input: { MaxResults: 100 } },
+        ({ RouteTables = [] }) => RouteTables.map(toRouteTable),
+      ),
+
+    networkAcls: (filters: FilterMap, signal?: AbortSignal): Promise<NetworkAcl[]> =>
+      describe(sdk.DescribeNetworkAclsCommand, { filters, signal }, ({ NetworkAcls = [] }) => NetworkAcls.map(toAcl)),
+    /** A new ACL denies everything until it has rules. */
+    async createNetworkAcl(VpcId: string, tags: Tags, signal?: AbortSignal): Promise<string> {
+      const TagSpecifications = [{ ResourceType: "network-acl" as const, Tags: tagList(tags) }];
+      const { NetworkAcl } = await send(new sdk.CreateNetworkAclCommand({ VpcId, TagSpecifications }), signal);
+      return NetworkAcl?.NetworkAclId ?? "";
+    },
+    async addAclRule(NetworkAclId: string, rule: AclRule, signal?: AbortSignal) {
+      await send(new sdk.CreateNetworkAclEntryCommand({ NetworkAclId, ...toEntry(rule) }), signal);
+    },
+    /** Puts the subnet of that association under another ACL. Returns the association's new id. */
+    async replaceAclAssociation(AssociationId: string, NetworkAclId: string, signal?: AbortSignal): Promise<string> {
+      const command = new sdk.ReplaceNetworkAclAssociationCommand({ AssociationId, NetworkAclId });
+      return (await send(command, signal)).NewAssociationId ?? "";
+    },
+    async deleteNetworkAcl(NetworkAclId: string, signal?: AbortSignal) {
+      await send(new sdk.DeleteNetworkAclCommand({ NetworkAclId }), signal);
+    },
+
+    securityGroups: (filters: FilterMap, signal?: AbortSignal): Promise<SecurityGroup[]> =>
+      describe(sdk.DescribeSecurityGroupsCommand, { filters, signal }, ({ SecurityGroups = [] }) =>
+        SecurityGroups.map(({ GroupId = "", GroupName = "", VpcId = "", Tags }) => ({
+          id: GroupId,
+          name: GroupName,
+          vpc: VpcId,
+          tags: tagsOf(Tags),
+        })),
+      ),
+    groupRules: (filters: FilterMap, signal?: AbortSignal): Promise<GroupRules[]> =>
+      describe(sdk.DescribeSecurityGroupsCommand, { filters, signal }, ({ SecurityGroups = [] }) =>
+        SecurityGroups.map(({ GroupId = "", GroupName = "", IpPermissions = [], IpPermissionsEgress = [] }) => ({
+          id: GroupId,
+          name: GroupName,
+          rules: [
+            ...IpPermissions.flatMap((one) => textsOf(one, "in", "from")),
+            ...IpPermissionsEgress.flatMap((one) => textsOf(one, "out", "to")),
+          ].sort(),
+        })),
+      ),
+    async createSecurityGroup(
+      { name, description, vpc, tags }: { name: string; description: string; vpc: string; tags: Tags },
+      signal?: AbortSignal,
+    ): Promise<string> {
+      const TagSpecifications = [{ ResourceType: "security-group" as const, Tags: tagList(tags) }];
+      const input = { GroupName: name, Description: description, VpcId: vpc, TagSpecifications };
+      return (await send(new sdk.CreateSecurityGroupCommand(input), signal)).GroupId ?? "";
+    },
+    /** Removes the rules that every new group has: allow all egress, over IPv6 too if the VPC has it. */
+    async revokeDefaultEgress(GroupId: string, signal?: AbortSignal) {
+      for (const everybody of [{ IpRanges: [{ CidrIp: "0.0.0.0/0" }] }, { Ipv6Ranges: [{ CidrIpv6: "::/0" }] }]) {
+        const input = { GroupId, IpPermissions: [{ IpProtocol: allProtocols, ...everybody }] };
+        await ignoring("InvalidPermission.NotFound", send(new sdk.RevokeSecurityGroupEgressCommand(input), signal));
+      }
+    },
+    async deleteSecurityGroup(GroupId: string, signal?: AbortSignal) {
+      await send(new sdk.DeleteSecurityGroupCommand({ GroupId }), signal);
+    },
+
+    /** @param withManaged also those that AWS manages and may hide, such as the nodes of EKS Auto Mode */
+    networkInterfaces: (filters: FilterMap, signal?: AbortSignal, withManaged?: true): Promise<NetworkInterface[]> =>
+      describe(
+        sdk.DescribeNetworkInterfacesCommand,
+        { filters, signal, input: { IncludeManagedResources: withManaged } },
+        ({ NetworkInterfaces = [] }) =>
+          NetworkInterfaces.map(({ NetworkInterfaceId = "", Attachment, VpcId = "", Groups = [], ...owner }) => {
             const groups = Groups.map(({ GroupId = "" }) => GroupId).sort();
-            const description = Description || RequesterId;
-            found.push({
+            const description = owner.Description || owner.RequesterId;
+            return {
               id: NetworkInterfaceId,
               instance: Attachment?.InstanceId,
               vpc: VpcId,
               groups,
               ...(description && { description }),
-            });
-          }
-        }
-        return onceEach(found);
-      }),
-    setInterfaceGroups: (networkInterface, groups, signal) =>
-      call("ModifyNetworkInterfaceAttribute", signal, async (options) => {
-        const input = { NetworkInterfaceId: networkInterface, Groups: [...groups] };
-        await client.send(new sdk.ModifyNetworkInterfaceAttributeCommand(input), options);
-      }),
+            };
+          }),
+      ),
+    async setInterfaceGroups(NetworkInterfaceId: string, groups: readonly string[], signal?: AbortSignal) {
+      await send(new sdk.ModifyNetworkInterfaceAttributeCommand({ NetworkInterfaceId, Groups: [...groups] }), signal);
+    },
+  };
+}
+
+function toSubnet({
+  CidrBlock,
+  AvailableIpAddressCount: free,
+  Ipv6CidrBlockAssociationSet = [],
+  ...subnet
+}: SdkSubnet): Subnet {
+  const ipv6 = Ipv6CidrBlockAssociationSet.filter((one) => one.Ipv6CidrBlockState?.State !== "disassociated");
+  return {
+    id: subnet.SubnetId ?? "",
+    zone: subnet.AvailabilityZone ?? "",
+    vpc: subnet.VpcId ?? "",
+    cidrs: [CidrBlock, ...ipv6.map(({ Ipv6CidrBlock }) => Ipv6CidrBlock)].flatMap((cidr) => cidr || []),
+    // An IPv6-only subnet has no IPv4 addresses, and needs none.
+    ...(CidrBlock && free !== undefined ? { freeAddresses: free } : {}),
+  };
+}
+
+function toRouteTable({ RouteTableId = "", VpcId = "", Associations = [], Routes = [] }: SdkRouteTable): RouteTable {
+  const tied = Associations.filter(({ AssociationState }) => !AssociationState?.State?.startsWith("disassociat"));
+  return {
+    id: RouteTableId,
+    vpc: VpcId,
+    isMain: tied.some(({ Main }) => Main),
+    subnets: tied.flatMap(({ SubnetId }) => SubnetId ?? []),
+    routes: Object.fromEntries(Routes.map((route) => [destinationOf(route), targetOf(route)])),
   };
 }
 
@@ -306,4 +267,46 @@ function toEntry({ number, egress, action, cidr, only }: AclRule) {
     Protocol: allProtocols,
     ...only,
   };
+}
+
+/** EC2 merges rules that differ only in their peers; splitting them makes them comparable. */
+function textsOf(
+  {
+    IpProtocol = "-1",
+    FromPort,
+    ToPort,
+    IpRanges = [],
+    Ipv6Ranges = [],
+    UserIdGroupPairs = [],
+    PrefixListIds = [],
+  }: IpPermission,
+  way: "in" | "out",
+  side: "from" | "to",
+): string[] {
+  const peers = [
+    ...IpRanges.map(({ CidrIp }) => CidrIp),
+    ...Ipv6Ranges.map(({ CidrIpv6 }) => CidrIpv6),
+    ...UserIdGroupPairs.map(({ GroupId }) => GroupId),
+    ...PrefixListIds.map(({ PrefixListId }) => PrefixListId),
+  ];
+  const ports =
+    FromPort === undefined || FromPort === -1 ? "" : ` ${FromPort === ToPort ? FromPort : `${FromPort}-${ToPort}`}`;
+  return peers.map((peer) => `${way} ${IpProtocol === "-1" ? "all" : IpProtocol}${ports} ${side} ${peer ?? ""}`);
+}
+
+const destinationOf = ({ DestinationCidrBlock, DestinationIpv6CidrBlock, DestinationPrefixListId }: Route): string =>
+  DestinationCidrBlock ?? DestinationIpv6CidrBlock ?? DestinationPrefixListId ?? "";
+
+/** A route whose target is gone is reported as `blackhole`. */
+function targetOf({
+  State,
+  DestinationCidrBlock: _4,
+  DestinationIpv6CidrBlock: _6,
+  DestinationPrefixListId: _list,
+  Origin: _origin,
+  InstanceOwnerId: _owner,
+  ...target
+}: Route): string {
+  const [id = ""] = [target.InstanceId, ...Object.values(target)].filter((one) => one !== undefined);
+  return State === "blackhole" ? `${id} (blackhole)` : id;
 }

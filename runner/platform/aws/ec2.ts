@@ -2,96 +2,213 @@ import { createRequire } from "node:module";
 import type { Instance as SdkInstance, Volume as SdkVolume } from "@aws-sdk/client-ec2";
 import type { Instance, Volume } from "../../core/index.ts";
 import type { AwsEnvironment } from "./link.ts";
-import { awsConfig, calling, hookInto, type AwsHooks } from "./sdk.ts";
-import { pagesOf, tagsOf, type Ec2Connection } from "./ec2-connection.ts";
-import { dryRunCalls, type Ec2DryRun } from "./ec2-dry-run.ts";
-import { launchTemplateCalls, type Ec2LaunchTemplates } from "./ec2-launch-templates.ts";
-import { machineCalls, type Ec2Machines } from "./ec2-machines.ts";
-import { networkCalls, type Ec2Network } from "./ec2-network.ts";
-import { policyCalls, type Ec2Policies } from "./ec2-policies.ts";
+import { allPages, openService, tagList, tagsOf, type AwsCommand, type AwsHooks, type Service } from "./sdk.ts";
+import type { Ec2Connection, FilterMap, Tags } from "./ec2-connection.ts";
+import { dryRunCalls } from "./ec2-dry-run.ts";
+import { networkCalls } from "./ec2-network.ts";
+
+export type Ec2Client = ReturnType<typeof ec2On>;
 
 /** An instance before the environment's roles are known. */
 export type Ec2Instance = Omit<Instance, "roles" | "group">;
 
-export interface Ec2Client extends Ec2Network, Ec2Policies, Ec2Machines, Ec2LaunchTemplates, Ec2DryRun {
-  /** Every instance that EC2 still reports, or only those of these ids (ids that EC2 has forgotten are left out). */
-  instances(options?: { ids?: readonly string[]; signal?: AbortSignal }): Promise<Ec2Instance[]>;
-  volumes(options?: { ids?: readonly string[]; signal?: AbortSignal }): Promise<Volume[]>;
-  /**
-   * TerminateInstances: as a crash, or after the operating system has shut down.
-   *
-   * @returns the ids of those that were already terminated or shutting down
-   */
-  terminate(ids: readonly string[], options?: { shutdown?: boolean; signal?: AbortSignal }): Promise<readonly string[]>;
-  close(): void;
+/** Any EC2 resource that carries one of the requested tags. */
+export interface TaggedThing {
+  readonly id: string;
+  /** As EC2 calls it: `network-acl`. */
+  readonly type: string;
+  /** Only the requested tags. */
+  readonly tags: Tags;
 }
 
-/** How many instances or volumes one page holds at most: the service's own limit. */
-const pageSize = 1000;
+/** Termination protection, and stop protection, which also prevents termination. */
+export type Protection = "disableApiTermination" | "disableApiStop";
 
-/** Loads the SDK, which takes a quarter of a second and more: only when EC2 is needed. */
+export interface LaunchTemplate {
+  readonly id: string;
+  readonly name: string;
+  readonly tags: Tags;
+}
+
+/** The minimum that a launch needs. */
+export interface LaunchBasics {
+  readonly image: string | undefined;
+  readonly instanceType: string | undefined;
+  /** Name or ARN of the instance profile. */
+  readonly profile?: string | undefined;
+}
+
+/** All of them, or those with these ids; ids that EC2 has forgotten are left out. */
+interface Chosen {
+  readonly ids?: readonly string[];
+  readonly signal?: AbortSignal;
+}
+
+/** How many values the filters of one call may have: EC2's own limit. */
+const mostValues = 200;
+
 export async function connectEc2(aws: AwsEnvironment, hooks: AwsHooks): Promise<Ec2Client> {
   // A megabyte of CommonJS: `import` would parse it a second time, only to find out what it is.
   const sdk = createRequire(import.meta.url)("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
-  const client = new sdk.EC2Client(await awsConfig(aws, hooks, "EC2"));
-  hookInto(client, hooks, "ec2");
-  const connection: Ec2Connection = {
-    sdk,
-    client,
-    call: (action, signal, work) => calling(aws, action, signal, work(signal ? { abortSignal: signal } : {})),
+  return ec2On(sdk, await openService(sdk.EC2Client, "ec2", aws, hooks));
+}
+
+export function ec2On(sdk: Ec2Connection["sdk"], service: Service) {
+  const { send, close } = service;
+  const describe: Ec2Connection["describe"] = async (Command, { filters, signal, input }, read) => {
+    const found = new Map<unknown, ReturnType<typeof read>[number]>();
+    for (const part of withinLimit(filters)) {
+      const all = Object.entries(part).map(([Name, Values]) => ({ Name, Values }));
+      const query = { MaxResults: 1000, ...input, Filters: all.length === 0 ? undefined : all };
+      const some = await allPages(async (NextToken) => {
+        const page = await send(new Command({ ...query, NextToken }), signal);
+        return [read(page), page.NextToken];
+      });
+      for (const one of some) found.set("id" in one ? one.id : one, one);
+    }
+    return [...found.values()];
   };
+  const connection = { ...service, sdk, describe };
+  const onInstances =
+    (Command: new (input: { InstanceIds: string[] }) => AwsCommand) =>
+    async (ids: readonly string[], { signal }: { signal?: AbortSignal } = {}): Promise<void> =>
+      void (await send(new Command({ InstanceIds: [...ids] }), signal));
   return {
     ...networkCalls(connection),
-    ...policyCalls(connection),
-    ...machineCalls(connection),
     ...launchTemplateCalls(connection),
     ...dryRunCalls(connection),
-    async instances({ ids, signal } = {}) {
-      if (ids?.length === 0) return [];
-      const collect = async (): Promise<Ec2Instance[]> => {
-        const found: Ec2Instance[] = [];
-        // A filter in place of InstanceIds: an id that EC2 has forgotten would turn the whole answer into an error.
-        for await (const page of pagesOf(ids ? { "instance-id": ids } : {}, (input) =>
-          sdk.paginateDescribeInstances({ client, pageSize }, input, { abortSignal: signal }),
-        )) {
-          for (const { Instances = [] } of page.Reservations ?? []) found.push(...Instances.map(toInstance));
-        }
-        return found;
-      };
-      return calling(aws, "DescribeInstances", signal, collect());
-    },
-    async volumes({ ids, signal } = {}) {
-      if (ids?.length === 0) return [];
-      const collect = async (): Promise<Volume[]> => {
-        const found: Volume[] = [];
-        for await (const page of pagesOf(ids ? { "volume-id": ids } : {}, (input) =>
-          sdk.paginateDescribeVolumes({ client, pageSize }, input, { abortSignal: signal }),
-        )) {
-          found.push(...(page.Volumes ?? []).map(toVolume));
-        }
-        return found;
-      };
-      return calling(aws, "DescribeVolumes", signal, collect());
-    },
-    async terminate(ids, { shutdown = false, signal } = {}) {
+    // By a filter, not by InstanceIds: an id that EC2 has forgotten would turn the whole answer into an error.
+    instances: ({ ids, signal }: Chosen = {}): Promise<Ec2Instance[]> =>
+      describe(sdk.DescribeInstancesCommand, { filters: ids ? { "instance-id": ids } : {}, signal }, (page) =>
+        (page.Reservations ?? []).flatMap(({ Instances = [] }) => Instances.map(toInstance)),
+      ),
+    volumes: ({ ids, signal }: Chosen = {}): Promise<Volume[]> =>
+      describe(sdk.DescribeVolumesCommand, { filters: ids ? { "volume-id": ids } : {}, signal }, ({ Volumes = [] }) =>
+        Volumes.map(toVolume),
+      ),
+    /**
+     * Terminates instances as in a crash, or after the operating system has shut down.
+     *
+     * @returns the ids of those that were already terminated or shutting down
+     */
+    async terminate(
+      ids: readonly string[],
+      { shutdown = false, signal }: { shutdown?: boolean; signal?: AbortSignal } = {},
+    ): Promise<readonly string[]> {
       if (ids.length === 0) return [];
-      const command = new sdk.TerminateInstancesCommand({
-        InstanceIds: [...ids],
-        ...(shutdown ? {} : { SkipOsShutdown: true }),
-      });
-      const { TerminatingInstances = [], $metadata } = await calling(
-        aws,
-        "TerminateInstances",
-        signal,
-        client.send(command, { abortSignal: signal }),
-      );
+      const input = { InstanceIds: [...ids], ...(shutdown ? {} : { SkipOsShutdown: true }) };
+      const { TerminatingInstances = [], $metadata } = await send(new sdk.TerminateInstancesCommand(input), signal);
       // If the call was retried, the first attempt may already have started the termination.
       if ($metadata.attempts !== 1) return [];
       return TerminatingInstances.flatMap(({ InstanceId, PreviousState }) =>
         InstanceId && ["shutting-down", "terminated"].includes(PreviousState?.Name ?? "") ? [InstanceId] : [],
       );
     },
-    close: () => client.destroy(),
+    stop: onInstances(sdk.StopInstancesCommand),
+    start: onInstances(sdk.StartInstancesCommand),
+    /** The system restarts, while EC2 keeps reporting the instance as running. */
+    reboot: onInstances(sdk.RebootInstancesCommand),
+    async isProtected(InstanceId: string, by: Protection, signal?: AbortSignal): Promise<boolean> {
+      const found = await send(new sdk.DescribeInstanceAttributeCommand({ InstanceId, Attribute: by }), signal);
+      return (by === "disableApiStop" ? found.DisableApiStop : found.DisableApiTermination)?.Value === true;
+    },
+    /** Takes the volume from a running system, which may lose what it had not written. */
+    async forceDetach(VolumeId: string, InstanceId: string, signal?: AbortSignal) {
+      await send(new sdk.DetachVolumeCommand({ VolumeId, InstanceId, Force: true }), signal);
+    },
+    async attach(
+      VolumeId: string,
+      to: { instance: string; device: string; card?: number | undefined },
+      signal?: AbortSignal,
+    ) {
+      const input = { VolumeId, InstanceId: to.instance, Device: to.device, EbsCardIndex: to.card };
+      await send(new sdk.AttachVolumeCommand(input), signal);
+    },
+    async setDeleteOnTermination(InstanceId: string, DeviceName: string, signal?: AbortSignal) {
+      const BlockDeviceMappings = [{ DeviceName, Ebs: { DeleteOnTermination: true } }];
+      await send(new sdk.ModifyInstanceAttributeCommand({ InstanceId, BlockDeviceMappings }), signal);
+    },
+    /** Everything that carries such tags, including deleted resources for as long as EC2 remembers them. */
+    async tagged(key: readonly string[], signal?: AbortSignal): Promise<TaggedThing[]> {
+      const all = await describe(sdk.DescribeTagsCommand, { filters: { key }, signal }, (page) => page.Tags ?? []);
+      const byResource = Map.groupBy(all, ({ ResourceId = "" }) => ResourceId);
+      return [...byResource].map(([id, tags]) => ({ id, type: tags[0]!.ResourceType ?? "", tags: tagsOf(tags) }));
+    },
+    async tag(ids: readonly string[], tags: Tags, signal?: AbortSignal) {
+      await send(new sdk.CreateTagsCommand({ Resources: [...ids], Tags: tagList(tags) }), signal);
+    },
+    /** Removes tags, each only where it has this value. */
+    async untag(ids: readonly string[], tags: Tags, signal?: AbortSignal) {
+      // Without any tags, EC2 would delete all of them.
+      if (Object.keys(tags).length === 0) return;
+      await send(new sdk.DeleteTagsCommand({ Resources: [...ids], Tags: tagList(tags) }), signal);
+    },
+    close,
+  };
+}
+
+/** Splits the longest filter, so that no call has too many values. */
+function withinLimit(filters: FilterMap): FilterMap[] {
+  // An empty list of values matches nothing, but would be sent as a filter without values.
+  if (Object.values(filters).some(({ length }) => length === 0)) return [];
+  const [[name, values] = ["", []], ...others] = Object.entries(filters).sort(([, a], [, b]) => b.length - a.length);
+  const most = mostValues - others.reduce((sum, [, more]) => sum + more.length, 0);
+  if (values.length <= most) return [filters];
+  return Array.from({ length: Math.ceil(values.length / most) }, (_, index) => ({
+    ...filters,
+    [name]: values.slice(index * most, (index + 1) * most),
+  }));
+}
+
+/** US dollars an hour: above the lowest accepted price (0.001), and below the cost of any `large` machine. */
+const hopelessPrice = "0.002";
+/** The only families that have small sizes but no `large`. */
+const withoutLarge: Readonly<Record<string, string>> = { "t1.micro": "m1.large", "c1.medium": "c1.xlarge" };
+
+/** A type of the same family, so that the same image runs on it, but too expensive for that bid. */
+function dearEnough(type = "m5.large"): string {
+  return withoutLarge[type] ?? type.replace(/\.(nano|micro|small|medium)$/, ".large");
+}
+
+function launchTemplateCalls({ sdk, send, describe }: Ec2Connection) {
+  return {
+    launchTemplates: (filters: FilterMap, signal?: AbortSignal): Promise<LaunchTemplate[]> =>
+      describe(sdk.DescribeLaunchTemplatesCommand, { filters, signal, input: { MaxResults: 200 } }, (page) =>
+        (page.LaunchTemplates ?? []).map(({ LaunchTemplateId: id = "", LaunchTemplateName: name = "", Tags }) => ({
+          id,
+          name,
+          tags: tagsOf(Tags),
+        })),
+      ),
+    async launchBasics(LaunchTemplateId: string, version: string, signal?: AbortSignal): Promise<LaunchBasics> {
+      const command = new sdk.DescribeLaunchTemplateVersionsCommand({ LaunchTemplateId, Versions: [version] });
+      const data = (await send(command, signal)).LaunchTemplateVersions?.[0]?.LaunchTemplateData;
+      const profile = data?.IamInstanceProfile;
+      return { image: data?.ImageId, instanceType: data?.InstanceType, profile: profile?.Name ?? profile?.Arn };
+    },
+    /** A template whose every launch fails: it bids a price for which there is no spot instance. */
+    async createHopelessTemplate(
+      { name, basics, tags }: { name: string; basics: LaunchBasics; tags: Tags },
+      signal?: AbortSignal,
+    ): Promise<string> {
+      const command = new sdk.CreateLaunchTemplateCommand({
+        LaunchTemplateName: name,
+        VersionDescription: "created by firedrill: every launch fails",
+        LaunchTemplateData: {
+          ImageId: basics.image,
+          InstanceType: dearEnough(basics.instanceType) as never,
+          InstanceMarketOptions: {
+            MarketType: "spot",
+            SpotOptions: { MaxPrice: hopelessPrice, SpotInstanceType: "one-time" },
+          },
+        },
+        TagSpecifications: [{ ResourceType: "launch-template", Tags: tagList(tags) }],
+      });
+      return (await send(command, signal)).LaunchTemplate?.LaunchTemplateId ?? "";
+    },
+    async deleteLaunchTemplate(LaunchTemplateId: string, signal?: AbortSignal) {
+      await send(new sdk.DeleteLaunchTemplateCommand({ LaunchTemplateId }), signal);
+    },
   };
 }
 

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { AwsEnvironment } from "./link.ts";
-import type { AwsHooks } from "./sdk.ts";
-import { allPages, anything, connectDescribed, inPath, text, textByKey } from "./described-service.ts";
+import { allPages, type AwsHooks } from "./sdk.ts";
+import { openDescribed, listOf } from "./described-service.ts";
 
 const textList = z
   .array(z.string())
@@ -18,10 +18,7 @@ const target = z.object({
   resourceType: z.string(),
   resourceArns: textList,
   resourceTags: textMap,
-  filters: z
-    .array(z.object({ path: z.string(), values: textList }))
-    .nullish()
-    .transform((list) => list ?? []),
+  filters: listOf(z.object({ path: z.string(), values: textList })),
   selectionMode: z
     .string()
     .nullish()
@@ -56,27 +53,7 @@ export interface Chosen {
   readonly instance: string;
 }
 
-export interface FisClient {
-  /** @throws an error with the code `ResourceNotFoundException` if there is none, like the other calls */
-  template(id: string, signal?: AbortSignal): Promise<FisTemplate>;
-  /** Starts an experiment; repeating the call with the same token gives the same one. @returns its id */
-  start(
-    from: { readonly template: string; readonly token: string; readonly tags: Readonly<Record<string, string>> },
-    signal?: AbortSignal,
-  ): Promise<string>;
-  experiment(id: string, signal?: AbortSignal): Promise<FisExperiment>;
-  /** All experiments of a template that FIS still remembers. */
-  experiments(template: string, signal?: AbortSignal): Promise<Pick<FisExperiment, "id" | "tags">[]>;
-  /** None before the experiment runs. */
-  chosen(experiment: string, signal?: AbortSignal): Promise<Chosen[]>;
-  /** Starts stopping it: its actions finish their cleanup first. */
-  stop(experiment: string, signal?: AbortSignal): Promise<void>;
-  close(): void;
-}
-
-/** Smithy's traits for a query parameter and an idempotency token. */
-const inQuery = (name: string) => [text, { httpQuery: name }];
-const token = [text, 4];
+export type FisClient = Awaited<ReturnType<typeof connectFis>>;
 
 const listed = z.object({
   experiments: z.array(experiment.pick({ id: true, tags: true })),
@@ -95,74 +72,53 @@ export function readExperiment(answer: unknown): FisExperiment {
   return experiment.parse(answer);
 }
 
-/** AWS Fault Injection Service, which speaks REST. Loads the SDK: only when an experiment is planned. */
-export async function connectFis(aws: AwsEnvironment, hooks: AwsHooks): Promise<FisClient> {
-  const { AwsRestJsonProtocol } = await import("@aws-sdk/core/protocols");
-  const fis = await connectDescribed(aws, hooks, {
-    name: "fis",
-    id: "fis",
-    namespace: "com.amazonaws.fis",
-    protocol: AwsRestJsonProtocol,
-  });
-  const one = { experiment: anything };
-  const getTemplate = fis.operation<{ id: string }, { experimentTemplate?: unknown }>(
-    "GetExperimentTemplate",
-    { id: inPath },
-    { experimentTemplate: anything },
-    ["GET", "/experimentTemplates/{id}"],
-  );
-  const start = fis.operation<object, { experiment?: unknown }>(
-    "StartExperiment",
-    { experimentTemplateId: text, clientToken: token, tags: textByKey },
-    one,
-    ["POST", "/experiments"],
-  );
-  const get = fis.operation<{ id: string }, { experiment?: unknown }>("GetExperiment", { id: inPath }, one, [
-    "GET",
-    "/experiments/{id}",
-  ]);
-  const stop = fis.operation<{ id: string }, object>("StopExperiment", { id: inPath }, one, [
-    "DELETE",
-    "/experiments/{id}",
-  ]);
-  const page = { nextToken: inQuery("nextToken") };
-  const list = fis.operation<object, object>(
-    "ListExperiments",
-    { experimentTemplateId: inQuery("experimentTemplateId"), ...page },
-    { experiments: anything, nextToken: text },
-    ["GET", "/experiments"],
-  );
-  const listTargets = fis.operation<object, object>(
-    "ListExperimentResolvedTargets",
-    { experimentId: inPath, ...page },
-    { resolvedTargets: anything, nextToken: text },
-    ["GET", "/experiments/{experimentId}/resolvedTargets"],
-  );
+/** AWS Fault Injection Service. A call on something that doesn't exist fails with `ResourceNotFoundException`. */
+export async function connectFis(aws: AwsEnvironment, hooks: AwsHooks) {
+  const { call, close } = await openDescribed(aws, hooks, { name: "fis", protocol: "restJson" });
+  const [ofTemplate, ofExperiment] = [z.object({ experimentTemplate: template }), z.object({ experiment })];
   return {
-    template: async (id, signal) => readTemplate((await getTemplate({ id }, signal)).experimentTemplate),
-    start: async ({ template: experimentTemplateId, token: clientToken, tags }, signal) =>
-      readExperiment((await start({ experimentTemplateId, clientToken, tags }, signal)).experiment).id,
-    experiment: async (id, signal) => readExperiment((await get({ id }, signal)).experiment),
-    experiments: (experimentTemplateId, signal) =>
+    template: async (id: string, signal?: AbortSignal): Promise<FisTemplate> =>
+      (await call("GetExperimentTemplate GET /experimentTemplates/{id}", { id }, ofTemplate, signal))
+        .experimentTemplate,
+    /** Starts an experiment, and returns its id; repeating the call with the same token gives the same one. */
+    async start(
+      from: { readonly template: string; readonly token: string; readonly tags: Readonly<Record<string, string>> },
+      signal?: AbortSignal,
+    ): Promise<string> {
+      const input = { experimentTemplateId: from.template, clientToken: from.token, tags: from.tags };
+      return (await call("StartExperiment POST /experiments", input, ofExperiment, signal)).experiment.id;
+    },
+    experiment: async (id: string, signal?: AbortSignal): Promise<FisExperiment> =>
+      (await call("GetExperiment GET /experiments/{id}", { id }, ofExperiment, signal)).experiment,
+    /** All experiments of a template that FIS still remembers. */
+    experiments: (experimentTemplateId: string, signal?: AbortSignal) =>
       allPages(async (nextToken) => {
-        const { experiments, nextToken: next } = listed.parse(await list({ experimentTemplateId, nextToken }, signal));
-        return { found: experiments, next };
-      }),
-    chosen: (experimentId, signal) =>
-      allPages(async (nextToken) => {
-        const { resolvedTargets, nextToken: next } = resolved.parse(
-          await listTargets({ experimentId, nextToken }, signal),
+        const page = await call(
+          "ListExperiments GET /experiments",
+          { experimentTemplateId, nextToken },
+          listed,
+          signal,
         );
+        return [page.experiments, page.nextToken];
+      }),
+    /** None before the experiment runs. */
+    chosen: (experimentId: string, signal?: AbortSignal) =>
+      allPages<Chosen>(async (nextToken) => {
+        const list = "ListExperimentResolvedTargets GET /experiments/{experimentId}/resolvedTargets";
+        const page = await call(list, { experimentId, nextToken }, resolved, signal);
         // Each target's information includes its ARN.
-        const found = resolvedTargets.flatMap(({ targetName, targetInformation }) =>
+        const found = page.resolvedTargets.flatMap(({ targetName, targetInformation }) =>
           Object.values(targetInformation)
             .flatMap((about) => /:instance\/(i-\w+)$/.exec(about)?.[1] ?? [])
             .slice(0, 1)
             .map((instance) => ({ target: targetName, instance })),
         );
-        return { found, next };
+        return [found, page.nextToken];
       }),
-    stop: async (id, signal) => void (await stop({ id }, signal)),
-    close: () => fis.close(),
+    /** Starts stopping it: its actions finish their cleanup first. */
+    async stop(id: string, signal?: AbortSignal) {
+      await call("StopExperiment DELETE /experiments/{id}", { id }, z.object({}), signal);
+    },
+    close,
   };
 }

@@ -1,9 +1,7 @@
-import type { Client } from "@smithy/core/client";
-import { codeOf } from "./codes.ts";
+import { z } from "zod";
+import { openDescribed } from "./described-service.ts";
 import type { AwsEnvironment } from "./link.ts";
-import { awsConfig, calling, hookInto, type AwsHooks } from "./sdk.ts";
-import { allPages } from "./described-service.ts";
-import { iamCommands, iamConfig } from "./iam-protocol.ts";
+import { allPages, ignoring, type AwsHooks } from "./sdk.ts";
 
 /** What the policy simulator is asked. */
 export interface SimulatedCalls {
@@ -35,167 +33,109 @@ export interface MachineRole {
   readonly attached: Readonly<Record<string, string>>;
 }
 
-export interface IamClient {
-  /**
-   * The role of an instance profile.
-   *
-   * @param profile its name
-   * @returns undefined when there is no such profile, or it has no role
-   */
-  machineRole(profile: string, signal?: AbortSignal): Promise<MachineRole | undefined>;
-  /** The ARN of a role, which names its path. */
-  roleArn(name: string, signal?: AbortSignal): Promise<string>;
-  /**
-   * Asks AWS's policy simulator. It considers identity policies, boundaries and organization policies, but not session
-   * or resource policies.
-   *
-   * @param principal the ARN of a user or role
-   */
-  simulate(principal: string, calls: SimulatedCalls, signal?: AbortSignal): Promise<SimulatedRight[]>;
-  close(): void;
-}
+const text = z.string().default("");
+const texts = z.array(z.string()).default([]);
+const flag = z.boolean().optional();
+const role = z.object({ Arn: text, RoleName: text, AssumeRolePolicyDocument: text });
+const evaluation = z.object({
+  EvalActionName: text,
+  /** `allowed`, `explicitDeny` or `implicitDeny`: the strictest for all resources. */
+  EvalDecision: text,
+  OrganizationsDecisionDetail: z.object({ AllowedByOrganizations: flag }).optional(),
+  PermissionsBoundaryDecisionDetail: z.object({ AllowedByPermissionsBoundary: flag }).optional(),
+  ResourceSpecificResults: z.array(z.object({ MissingContextValues: texts })).default([]),
+  MissingContextValues: texts,
+});
+const answers = {
+  role: z.object({ Role: role.optional() }),
+  profile: z.object({ InstanceProfile: z.object({ Roles: z.array(role).default([]) }).optional() }),
+  inlineNames: z.object({ PolicyNames: texts, Marker: text }),
+  inline: z.object({ PolicyDocument: text }),
+  attached: z.object({ AttachedPolicies: z.array(z.object({ PolicyArn: text })).default([]), Marker: text }),
+  policy: z.object({ Policy: z.object({ DefaultVersionId: text }).optional() }),
+  simulation: z.object({ EvaluationResults: z.array(evaluation).default([]), Marker: text }),
+};
 
-/** IAM returns policies URL-encoded. */
-function parsed(document = ""): unknown {
-  return JSON.parse(decodeURIComponent(document));
-}
-
-/** Nothing depends on its answers, and from a private network IAM may be out of reach. */
-const maxAttempts = 2;
-
-/** Loads the SDK: only when IAM is asked. */
-export async function connectIam(aws: AwsEnvironment, hooks: AwsHooks): Promise<IamClient> {
-  const [{ STSClient }, { makeBuilder }, { getEndpointPlugin }] = await Promise.all([
-    import("@aws-sdk/client-sts"),
-    import("@smithy/core/client"),
-    import("@smithy/core/endpoints"),
-  ]);
-  const { GetRoleCommand, SimulatePrincipalPolicyCommand, ...ofRoles } = iamCommands(makeBuilder, getEndpointPlugin);
-  const sts = new STSClient({ ...(await awsConfig(aws, hooks, "IAM")), ...iamConfig(aws.region), maxAttempts });
-  hookInto(sts, hooks, "iam");
-  const client = sts as unknown as Client<object, object, { $metadata: object }, typeof sts.config>;
+export async function connectIam(aws: AwsEnvironment, hooks: AwsHooks) {
+  const { call, close } = await openDescribed(aws, hooks, {
+    name: "iam",
+    protocol: "query",
+    settings: { xmlNamespace: "https://iam.amazonaws.com/doc/2010-05-08/", version: "2010-05-08" },
+    // Nothing depends on its answers, and from a private network IAM may be out of reach.
+    maxAttempts: 2,
+  });
   return {
-    async machineRole(profile, signal) {
-      const options = { abortSignal: signal };
-      const role = await calling(
-        aws,
-        "GetInstanceProfile",
-        signal,
-        client.send(new ofRoles.GetInstanceProfileCommand({ InstanceProfileName: profile }), options),
-      ).then(
-        ({ InstanceProfile }) => InstanceProfile?.Roles?.[0],
-        (error: unknown) => {
-          if (codeOf(error) === "NoSuchEntity") return undefined;
-          throw error;
-        },
+    /** The role of an instance profile; undefined if there is no such profile, or it has no role. */
+    async machineRole(InstanceProfileName: string, signal?: AbortSignal): Promise<MachineRole | undefined> {
+      const profile = await ignoring(
+        "NoSuchEntity",
+        call("GetInstanceProfile", { InstanceProfileName }, answers.profile, signal),
       );
-      if (!role) return undefined;
-      const { RoleName } = role;
+      const found = profile?.InstanceProfile?.Roles[0];
+      if (!found) return undefined;
+      const { RoleName } = found;
       // IAM throttles quickly, so make one call at a time. It may truncate any page early.
-      const PolicyNames = await allPages(async (Marker) => {
-        const page = await calling(
-          aws,
-          "ListRolePolicies",
-          signal,
-          client.send(new ofRoles.ListRolePoliciesCommand({ RoleName, Marker }), options),
-        );
-        return { found: page.PolicyNames ?? [], next: page.Marker };
+      const names = await allPages(async (Marker) => {
+        const page = await call("ListRolePolicies", { RoleName, Marker }, answers.inlineNames, signal);
+        return [page.PolicyNames, page.Marker];
       });
       const inline: Record<string, unknown> = {};
-      for (const PolicyName of PolicyNames) {
-        inline[PolicyName] = parsed(
-          (
-            await calling(
-              aws,
-              "GetRolePolicy",
-              signal,
-              client.send(new ofRoles.GetRolePolicyCommand({ RoleName, PolicyName }), options),
-            )
-          ).PolicyDocument,
-        );
+      for (const PolicyName of names) {
+        const { PolicyDocument } = await call("GetRolePolicy", { RoleName, PolicyName }, answers.inline, signal);
+        inline[PolicyName] = parsed(PolicyDocument);
       }
-      const AttachedPolicies = await allPages(async (Marker) => {
-        const page = await calling(
-          aws,
-          "ListAttachedRolePolicies",
-          signal,
-          client.send(new ofRoles.ListAttachedRolePoliciesCommand({ RoleName, Marker }), options),
-        );
-        return { found: page.AttachedPolicies ?? [], next: page.Marker };
+      const policies = await allPages(async (Marker) => {
+        const page = await call("ListAttachedRolePolicies", { RoleName, Marker }, answers.attached, signal);
+        return [page.AttachedPolicies, page.Marker];
       });
       const attached: Record<string, string> = {};
-      for (const { PolicyArn } of AttachedPolicies) {
-        attached[PolicyArn] =
-          (await calling(aws, "GetPolicy", signal, client.send(new ofRoles.GetPolicyCommand({ PolicyArn }), options)))
-            .Policy?.DefaultVersionId ?? "";
+      for (const { PolicyArn } of policies) {
+        const { Policy } = await call("GetPolicy", { PolicyArn }, answers.policy, signal);
+        attached[PolicyArn] = Policy?.DefaultVersionId ?? "";
       }
-      return { name: RoleName, trust: parsed(role.AssumeRolePolicyDocument), inline, attached };
+      return { name: RoleName, trust: parsed(found.AssumeRolePolicyDocument), inline, attached };
     },
-    async roleArn(name, signal) {
-      const { Role } = await calling(
-        aws,
-        "GetRole",
-        signal,
-        client.send(new GetRoleCommand({ RoleName: name }), { abortSignal: signal }),
-      );
-      return Role?.Arn ?? "";
-    },
-    async simulate(principal, { actions, resources, context }, signal) {
+    /** The ARN of a role, which names its path. */
+    roleArn: async (RoleName: string, signal?: AbortSignal): Promise<string> =>
+      (await call("GetRole", { RoleName }, answers.role, signal)).Role?.Arn ?? "",
+    /**
+     * Asks AWS's policy simulator. It considers identity policies, boundaries and organization policies, but not
+     * session or resource policies.
+     *
+     * @param principal the ARN of a user or role
+     */
+    simulate(principal: string, { actions, resources, context }: SimulatedCalls, signal?: AbortSignal) {
       const ContextEntries = Object.entries(context).map(([ContextKeyName, value]) => ({
         ContextKeyName,
         ContextKeyValues: [value].flat().map(String),
-        ContextKeyType:
-          typeof value === "string"
-            ? ("string" as const)
-            : typeof value === "boolean"
-              ? ("boolean" as const)
-              : ("stringList" as const),
+        ContextKeyType: Array.isArray(value) ? "stringList" : typeof value,
       }));
-      const found: SimulatedRight[] = [];
-      let Marker: string | undefined;
-      do {
-        const command = new SimulatePrincipalPolicyCommand({
-          PolicySourceArn: principal,
-          ActionNames: actions,
-          ResourceArns: resources,
-          ContextEntries,
-          Marker,
-        });
-        const page = await calling(
-          aws,
-          "SimulatePrincipalPolicy",
-          signal,
-          client.send(command, { abortSignal: signal }),
-        );
-        for (const {
-          EvalActionName = "",
-          EvalDecision,
-          OrganizationsDecisionDetail,
-          PermissionsBoundaryDecisionDetail,
-          MissingContextValues = [],
-          ResourceSpecificResults = [],
-        } of page.EvaluationResults ?? []) {
-          const deniedBy =
-            OrganizationsDecisionDetail?.AllowedByOrganizations === false
-              ? "organization"
-              : PermissionsBoundaryDecisionDetail?.AllowedByPermissionsBoundary === false
-                ? "boundary"
-                : undefined;
-          const missing = [
-            ...MissingContextValues,
-            ...ResourceSpecificResults.flatMap((one) => one.MissingContextValues ?? []),
-          ];
-          found.push({
-            action: EvalActionName,
-            isAllowed: EvalDecision === "allowed",
-            ...(deniedBy && { deniedBy }),
-            missing: [...new Set(missing)],
-          });
-        }
-        Marker = page.Marker;
-      } while (Marker);
-      return found;
+      const input = { PolicySourceArn: principal, ActionNames: actions, ResourceArns: resources, ContextEntries };
+      return allPages(async (Marker) => {
+        const page = await call("SimulatePrincipalPolicy", { ...input, Marker }, answers.simulation, signal);
+        return [page.EvaluationResults.map(rightOf), page.Marker];
+      });
     },
-    close: () => sts.destroy(),
+    close,
+  };
+}
+
+/** IAM returns policies URL-encoded. */
+function parsed(document: string): unknown {
+  return JSON.parse(decodeURIComponent(document));
+}
+
+function rightOf(result: z.output<typeof evaluation>): SimulatedRight {
+  const deniedBy =
+    result.OrganizationsDecisionDetail?.AllowedByOrganizations === false
+      ? "organization"
+      : result.PermissionsBoundaryDecisionDetail?.AllowedByPermissionsBoundary === false
+        ? "boundary"
+        : undefined;
+  return {
+    action: result.EvalActionName,
+    isAllowed: result.EvalDecision === "allowed",
+    ...(deniedBy && { deniedBy }),
+    missing: [...new Set([result, ...result.ResourceSpecificResults].flatMap((one) => one.MissingContextValues))],
   };
 }

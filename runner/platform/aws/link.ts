@@ -3,8 +3,7 @@ import { FileRefused, readWhole } from "../../../scenarios/read-file.ts";
 import { quoted } from "../../../scenarios/shell.ts";
 import { ExpectedError, whyNotMaskable, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import { endpointOf, profileName } from "./endpoints.ts";
-import { readAwsFiles, sourcesOf } from "./files.ts";
+import { endpointOf, profileName, readAwsFiles, sourcesOf } from "./config-files.ts";
 import { agentBehind, httpsProxy, type Variables } from "../proxy.ts";
 
 type Provider = ReturnType<typeof import("@aws-sdk/credential-provider-node").defaultProvider>;

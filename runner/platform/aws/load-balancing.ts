@@ -1,8 +1,8 @@
 import type { TargetGroup as SdkTargetGroup } from "@aws-sdk/client-elastic-load-balancing-v2";
 import { exitCodes, ExpectedError, messageOf, type PodQuestion } from "../../core/index.ts";
-import { codeOf } from "./codes.ts";
+import { codeOf } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
-import { awsConfig, calling, hookInto, type AwsHooks } from "./sdk.ts";
+import { actionIn, allPages, openService, tagsOf, wasAnswered, type AwsHooks, type Service } from "./sdk.ts";
 
 export interface TargetGroup {
   readonly arn: string;
@@ -40,141 +40,75 @@ export interface RegisteredTarget {
   readonly state: string;
 }
 
-/** Elastic Load Balancing, version 2: application, network and gateway load balancers. All calls are read-only. */
-export interface LoadBalancingClient {
-  targetGroups(signal?: AbortSignal): Promise<TargetGroup[]>;
-  balancers(signal?: AbortSignal): Promise<LoadBalancer[]>;
-  /** The targets of one group, by its ARN; none if it has been deleted. */
-  targets(group: string, signal?: AbortSignal): Promise<RegisteredTarget[]>;
-  /**
-   * The attributes of a target group or a load balancer, by its ARN: `load_balancing.cross_zone.enabled` and others.
-   */
-  attributes(arn: string, signal?: AbortSignal): Promise<ReadonlyMap<string, string>>;
-  /** The tags of a target group or a load balancer, by its ARN. */
-  tags(arn: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>>>;
-  close(): void;
-}
+export type LoadBalancingClient = Awaited<ReturnType<typeof connectLoadBalancing>>;
 
 /** The service's own limit. */
 const PageSize = 400;
 
-/** Loads the SDK: only when load balancers are looked at. */
-export async function connectLoadBalancing(aws: AwsEnvironment, hooks: AwsHooks): Promise<LoadBalancingClient> {
+/** Elastic Load Balancing, version 2: application, network and gateway load balancers. All calls are read-only. */
+export async function connectLoadBalancing(aws: AwsEnvironment, hooks: AwsHooks) {
   const sdk = await import("@aws-sdk/client-elastic-load-balancing-v2");
-  const client = new sdk.ElasticLoadBalancingV2Client(await awsConfig(aws, hooks, "Elastic Load Balancing v2"));
-  hookInto(client, hooks, "elasticloadbalancing");
-  const ask = async <T>(action: string, signal: AbortSignal | undefined, work: Promise<T>): Promise<T> => {
-    try {
-      return await calling(aws, action, signal, work);
-    } catch (error) {
+  const service = await openService(sdk.ElasticLoadBalancingV2Client, "elasticloadbalancing", aws, hooks);
+  const send: Service["send"] = (command, signal) =>
+    service.send(command, signal).catch((error: unknown) => {
       signal?.throwIfAborted();
+      if (error instanceof ExpectedError || !wasAnswered(error)) throw error;
       // An emulator at `aws.endpoint` may support EC2 but not load balancers: it then answers with an error.
-      const wasAnswered =
-        (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode !== undefined;
-      if (error instanceof ExpectedError || !wasAnswered) throw error;
-      throw new ExpectedError(`AWS ${action}: ${messageOf(error)} (${codeOf(error)})`, exitCodes.inconclusive, {
-        cause: error,
-      });
-    }
-  };
+      const message = `AWS ${actionIn(command)}: ${messageOf(error)} (${codeOf(error)})`;
+      throw new ExpectedError(message, exitCodes.inconclusive, { cause: error });
+    });
   return {
-    async targetGroups(signal) {
-      const collect = async (): Promise<TargetGroup[]> => {
-        const found: TargetGroup[] = [];
-        for await (const { TargetGroups = [] } of sdk.paginateDescribeTargetGroups(
-          { client },
-          { PageSize },
-          { abortSignal: signal },
-        )) {
-          for (const group of TargetGroups) {
-            const { TargetGroupArn = "", TargetGroupName = "", TargetType = "instance", LoadBalancerArns = [] } = group;
-            found.push({
-              arn: TargetGroupArn,
-              name: TargetGroupName,
-              targetType: TargetType,
-              balancers: LoadBalancerArns,
-              ...healthCheckOf(group),
-            });
-          }
-        }
-        return found;
-      };
-      return ask("DescribeTargetGroups", signal, collect());
-    },
-    async balancers(signal) {
-      const collect = async (): Promise<LoadBalancer[]> => {
-        const found: LoadBalancer[] = [];
-        for await (const { LoadBalancers = [] } of sdk.paginateDescribeLoadBalancers(
-          { client },
-          { PageSize },
-          { abortSignal: signal },
-        )) {
-          for (const {
-            LoadBalancerArn = "",
-            LoadBalancerName = "",
-            Type = "application",
-            AvailabilityZones = [],
-            DNSName,
-          } of LoadBalancers) {
-            found.push({
-              arn: LoadBalancerArn,
-              name: LoadBalancerName,
-              type: Type,
-              zones: AvailabilityZones.flatMap(({ ZoneName }) => ZoneName ?? []),
-              ...(DNSName && { dnsName: DNSName }),
-            });
-          }
-        }
-        return found;
-      };
-      return ask("DescribeLoadBalancers", signal, collect());
-    },
-    async targets(group, signal) {
-      const collect = async (): Promise<RegisteredTarget[]> => {
-        try {
-          const { TargetHealthDescriptions = [] } = await client.send(
-            new sdk.DescribeTargetHealthCommand({ TargetGroupArn: group }),
-            { abortSignal: signal },
-          );
-          return TargetHealthDescriptions.map(({ Target, TargetHealth, HealthCheckPort }) => ({
-            id: Target?.Id ?? "",
-            state: TargetHealth?.State ?? "unknown",
-            ...(Target?.Port !== undefined && { port: Target.Port, checkPort: Number(HealthCheckPort) || Target.Port }),
-            ...(Target?.AvailabilityZone !== undefined && { zone: Target.AvailabilityZone }),
-          }));
-        } catch (error) {
-          if (codeOf(error).startsWith("TargetGroupNotFound")) return [];
-          throw error;
-        }
-      };
-      return ask("DescribeTargetHealth", signal, collect());
-    },
-    async attributes(arn, signal) {
-      const options = { abortSignal: signal };
-      const { Attributes = [] } = arn.includes(":targetgroup/")
-        ? await ask(
-            "DescribeTargetGroupAttributes",
-            signal,
-            client.send(new sdk.DescribeTargetGroupAttributesCommand({ TargetGroupArn: arn }), options),
-          )
-        : await ask(
-            "DescribeLoadBalancerAttributes",
-            signal,
-            client.send(new sdk.DescribeLoadBalancerAttributesCommand({ LoadBalancerArn: arn }), options),
-          );
-      return new Map(Attributes.map(({ Key = "", Value = "" }) => [Key, Value]));
-    },
-    async tags(arn, signal) {
-      const { TagDescriptions = [] } = await ask(
-        "DescribeTags",
-        signal,
-        client.send(new sdk.DescribeTagsCommand({ ResourceArns: [arn] }), { abortSignal: signal }),
+    targetGroups: (signal?: AbortSignal) =>
+      allPages<TargetGroup>(async (Marker) => {
+        const page = await send(new sdk.DescribeTargetGroupsCommand({ PageSize, Marker }), signal);
+        const found = (page.TargetGroups ?? []).map((group) => ({
+          arn: group.TargetGroupArn ?? "",
+          name: group.TargetGroupName ?? "",
+          targetType: group.TargetType ?? "instance",
+          balancers: group.LoadBalancerArns ?? [],
+          ...healthCheckOf(group),
+        }));
+        return [found, page.NextMarker];
+      }),
+    balancers: (signal?: AbortSignal) =>
+      allPages<LoadBalancer>(async (Marker) => {
+        const page = await send(new sdk.DescribeLoadBalancersCommand({ PageSize, Marker }), signal);
+        const found = (page.LoadBalancers ?? []).map((balancer) => ({
+          arn: balancer.LoadBalancerArn ?? "",
+          name: balancer.LoadBalancerName ?? "",
+          type: balancer.Type ?? "application",
+          zones: (balancer.AvailabilityZones ?? []).flatMap(({ ZoneName }) => ZoneName ?? []),
+          ...(balancer.DNSName && { dnsName: balancer.DNSName }),
+        }));
+        return [found, page.NextMarker];
+      }),
+    /** The targets of one group, by its ARN; none if it has been deleted. */
+    async targets(TargetGroupArn: string, signal?: AbortSignal): Promise<RegisteredTarget[]> {
+      const answer = await send(new sdk.DescribeTargetHealthCommand({ TargetGroupArn }), signal).catch(
+        (error: unknown) => {
+          if (!codeOf((error as Error).cause).startsWith("TargetGroupNotFound")) throw error;
+        },
       );
-      return Object.fromEntries(
-        TagDescriptions.flatMap(({ Tags = [] }) => Tags.map(({ Key = "", Value = "" }) => [Key, Value])),
-      );
+      return (answer?.TargetHealthDescriptions ?? []).map(({ Target, TargetHealth, HealthCheckPort }) => ({
+        id: Target?.Id ?? "",
+        state: TargetHealth?.State ?? "unknown",
+        ...(Target?.Port !== undefined && { port: Target.Port, checkPort: Number(HealthCheckPort) || Target.Port }),
+        ...(Target?.AvailabilityZone !== undefined && { zone: Target.AvailabilityZone }),
+      }));
     },
-    close: () => client.destroy(),
+    /** The attributes of a target group or a load balancer, such as `load_balancing.cross_zone.enabled`. */
+    async attributes(arn: string, signal?: AbortSignal): Promise<ReadonlyMap<string, string>> {
+      const { Attributes } = arn.includes(":targetgroup/")
+        ? await send(new sdk.DescribeTargetGroupAttributesCommand({ TargetGroupArn: arn }), signal)
+        : await send(new sdk.DescribeLoadBalancerAttributesCommand({ LoadBalancerArn: arn }), signal);
+      return new Map(Object.entries(tagsOf(Attributes)));
+    },
+    /** The tags of a target group or a load balancer. */
+    async tags(arn: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>>> {
+      const { TagDescriptions = [] } = await send(new sdk.DescribeTagsCommand({ ResourceArns: [arn] }), signal);
+      return tagsOf(TagDescriptions.flatMap(({ Tags = [] }) => Tags));
+    },
+    close: service.close,
   };
 }
 

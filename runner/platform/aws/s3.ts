@@ -1,7 +1,7 @@
-import { codeOf } from "./codes.ts";
+import { z } from "zod";
 import type { AwsEnvironment } from "./link.ts";
-import type { AwsHooks } from "./sdk.ts";
-import { connectDescribed, inPath, text } from "./described-service.ts";
+import { ignoring, type AwsHooks } from "./sdk.ts";
+import { openDescribed } from "./described-service.ts";
 
 /** Who may use a bucket. */
 export interface BucketAccess {
@@ -17,13 +17,13 @@ export interface S3Client {
   close(): void;
 }
 
-const namespace = "com.amazonaws.s3";
-const flag = 2;
 const blocks = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"];
-/** Smithy's trait for a member that is the whole body. */
-const body = (schema: unknown) => [schema, 16];
+const policyAnswer = z.object({ Policy: z.string().default("") });
+const blockAnswer = z.object({
+  Block: z.object(Object.fromEntries(blocks.map((name) => [name, z.boolean().exactOptional()]))).optional(),
+});
 
-/** Two calls of S3, each sent to the bucket's own region. The SDK is loaded only when a bucket is watched. */
+/** Two calls of S3, each sent to the bucket's own region. */
 export async function connectS3(aws: AwsEnvironment, hooks: AwsHooks): Promise<S3Client> {
   const clients = new Map([[aws.region, await connectInRegion(aws, hooks)]]);
   const regions = new Map<string, string>();
@@ -53,51 +53,20 @@ function regionOf(error: unknown): string | undefined {
 }
 
 async function connectInRegion(aws: AwsEnvironment, hooks: AwsHooks): Promise<S3Client> {
-  const { AwsRestXmlProtocol } = await import("@aws-sdk/core/protocols");
-  const s3 = await connectDescribed(aws, hooks, {
-    name: "s3",
-    id: "S3",
-    namespace,
-    protocol: AwsRestXmlProtocol,
-    settings: { xmlNamespace: "http://s3.amazonaws.com/doc/2006-03-01/" },
-  });
-  const getPolicy = s3.operation<{ Bucket: string }, { Policy?: string }>(
-    "GetBucketPolicy",
-    { Bucket: inPath },
-    { Policy: body(text) },
-    ["GET", "/{Bucket}?policy"],
-  );
-  const block = [3, namespace, "PublicAccessBlockConfiguration", 0, blocks, blocks.map(() => flag)];
-  const getBlock = s3.operation<{ Bucket: string }, { PublicAccessBlockConfiguration?: Record<string, boolean> }>(
-    "GetPublicAccessBlock",
-    { Bucket: inPath },
-    { PublicAccessBlockConfiguration: body(block) },
-    ["GET", "/{Bucket}?publicAccessBlock"],
-  );
+  const settings = { xmlNamespace: "http://s3.amazonaws.com/doc/2006-03-01/" };
+  const { call, close } = await openDescribed(aws, hooks, { name: "s3", protocol: "restXml", settings });
   return {
     async access(Bucket, signal) {
-      const [policy, publicAccessBlock] = await Promise.all([
-        orNone(
-          "NoSuchBucketPolicy",
-          async () => JSON.parse((await getPolicy({ Bucket }, signal)).Policy ?? "") as unknown,
-        ),
-        orNone(
+      // S3 reports an unset setting as an error.
+      const [policy, block] = await Promise.all([
+        ignoring("NoSuchBucketPolicy", call("GetBucketPolicy GET /{Bucket}?policy", { Bucket }, policyAnswer, signal)),
+        ignoring(
           "NoSuchPublicAccessBlockConfiguration",
-          async () => (await getBlock({ Bucket }, signal)).PublicAccessBlockConfiguration,
+          call("GetPublicAccessBlock GET /{Bucket}?publicAccessBlock", { Bucket }, blockAnswer, signal),
         ),
       ]);
-      return { policy, publicAccessBlock };
+      return { policy: policy && (JSON.parse(policy.Policy) as unknown), publicAccessBlock: block?.Block };
     },
-    close: () => s3.close(),
+    close,
   };
-}
-
-/** S3 reports an unset setting as an error. */
-async function orNone<T>(code: string, ask: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await ask();
-  } catch (error) {
-    if (codeOf(error) === code) return undefined;
-    throw error;
-  }
 }

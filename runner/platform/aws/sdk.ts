@@ -1,12 +1,12 @@
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { quoted } from "../../../scenarios/shell.ts";
 import { BadSetting, exitCodes, ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
-import { done, presentAct, type Change, type ChangedService } from "../changes.ts";
-import { requireWholeAnswer } from "./answer.ts";
-import { codeOf, denied, isLook, isThrottled, NotServed } from "./codes.ts";
-import { endpointOf } from "./endpoints.ts";
+import { done, presentAct, type Change } from "../changes.ts";
+import { ProxyFailure, type Variables } from "../proxy.ts";
+import { codeOf, denied, isLook, isThrottled, NotServed, serviceIds, type AwsService } from "./api.ts";
+import { endpointOf } from "./config-files.ts";
 import type { AwsEnvironment, AwsLink } from "./link.ts";
-import type { Variables } from "../proxy.ts";
-import { ProxyFailure } from "../proxy-failure.ts";
 
 /** How the clients report their calls for counting and recording. */
 export interface AwsHooks {
@@ -30,22 +30,114 @@ export interface AwsHooks {
 /** How many attempts a call gets when it is throttled or fails transiently, with back-off in between. */
 const maxAttempts = 5;
 
+/** One of the SDK's commands. */
+export interface AwsCommand<Output = object> {
+  readonly input: object;
+  readonly schema?: unknown;
+  resolveMiddleware(...args: never[]): (args: never) => Promise<{ readonly output: Output }>;
+}
+
+/** The part of an SDK client that is used here. */
+export interface SdkClient {
+  send(command: never, options?: { abortSignal?: AbortSignal | undefined }): Promise<unknown>;
+  destroy(): void;
+  readonly middlewareStack: {
+    add(
+      middleware: (next: (args: never) => Promise<unknown>, context: CallContext) => (args: never) => Promise<unknown>,
+      options: { step: "deserialize"; priority: "high" | "low"; name: string },
+    ): void;
+  };
+}
+
+export interface Service {
+  /** Throws the SDK's errors as they are. */
+  readonly client: Pick<SdkClient, "send">;
+  /** Sends a command, and throws as {@link calling} does. */
+  send<Output>(this: void, command: AwsCommand<Output>, signal: AbortSignal | undefined): Promise<Output>;
+  close(this: void): void;
+}
+
 /**
- * The configuration shared by all service clients.
+ * Creates a service's client, with the credentials, endpoint, retries and hooks that all services share.
  *
- * @param id as the SDK calls the service: `Auto Scaling`
+ * @param own settings that override those
  */
-export async function awsConfig(aws: AwsEnvironment, { userAgent, link, variables }: AwsHooks, id: string) {
-  const { region, profile } = aws;
-  return {
-    region,
+export async function openService(
+  Client: new (config: never) => SdkClient,
+  service: AwsService,
+  aws: AwsEnvironment,
+  hooks: AwsHooks,
+  own?: object,
+): Promise<Service> {
+  const client = new Client({
+    region: aws.region,
     maxAttempts,
     retryMode: "standard",
-    ...(profile === undefined ? {} : { profile }),
-    ...(await link()),
-    ...(await endpointOf(aws, variables, id)),
-    customUserAgent: userAgent.map(([name, value]): [string, string] => [name, value]),
+    ...(aws.profile === undefined ? {} : { profile: aws.profile }),
+    ...(await hooks.link()),
+    ...(await endpointOf(aws, hooks.variables, serviceIds[service])),
+    customUserAgent: hooks.userAgent,
+    ...own,
+  } as never);
+  hookInto(client, hooks, service);
+  return serviceOn(client, aws);
+}
+
+export function serviceOn(client: Pick<SdkClient, "send" | "destroy">, aws: AwsEnvironment): Service {
+  return {
+    client,
+    send: <Output>(command: AwsCommand<Output>, signal: AbortSignal | undefined) =>
+      calling(
+        aws,
+        actionIn(command),
+        signal,
+        client.send(command as never, { abortSignal: signal }) as Promise<Output>,
+      ),
+    close: () => client.destroy(),
   };
+}
+
+/** From its schema: the bundler renames classes. */
+export function actionIn({ schema }: Pick<AwsCommand, "schema">): string {
+  return (schema as readonly string[])[2]!;
+}
+
+/** Follows the tokens to the last page. An empty page may have one, too. */
+export async function allPages<T>(
+  ask: (token: string | undefined) => Promise<readonly [found: readonly T[], next: string | null | undefined]>,
+): Promise<T[]> {
+  const all: T[] = [];
+  let token: string | undefined;
+  do {
+    const [found, next] = await ask(token);
+    all.push(...found);
+    token = next || undefined;
+  } while (token !== undefined);
+  return all;
+}
+
+/** The result of a call; undefined if it fails with this error code. */
+export async function ignoring<T>(code: string, call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (codeOf(error).startsWith(code)) return undefined;
+    throw error;
+  }
+}
+
+export function tagsOf(
+  tags: readonly { Key?: string | undefined; Value?: string | undefined }[] = [],
+): Record<string, string> {
+  return Object.fromEntries(tags.map(({ Key = "", Value = "" }) => [Key, Value]));
+}
+
+export function tagList(tags: Readonly<Record<string, string>>): { Key: string; Value: string }[] {
+  return Object.entries(tags).map(([Key, Value]) => ({ Key, Value }));
+}
+
+export function wasAnswered(error: unknown): boolean {
+  return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode !== undefined;
 }
 
 /** The part of a call's context that tells what it is, and what it is signed with. */
@@ -64,21 +156,11 @@ function hideCredentials(context: CallContext, mask: Mask): void {
   if (sessionToken !== undefined) mask.add(sessionToken, { of: "AWS credentials: the session token" });
 }
 
-/** The part of an SDK client that hooks attach to. */
-interface Hookable {
-  middlewareStack: {
-    add(
-      middleware: (next: (args: never) => Promise<unknown>, context: CallContext) => (args: never) => Promise<unknown>,
-      options: { step: "deserialize"; priority: "high" | "low"; name: string },
-    ): void;
-  };
-}
-
 /**
  * Paces and counts a client's requests, and reports throttling and changes. It sits inside the SDK's retry loop, so
  * that it sees every attempt, and outside its deserializer, so that errors already have their names.
  */
-export function hookInto(client: Hookable, hooks: AwsHooks, service: ChangedService): void {
+function hookInto(client: SdkClient, hooks: AwsHooks, service: AwsService): void {
   client.middlewareStack.add(
     (next, context) => async (args) => {
       const action = actionOf(context);
@@ -109,9 +191,7 @@ export function hookInto(client: Hookable, hooks: AwsHooks, service: ChangedServ
       } catch (error) {
         const code = codeOf(error);
         if (isThrottled(error)) hooks.throttled(action, code);
-        const wasAnswered =
-          (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode !== undefined;
-        tell(wasAnswered ? code : `no answer (${code})`, error);
+        tell(wasAnswered(error) ? code : `no answer (${code})`, error);
         throw error;
       }
     },
@@ -248,4 +328,62 @@ export function explain(error: unknown, action: string, aws: AwsEnvironment): un
     );
   }
   return error;
+}
+
+interface Answer {
+  readonly response: {
+    readonly statusCode: number;
+    readonly headers: Readonly<Record<string, string>>;
+    body?: Readable;
+  };
+}
+
+/** A 200 whose body is not the action's response: a proxy's page, a truncated response, or nothing. */
+class WrongAnswer extends Error {
+  override readonly name = "WrongAnswer";
+  /** Tells the SDK to retry read-only calls; a mutating call may have taken effect. */
+  readonly $retryable: object | undefined;
+  constructor(action: string, text: string) {
+    const seen = text.trim() === "" ? "nothing" : text.trim().slice(0, 60);
+    super(`${action}: the response is not from AWS (${seen})`);
+    this.$retryable = isLook(action) ? {} : undefined;
+  }
+}
+
+/**
+ * Checks that a response is complete and belongs to the action before the SDK parses it. The SDK turns any other XML,
+ * or an empty body, into an empty result, and we would believe that nothing carries our tags.
+ *
+ * @param action such as `DescribeInstances`
+ * @param answer the result of the SDK's transport; service errors are left to the SDK
+ * @param askedInJson the answer must then be JSON, whatever its content type says
+ * @returns the same response, with its body still readable
+ * @throws WrongAnswer
+ */
+async function requireWholeAnswer<T>(action: string, answer: T, askedInJson = false): Promise<T> {
+  const { response } = answer as Answer;
+  if (response.statusCode !== 200) return answer;
+  const text = response.body ? (await buffer(response.body)).toString() : "";
+  const isJson = askedInJson || action === "GetBucketPolicy" || response.headers["content-type"]?.includes("json");
+  const isWhole = isJson ? isObject(text) : isXml(ofS3[action] ?? `${action}Response`, text);
+  if (!isWhole) throw new WrongAnswer(action, text);
+  response.body = Readable.from([Buffer.from(text)]);
+  return answer;
+}
+
+/** The query protocols name the root element after the action; S3 returns the requested document without a wrapper. */
+const ofS3: Readonly<Record<string, string>> = { GetPublicAccessBlock: "PublicAccessBlockConfiguration" };
+
+/** Parsing is left to the SDK. */
+function isXml(name: string, text: string): boolean {
+  return new RegExp(`^\\s*(?:<\\?xml[^>]*\\?>\\s*)?<${name}[\\s>]`).test(text) && text.trimEnd().endsWith(`</${name}>`);
+}
+
+function isObject(text: string): boolean {
+  try {
+    return typeof JSON.parse(text) === "object";
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
 }

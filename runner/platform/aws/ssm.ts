@@ -1,8 +1,8 @@
-import { codeOf, isThrottled } from "./codes.ts";
+import { z } from "zod";
+import { codeOf, isThrottled } from "./api.ts";
+import { openDescribed } from "./described-service.ts";
 import type { AwsEnvironment } from "./link.ts";
 import type { AwsHooks } from "./sdk.ts";
-import { anything, connectDescribed, number, text, texts } from "./described-service.ts";
-import type { Ran } from "../machines/shell.ts";
 
 export interface SsmClient {
   /**
@@ -14,17 +14,21 @@ export interface SsmClient {
     instance: string,
     script: string,
     signal?: AbortSignal,
-  ): Promise<(Ran & { readonly why?: undefined }) | { readonly why: string }>;
+  ): Promise<
+    { readonly exitCode: number; readonly output: string; readonly why?: undefined } | { readonly why: string }
+  >;
   close(): void;
 }
 
-interface Invocation {
-  readonly Status?: string;
-  readonly StatusDetails?: string;
-  readonly ResponseCode?: number;
-  readonly StandardOutputContent?: string;
-  readonly StandardErrorContent?: string;
-}
+const text = z.string().nullish();
+const sentCommand = z.object({ Command: z.object({ CommandId: text }).nullish() });
+const invocation = z.object({
+  Status: text,
+  StatusDetails: text,
+  ResponseCode: z.number().nullish(),
+  StandardOutputContent: text,
+  StandardErrorContent: text,
+});
 
 /** How long an agent may take to fetch a command; the service's minimum. */
 const fetchedWithinSeconds = 30;
@@ -35,50 +39,22 @@ const mostSent = 5;
 const mostTold = 24_000;
 const underWay = new Set(["Pending", "InProgress", "Delayed", "Cancelling"]);
 
-/** Systems Manager uses the same protocol as CloudTrail. Loads the SDK: only when a machine is reached. */
 export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<SsmClient> {
   const service = {
     name: "ssm",
-    id: "SSM",
-    namespace: "com.amazonaws.ssm",
-    settings: {
-      xmlNamespace: "http://ssm.amazonaws.com/doc/2014-11-06/",
-      version: "2014-11-06",
-      serviceTarget: "AmazonSSM",
-    },
+    protocol: "json1.1",
+    settings: { version: "2014-11-06", serviceTarget: "AmazonSSM" },
   } as const;
   // A command that is resent runs again; only reads may be retried.
   const [sender, looker] = await Promise.all([
-    connectDescribed(aws, hooks, { ...service, maxAttempts: 1 }),
-    connectDescribed(aws, hooks, service),
+    openDescribed(aws, hooks, { ...service, maxAttempts: 1 }),
+    openDescribed(aws, hooks, service),
   ]);
-  const sendCommand = sender.operation<object, { readonly Command?: { readonly CommandId?: string } }>(
-    "SendCommand",
-    {
-      DocumentName: text,
-      InstanceIds: texts,
-      Parameters: [2, "com.amazonaws.ssm", "Parameters", 0, 0, texts],
-      TimeoutSeconds: number,
-      Comment: text,
-    },
-    { Command: anything },
-  );
-  const getCommandInvocation = looker.operation<object, Invocation>(
-    "GetCommandInvocation",
-    { CommandId: text, InstanceId: text },
-    {
-      Status: text,
-      StatusDetails: text,
-      ResponseCode: number,
-      StandardOutputContent: text,
-      StandardErrorContent: text,
-    },
-  );
   /** A throttled command has not started. */
   const send = async (command: object, signal: AbortSignal | undefined): Promise<string | undefined> => {
     for (let sent = 1; ; sent += 1) {
       try {
-        return (await sendCommand(command, signal)).Command?.CommandId;
+        return (await sender.call("SendCommand", command, sentCommand, signal)).Command?.CommandId ?? undefined;
       } catch (error) {
         if (!isThrottled(error) || sent === mostSent) throw error;
         await hooks.clock.sleep(askEveryMs * 2 ** sent, signal);
@@ -104,31 +80,19 @@ export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<
       }
       for (;;) {
         await hooks.clock.sleep(askEveryMs, signal);
-        const invocation = await getCommandInvocation({ CommandId, InstanceId }, signal).catch(
-          (error: unknown): Invocation => {
+        const found = await looker
+          .call("GetCommandInvocation", { CommandId, InstanceId }, invocation, signal)
+          .catch((error: unknown) => {
             // It only shows up a moment after it was sent, and keeps running while we are throttled.
-            if (codeOf(error) === "InvocationDoesNotExist" || isThrottled(error)) return { Status: "Pending" };
-            throw error;
-          },
-        );
-        const {
-          Status = "",
-          StatusDetails = Status,
-          ResponseCode = -1,
-          StandardOutputContent = "",
-          StandardErrorContent = "",
-        } = invocation;
-        if (underWay.has(Status)) continue;
-        if (ResponseCode < 0) return { why: `Systems Manager says ${StatusDetails}` };
-        if (StandardOutputContent.length >= mostTold)
+            if (codeOf(error) !== "InvocationDoesNotExist" && !isThrottled(error)) throw error;
+          });
+        if (!found || underWay.has(found.Status ?? "")) continue;
+        const exitCode = found.ResponseCode ?? -1;
+        if (exitCode < 0) return { why: `Systems Manager says ${found.StatusDetails ?? found.Status ?? ""}` };
+        if ((found.StandardOutputContent ?? "").length >= mostTold)
           return { why: `it printed more than the ${mostTold} characters that Systems Manager returns` };
-        return {
-          exitCode: ResponseCode,
-          output: [StandardOutputContent, StandardErrorContent]
-            .map((part) => part.trimEnd())
-            .filter(Boolean)
-            .join("\n"),
-        };
+        const parts = [found.StandardOutputContent, found.StandardErrorContent].map((part) => part?.trimEnd());
+        return { exitCode, output: parts.filter(Boolean).join("\n") };
       }
     },
     close() {

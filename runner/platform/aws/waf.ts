@@ -1,8 +1,8 @@
 import { z } from "zod";
 import type { AwsEnvironment } from "./link.ts";
-import { codeOf } from "./codes.ts";
-import type { AwsHooks } from "./sdk.ts";
-import { allPages, anything, connectDescribed, text } from "./described-service.ts";
+import { codeOf, readOnlyInWebAcl } from "./api.ts";
+import { allPages, ignoring, type AwsHooks } from "./sdk.ts";
+import { openDescribed } from "./described-service.ts";
 
 type Tags = Readonly<Record<string, string>>;
 
@@ -53,19 +53,6 @@ const listed = z.object({
 type Rule = z.output<typeof rule>;
 
 const scope = "REGIONAL";
-/**
- * The fields that a web ACL reports but an update doesn't accept. Everything else must be sent back or it is lost,
- * including fields newer than this code.
- */
-export const readOnlyInWebAcl: readonly string[] = [
-  "ARN",
-  "Capacity",
-  "LabelNamespace",
-  "ManagedByFirewallManager",
-  "PostProcessFirewallManagerRuleGroups",
-  "PreProcessFirewallManagerRuleGroups",
-  "RetrofittedByFirewallManager",
-];
 /** Others may change it between a read and an update. */
 const mostTries = 10;
 
@@ -103,28 +90,9 @@ export function tagsIn(labels: readonly { readonly Name: string }[]): Tags {
   );
 }
 
-/** AWS WAF uses the same protocol as CloudTrail. Loads the SDK: only when a web ACL is looked at. */
 export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<WafClient> {
-  const waf = await connectDescribed(aws, hooks, {
-    name: "wafv2",
-    id: "WAFV2",
-    namespace: "com.amazonaws.wafv2",
-    settings: { xmlNamespace: "http://waf.amazonaws.com/", version: "2019-07-29", serviceTarget: "AWSWAF_20190729" },
-  });
-  const named = { Name: text, Scope: text, Id: text };
-  const list = waf.operation<object, object>(
-    "ListWebACLs",
-    { Scope: text, NextMarker: text },
-    { WebACLs: anything, NextMarker: text },
-  );
-  const get = waf.operation<object, object>("GetWebACL", named, { WebACL: anything, LockToken: text });
-  /** Members that the schema doesn't list aren't sent. */
-  const update = (input: object, signal: AbortSignal | undefined): Promise<object> =>
-    waf.operation<object, object>(
-      "UpdateWebACL",
-      Object.fromEntries(Object.keys(input).map((key) => [key, anything])),
-      { NextLockToken: text },
-    )(input, signal);
+  const settings = { version: "2019-07-29", serviceTarget: "AWSWAF_20190729" };
+  const { call, close } = await openDescribed(aws, hooks, { name: "wafv2", protocol: "json1.1", settings });
 
   /** @param next the desired rules; undefined if no change is needed */
   async function change(
@@ -133,7 +101,7 @@ export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<
     signal: AbortSignal | undefined,
   ): Promise<void> {
     for (let tries = 1; ; tries += 1) {
-      const { WebACL, LockToken } = got.parse(await get({ Name, Id, Scope: scope }, signal));
+      const { WebACL, LockToken } = await call("GetWebACL", { Name, Id, Scope: scope }, got, signal);
       const Rules = next(WebACL.Rules ?? []);
       if (!Rules) return;
       // A missing description is reported as an empty one, which an update rejects.
@@ -143,7 +111,12 @@ export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<
         ),
       );
       try {
-        return void (await update({ ...same, Name, Id, Scope: scope, LockToken, Rules }, signal));
+        return void (await call(
+          "UpdateWebACL",
+          { ...same, Name, Id, Scope: scope, LockToken, Rules },
+          z.object({}),
+          signal,
+        ));
       } catch (error) {
         if (codeOf(error) !== "WAFOptimisticLockException" || tries === mostTries) throw error;
       }
@@ -153,19 +126,17 @@ export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<
   return {
     acls: (signal) =>
       allPages(async (NextMarker) => {
-        const page = listed.parse(await list({ Scope: scope, NextMarker }, signal));
+        const page = await call("ListWebACLs", { Scope: scope, NextMarker }, listed, signal);
         const found = (page.WebACLs ?? []).map(({ Name: name, Id: id }) => ({ name, id }));
         // It gives a marker with the last page as well.
-        return { found, next: found.length > 0 ? page.NextMarker : undefined };
+        return [found, found.length > 0 ? page.NextMarker : undefined];
       }),
     async rules({ name: Name, id: Id }, signal) {
-      try {
-        const { WebACL } = got.parse(await get({ Name, Id, Scope: scope }, signal));
-        return (WebACL.Rules ?? []).map((one) => ({ name: one.Name, tags: tagsIn(one.RuleLabels ?? []) }));
-      } catch (error) {
-        if (codeOf(error) === "WAFNonexistentItemException") return undefined;
-        throw error;
-      }
+      const found = await ignoring(
+        "WAFNonexistentItemException",
+        call("GetWebACL", { Name, Id, Scope: scope }, got, signal),
+      );
+      return found && (found.WebACL.Rules ?? []).map((one) => ({ name: one.Name, tags: tagsIn(one.RuleLabels ?? []) }));
     },
     addRule: (acl, { name, header, value, tags }, signal) =>
       change(
@@ -193,7 +164,7 @@ export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<
         throw error;
       }
     },
-    close: () => waf.close(),
+    close,
   };
 }
 

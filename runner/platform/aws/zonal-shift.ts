@@ -1,8 +1,7 @@
 import { z } from "zod";
-import { codeOf } from "./codes.ts";
 import type { AwsEnvironment } from "./link.ts";
-import type { AwsHooks } from "./sdk.ts";
-import { allPages, anything, connectDescribed, inPath, text } from "./described-service.ts";
+import { allPages, ignoring, type AwsHooks } from "./sdk.ts";
+import { openDescribed, listOf } from "./described-service.ts";
 
 /** A shift of a load balancer's traffic away from a zone, which ends by itself when it expires. */
 export interface ZonalShift {
@@ -23,24 +22,7 @@ export interface NewZonalShift extends Pick<ZonalShift, "resource" | "awayFrom" 
   readonly minutes: number;
 }
 
-export interface ZonalShiftClient {
-  /**
-   * The ids of the zones that traffic is currently shifted away from, whether by people, a practice run or AWS itself.
-   *
-   * @returns undefined where traffic can't be moved: the load balancer doesn't allow it, or is gone
-   */
-  movedFrom(resource: string, signal?: AbortSignal): Promise<string[] | undefined>;
-  /** @returns its id. @throws an error with the code `ConflictException` if this resource already has one */
-  start(shift: NewZonalShift, signal?: AbortSignal): Promise<string>;
-  /** The active shifts, of one resource or of all. */
-  active(resource?: string, signal?: AbortSignal): Promise<ZonalShift[]>;
-  /**
-   * @returns false if it had already ended. @throws an error with the code `ResourceNotFoundException` if there is no
-   *   such shift
-   */
-  cancel(id: string, signal?: AbortSignal): Promise<boolean>;
-  close(): void;
-}
+export type ZonalShiftClient = Awaited<ReturnType<typeof connectZonalShift>>;
 
 const seconds = z.number().transform((value) => new Date(value * 1_000).toISOString());
 const shift = z
@@ -61,77 +43,45 @@ const shift = z
       ...rest
     }): ZonalShift => ({ id, resource, startedAt, endsAt, ...rest }),
   );
-const listed = z.object({ items: z.array(shift).nullish(), nextToken: z.string().nullish() });
-const moved = z.array(z.object({ awayFrom: z.string(), appliedStatus: z.string() })).nullish();
+const listed = z.object({ items: listOf(shift), nextToken: z.string().nullish() });
+const moved = listOf(z.object({ awayFrom: z.string(), appliedStatus: z.string() }));
 const managed = z.object({ zonalShifts: moved, autoshifts: moved });
+const started = z.object({ zonalShiftId: z.string() });
 
-const inQuery = (name: string) => [text, { httpQuery: name }];
-
-/**
- * The zonal shifts of AWS's Application Recovery Controller, which speaks REST. Loads the SDK: only when traffic is to
- * be moved.
- */
-export async function connectZonalShift(aws: AwsEnvironment, hooks: AwsHooks): Promise<ZonalShiftClient> {
-  const { AwsRestJsonProtocol } = await import("@aws-sdk/core/protocols");
-  const arc = await connectDescribed(aws, hooks, {
-    name: "arc-zonal-shift",
-    id: "ARC Zonal Shift",
-    namespace: "com.amazonaws.arczonalshift",
-    protocol: AwsRestJsonProtocol,
-  });
-  const one = { zonalShiftId: text };
-  const get = arc.operation<object, object>(
-    "GetManagedResource",
-    { resourceIdentifier: inPath },
-    { zonalShifts: anything, autoshifts: anything },
-    ["GET", "/managedresources/{resourceIdentifier}"],
-  );
-  const start = arc.operation<object, { zonalShiftId?: string }>(
-    "StartZonalShift",
-    { resourceIdentifier: text, awayFrom: text, expiresIn: text, comment: text },
-    one,
-    ["POST", "/zonalshifts"],
-  );
-  const list = arc.operation<object, object>(
-    "ListZonalShifts",
-    { status: inQuery("status"), resourceIdentifier: inQuery("resourceIdentifier"), nextToken: inQuery("nextToken") },
-    { items: anything, nextToken: text },
-    ["GET", "/zonalshifts"],
-  );
-  const cancel = arc.operation<object, object>("CancelZonalShift", { zonalShiftId: inPath }, one, [
-    "DELETE",
-    "/zonalshifts/{zonalShiftId}",
-  ]);
+/** The zonal shifts of AWS's Application Recovery Controller. */
+export async function connectZonalShift(aws: AwsEnvironment, hooks: AwsHooks) {
+  const { call, close } = await openDescribed(aws, hooks, { name: "arc-zonal-shift", protocol: "restJson" });
   return {
-    async movedFrom(resourceIdentifier, signal) {
-      try {
-        const { zonalShifts, autoshifts } = managed.parse(await get({ resourceIdentifier }, signal));
-        return [...(zonalShifts ?? []), ...(autoshifts ?? [])].flatMap(({ awayFrom, appliedStatus }) =>
-          appliedStatus === "APPLIED" ? [awayFrom] : [],
-        );
-      } catch (error) {
-        if (codeOf(error) === "ResourceNotFoundException") return undefined;
-        throw error;
-      }
+    /**
+     * The ids of the zones that traffic is currently shifted away from, whether by people, a practice run or AWS
+     * itself.
+     *
+     * @returns undefined if traffic can't be shifted: the load balancer doesn't allow it, or is gone
+     */
+    async movedFrom(resourceIdentifier: string, signal?: AbortSignal): Promise<string[] | undefined> {
+      const get = "GetManagedResource GET /managedresources/{resourceIdentifier}";
+      const found = await ignoring("ResourceNotFoundException", call(get, { resourceIdentifier }, managed, signal));
+      if (!found) return undefined;
+      const all = [...found.zonalShifts, ...found.autoshifts];
+      return all.flatMap(({ awayFrom, appliedStatus }) => (appliedStatus === "APPLIED" ? [awayFrom] : []));
     },
-    async start({ resource: resourceIdentifier, awayFrom, comment, minutes }, signal) {
-      const { zonalShiftId } = await start({ resourceIdentifier, awayFrom, comment, expiresIn: `${minutes}m` }, signal);
-      return z.string().parse(zonalShiftId);
+    /** Returns its id. Fails with `ConflictException` if this resource already has one. */
+    async start({ resource, awayFrom, comment, minutes }: NewZonalShift, signal?: AbortSignal): Promise<string> {
+      const input = { resourceIdentifier: resource, awayFrom, expiresIn: `${minutes}m`, comment };
+      return (await call("StartZonalShift POST /zonalshifts", input, started, signal)).zonalShiftId;
     },
-    active: (resourceIdentifier, signal) =>
-      allPages(async (nextToken) => {
-        const page = listed.parse(await list({ status: "ACTIVE", resourceIdentifier, nextToken }, signal));
-        return { found: page.items ?? [], next: page.nextToken };
+    /** The active shifts, of one resource or of all. */
+    active: (resourceIdentifier?: string, signal?: AbortSignal) =>
+      allPages<ZonalShift>(async (nextToken) => {
+        const input = { status: "ACTIVE", resourceIdentifier, nextToken };
+        const page = await call("ListZonalShifts GET /zonalshifts", input, listed, signal);
+        return [page.items, page.nextToken];
       }),
-    async cancel(zonalShiftId, signal) {
-      try {
-        await cancel({ zonalShiftId }, signal);
-        return true;
-      } catch (error) {
-        if (codeOf(error) === "ConflictException") return false;
-        throw error;
-      }
+    /** Returns false if it had already ended. Fails with `ResourceNotFoundException` if there is no such shift. */
+    async cancel(zonalShiftId: string, signal?: AbortSignal): Promise<boolean> {
+      const asked = call("CancelZonalShift DELETE /zonalshifts/{zonalShiftId}", { zonalShiftId }, z.object({}), signal);
+      return (await ignoring("ConflictException", asked)) !== undefined;
     },
-    close: () => arc.close(),
+    close,
   };
 }

@@ -1,10 +1,10 @@
+import { certificateIn, seenOn, type SeenCertificate, type WrittenCredential } from "../tls.ts";
+import { readTls } from "./connection.ts";
 import { connect } from "node:tls";
 import { ExpectedError, messageOf, withDeadline, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import type { DnsClient } from "../dns.ts";
-import { hostOf, portOf } from "./address.ts";
-import type { TlsFiles } from "./grpc-session.ts";
-import { seenOn, type SeenCertificate } from "../seen-certificate.ts";
+import { hostOf, nameOf, portOf, type DnsClient } from "../network.ts";
+import type { TlsFiles } from "./session.ts";
 
 const deadlineMs = 3_000;
 
@@ -21,8 +21,6 @@ export async function etcdCertificates(
 ): Promise<SeenCertificate[]> {
   const endpoints = etcd.endpoints.map((text) => new URL(text)).filter(({ protocol }) => protocol === "https:");
   if (endpoints.length === 0) return [];
-  // These pull in the whole etcd client, so load them only when certificates are needed.
-  const [{ readTls }, { nameOf }] = await Promise.all([import("./connection.ts"), import("./grpc-session.ts")]);
   const tls = await readTls(etcd);
   const answers = await Promise.allSettled(
     endpoints.map((endpoint) =>
@@ -85,4 +83,13 @@ async function shownAt(
     late.removeEventListener("abort", abort);
     socket.destroy();
   }
+}
+
+/** The client certificate for etcd; undefined where there is none. */
+export async function etcdCredential({
+  tls,
+}: NonNullable<Environment["etcd"]>): Promise<WrittenCredential | undefined> {
+  return tls?.cert === undefined
+    ? undefined
+    : certificateIn(tls.cert, `the client certificate for etcd in ${tls.cert}`);
 }

@@ -1,11 +1,13 @@
 import type { CallOptions } from "@grpc/grpc-js";
-import type { Etcd3, IHashKVResponse } from "etcd3";
+import type { IHashKVResponse } from "etcd3";
 import { ExpectedError, shortName, type Clock, type EtcdAlarm, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import type { DnsClient } from "../dns.ts";
+import type { DnsClient } from "../network.ts";
 import { etcdDialler } from "./connection.ts";
 import type { EtcdSelf } from "./data.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
+import type { LibraryClient } from "./library.ts";
+import { encodePut } from "./session.ts";
 import { EtcdLink, type Knocks } from "./link.ts";
 import { endOfPrefix, storeBelow, type EtcdStore } from "./store.ts";
 
@@ -151,7 +153,8 @@ function memberOf(link: EtcdLink, clock: Clock): EtcdMemberClient {
         clientUrls: member.clientURLs,
       }));
     },
-    put: (key, value, timeoutMs) => link.put(bytes(key), bytes(value), timeoutMs),
+    put: async (key, value, timeoutMs) =>
+      void (await link.put(encodePut(Buffer.from(key), Buffer.from(value)), timeoutMs)),
     async keys(prefix, timeoutMs) {
       const key = Buffer.from(prefix);
       const request = { key, range_end: endOfPrefix(key), keys_only: true };
@@ -191,32 +194,14 @@ function memberOf(link: EtcdLink, clock: Clock): EtcdMemberClient {
 }
 
 /** The library's own `hashKV` asks for a method that its gRPC client doesn't have under that name. */
-function hashKv(client: Etcd3, revision: number, options: CallOptions): Promise<IHashKVResponse> {
+function hashKv(client: LibraryClient, revision: number, options: CallOptions): Promise<IHashKVResponse> {
   const { client: pool } = client.maintenance as unknown as {
     client: { exec(...args: unknown[]): Promise<IHashKVResponse> };
   };
   return pool.exec("Maintenance", "HashKV", { revision }, options);
 }
 
-/** The same few strings come up again and again. */
-const known = { hexadecimal: new Map<string, string>(), bytes: new Map<string, Buffer>() };
-const maxKnown = 1000;
-
 /** etcd's 64-bit ids as `etcdctl` prints them; the library gives them as decimal text. */
 function hexadecimal(decimal: string): string {
-  return remember(known.hexadecimal, decimal, () => BigInt(decimal).toString(16));
-}
-
-function bytes(text: string): Buffer {
-  return remember(known.bytes, text, () => Buffer.from(text));
-}
-
-function remember<T>(memory: Map<string, T>, key: string, make: () => T): T {
-  let value = memory.get(key);
-  if (value === undefined) {
-    value = make();
-    if (memory.size >= maxKnown) memory.clear();
-    memory.set(key, value);
-  }
-  return value;
+  return BigInt(decimal).toString(16);
 }

@@ -1,14 +1,12 @@
 import { FileRefused, readWhole } from "../../../scenarios/read-file.ts";
 import { ExpectedError, messageOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import { portOf } from "./address.ts";
-import { anyCluster, isCluster, type EtcdSelf } from "./data.ts";
-import { failureOf, otherCluster, TlsFailure, type EtcdFailure } from "./failure.ts";
+import { nameOf, portOf } from "../network.ts";
+import { whyTlsFails, whyUnusable } from "../tls.ts";
+import type { EtcdSelf } from "./data.ts";
+import { anyCluster, failureOf, isCluster, otherCluster, TlsFailure, type EtcdFailure } from "./failure.ts";
+import { decodeStatus, openGrpcSession, type TlsFiles } from "./session.ts";
 import { loadLibrary, withToken, type EtcdCall } from "./library.ts";
-import { decodeStatus, encodePut } from "./messages.ts";
-import { tokensOf, type Login } from "./tokens.ts";
-import { nameOf, openGrpcSession, type TlsFiles } from "./grpc-session.ts";
-import { whyTlsFails, whyUnusable } from "../tls-failure.ts";
 
 type EtcdEnvironment = NonNullable<Environment["etcd"]>;
 
@@ -17,14 +15,15 @@ type EtcdEnvironment = NonNullable<Environment["etcd"]>;
  * a member of another cluster answers: one that lost its data may come back as a separate cluster, with the same
  * address and member id.
  *
- * The frequent calls, writes and status, use a bare HTTP/2 session, at half the library's cost. The library handles the
- * rest, on its own connection, dialled on first use.
+ * Each call has one way. `etcd3` makes all of them, on a connection that is dialled on first use, except Put and
+ * Status: those go through session.ts, which says why.
  */
 export interface EtcdConnection {
   /** Resolves when the member responds at all, even just to demand a token: issuing one needs a quorum. */
   greet(timeoutMs: number): Promise<void>;
   status(timeoutMs: number): Promise<EtcdSelf>;
-  put(key: Buffer, value: Buffer, timeoutMs: number): Promise<void>;
+  /** Takes a `PutRequest`, and returns the `PutResponse`. */
+  put(request: Buffer, timeoutMs: number): Promise<Buffer>;
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T>;
   /** Whether it is known to be broken. */
   isLost(): boolean;
@@ -125,10 +124,7 @@ export async function etcdDialler(
       },
       // Most versions answer without a token, even while no token can be issued.
       status: (timeoutMs) => tokens.whereWanted(timeoutMs, status),
-      put: (key, value, timeoutMs) =>
-        toOurs(timeoutMs, async (leftMs, token) => {
-          await session.ask(paths.put, encodePut(key, value), leftMs, token);
-        }),
+      put: (request, timeoutMs) => toOurs(timeoutMs, (leftMs, token) => session.ask(paths.put, request, leftMs, token)),
       ask: (timeoutMs, work) =>
         toOurs(timeoutMs, (leftMs, token) => library.call(leftMs, token === undefined ? {} : withToken(token), work)),
       isLost: () => session.isLost(),
@@ -173,4 +169,101 @@ async function readFileOf(key: string, path: string | undefined): Promise<Buffer
       cause: error,
     });
   }
+}
+
+/** @param token undefined if there is none, or none is needed */
+type Question<T> = (timeoutMs: number, token: string | undefined) => Promise<T>;
+
+/**
+ * Sends requests with the token that etcd requires from password users. If a member rejects it, it is renewed and the
+ * request is sent once more, as etcd's own client does.
+ */
+export interface Tokens {
+  always<T>(timeoutMs: number, question: Question<T>): Promise<T>;
+  /** Uses the existing token, if any; requests a new one only if the member demands it. */
+  whereWanted<T>(timeoutMs: number, question: Question<T>): Promise<T>;
+}
+
+/** Shared by all connections to a cluster: any member accepts a token issued by another. */
+export interface Login {
+  /** The newest token received. */
+  given?: string | undefined;
+  /** The newest request for a token; rejects if it fails. */
+  asked?: Promise<string> | undefined;
+}
+
+/**
+ * Checking a password costs etcd a tenth of a second of CPU time, so the other connections wait this long for the first
+ * to log in.
+ */
+const turnMs = 300;
+
+/** A request that fails like this was refused before it had any effect. */
+const wantsNewToken = /invalid auth token|revision of auth store is old|user name is empty/;
+
+/**
+ * The tokens of one connection.
+ *
+ * @param username undefined: no token is ever asked for
+ * @param authenticate asks for a new one
+ */
+export function tokensOf(
+  username: string | undefined,
+  clock: Clock,
+  login: Login,
+  authenticate: (timeoutMs: number) => Promise<string>,
+): Tokens {
+  if (username === undefined) {
+    const bare = <T>(timeoutMs: number, question: Question<T>): Promise<T> => question(timeoutMs, undefined);
+    return { always: bare, whereWanted: bare };
+  }
+  /** This connection's newest request for a token, which several calls may be waiting for. */
+  let asked: Promise<string> | undefined;
+  /** The last token that this member accepted: if it is cut off from the others, it never learns of a newer one. */
+  let own: string | undefined;
+
+  const renewed = async (timeoutMs: number): Promise<string> => {
+    const untilMs = clock.now() + timeoutMs;
+    if (asked === undefined && login.asked !== undefined) {
+      // The other connection may be waiting for a dead member.
+      const theirs = await Promise.race([
+        login.asked.catch(() => undefined),
+        clock.sleep(Math.min(turnMs, timeoutMs / 2)),
+      ]);
+      if (theirs !== undefined) return theirs;
+    }
+    const mine = (asked ??= authenticate(untilMs - clock.now()));
+    login.asked = mine;
+    try {
+      return (login.given = await mine);
+    } finally {
+      if (login.asked === mine) login.asked = undefined;
+      if (asked === mine) asked = undefined;
+    }
+  };
+  const put = async <T>(question: Question<T>, timeoutMs: number, first: string | undefined): Promise<T> => {
+    const untilMs = clock.now() + timeoutMs;
+    const ask = async (token: string | undefined): Promise<T> => {
+      const answer = await question(untilMs - clock.now(), token);
+      own = token;
+      return answer;
+    };
+    try {
+      return await ask(first);
+    } catch (error) {
+      if (!wantsNewToken.test(messageOf(error))) throw error;
+      // Somebody else may have renewed it meanwhile.
+      if (own === first) own = undefined;
+      if (login.given === first) login.given = undefined;
+      return ask(own ?? login.given ?? (await renewed(untilMs - clock.now())));
+    }
+  };
+  return {
+    async always(timeoutMs, question) {
+      const untilMs = clock.now() + timeoutMs;
+      const token = own ?? login.given ?? (await renewed(timeoutMs));
+      return put(question, untilMs - clock.now(), token);
+    },
+    whereWanted: (timeoutMs, question) => put(question, timeoutMs, own ?? login.given),
+  };
 }

@@ -35,18 +35,3 @@ export type EtcdSelf = EtcdStatus & {
   /** Of its key-value store: how far it has applied the log. */
   readonly revision: number;
 };
-
-/** The placeholder in an environment file that doesn't know the cluster id yet. */
-export const anyCluster = "0";
-
-/**
- * Whether the id in an environment file matches this cluster. An all-digit id could be hexadecimal or decimal, so both
- * are tried.
- *
- * @param told in hexadecimal
- */
-export function isCluster(named: string, told: string | undefined): boolean {
-  if (told === undefined || told === "") return false;
-  const id = BigInt(`0x${told}`);
-  return BigInt(`0x${named}`) === id || (/^\d+$/.test(named) && BigInt(named) === id);
-}

@@ -1,5 +1,5 @@
 import { DeadlineExceeded } from "../../core/index.ts";
-import { isOfTls } from "../tls-failure.ts";
+import { isOfTls } from "../tls.ts";
 
 /** The reason given when this machine has no network: that says nothing about etcd. */
 export const noRoute = "no route to the network";
@@ -81,3 +81,18 @@ const socketReasons: Readonly<Record<string, string>> = {
   ECONNRESET: "connection reset",
   EPIPE: "connection reset",
 };
+
+/** The placeholder in an environment file that doesn't know the cluster id yet. */
+export const anyCluster = "0";
+
+/**
+ * Whether the id in an environment file matches this cluster. An all-digit id could be hexadecimal or decimal, so both
+ * are tried.
+ *
+ * @param told in hexadecimal
+ */
+export function isCluster(named: string, told: string | undefined): boolean {
+  if (told === undefined || told === "") return false;
+  const id = BigInt(`0x${told}`);
+  return BigInt(`0x${named}`) === id || (/^\d+$/.test(named) && BigInt(named) === id);
+}

@@ -2,15 +2,21 @@ import { checkServerIdentity } from "node:tls";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { Etcd3, IOptions } from "etcd3";
 import type { Clock } from "../../core/index.ts";
-import { portOf } from "./address.ts";
+import { nameOf, portOf } from "../network.ts";
 import { failureOf } from "./failure.ts";
-import { nameOf, type TlsFiles } from "./grpc-session.ts";
+import type { TlsFiles } from "./session.ts";
 
 type CallOptions = NonNullable<Parameters<Etcd3["kv"]["put"]>[1]>;
 type Interceptor = NonNullable<CallOptions["interceptors"]>[number];
 
+/** The library's raw calls, without Put and Status, which only session.ts makes. */
+export interface LibraryClient extends Pick<Etcd3, "auth" | "cluster" | "leaseClient" | "watchClient"> {
+  readonly kv: Omit<Etcd3["kv"], "put">;
+  readonly maintenance: Omit<Etcd3["maintenance"], "status">;
+}
+
 /** A call on the library's client; it must pass the options on. */
-export type EtcdCall<T> = (client: Etcd3, options: CallOptions) => Promise<T>;
+export type EtcdCall<T> = (client: LibraryClient, options: CallOptions) => Promise<T>;
 
 const channelOptions = {
   // Retries hide failures, and a call costs a third less without them.

@@ -1,11 +1,9 @@
 import { scheduleOnceRead, withDeadline, type Clock } from "../../core/index.ts";
-import type { DnsClient } from "../dns.ts";
-import { hostOf, portOf } from "./address.ts";
+import { hostOf, knock, portOf, type DnsClient } from "../network.ts";
 import type { EtcdConnection, EtcdDialler } from "./connection.ts";
 import type { EtcdSelf } from "./data.ts";
 import { EtcdFailure, failureOf, TlsFailure } from "./failure.ts";
 import type { EtcdCall } from "./library.ts";
-import { knock } from "../knock.ts";
 
 export interface EtcdLinkInput {
   readonly endpoint: URL;
@@ -71,13 +69,13 @@ export class EtcdLink {
   }
 
   /** @throws EtcdFailure */
-  put(key: Buffer, value: Buffer, timeoutMs: number): Promise<void> {
-    return this.#ask(timeoutMs, (connection, leftMs) => connection.put(key, value, leftMs));
+  put(request: Buffer, timeoutMs: number): Promise<Buffer> {
+    return this.#ask(timeoutMs, (connection, leftMs) => connection.put(request, leftMs));
   }
 
   /** Anything else that the library can ask. @throws EtcdFailure */
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T> {
-    if (this.#connection?.isLost()) this.#forget();
+    this.forgetIfLost();
     return this.#ask(timeoutMs, (connection, leftMs) => connection.ask(leftMs, call));
   }
 
@@ -144,9 +142,13 @@ export class EtcdLink {
     this.#tried.resolve();
   }
 
-  /** The library would redial by itself, and mistake whatever listens there now for the member. */
-  #forget(): void {
-    this.#connection?.close();
+  /**
+   * Drops a connection that is known to be broken, so that the next request waits for a new one, or fails as unsent.
+   * The library would redial by itself, and mistake whatever listens there now for the member.
+   */
+  forgetIfLost(): void {
+    if (!this.#connection?.isLost()) return;
+    this.#connection.close();
     this.#connection = undefined;
     this.#tried = Promise.withResolvers();
   }

@@ -1,9 +1,10 @@
-import type { Etcd3, IEvent, IKeyValue, IRangeResponse, IRequestOp, IResponseOp, IWatchResponse } from "etcd3";
+import type { IEvent, IKeyValue, IRangeResponse, IRequestOp, IResponseOp, IWatchResponse } from "etcd3";
 import type { Clock } from "../../core/index.ts";
 import type { Compare, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./data.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
-import { taken } from "./library.ts";
+import { taken, type LibraryClient } from "./library.ts";
 import type { EtcdLink } from "./link.ts";
+import { encodePut, revisionOfPut } from "./session.ts";
 
 /** Read options: from this member alone, or at an older revision. */
 export interface ReadOptions {
@@ -71,7 +72,7 @@ export interface WatchListener {
 export interface StoreInput {
   /** What the keys begin with. */
   readonly prefix: string;
-  readonly link: Pick<EtcdLink, "ask">;
+  readonly link: EtcdLink;
   readonly clock: Clock;
 }
 
@@ -91,9 +92,9 @@ export function storeBelow(input: StoreInput): EtcdStore {
   const stepOf = (step: Step): IRequestOp => requestOf(step, at);
   return {
     async put(k, v, lease, timeoutMs) {
-      const request = { key: at(k), value: Buffer.from(v), ...(lease === undefined ? {} : { lease }) };
-      const { header } = await link.ask(timeoutMs, (client, options) => client.kv.put(request, options));
-      return { r: Number(header.revision) };
+      // A history needs to know which writes were certainly never sent.
+      link.forgetIfLost();
+      return { r: revisionOfPut(await link.put(encodePut(at(k), Buffer.from(v), lease), timeoutMs)) };
     },
     async get(k, options, timeoutMs) {
       const { header, kvs } = await read(at(k), undefined, options, timeoutMs);
@@ -259,7 +260,7 @@ function eventOf(
  * The library's own watchers resume by themselves, and when one fails it closes the connection that all other calls
  * use.
  */
-async function openWatch(client: Etcd3, options: object): Promise<WatchCall> {
+async function openWatch(client: LibraryClient, options: object): Promise<WatchCall> {
   type Connected = (resources: {
     client: { watch(metadata: unknown, options: object): WatchCall };
     metadata: unknown;

@@ -1,6 +1,6 @@
 import type { Clock, Mask } from "../../core/index.ts";
 import type { EventSettings } from "../../environment/index.ts";
-import type { AwsLink } from "../aws/link.ts";
+import type { AwsLink } from "../aws/index.ts";
 import type { EventLog } from "./event-log.ts";
 
 export interface EventsOptions {

@@ -1,4 +1,4 @@
-import type { FailureKind } from "../http/outcome.ts";
+import type { FailureKind } from "../http/index.ts";
 
 export interface PublishedEvent {
   readonly topic: string;

@@ -1,6 +1,6 @@
 import { Sha256Node } from "@smithy/core/checksum";
 import { SignatureV4 } from "@smithy/signature-v4";
-import type { AwsLink } from "../aws/link.ts";
+import type { AwsLink } from "../aws/index.ts";
 
 /** MSK accepts no older token. */
 const lifeSeconds = 900;

@@ -1,12 +1,19 @@
+import {
+  connect as connectTcp,
+  isIP,
+  type LookupFunction,
+  type OnReadOpts,
+  type Socket,
+  type TcpNetConnectOpts,
+} from "node:net";
+import { connect as connectTls, createSecureContext } from "node:tls";
 import { FileRefused, readText } from "../../../scenarios/read-file.ts";
 import { ExpectedError, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import type { DnsClient } from "../dns.ts";
-import { lookupBy } from "../lookup.ts";
-import type { RequestSpec } from "./request.ts";
-import { httpSender } from "./sender.ts";
+import { lookupBy, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
-import type { Sender } from "./outcome.ts";
+import { openConnections } from "./connections.ts";
+import { expectationOf, mostHeard, type RequestSpec, type Sender } from "./request.ts";
 
 /** A bundle of every CA is a few hundred kilobytes. */
 const certificatesLimitBytes = 4 * 1024 * 1024;
@@ -50,4 +57,122 @@ async function readCertificates(file: string): Promise<string> {
     if (!(error instanceof FileRefused)) throw error;
     throw new ExpectedError(`environment: traffic.ca is ${file}, which ${error.message}`, undefined, { cause: error });
   }
+}
+
+export interface SenderOptions {
+  readonly lookup: LookupFunction;
+  readonly userAgent: string;
+  readonly patterns: Pick<Patterns, "matches">;
+  readonly clock: Clock;
+  /** The CA certificates to trust for https, in PEM; by default Node's own. */
+  readonly ca?: string | undefined;
+  /** Whether to report each response, not just its outcome. */
+  readonly hears?: boolean;
+}
+
+/** The rest of a body is ignored. */
+const mostBodyBytes = 1_048_576;
+
+/** Sends one kind of request over connections of its own. Redirects are not followed. */
+export function httpSender(
+  spec: RequestSpec,
+  { lookup, userAgent, patterns, clock, ca, hears = false }: SenderOptions,
+): Sender {
+  const expectation = expectationOf(spec, patterns);
+  const isRead = expectation.readsBody || hears;
+  const connections = openConnections({
+    connect: connector(spec, lookup, ca),
+    request: requestText(spec, userAgent),
+    reuse: spec.connection,
+    mostBodyBytes: isRead ? mostBodyBytes : 0,
+    clock,
+  });
+  return {
+    send: (done) =>
+      connections.ask((what) => {
+        if (typeof what === "string") return done(what);
+        const { status } = what;
+        const body = isRead ? Buffer.from(what.body, "latin1").toString() : "";
+        const outcome = expectation.outcomeOf(status, body);
+        if (hears) done(outcome, { status, body: body.slice(0, mostHeard) });
+        else done(outcome);
+      }),
+    close: () => connections.close(),
+  };
+}
+
+function connector(
+  { url: address, proxy, serverName }: RequestSpec,
+  lookup: LookupFunction,
+  ca: string | undefined,
+): (onread: OnReadOpts) => Socket {
+  const url = new URL(address);
+  const to: TcpNetConnectOpts = {
+    ...targetOf(url, proxy),
+    lookup,
+    // One address per connection: silently trying the next one would hide that the first is dead.
+    autoSelectFamily: false,
+    noDelay: true,
+    // So that idle connections to a machine that died are closed before a request uses them.
+    keepAlive: true,
+    keepAliveInitialDelay: 1_000,
+  };
+  if (url.protocol !== "https:") return (onread) => connectTcp({ ...to, onread });
+  const secureContext = createSecureContext({ ca });
+  const host = bare(url.hostname);
+  // No server name is sent for an IP address; the certificate must then be for that address.
+  const servername = serverName ?? (isIP(host) === 0 ? host : "");
+  /** Lets the next connection skip a full handshake. */
+  let session: Buffer | undefined;
+  return (onread) => {
+    // @types/node lacks some of these for TLS.
+    const options = { ...to, onread, secureContext, servername, ...(session && { session }) };
+    return connectTls(options)
+      .on("session", (next) => (session = next))
+      .on("error", () => (session = undefined));
+  };
+}
+
+/**
+ * The whole request, a character for each byte. To a proxy, its first line has the whole address (the absolute form of
+ * RFC 9112, 3.2.2), by which linkerd 1.x and other HTTP proxies route.
+ */
+function requestText(
+  { url: address, method, headers, body = "", connection, proxy }: RequestSpec,
+  userAgent: string,
+): string {
+  const url = new URL(address);
+  const bytes = Buffer.from(body);
+  const own = lowerCased(headers);
+  const isChunked = /\bchunked\s*$/i.test(own["transfer-encoding"] ?? "");
+  const all = {
+    host: url.host,
+    "user-agent": userAgent,
+    ...(isChunked || (method === "GET" && bytes.length === 0) ? {} : { "content-length": bytes.length }),
+    ...own,
+    connection: connection === "close" ? "close" : "keep-alive",
+  };
+  const lines = [
+    `${method} ${proxy === undefined ? "" : url.origin}${url.pathname}${url.search} HTTP/1.1`,
+    ...Object.entries(all).map(([name, value]) => `${name}: ${value}`),
+  ];
+  const text = bytes.toString("latin1");
+  const chunk = text === "" ? "" : `${bytes.length.toString(16)}\r\n${text}\r\n`;
+  return `${lines.join("\r\n")}\r\n\r\n${isChunked ? `${chunk}0\r\n\r\n` : text}`;
+}
+
+function targetOf(url: URL, proxy: string | undefined): { host: string; port: number } {
+  if (proxy === undefined)
+    return { host: bare(url.hostname), port: Number(url.port) || (url.protocol === "https:" ? 443 : 80) };
+  const colon = proxy.lastIndexOf(":");
+  return { host: bare(proxy.slice(0, colon)), port: Number(proxy.slice(colon + 1)) };
+}
+
+function lowerCased(headers: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
+}
+
+/** An IPv6 address without its brackets. */
+function bare(host: string): string {
+  return host.replace(/^\[|\]$/g, "");
 }

@@ -1,8 +1,8 @@
 import type { OnReadOpts, Socket } from "node:net";
 import type { Clock } from "../../core/index.ts";
+import { isOfTls } from "../tls.ts";
 import { AnswerReader, NoHttp, type HttpAnswer } from "./answer.ts";
-import { outcomeOfError } from "./failure.ts";
-import type { Outcome } from "./outcome.ts";
+import type { Outcome } from "./request.ts";
 
 export interface ConnectionsOptions {
   /** Opens a connection that hands over what it reads. */
@@ -167,4 +167,32 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
       }
     },
   };
+}
+
+/** By the code of what Node threw. */
+const codes: Readonly<Record<string, Outcome>> = {
+  ECONNREFUSED: "refused",
+  EHOSTUNREACH: "unreachable",
+  ENETUNREACH: "unreachable",
+  EHOSTDOWN: "unreachable",
+  ETIMEDOUT: "timeout",
+  ENOTFOUND: "dns",
+  EAI_AGAIN: "dns",
+  // The harness's own machine ran out of something: nothing was sent.
+  EMFILE: "unknown",
+  ENFILE: "unknown",
+  ENOBUFS: "unknown",
+  ENOMEM: "unknown",
+  EADDRNOTAVAIL: "unknown",
+};
+
+/**
+ * The outcome of a request that failed with a Node error. Anything that broke an established connection is `reset`.
+ */
+function outcomeOfError(error: unknown): Outcome {
+  const { code } = (error ?? {}) as { code?: unknown };
+  const text = typeof code === "string" ? code : "";
+  const known = codes[text];
+  if (known !== undefined) return known;
+  return isOfTls(error) ? "tls" : "reset";
 }

@@ -1,8 +1,20 @@
+import { hostOf, portOf } from "../network.ts";
+import { inCluster, type Environment } from "../../environment/index.ts";
+import {
+  certificateIn,
+  orNothing,
+  seenOn,
+  whyOursRefused,
+  whyRefused,
+  whyUntrusted,
+  type SeenCertificate,
+  type WrittenCredential,
+} from "../tls.ts";
+import { writtenLogin } from "./config.ts";
+import { endOfToken } from "./credentials.ts";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { request, type Agent, type RequestOptions } from "node:https";
 import type { TLSSocket } from "node:tls";
-import { seenOn, type SeenCertificate } from "../seen-certificate.ts";
-import { whyOursRefused, whyRefused, whyUntrusted } from "../tls-failure.ts";
 
 const ends = {
   server: "the API server",
@@ -56,13 +68,13 @@ export async function whyUserRefused(config: KubeConfig, nowMs: number): Promise
  * except for the version.
  */
 async function onConnection<T>(config: KubeConfig, signal: AbortSignal, look: (socket: TLSSocket) => T): Promise<T> {
-  const { hostname, port } = new URL(config.getCurrentCluster()!.server);
+  const url = new URL(config.getCurrentCluster()!.server);
   const options: RequestOptions = {};
   await config.applyToHTTPSOptions(options);
   const agent = options.agent as Agent;
   agent.options.rejectUnauthorized = false;
   const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const asked = request({ host: hostname.replace(/^\[|\]$/g, ""), port: port || 443, path: "/version", agent, signal });
+  const asked = request({ host: hostOf(url), port: portOf(url), path: "/version", agent, signal });
   asked.on("socket", (socket) => void socket.once("secureConnect", () => resolve(look(socket as TLSSocket))));
   asked.on("error", reject).end();
   try {
@@ -70,4 +82,26 @@ async function onConnection<T>(config: KubeConfig, signal: AbortSignal, look: (s
   } finally {
     asked.destroy();
   }
+}
+
+/**
+ * The static credential of the kubeconfig's user; if there are two, the one that lasts longer.
+ *
+ * @returns undefined if a plugin, a provider or a token file renews it, or it states no expiry
+ */
+export async function kubeconfigCredential({
+  kubeconfig,
+  context,
+}: NonNullable<Environment["kubernetes"]>): Promise<WrittenCredential | undefined> {
+  const written = kubeconfig === inCluster ? undefined : await orNothing(() => writtenLogin(kubeconfig, context));
+  if (!written) return undefined;
+  const { token, certData, certFile } = written;
+  const whose = `of context ${context} in ${kubeconfig}`;
+  const pem = certData === undefined ? certFile : Buffer.from(certData, "base64");
+  const shown = [
+    ...(token === undefined ? [] : [{ says: `the token ${whose}`, endsMs: endOfToken(token) }]),
+    ...(pem === undefined ? [] : [await certificateIn(pem, `the client certificate ${whose}`)]),
+  ];
+  const last = shown.toSorted((a, b) => (b?.endsMs ?? Infinity) - (a?.endsMs ?? Infinity))[0];
+  return last?.endsMs === Infinity ? undefined : last;
 }

@@ -1,6 +1,7 @@
 import type { WatchScope } from "../../core/index.ts";
 import type { CallOptions, KubernetesConnection } from "./connection.ts";
-import { listAll, pathOf, queryOf, resources } from "./list.ts";
+import { listAll } from "./list.ts";
+import { resources } from "./api.ts";
 
 /** One version of one object. */
 export interface ObjectVersion {
@@ -24,12 +25,6 @@ interface RawObject {
   readonly metadata: { readonly uid: string; readonly resourceVersion: string };
 }
 
-interface RawList {
-  readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
-  /** Null if there are none: that is how API servers write an empty metadata list. */
-  readonly items: readonly RawObject[] | null;
-}
-
 const versionOf = ({ metadata }: RawObject): ObjectVersion => ({
   uid: metadata.uid,
   version: metadata.resourceVersion,
@@ -46,23 +41,9 @@ export async function snapshotOf(
   limit: number | "all",
   options: CallOptions,
 ): Promise<Snapshot> {
-  const { collection: resource, namespace } = scope;
-  const request: KubernetesConnection["request"] = (asked, how) => api.request({ ...asked, accept: metadataOnly }, how);
-  if (limit === "all") {
-    const { items, resourceVersion } = await listAll({ request }, resources[resource], scope, versionOf, options);
-    return { version: resourceVersion, objects: items, complete: true };
-  }
-  const { metadata, items } = await request<RawList>(
-    {
-      verb: "list",
-      resource,
-      namespace,
-      path: pathOf(resources[resource], namespace),
-      query: { ...queryOf(scope), limit },
-    },
-    options,
-  );
-  return { version: metadata.resourceVersion, objects: (items ?? []).map(versionOf), complete: !metadata.continue };
+  const how = { ...options, accept: metadataOnly, limit: limit === "all" ? undefined : limit };
+  const { items, resourceVersion, complete } = await listAll(api, resources[scope.collection], scope, versionOf, how);
+  return { version: resourceVersion, objects: items, complete };
 }
 
 /**

@@ -1,41 +1,37 @@
-import type {
-  V1DaemonSet,
-  V1Deployment,
-  V1Namespace,
-  V1Node,
-  V1Pod,
-  V1ReplicaSet,
-  V1StatefulSet,
-} from "@kubernetes/client-node";
-import type { Cluster, Namespace, Node, Pod, Workload } from "../../core/index.ts";
-import { changeCalls, type KubernetesChanges } from "./changes.ts";
+import type { V1ObjectMeta, V1Pod, V1ReplicaSet } from "@kubernetes/client-node";
+import type { Cluster, Namespace, Node, Workload } from "../../core/index.ts";
+import type { ExecResult, ExecTarget } from "./exec.ts";
+import { isGone } from "./failure.ts";
 import type { KubernetesEnvironment } from "./config.ts";
 import { openKubernetes, type CallOptions, type KubernetesConnection, type KubernetesOptions } from "./connection.ts";
-import { listAll, pathOf, resources, type Scope } from "./list.ts";
+import { listAll } from "./list.ts";
 import { daemonSetOf, deploymentOf, namespaceOf, nodeOf, podOf, replicaSetOf, statefulSetOf } from "./objects.ts";
-import { podCalls, type KubernetesPods } from "./pods.ts";
+import { requestFor, resources, type ObjectRef, type Resource, type Scope } from "./api.ts";
 
-/** The API's own types, for code that changes single objects or needs more of them than drills do. */
-export type {
-  V1Container,
-  V1DaemonSet,
-  V1Deployment,
-  V1EndpointSlice,
-  V1Job,
-  V1NetworkPolicy,
-  V1Node,
-  V1NodeSelector,
-  V1PersistentVolume,
-  V1PersistentVolumeClaim,
-  V1Pod,
-  V1PodDisruptionBudget,
-  V1PodSpec,
-  V1ReplicaSet,
-  V1Service,
-  V1StatefulSet,
-} from "@kubernetes/client-node";
+/** What all objects have; the rest is the kind's. */
+export interface KubernetesObject {
+  readonly metadata?: Omit<V1ObjectMeta, "creationTimestamp" | "deletionTimestamp" | "managedFields">;
+}
 
-export interface KubernetesClient extends KubernetesPods, KubernetesChanges {
+/** One specific pod: a replacement with the same name has a different uid. */
+export interface PodRef {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+}
+
+export interface EndOptions extends CallOptions {
+  /** Overrides the pod's own terminationGracePeriodSeconds. */
+  readonly graceSeconds?: number | undefined;
+}
+
+/** A container's CPU limit and request, as in its spec: `500m`. An omitted value stays unchanged. */
+export interface CpuAmounts {
+  readonly limit: string;
+  readonly request?: string | undefined;
+}
+
+export interface KubernetesClient {
   /** For code that reads and watches directly. */
   readonly connection: KubernetesConnection;
   /** The uid of namespace kube-system, which identifies the cluster. */
@@ -50,6 +46,62 @@ export interface KubernetesClient extends KubernetesPods, KubernetesChanges {
   /** Deployments, StatefulSets, DaemonSets, and ReplicaSets that no Deployment owns. */
   workloads(scope: Scope, options?: CallOptions): Promise<readonly Workload[]>;
   namespaces(options?: CallOptions): Promise<readonly Namespace[]>;
+
+  /** Undefined if it doesn't exist. */
+  find<T extends KubernetesObject>(ref: ObjectRef, options?: CallOptions): Promise<T | undefined>;
+  /** All objects of a kind, page by page, mapped by `keep`; those for which it returns undefined are dropped. */
+  all<T extends KubernetesObject, Kept>(
+    resource: Resource,
+    scope: Scope,
+    keep: (object: T) => Kept | undefined,
+    options?: CallOptions,
+  ): Promise<readonly Kept[]>;
+  /**
+   * A merge patch: null values are removed. A uid or a resourceVersion in its metadata must still be the object's.
+   *
+   * @throws KubernetesFailure: a conflict when it isn't
+   */
+  merge<T extends KubernetesObject>(
+    ref: ObjectRef,
+    patch: object,
+    options?: CallOptions & { readonly dryRun?: boolean },
+  ): Promise<T>;
+  /** @throws KubernetesFailure: 409 if one with this name exists */
+  create<T extends KubernetesObject>(
+    resource: Resource,
+    namespace: string | undefined,
+    object: object,
+    options?: CallOptions,
+  ): Promise<T>;
+  /** Deletes exactly this object; it is fine if it is already gone. */
+  remove(ref: ObjectRef, uid: string, options?: CallOptions): Promise<void>;
+
+  /** @throws KubernetesFailure: 404 when it is gone, 409 when another pod now has its name */
+  deletePod(pod: PodRef, options?: EndOptions): Promise<void>;
+  /**
+   * Requests an eviction, as `kubectl drain` does; a dry run only checks whether it would be allowed, and uses none of
+   * the budget.
+   *
+   * @throws KubernetesFailure: 429 with reason DisruptionBudget when a budget forbids it now
+   */
+  evictPod(pod: PodRef, options?: EndOptions & { readonly dryRun?: boolean }): Promise<void>;
+  /** The uid of the pod that has this name now. @throws KubernetesFailure: 404 when there is none */
+  podUid(pod: Omit<PodRef, "uid">, options?: CallOptions): Promise<string>;
+  /**
+   * Changes a running container's CPU, as `kubectl patch --subresource resize` does. The API accepting it proves
+   * nothing yet: the pod's kubelet applies it, and reports the result in the status.
+   *
+   * @returns the updated pod; for a dry run, as it would be
+   * @throws KubernetesFailure: 404 when it is gone, or the API is older than 1.33; a conflict when another has its name
+   *   by now, or `resourceVersion` is given and no longer the pod's; 422 for what can't be changed while it runs
+   */
+  resizePod(
+    pod: PodRef & { readonly resourceVersion?: string | undefined },
+    container: string,
+    cpu: CpuAmounts,
+    options?: CallOptions & { readonly dryRun?: boolean },
+  ): Promise<V1Pod>;
+  exec(target: ExecTarget, options?: CallOptions): Promise<ExecResult>;
   close(): Promise<void>;
 }
 
@@ -63,18 +115,26 @@ export async function connectKubernetes(
 
 /** The calls, on an existing connection. */
 export function clientOn(connection: KubernetesConnection): KubernetesClient {
+  const uidOf = async (ref: ObjectRef, options?: CallOptions): Promise<string> =>
+    (await connection.request<KubernetesObject>(requestFor("get", ref), options)).metadata?.uid ?? "";
+  const all = async <Raw, T>(
+    resource: Resource,
+    scope: Scope,
+    keep: (raw: Raw) => T | undefined,
+    options?: CallOptions,
+  ) => (await listAll(connection, resource, scope, keep, options)).items;
+  // Everything goes in the body: if there is one, the server ignores the query.
+  const deleteOptions = (uid: string, graceSeconds?: number) => ({
+    preconditions: { uid },
+    ...(graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds }),
+  });
+  const remove = async (ref: ObjectRef, uid: string, { graceSeconds, ...options }: EndOptions = {}): Promise<void> => {
+    const body = { apiVersion: "v1", kind: "DeleteOptions", ...deleteOptions(uid, graceSeconds) };
+    await connection.request({ ...requestFor("delete", ref), body }, options);
+  };
   const client: KubernetesClient = {
-    ...podCalls(connection),
-    ...changeCalls(connection),
     connection,
-    async clusterUid(options) {
-      const path = pathOf(resources.namespaces, undefined, "kube-system");
-      const { metadata } = await connection.request<V1Namespace>(
-        { verb: "get", resource: "namespaces", name: "kube-system", path },
-        options,
-      );
-      return metadata?.uid ?? "";
-    },
+    clusterUid: (options) => uidOf({ resource: resources.namespaces, name: "kube-system" }, options),
     async cluster({ namespaces: places, ...options } = {}) {
       const scopes: readonly Scope[] = places?.map((namespace) => ({ namespace })) ?? [{}];
       // Pods are by far the most numerous, so they are requested right away and get their zones afterwards.
@@ -82,39 +142,83 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
         client.namespaces(options),
         client.nodes(options),
         Promise.all(scopes.map((scope) => client.workloads(scope, options))),
-        Promise.all(
-          scopes.map((scope) =>
-            listAll<V1Pod, Pod>(connection, resources.pods, scope, (pod) => podOf(pod, () => ""), options),
-          ),
-        ),
+        Promise.all(scopes.map((scope) => all(resources.pods, scope, (pod: V1Pod) => podOf(pod, () => ""), options))),
       ]);
       const zones = new Map(nodes.map(({ name, zone }) => [name, zone]));
-      const pods = found
-        .flatMap(({ items }) => items)
-        .map((pod) => ({ ...pod, zone: zones.get(pod.node ?? "") ?? "" }));
       return {
         uid: namespaces.find(({ name }) => name === "kube-system")?.uid ?? "",
         nodes,
-        pods,
+        pods: found.flat().map((pod) => ({ ...pod, zone: zones.get(pod.node ?? "") ?? "" })),
         workloads: workloads.flat(),
         namespaces,
       };
     },
-    nodes: async (options) => (await listAll<V1Node, Node>(connection, resources.nodes, {}, nodeOf, options)).items,
+    nodes: (options) => all(resources.nodes, {}, nodeOf, options),
     async workloads(scope, options) {
       const free = (set: V1ReplicaSet): Workload | undefined =>
         set.metadata?.ownerReferences?.some(({ controller }) => controller) ? undefined : replicaSetOf(set);
       const lists = await Promise.all([
-        listAll<V1Deployment, Workload>(connection, resources.deployments, scope, deploymentOf, options),
-        listAll<V1StatefulSet, Workload>(connection, resources.statefulsets, scope, statefulSetOf, options),
-        listAll<V1DaemonSet, Workload>(connection, resources.daemonsets, scope, daemonSetOf, options),
-        listAll<V1ReplicaSet, Workload>(connection, resources.replicasets, scope, free, options),
+        all(resources.deployments, scope, deploymentOf, options),
+        all(resources.statefulsets, scope, statefulSetOf, options),
+        all(resources.daemonsets, scope, daemonSetOf, options),
+        all(resources.replicasets, scope, free, options),
       ]);
-      return lists.flatMap(({ items }) => items);
+      return lists.flat();
     },
-    namespaces: async (options) =>
-      (await listAll<V1Namespace, Namespace>(connection, resources.namespaces, {}, namespaceOf, options)).items,
+    namespaces: (options) => all(resources.namespaces, {}, namespaceOf, options),
+
+    find: (ref, options) => unlessGone(connection.request(requestFor("get", ref), options)),
+    all,
+    merge(ref, body, { dryRun = false, ...options } = {}) {
+      const contentType = "application/merge-patch+json";
+      return connection.request({ ...requestFor("patch", ref), body, contentType, ...asDryRun(dryRun) }, options);
+    },
+    create: (resource, namespace, body, options) =>
+      connection.request({ ...requestFor("create", { resource, namespace }), body }, options),
+    remove: (ref, uid, options) => unlessGone(remove(ref, uid, options)),
+
+    deletePod: (pod, options) => remove(refOf(pod), pod.uid, options),
+    async evictPod(pod, { graceSeconds, dryRun = false, ...options } = {}) {
+      const body = {
+        apiVersion: "policy/v1",
+        kind: "Eviction",
+        metadata: { name: pod.name, namespace: pod.namespace },
+        deleteOptions: deleteOptions(pod.uid, graceSeconds),
+      };
+      await connection.request({ ...requestFor("create", refOf(pod), "eviction"), body, ...asDryRun(dryRun) }, options);
+    },
+    podUid: (pod, options) => uidOf(refOf(pod), options),
+    resizePod({ uid, resourceVersion, ...pod }, container, { limit, request }, { dryRun = false, ...options } = {}) {
+      const changed = { limits: { cpu: limit }, ...(request === undefined ? {} : { requests: { cpu: request } }) };
+      const body = {
+        metadata: { uid, ...(resourceVersion === undefined ? {} : { resourceVersion }) },
+        spec: { containers: [{ name: container, resources: changed }] },
+      };
+      // Containers are a list: only a strategic patch leaves the other containers, and this one's other fields,
+      // unchanged.
+      const contentType = "application/strategic-merge-patch+json";
+      const resize = requestFor("patch", refOf(pod), "resize");
+      return connection.request({ ...resize, body, contentType, ...asDryRun(dryRun) }, options);
+    },
+    exec: (target, options) => connection.exec(target, options),
     close: () => connection.close(),
   };
   return client;
+}
+
+function refOf({ namespace, name }: Omit<PodRef, "uid">): ObjectRef {
+  return { resource: resources.pods, namespace, name };
+}
+
+function asDryRun(dryRun: boolean) {
+  return dryRun ? { query: { dryRun: "All" } } : {};
+}
+
+async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (isGone(error)) return undefined;
+    throw error;
+  }
 }

@@ -4,15 +4,14 @@ import { readWhole } from "../../../scenarios/read-file.ts";
 import { quoted } from "../../../scenarios/shell.ts";
 import { BadSetting, branchCopyAround, ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
 import { inCluster, type Environment } from "../../environment/index.ts";
-import { isLoopback } from "../loopback.ts";
+import { isLoopback } from "../network.ts";
 import { readKubeconfig, type Entry } from "./kubeconfig.ts";
-import { renewed, tokenIn, type CredentialSource } from "./credentials.ts";
+import { endOfToken, renewed, tokenIn, type CredentialSource } from "./credentials.ts";
 import type { KubernetesLibrary } from "./library.ts";
 import { askPlugin, pluginOf, type CredentialPlugin } from "./plugin.ts";
 import { isProxy, proxyByVariables } from "./proxy.ts";
 import { hideCredentials } from "./secrets.ts";
 import type { Variables } from "../proxy.ts";
-import { endOfToken } from "./token-end.ts";
 
 export type KubernetesEnvironment = NonNullable<Environment["kubernetes"]>;
 

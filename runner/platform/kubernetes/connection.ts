@@ -1,12 +1,14 @@
+import { randomUUID } from "node:crypto";
 import type { ResponseContext } from "@kubernetes/client-node";
 import { exitCodes, ExpectedError, withDeadline, type Clock, type Mask } from "../../core/index.ts";
-import { inCluster } from "../../environment/index.ts";
-import type { Change } from "../changes.ts";
-import { auditHeader, isChange, toldOf, type AuditId } from "./change.ts";
-import { clockAhead } from "./clock.ts";
+import { done, presentAct, type Change } from "../changes.ts";
+import type { Variables } from "../proxy.ts";
+import type { SeenCertificate } from "../tls.ts";
 import { loadKubeconfig, whyUnverified, type KubernetesEnvironment, type LoadedKubeconfig } from "./config.ts";
 import type { ExecResult, ExecTarget } from "./exec.ts";
 import {
+  clockAhead,
+  inFewWords,
   isTlsFailure,
   KubernetesFailure,
   notAccepted,
@@ -16,10 +18,7 @@ import {
   type KubernetesCall,
 } from "./failure.ts";
 import { readItems, type ItemsOptions } from "./items.ts";
-import { loadKubernetesLibrary } from "./library.ts";
-import { keepConnections } from "./pools.ts";
-import type { Variables } from "../proxy.ts";
-import type { SeenCertificate } from "../seen-certificate.ts";
+import { keepConnections, loadKubernetesLibrary } from "./library.ts";
 
 export interface KubernetesRequest extends KubernetesCall {
   /** `GET` when left out. */
@@ -108,13 +107,8 @@ const usualDeadlineMs = 10_000;
 /** For the extra connection that diagnoses a TLS failure. */
 const lookDeadlineMs = 2_000;
 
-/** Connects from inside a pod, using its service account. */
-export function openInCluster(options: KubernetesOptions): Promise<KubernetesConnection> {
-  return openKubernetes({ kubeconfig: inCluster, context: inCluster }, options);
-}
-
 /**
- * Loads the library and the kubeconfig. Requests go through the library's own authentication and transport, as raw
+ * The one way to the API server. Requests go through the library's own authentication and transport, as raw
  * JSON: its typed calls drop query parameters if there is a body, ignore signals, and turn ten thousand pods into
  * classes.
  */
@@ -184,9 +178,8 @@ export async function openKubernetes(
     { signal, deadlineMs = usualDeadlineMs }: CallOptions,
     work: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> => {
-    let answer: T;
     try {
-      answer = await withDeadline(
+      return await withDeadline(
         clock,
         deadlineMs,
         "Kubernetes",
@@ -200,7 +193,6 @@ export async function openKubernetes(
       if (error instanceof Error && "exitCode" in error) throw error;
       throw silence(error, call, server, isTlsFailure(error) ? await untrusted() : undefined);
     }
-    return answer;
   };
   const explained = async (failure: KubernetesFailure): Promise<KubernetesFailure> => {
     const user = config.getCurrentUser();
@@ -310,5 +302,61 @@ async function* bytesOf(
   } catch (error) {
     signal.throwIfAborted();
     throw silence(error, call, server);
+  }
+}
+
+/** The header that carries a call's audit log id, in both directions. */
+const auditHeader = "Audit-ID";
+
+/** A call's id in the audit log: ours, which the API server adopts unless something in between replaced it. */
+interface AuditId {
+  id: string;
+}
+
+/** The parts of a request that decide whether it changes something. */
+interface MaybeChange extends KubernetesCall {
+  readonly method?: string;
+  readonly query?: Readonly<Record<string, unknown>>;
+  readonly isProbing?: true;
+}
+
+/** Reviews are queries with a body, and dry runs store nothing. */
+function isChange({ method = "GET", resource, query, isProbing }: MaybeChange): boolean {
+  return method !== "GET" && !/^selfsubject\w*reviews$/.test(resource) && query?.["dryRun"] === undefined && !isProbing;
+}
+
+/**
+ * Makes a mutating call with its own audit id, and reports the outcome.
+ *
+ * @param make makes the call; replaces the id if the response names a different one
+ */
+async function toldOf<T>(
+  { verb, resource, namespace, name }: KubernetesCall,
+  { clock, changed }: { readonly clock: Clock; changed(change: Change): void },
+  make: (audit: AuditId) => Promise<T>,
+): Promise<T> {
+  const audit: AuditId = { id: randomUUID() };
+  const sentMs = clock.now();
+  const tell = (outcome: string): void => {
+    const target = [namespace, name].filter((part) => part !== undefined).join("/");
+    changed({
+      service: "kubernetes",
+      action: `${verb} ${resource}`,
+      target,
+      requestId: audit.id,
+      outcome,
+      sentMs,
+      endedMs: clock.now(),
+      act: presentAct(),
+    });
+  };
+  try {
+    const answer = await make(audit);
+    tell(done);
+    return answer;
+  } catch (error) {
+    const wasAnswered = error instanceof KubernetesFailure && error.status > 0;
+    tell(wasAnswered ? inFewWords(error) : "no answer");
+    throw error;
   }
 }

@@ -68,7 +68,7 @@ export async function readKubeconfig(
   return { ...merged, currentContext };
 }
 
-/** Colons separate files, unless a single file has one in its name. */
+/** The files of a kubeconfig. Colons separate them, unless a single file has one in its name. */
 export function filesOf(paths: string): readonly string[] {
   const files = paths.split(delimiter).filter((path) => path !== "");
   return files.length < 2 || existsSync(paths) ? [paths] : files;

@@ -1,15 +1,18 @@
 import type {
+  V1Container,
   V1DaemonSet,
   V1Deployment,
   V1Namespace,
   V1Node,
   V1ObjectMeta,
   V1Pod,
+  V1PodSpec,
+  V1Probe,
   V1ReplicaSet,
   V1StatefulSet,
 } from "@kubernetes/client-node";
-import type { Labels, Namespace, Node, Pod, Workload, WorkloadKind } from "../../core/index.ts";
-import { questionOf } from "./question.ts";
+import type { Labels, Namespace, Node, Pod, PodQuestion, Workload, WorkloadKind } from "../../core/index.ts";
+import { ownerOf } from "./api.ts";
 
 /**
  * What is kept of each object: a V1Pod is several kilobytes, and there may be ten thousand. They arrive as raw JSON,
@@ -57,20 +60,6 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
     graceSeconds: spec?.terminationGracePeriodSeconds,
     ...(question && { question }),
   };
-}
-
-/**
- * The workload that controls a pod; a ReplicaSet's Deployment is in its name, which ends in the hash of the pod's
- * template.
- */
-export function ownerOf(metadata: V1ObjectMeta | undefined): string | undefined {
-  const owner = metadata?.ownerReferences?.find(({ controller }) => controller);
-  if (!owner || owner.kind === "Node") return undefined;
-  const hash = metadata?.labels?.["pod-template-hash"];
-  if (owner.kind === "ReplicaSet" && hash !== undefined && owner.name.endsWith(`-${hash}`)) {
-    return `deployment/${owner.name.slice(0, -hash.length - 1)}`;
-  }
-  return `${owner.kind.toLowerCase()}/${owner.name}`;
 }
 
 export function deploymentOf({ metadata, spec, status }: V1Deployment): Workload {
@@ -121,4 +110,54 @@ export function namespaceOf({ metadata, status }: V1Namespace): Namespace {
 
 function isTrue(conditions: readonly { type: string; status: string }[] | undefined, type: string): boolean {
   return conditions?.some((condition) => condition.type === type && condition.status === "True") ?? false;
+}
+
+/** The minimum timeout, in milliseconds. */
+const leastMs = 1_000;
+
+/** There may be ten thousand pods but hardly more distinct checks than workloads, so equal ones are shared. */
+const known = new Map<string, PodQuestion>();
+
+/** How a pod can be checked: like its readiness probe, or else by connecting to its first port. */
+export function questionOf(spec: V1PodSpec | undefined): PodQuestion | undefined {
+  const containers = spec?.containers ?? [];
+  const [checked] = containers.flatMap((container) => checkOf(container) ?? []);
+  const open = containers.flatMap(({ ports = [] }) => ports).find(({ protocol = "TCP" }) => protocol === "TCP");
+  const question = checked ?? (open && { port: open.containerPort, timeoutMs: leastMs });
+  if (!question) return undefined;
+  const key = JSON.stringify(question);
+  const same = known.get(key) ?? question;
+  known.set(key, same);
+  return same;
+}
+
+function checkOf({ readinessProbe, ports = [] }: V1Container): PodQuestion | undefined {
+  const { httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = readinessProbe ?? {};
+  const asked = httpGet?.port ?? tcpSocket?.port ?? grpc?.port;
+  if (asked === undefined) return undefined;
+  const port = ports.find(({ name }) => name === asked)?.containerPort ?? Number(asked);
+  if (!Number.isInteger(port)) return undefined;
+  const timeoutMs = Math.max(leastMs, timeoutSeconds * 1_000);
+  if (!httpGet) return { port, timeoutMs };
+  const host = httpGet.httpHeaders?.find(({ name }) => name.toLowerCase() === "host")?.value;
+  return {
+    port,
+    http: { isTls: httpGet.scheme === "HTTPS", path: httpGet.path || "/", ...(host === undefined ? {} : { host }) },
+    timeoutMs,
+  };
+}
+
+/**
+ * How long a pod may fail its readiness check before its kubelet says that it isn't ready, in milliseconds; 0 without
+ * one.
+ */
+export function noticedMs(spec: V1PodSpec | undefined): number {
+  return Math.max(
+    0,
+    ...(spec?.containers ?? []).flatMap(({ readinessProbe }) => (readinessProbe ? [timeOf(readinessProbe)] : [])),
+  );
+}
+
+function timeOf({ failureThreshold = 3, periodSeconds = 10, timeoutSeconds = 1 }: V1Probe): number {
+  return (failureThreshold * periodSeconds + timeoutSeconds) * 1_000;
 }

@@ -1,8 +1,8 @@
 import { DeadlineExceeded, withDeadline, type Clock, type PodQuestion, type WayToPods } from "../../core/index.ts";
 import type { KubernetesConnection } from "./connection.ts";
+import { mayWe } from "./api.ts";
 import { KubernetesFailure } from "./failure.ts";
-import { mayWe } from "./review.ts";
-import { knock } from "../knock.ts";
+import { knock } from "../network.ts";
 import http from "../node-http.ts";
 
 /** A pod that can be asked. */

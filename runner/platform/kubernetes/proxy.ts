@@ -1,5 +1,6 @@
 import { BlockList, isIP } from "node:net";
 import { ExpectedError } from "../../core/index.ts";
+import { hostOf, portOf } from "../network.ts";
 import type { Variables } from "../proxy.ts";
 
 /**
@@ -25,8 +26,8 @@ export function isProxy(text: string): boolean {
 }
 
 function isLeftOut(server: URL, noProxy: string): boolean {
-  const host = server.hostname.replace(/^\[|\]$/g, "").toLowerCase();
-  const port = server.port || (server.protocol === "https:" ? "443" : "80");
+  const host = hostOf(server);
+  const port = String(portOf(server));
   if (host === "localhost" || isWithin(host, "127.0.0.0/8") || isWithin(host, "::1/128")) return true;
   return noProxy.split(",").some((part) => {
     const entry = part.trim().toLowerCase();

@@ -9,8 +9,9 @@ import {
 import { isAsNewAs, isNewer, snapshotOf, type Snapshot } from "./check.ts";
 import type { KubernetesConnection, KubernetesRequest } from "./connection.ts";
 import { inFewWords, KubernetesFailure, pauseAfter } from "./failure.ts";
-import { linesOf } from "./lines.ts";
-import { listAll, pathOf, queryOf, resources } from "./list.ts";
+import { linesOf } from "../network.ts";
+import { listAll, pageSize } from "./list.ts";
+import { queryOf, requestFor, resources } from "./api.ts";
 
 /** The part of the API server that a watch needs. */
 export type KubernetesApi = Pick<KubernetesConnection, "request" | "stream">;
@@ -29,8 +30,6 @@ export interface OpenCollection<T extends WatchedObject> extends WatchedCollecti
   close(): Promise<void>;
 }
 
-/** The page size. A collection with more objects is large, and is only listed again if it has to be. */
-const pageSize = 500;
 const openDeadlineMs = 5_000;
 const checkDeadlineMs = 2_000;
 const checksAtOnce = 3;
@@ -71,7 +70,8 @@ class ListAgain extends Error {}
  *
  * A silent watch proves nothing: it may have stalled. So an independent read keeps confirming it: for small collections
  * by comparing all versions, for large ones by checking that the server answers and that bookmarks arrive. Anything
- * unconfirmed is in doubt, and a missed change causes a new list. See `docs/decisions.md`.
+ * unconfirmed is in doubt, and a missed change causes a new list. The library's own `Watch` can't do that: it ends
+ * streams that are quiet for 30 seconds, and swallows errors in its callbacks. See `docs/decisions.md`.
  *
  * @throws KubernetesFailure when it can't be listed
  */
@@ -84,7 +84,7 @@ export async function watchCollection<T extends WatchedObject>(input: WatchInput
 class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   readonly items = new Map<string, T>();
   readonly #input: WatchInput<T>;
-  readonly #call: Pick<KubernetesRequest, "resource" | "namespace" | "path">;
+  readonly #call: KubernetesRequest;
   readonly #selector: Readonly<Record<string, string>>;
   readonly #closed = new AbortController();
   readonly #listeners = new Set<(change: Change<T>) => void>();
@@ -120,9 +120,9 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   #running: Promise<void> | undefined;
 
   constructor(input: WatchInput<T>) {
-    const { collection: resource, namespace } = input.scope;
+    const { collection, namespace } = input.scope;
     this.#input = input;
-    this.#call = { resource, namespace, path: pathOf(resources[resource], namespace) };
+    this.#call = requestFor("watch", { resource: resources[collection], namespace });
     this.#selector = queryOf(input.scope);
     this.#tickedMs = this.#presentMs = input.clock.now();
   }
@@ -176,6 +176,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     for (const resolve of this.#waiting) resolve();
   }
 
+  /** A large collection is only listed again if it has to be. */
   #isLarge(): boolean {
     return this.items.size > pageSize;
   }
@@ -256,7 +257,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
       timeoutSeconds: (this.#isLarge() ? lastsMs.large : lastsMs.small) / 1_000,
     };
     const signal = AbortSignal.any([stream.signal, this.#closed.signal]);
-    const bytes = await api.stream({ ...this.#call, verb: "watch", query }, { signal, deadlineMs: openDeadlineMs });
+    const bytes = await api.stream({ ...this.#call, query }, { signal, deadlineMs: openDeadlineMs });
     this.#stream = stream;
     this.#openedMs = clock.now();
     // Silence doesn't count while no stream could be opened.

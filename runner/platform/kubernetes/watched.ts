@@ -20,8 +20,8 @@ import {
   type WatchedSlice,
   type WatchedWorkload,
 } from "../../core/index.ts";
-import { nodeOf, ownerOf, podOf } from "./objects.ts";
-import { noticedMs } from "./question.ts";
+import { nodeOf, noticedMs, podOf } from "./objects.ts";
+import { ownerOf } from "./api.ts";
 
 /** Reduces each collection's objects to the fields we need: there may be ten thousand, of several kilobytes each. */
 export const shrinkers: { readonly [C in CollectionName]: (raw: never) => WatchedObjects[C] } = {

@@ -7,12 +7,11 @@ import type {
   WatchedObjects,
   WatchScope,
 } from "../../core/index.ts";
-import { skewInWords } from "./clock.ts";
 import type { KubernetesConnection } from "./connection.ts";
-import { joined } from "./joined.ts";
-import { listAll, resources } from "./list.ts";
-import { whereToList } from "./review.ts";
-import type { OpenCollection } from "./watch.ts";
+import { skewInWords } from "./failure.ts";
+import { listAll } from "./list.ts";
+import { resources, whereToList } from "./api.ts";
+import { watchCollection, type OpenCollection } from "./watch.ts";
 import { shrinkers } from "./watched.ts";
 
 export interface WatchesInput {
@@ -39,8 +38,7 @@ export function watchCluster({ api, clock, namespaces, note }: WatchesInput): Cl
     return places?.map((namespace) => ({ ...scope, namespace })) ?? [scope];
   };
   const begin = async (scope: WatchScope): Promise<OpenCollection<WatchedObject>> => {
-    // Loaded on demand: it is too heavy for code that merely imports this room.
-    const [connected, { watchCollection }, scopes] = await Promise.all([api(), import("./watch.ts"), scopesOf(scope)]);
+    const [connected, scopes] = await Promise.all([api(), scopesOf(scope)]);
     const parts = await Promise.all(
       scopes.map((one) =>
         watchCollection<WatchedObject>({ api: connected, clock, scope: one, shrink: shrinkers[one.collection], note }),
@@ -74,6 +72,36 @@ export function watchCluster({ api, clock, namespaces, note }: WatchesInput): Cl
       // One that failed to open has already reported that to its caller.
       const collections = await Promise.allSettled(opened.values());
       await Promise.all(collections.flatMap((one) => (one.status === "fulfilled" ? [one.value.close()] : [])));
+    },
+  };
+}
+
+/** Collections of several namespaces as one. It must be joined before anybody listens to its parts. */
+function joined<T extends WatchedObject>(parts: readonly OpenCollection<T>[]): OpenCollection<T> {
+  const items = new Map(parts.flatMap((part) => [...part.items]));
+  // Listeners are called in order: this one is each part's first, so the others see up-to-date `items`.
+  for (const part of parts) {
+    part.onChange(({ before, after }) => {
+      if (after) items.set(after.uid, after);
+      else if (before) items.delete(before.uid);
+    });
+  }
+  const doubt = (): string | undefined => parts.map((part) => part.doubt()).find((why) => why !== undefined);
+  return {
+    items,
+    doubt,
+    async settled(signal) {
+      do await Promise.all(parts.map((part) => part.settled(signal)));
+      while (doubt() !== undefined);
+    },
+    onChange(listener) {
+      const ends = parts.map((part) => part.onChange(listener));
+      return () => {
+        for (const end of ends) end();
+      };
+    },
+    async close() {
+      await Promise.all(parts.map((part) => part.close()));
     },
   };
 }

@@ -1,26 +1,24 @@
-import { quoted } from "../../../scenarios/shell.ts";
 import type { Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import {
-  restoredIn,
-  restoringScript,
   beginningScript,
   listingScript,
   marksIn,
+  restoredIn,
+  restoringScript,
   seeingScript,
   type MachineChange,
   type MachineMark,
   type Restored,
 } from "./changes.ts";
-import type { KubernetesClient } from "../kubernetes/client.ts";
-import { podByHand, reachByKubernetes } from "./kubernetes.ts";
+import type { KubernetesClient } from "../kubernetes/index.ts";
+import { reachByKubernetes } from "./kubernetes.ts";
 import { reachLocal } from "./local.ts";
-import { MachineUnreachable, type Ran } from "./shell.ts";
-import { reachBySsh, sshByHand } from "./ssh.ts";
-import type { MachineRef, MachineWay } from "./way.ts";
+import type { MachineRef, MachineWay, Ran } from "./way.ts";
+import { reachBySsh } from "./ssh.ts";
 import { reachBySsm } from "./ssm.ts";
 import type { Variables } from "../proxy.ts";
-import type { SsmClient } from "../aws/ssm.ts";
+import type { SsmClient } from "../aws/index.ts";
 
 interface Options {
   readonly signal?: AbortSignal | undefined;
@@ -62,15 +60,6 @@ function wayOf(
   return reachLocal(variables);
 }
 
-/** What a human types to run a command on a machine. */
-export function onMachineByHand({ reach }: Pick<Environment, "reach">, machine: MachineRef, command: string): string {
-  if (reach?.ssh) return sshByHand(reach.ssh, machine, command);
-  if (reach?.kubernetes) return podByHand(reach.kubernetes, machine, command);
-  return reach?.ssm
-    ? `aws ssm send-command --document-name AWS-RunShellScript --instance-ids ${machine.id} --parameters commands=${quoted(JSON.stringify([command]))}`
-    : command;
-}
-
 /** Everything that is done on machines, however they are reached. */
 export function clientOf(way: MachineWay) {
   const succeed = async (machine: MachineRef, script: string, { signal }: Options): Promise<string> => {
@@ -104,28 +93,6 @@ export function clientOf(way: MachineWay) {
      */
     act: (machine: MachineRef, script: string, options: Options = {}): Promise<string> =>
       succeed(machine, script, options),
-    /** Writes a file there, readable only by its owner. */
-    async copy(
-      machine: MachineRef,
-      { path, content }: { readonly path: string; readonly content: string | Uint8Array },
-      options: Options = {},
-    ): Promise<void> {
-      const text = Buffer.from(content).toString("base64").replaceAll(/.{76}/g, "$&\n");
-      await succeed(
-        machine,
-        `umask 077\nbase64 -d > ${JSON.stringify(path)} <<'firedrill-end'\n${text}\nfiredrill-end`,
-        options,
-      );
-    },
-    /** Whether it answers. */
-    async isAlive(machine: MachineRef, { signal }: Options = {}): Promise<boolean> {
-      try {
-        return (await way.run(machine, "true", signal)).exitCode === 0;
-      } catch (error) {
-        if (error instanceof MachineUnreachable) return false;
-        throw error;
-      }
-    },
     /**
      * Makes a change that the machine restores by itself when its time is up; the timer is set before the change is
      * made.

@@ -1,15 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { quoted } from "../../../scenarios/shell.ts";
 import { ExpectedError, matchesPatterns, messageOf, type Clock, type Node } from "../../core/index.ts";
-import type { Environment } from "../../environment/index.ts";
-import { isGone } from "../kubernetes/failure.ts";
-import { resources } from "../kubernetes/list.ts";
-import type { PodRef } from "../kubernetes/pods.ts";
-import type { KubernetesClient, V1Pod } from "../kubernetes/client.ts";
-import { MachineUnreachable } from "./shell.ts";
-import type { MachineRef, MachineWay } from "./way.ts";
-
-type KubernetesWay = NonNullable<NonNullable<Environment["reach"]>["kubernetes"]>;
+import { isGone, resources, type KubernetesClient, type PodRef, type V1Pod } from "../kubernetes/index.ts";
+import { MachineUnreachable, wayLabels, type KubernetesWay, type MachineRef, type MachineWay } from "./way.ts";
 
 interface Links {
   readonly connect: () => Promise<KubernetesClient>;
@@ -17,8 +9,6 @@ interface Links {
 }
 
 const container = "way";
-/** The labels of our pods that give access to nodes. */
-export const wayLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "way" };
 /** A killed firedrill deletes no pods: they then exit by themselves, and the next run deletes them. */
 const lastsSeconds = 3_600;
 const startsWithinMs = 60_000;
@@ -80,20 +70,7 @@ export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect
       try {
         const { name } = await started;
         const text = `(\n${script}\n)`;
-        const command = [
-          "nsenter",
-          "-t",
-          "1",
-          "-m",
-          "-u",
-          "-i",
-          "-n",
-          "-p",
-          "--",
-          "/bin/sh",
-          "-c",
-          shell(Buffer.byteLength(text)),
-        ];
+        const command = [..."nsenter -t 1 -m -u -i -n -p -- /bin/sh -c".split(" "), shell(Buffer.byteLength(text))];
         const { exitCode, output } = await (
           await connect()
         ).exec({ namespace, pod: name, container, command, input: text, isLook: true }, { signal });
@@ -194,9 +171,4 @@ async function removeEnded(client: KubernetesClient, namespace: string): Promise
       : undefined,
   );
   await Promise.all(ended.map((pod) => end(client, pod)));
-}
-
-/** What a human types to run a command on a node. */
-export function podByHand({ image }: KubernetesWay, { name }: MachineRef, command: string): string {
-  return `kubectl debug node/${name} -it --image=${image} --profile=sysadmin -- chroot /host ${command.startsWith("sudo ") ? command.slice(5) : `sh -c ${quoted(command)}`}`;
 }

@@ -1,17 +1,6 @@
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
-import { ExpectedError, messageOf } from "../../core/index.ts";
-
-/** What a script did on a machine. */
-export interface Ran {
-  readonly exitCode: number;
-  /** Its standard output and standard error. */
-  readonly output: string;
-}
-
-/** A machine that couldn't be reached, or went away before it answered. */
-export class MachineUnreachable extends ExpectedError {
-  override readonly name = "MachineUnreachable";
-}
+import { messageOf } from "../../core/index.ts";
+import { MachineUnreachable, type Ran } from "./way.ts";
 
 /** A cap on whatever a machine prints: our scripts print little. */
 const longestOutput = 1024 * 1024;

@@ -3,12 +3,17 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { quoted } from "../../../scenarios/shell.ts";
 import { messageOf, ownFolder, temporaryFolder, time, type Clock } from "../../core/index.ts";
-import type { Environment } from "../../environment/index.ts";
-import { lastLines, MachineUnreachable, readsScript, runIn, runThrough } from "./shell.ts";
-import type { MachineRef, MachineWay } from "./way.ts";
+import { lastLines, readsScript, runIn, runThrough } from "./shell.ts";
+import {
+  hostOf,
+  MachineUnreachable,
+  ownOptions,
+  sshByHand,
+  type MachineRef,
+  type MachineWay,
+  type SshSettings,
+} from "./way.ts";
 import type { Variables } from "../proxy.ts";
-
-type SshSettings = NonNullable<NonNullable<Environment["reach"]>["ssh"]>;
 
 interface SshLinks {
   readonly variables: Variables;
@@ -43,20 +48,14 @@ export function reachBySsh(
   let folder: Promise<string> | undefined;
   let opening = 0;
   // Nobody is there to answer a prompt.
-  const options = [
-    ...ownOptions(settings),
-    "-T",
-    "-o",
+  const limits = [
     "BatchMode=yes",
-    "-o",
     "ConnectTimeout=10",
-    "-o",
     "ServerAliveInterval=5",
-    "-o",
     "ServerAliveCountMax=2",
-    "-o",
     "ControlPersist=no",
   ];
+  const options = [...ownOptions(settings), "-T", ...limits.flatMap((option) => ["-o", option])];
   const shell = `/bin/sh -c ${quoted(readsScript)}`;
 
   const connect = async (machine: MachineRef): Promise<Line> => {
@@ -162,22 +161,6 @@ export function reachBySsh(
       if (folder) await rm(await folder, { recursive: true, force: true });
     },
   };
-}
-
-const hostOf = ({ by }: SshSettings, { name, address }: MachineRef): string =>
-  by === "name" ? name : (address ?? name);
-
-const ownOptions = ({ user, port, config }: SshSettings): string[] => [
-  ...(config === undefined ? [] : ["-F", config]),
-  ...(user === undefined ? [] : ["-l", user]),
-  ...(port === undefined ? [] : ["-p", String(port)]),
-];
-
-/** What a human types to run a command there, or to log in. */
-export function sshByHand(settings: SshSettings, machine: MachineRef, command?: string): string {
-  return ["ssh", ...ownOptions(settings), hostOf(settings, machine), ...(command === undefined ? [] : [command])]
-    .map(quoted)
-    .join(" ");
 }
 
 function remedyFor(said: string, command: string): string {

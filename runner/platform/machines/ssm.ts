@@ -1,6 +1,5 @@
-import { MachineUnreachable } from "./shell.ts";
-import type { MachineWay } from "./way.ts";
-import type { SsmClient } from "../aws/ssm.ts";
+import { MachineUnreachable, type MachineWay } from "./way.ts";
+import type { SsmClient } from "../aws/index.ts";
 
 /** Uses Systems Manager, which needs no port or key: the agent on each instance fetches its commands. */
 export function reachBySsm(connect: () => Promise<SsmClient>): MachineWay {

@@ -1,4 +1,21 @@
-import type { Ran } from "./shell.ts";
+import { quoted } from "../../../scenarios/shell.ts";
+import { ExpectedError } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+
+export type SshSettings = NonNullable<NonNullable<Environment["reach"]>["ssh"]>;
+export type KubernetesWay = NonNullable<NonNullable<Environment["reach"]>["kubernetes"]>;
+
+/** What a script did on a machine. */
+export interface Ran {
+  readonly exitCode: number;
+  /** Its standard output and standard error. */
+  readonly output: string;
+}
+
+/** A machine that couldn't be reached, or went away before it answered. */
+export class MachineUnreachable extends ExpectedError {
+  override readonly name = "MachineUnreachable";
+}
 
 /** What is needed to reach a machine. */
 export interface MachineRef {
@@ -8,7 +25,7 @@ export interface MachineRef {
   readonly address?: string | undefined;
 }
 
-/** A way to reach machines: a file next to this one, plus its lines in `machines.ts`. */
+/** A way to reach machines: a file next to this one, plus its lines in `client.ts`. */
 export interface MachineWay {
   /**
    * Runs a script with the machine's `/bin/sh`, as root if possible.
@@ -19,4 +36,37 @@ export interface MachineWay {
   /** All machines are one computer, whatever they are called. */
   readonly isOneMachine?: true;
   close?(): Promise<void>;
+}
+
+/** The labels of our pods that give access to nodes. */
+export const wayLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "way" };
+
+/** What a human types to run a command on a machine. */
+export function onMachineByHand({ reach }: Pick<Environment, "reach">, machine: MachineRef, command: string): string {
+  if (reach?.ssh) return sshByHand(reach.ssh, machine, command);
+  if (reach?.kubernetes) return podByHand(reach.kubernetes, machine, command);
+  return reach?.ssm
+    ? `aws ssm send-command --document-name AWS-RunShellScript --instance-ids ${machine.id} --parameters commands=${quoted(JSON.stringify([command]))}`
+    : command;
+}
+
+export const hostOf = ({ by }: SshSettings, { name, address }: MachineRef): string =>
+  by === "name" ? name : (address ?? name);
+
+export const ownOptions = ({ user, port, config }: SshSettings): string[] => [
+  ...(config === undefined ? [] : ["-F", config]),
+  ...(user === undefined ? [] : ["-l", user]),
+  ...(port === undefined ? [] : ["-p", String(port)]),
+];
+
+/** What a human types to run a command there, or to log in. */
+export function sshByHand(settings: SshSettings, machine: MachineRef, command?: string): string {
+  return ["ssh", ...ownOptions(settings), hostOf(settings, machine), ...(command === undefined ? [] : [command])]
+    .map(quoted)
+    .join(" ");
+}
+
+/** What a human types to run a command on a node. */
+function podByHand({ image }: KubernetesWay, { name }: MachineRef, command: string): string {
+  return `kubectl debug node/${name} -it --image=${image} --profile=sysadmin -- chroot /host ${command.startsWith("sudo ") ? command.slice(5) : `sh -c ${quoted(command)}`}`;
 }

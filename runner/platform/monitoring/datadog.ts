@@ -2,10 +2,10 @@ import https from "node:https";
 import { z } from "zod";
 import type { Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import { getText, type Point, type TimeRange } from "./query.ts";
+import { getText } from "./get-text.ts";
+import { QueryRefused, type Point, type TimeRange } from "./query.ts";
 import http from "../node-http.ts";
 import { agentBehind, httpsProxy, type Variables } from "../proxy.ts";
-import { QueryRefused } from "./query-refused.ts";
 
 export interface Monitor {
   readonly type: string;

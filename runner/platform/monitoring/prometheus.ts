@@ -2,8 +2,8 @@ import https from "node:https";
 import type { LookupFunction } from "node:net";
 import { z } from "zod";
 import type { Environment } from "../../environment/index.ts";
-import { getText, type Sample } from "./query.ts";
-import { QueryRefused } from "./query-refused.ts";
+import { getText } from "./get-text.ts";
+import { QueryRefused, type Sample } from "./query.ts";
 import http from "../node-http.ts";
 
 export interface PrometheusClient {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { realClock } from "../../../runner/core/clock.ts";
 import { createMask } from "../../../runner/core/mask.ts";
-import { codeOf } from "../../../runner/platform/aws/codes.ts";
+import { codeOf } from "../../../runner/platform/aws/api.ts";
 import { connect } from "../../../runner/platform/clients.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";

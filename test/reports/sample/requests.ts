@@ -1,9 +1,8 @@
 import { letterOf } from "../../../runner/journal/entries.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { latencyEncoder } from "../../../runner/judging/traffic/latencies.ts";
-import type { Outcome, RequestWindow } from "../../../runner/platform/http/outcome.ts";
+import { valueOfWindow, type Outcome, type RequestWindow } from "../../../runner/platform/http/request.ts";
 import { OpenWindow, rawWindow } from "../../../runner/judging/traffic/window.ts";
-import { valueOfWindow } from "../../../runner/platform/http/windows.ts";
 import { judge } from "../../judged.ts";
 import { drill, faultAtMs, JournalBuilder } from "../../runner/journal-builder.ts";
 

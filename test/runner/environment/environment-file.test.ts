@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseEnvironment, readEnvironment } from "../../../runner/environment/environment-file.ts";
-import { isCluster } from "../../../runner/platform/etcd/data.ts";
+import { isCluster } from "../../../runner/platform/etcd/failure.ts";
 import { maskSecrets } from "../../../runner/environment/environment-values.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 

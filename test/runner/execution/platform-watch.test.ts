@@ -7,7 +7,7 @@ import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { PlatformHistory, scalingActivities, watchPlatform } from "../../../runner/execution/platform-watch.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
-import type { PlatformView } from "../../../runner/platform/platform-view.ts";
+import type { PlatformView } from "../../../runner/platform/discovery.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 

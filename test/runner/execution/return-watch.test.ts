@@ -5,8 +5,8 @@ import type { Group, Inventory } from "../../../runner/core/inventory.ts";
 import { failedJobs, failedRefreshes, stillMissing } from "../../../runner/execution/return-watch.ts";
 import type { KubernetesClient } from "../../../runner/platform/index.ts";
 import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
-import { worldAt } from "../platform/aws/world-at.ts";
-import { startQueryServer, type Said } from "../platform/monitoring/query-server.ts";
+import { worldAt } from "../platform/worlds.ts";
+import { startQueryServer, type Said } from "../platform/aws/query-server.ts";
 import { podTarget } from "../probes/sample-cluster.ts";
 import { samplePlatform } from "../sample-platform.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { z } from "zod";
 import type { Probe } from "../../../runner/kinds/probe.ts";
-import { valueOfWindow } from "../../../runner/platform/http/windows.ts";
+import { valueOfWindow } from "../../../runner/platform/http/request.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
 import type { SimulatedClock } from "../simulated-clock.ts";

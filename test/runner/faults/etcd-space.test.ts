@@ -3,7 +3,7 @@ import etcdSpace from "../../../runner/faults/etcd-space.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
 import type { PlannedFault } from "../../../runner/core/plan.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
-import { alarmsOf } from "../../../runner/platform/etcd/alarms.ts";
+import { alarmsOf } from "../../../runner/platform/etcd/members.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import type { FakeAws } from "./fake-aws.ts";

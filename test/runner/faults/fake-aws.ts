@@ -1,8 +1,7 @@
-import { isIpv6, ruleText, type AclRule } from "../../../runner/platform/aws/acl-rule.ts";
+import { isIpv6, ruleText, type AclRule } from "../../../runner/platform/aws/api.ts";
 import type { AutoScalingClient } from "../../../runner/platform/aws/auto-scaling.ts";
 import type { PublishedEvent } from "../../../runner/platform/events/event-log.ts";
 import type { FilterMap } from "../../../runner/platform/aws/ec2-connection.ts";
-import type { InstancesCall } from "../../../runner/platform/aws/ec2-machines.ts";
 import type { NetworkAcl, NetworkInterface, SecurityGroup } from "../../../runner/platform/aws/ec2-network.ts";
 import type { Ec2Client, Ec2Instance } from "../../../runner/platform/aws/ec2.ts";
 import type { Clock } from "../../../runner/core/clock.ts";
@@ -321,7 +320,7 @@ export class FakeAws {
     if (fails === "after") throw new Error(`${what} was answered by nobody`);
   }
 
-  #onInstances(action: string, effect: (instance: FakeInstance) => void): InstancesCall {
+  #onInstances(action: string, effect: (instance: FakeInstance) => void): Ec2Client["stop"] {
     return (ids) =>
       this.#change(`${action} ${ids.join(" ")}`, () => {
         const instances = ids.map((id) => this.instances.get(id)!);

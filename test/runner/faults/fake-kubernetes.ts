@@ -1,4 +1,4 @@
-import type { KubernetesObject, ObjectRef } from "../../../runner/platform/kubernetes/changes.ts";
+import type { ObjectRef } from "../../../runner/platform/kubernetes/api.ts";
 import { KubernetesFailure, refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import {
   daemonSetOf,
@@ -8,7 +8,7 @@ import {
   podOf,
   statefulSetOf,
 } from "../../../runner/platform/kubernetes/objects.ts";
-import type { KubernetesClient } from "../../../runner/platform/kubernetes/client.ts";
+import type { KubernetesClient, KubernetesObject } from "../../../runner/platform/kubernetes/client.ts";
 import type { Cluster } from "../../../runner/core/inventory.ts";
 import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
 import { copyOf } from "../copy-of.ts";

@@ -1,5 +1,4 @@
-import { MachineUnreachable, type Ran } from "../../../runner/platform/machines/shell.ts";
-import type { MachineRef } from "../../../runner/platform/machines/way.ts";
+import { MachineUnreachable, type MachineRef, type Ran } from "../../../runner/platform/machines/way.ts";
 import type { MachinesClient } from "../../../runner/platform/machines/client.ts";
 
 /**
@@ -44,8 +43,6 @@ export class FakeMachines {
         await this.#change(`(on ${machine.id}) act`, () => this.acted.add(machine.id));
         return "";
       },
-      copy: async (machine) => void placeOf(machine),
-      isAlive: async ({ id }) => this.#isUp(id),
       begin: async (machine, { key, tags }) => {
         const place = placeOf(machine, key);
         if (this.inForce.has(place)) throw new Error(`${machine.name}: ${key} is already in force here`);

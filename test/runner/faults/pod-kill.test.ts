@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import nodeDrain from "../../../runner/faults/node-drain.ts";
 import nodeLoss from "../../../runner/faults/node-loss.ts";
 import podKill from "../../../runner/faults/pod-kill.ts";
-import { wayLabels } from "../../../runner/platform/machines/kubernetes.ts";
+import { wayLabels } from "../../../runner/platform/machines/way.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
 import { names, underTest } from "./fault-under-test.ts";

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { ascending, quantile } from "../../../runner/core/answer.ts";
 import { Latencies, latencyEncoder, requestsOverTime } from "../../../runner/judging/traffic/latencies.ts";
 import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
-import type { Outcome, RequestWindow } from "../../../runner/platform/http/outcome.ts";
+import type { Outcome, RequestWindow } from "../../../runner/platform/http/request.ts";
 
 describe("latencies", () => {
   it("come back from the journal with every quantile within its error bar", () => {

@@ -62,8 +62,7 @@ describe("what follows from a plan", () => {
       : { name: probe, probe, recoversWithin: 60_000 },
   );
 
-  const drillOf = (fault: object) =>
-    sampleScenario({ faults: [{ id: "f", at: 0, ...fault }] as never, probes, slos });
+  const drillOf = (fault: object) => sampleScenario({ faults: [{ id: "f", at: 0, ...fault }] as never, probes, slos });
 
   /** For each SLO, the verdict that is expected (or "open") and why. */
   const told = (expected: readonly Expectation[]) =>

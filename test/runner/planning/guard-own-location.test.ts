@@ -4,7 +4,7 @@ import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts"
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
 import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
-import type { OwnPlace } from "../../../runner/platform/own-place.ts";
+import type { OwnPlace } from "../../../runner/platform/clients.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mayWe } from "../../../runner/platform/kubernetes/review.ts";
+import { mayWe } from "../../../runner/platform/kubernetes/api.ts";
 import { examine, notGranted } from "../../../runner/planning/doctor.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { policyFor } from "../../../runner/planning/iam/policy.ts";

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import * as sdk from "@aws-sdk/client-ec2";
 import type { Fault } from "../../../runner/kinds/fault.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { ProbeOutlook } from "../../../runner/kinds/probe.ts";
@@ -8,13 +7,13 @@ import { rightsOf } from "../../../runner/planning/permissions.ts";
 import { quorumSum } from "../../../runner/planning/plan.ts";
 import { prepare } from "../../../runner/planning/prepare.ts";
 import { explain } from "../../../runner/platform/aws/sdk.ts";
-import { DryRunIgnored } from "../../../runner/platform/aws/codes.ts";
-import { dryRunCalls } from "../../../runner/platform/aws/ec2-dry-run.ts";
+import { DryRunIgnored } from "../../../runner/platform/aws/api.ts";
+import { ec2Behind } from "../platform/aws/ec2-behind.ts";
 import type { EtcdSelf } from "../../../runner/platform/etcd/data.ts";
 import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet } from "../../../runner/platform/etcd/client.ts";
 import { clientOn } from "../../../runner/platform/kubernetes/client.ts";
-import { QueryRefused } from "../../../runner/platform/monitoring/query-refused.ts";
+import { QueryRefused } from "../../../runner/platform/monitoring/query.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { waitOutStaleTags } from "../../../runner/recovery/ownership-tags.ts";
 import { fakeEtcd } from "../../contracts/fake-etcd.ts";
@@ -229,10 +228,8 @@ describe("the rights on AWS that a drill needs", () => {
         });
       },
     };
-    const ec2 = {
-      ...(await aws.world().ec2()),
-      ...dryRunCalls({ sdk, client: client as never, call: (_action, _signal, work) => work({}) }),
-    };
+    const { mayWe, examples } = ec2Behind(client);
+    const ec2 = { ...(await aws.world().ec2()), mayWe, examples };
     const world = awsWorld({ ec2: async () => ec2 }, aws);
     const scenario = drillOf([{ id: "f", kind: "instance-stop", at: 0, for: 1_000, select: { names: ["peer-1"] } }]);
     const lacking = async (instancesFor: InstancesFor) => {

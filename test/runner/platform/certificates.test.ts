@@ -10,7 +10,7 @@ import { createClusterCertificates } from "../../../lab/kubernetes/certificates.
 import { realClock } from "../../../runner/core/clock.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { connectDns } from "../../../runner/platform/dns.ts";
+import { connectDns } from "../../../runner/platform/network.ts";
 import { etcdCertificates } from "../../../runner/platform/etcd/certificates.ts";
 import { openKubernetes } from "../../../runner/platform/kubernetes/connection.ts";
 import { writeCertificates } from "../../e2e/certificates.ts";

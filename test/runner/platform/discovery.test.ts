@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
 import { DescribeInstancesCommand, RunInstancesCommand } from "@aws-sdk/client-ec2";
-import { connect } from "../../../runner/platform/clients.ts";
 import type { EtcdFleet } from "../../../runner/platform/etcd/client.ts";
-import { realClock } from "../../../runner/core/clock.ts";
-import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { takeInventory } from "../../../runner/platform/discovery.ts";
-import { createMask } from "../../../runner/core/mask.ts";
 import { matchMachines } from "../../../runner/kinds/select.ts";
 import { accountId, eventually, imageId, region, startAws, type AwsUnderTest } from "../../lab/aws/aws-under-test.ts";
+import { worldOf } from "./worlds.ts";
 
 describe("the machine of an etcd member", () => {
   let aws: AwsUnderTest;
@@ -44,18 +41,11 @@ describe("the machine of an etcd member", () => {
       warm: async () => {},
       statuses: async () => [{ memberId: "a", clusterId: "c", leader: "a" }],
     } as unknown as EtcdFleet;
-    const settings = {
-      region,
-      accountId,
-      endpoint: aws.endpoint,
-      credentials: { accessKeyId: "tester", secretAccessKey: "secret" },
-    };
-    const environment = environmentSchema.parse({
-      name: "x",
-      aws: settings,
+    const credentials = { accessKeyId: "tester", secretAccessKey: "secret" };
+    const world = worldOf({
+      aws: { region, accountId, endpoint: aws.endpoint, credentials },
       etcd: { endpoints: ["http://etcd.test:2379"], clusterId: "c" },
     });
-    const world = connect(environment, { version: "0", clock: realClock, mask: createMask() });
     try {
       const inventory = await takeInventory({ ...world, etcd: async () => fleet }, { kubernetes: false });
       assert.deepEqual(

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { arrivalsAt, startOpenLoop } from "../../../runner/execution/traffic/open-loop.ts";
-import type { RequestWindow } from "../../../runner/platform/http/outcome.ts";
+import type { RequestWindow } from "../../../runner/platform/http/request.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import events from "../../../runner/probes/events.ts";
 import { simulatedClock } from "../simulated-clock.ts";

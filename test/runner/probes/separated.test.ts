@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Instance, Pod } from "../../../runner/core/inventory.ts";
-import { MachineUnreachable } from "../../../runner/platform/machines/shell.ts";
+import { MachineUnreachable } from "../../../runner/platform/machines/way.ts";
 import { clientOf } from "../../../runner/platform/machines/client.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import separated from "../../../runner/probes/separated.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Outcome } from "../../../runner/platform/http/outcome.ts";
+import type { Outcome } from "../../../runner/platform/http/request.ts";
 import turnedAway from "../../../runner/probes/turned-away.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { simulatedClock } from "../simulated-clock.ts";

@@ -1,6 +1,6 @@
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import type { EventLog, PublishedEvent } from "../../../runner/platform/events/event-log.ts";
-import type { FailureKind } from "../../../runner/platform/http/outcome.ts";
+import type { FailureKind } from "../../../runner/platform/http/request.ts";
 import { Happenings } from "../happenings.ts";
 import type { SimulatedProcess } from "../process.ts";
 import type { Standing } from "./containers.ts";

@@ -5,7 +5,7 @@ import { AwsError } from "../../../lab/aws/protocol/errors.ts";
 import type { Params } from "../../../lab/aws/protocol/params.ts";
 import type { XmlObject } from "../../../lab/aws/protocol/xml.ts";
 import type { AclEntry } from "../../../lab/aws/state.ts";
-import type { AclRule } from "../../../runner/platform/aws/acl-rule.ts";
+import type { AclRule } from "../../../runner/platform/aws/api.ts";
 import type { AutoScalingClient } from "../../../runner/platform/aws/auto-scaling.ts";
 import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
 import type { FakeAws } from "../../runner/faults/fake-aws.ts";

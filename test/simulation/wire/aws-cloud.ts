@@ -14,7 +14,7 @@ import type {
   Tags,
   Volume,
 } from "../../../lab/aws/state.ts";
-import type { AclRule } from "../../../runner/platform/aws/acl-rule.ts";
+import type { AclRule } from "../../../runner/platform/aws/api.ts";
 import type { Activity as ToldActivity } from "../../../runner/platform/aws/auto-scaling.ts";
 import type { FakeAcl, FakeAws, FakeGroup, FakeInstance } from "../../runner/faults/fake-aws.ts";
 import { zones } from "../../runner/sample-platform.ts";

@@ -5,7 +5,7 @@ import { Params } from "../../../lab/aws/protocol/params.ts";
 import type { XmlObject } from "../../../lab/aws/protocol/xml.ts";
 import type { FormService } from "../../../lab/aws/services.ts";
 import { tooMany } from "../../../lab/aws/weather.ts";
-import { isLook } from "../../../runner/platform/aws/codes.ts";
+import { isLook } from "../../../runner/platform/aws/api.ts";
 import type { FakeAws } from "../../runner/faults/fake-aws.ts";
 import { nodes } from "../../runner/faults/fake-shifts.ts";
 import { awsManner, type Gate, type Manner, type Sent } from "../calls.ts";

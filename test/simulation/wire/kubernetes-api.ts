@@ -2,7 +2,7 @@
  * As much of the Kubernetes API's protocol as the simulation needs: its resources, how a request is read, and its
  * refusals.
  */
-import { chaosKinds } from "../../../runner/platform/kubernetes/chaos-mesh.ts";
+import { chaosKinds } from "../../../runner/platform/kubernetes/api.ts";
 
 export interface Resource {
   readonly apiVersion: string;

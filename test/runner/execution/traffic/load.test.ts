@@ -8,7 +8,7 @@ import type { Entry, EntryBodies } from "../../../../runner/journal/entries.ts";
 import type { Journal } from "../../../../runner/journal/journal-file.ts";
 import type { JudgedLoad } from "../../../../runner/judging/judged-run.ts";
 import { connect } from "../../../../runner/platform/clients.ts";
-import { mostHeard, type Compared, type HeardAnswer } from "../../../../runner/platform/http/outcome.ts";
+import { mostHeard, type Compared, type HeardAnswer } from "../../../../runner/platform/http/request.ts";
 import { loadSchema } from "../../../../scenarios/traffic.ts";
 import { judge } from "../../../judged.ts";
 import { drill, JournalBuilder } from "../../journal-builder.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { arrivalsAt, startOpenLoop, type OpenLoopOptions } from "../../../../runner/execution/traffic/open-loop.ts";
 import { Latencies } from "../../../../runner/judging/traffic/latencies.ts";
-import type { Outcome, RequestWindow, Sender } from "../../../../runner/platform/http/outcome.ts";
+import type { Outcome, RequestWindow, Sender } from "../../../../runner/platform/http/request.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 import { SimulatedSender, type Answering } from "./simulated-sender.ts";
 

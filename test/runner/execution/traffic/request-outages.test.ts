@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { arrivalsAt, startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
-import type { RequestWindow, Sender } from "../../../../runner/platform/http/outcome.ts";
+import { valueOfWindow, type RequestWindow, type Sender } from "../../../../runner/platform/http/request.ts";
 import type { Outage } from "../../../../runner/judging/judged-run.ts";
 import { findRequestOutages } from "../../../../runner/judging/traffic/window.ts";
-import { valueOfWindow } from "../../../../runner/platform/http/windows.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 
 interface World {

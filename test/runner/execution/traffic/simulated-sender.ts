@@ -1,4 +1,4 @@
-import type { Outcome, Sender } from "../../../../runner/platform/http/outcome.ts";
+import type { Outcome, Sender } from "../../../../runner/platform/http/request.ts";
 import type { SimulatedClock } from "../../simulated-clock.ts";
 
 /** What becomes of a request that is sent at a moment, and after how long; undefined: no answer ever. */

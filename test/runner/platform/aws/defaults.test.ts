@@ -1,14 +1,10 @@
 import assert from "node:assert/strict";
 import { partition } from "@aws-sdk/core/client";
-import { realClock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
-import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import { viaEc2 } from "../../../../runner/planning/iam/actions.ts";
-import { connect } from "../../../../runner/platform/clients.ts";
-import { hostOf } from "../../../../runner/platform/aws/described-service.ts";
-import { iamConfig } from "../../../../runner/platform/aws/iam-protocol.ts";
+import { hostOf, type Partition } from "../../../../runner/platform/aws/described-service.ts";
 import type { World } from "../../../../runner/platform/world.ts";
-import { startQueryServer, type QueryServer } from "../monitoring/query-server.ts";
+import { startQueryServer, type QueryServer } from "./query-server.ts";
+import { worldAt } from "../worlds.ts";
 
 describe("what AWS's documentation warns of", () => {
   let server: QueryServer;
@@ -28,17 +24,7 @@ describe("what AWS's documentation warns of", () => {
           GetPolicy: "<Policy><DefaultVersionId>v2</DefaultVersionId></Policy>",
         }[Action] ?? "",
     }));
-    const aws = {
-      region: "eu-west-1",
-      accountId: "123456789012",
-      endpoint: server.endpoint,
-      credentials: { accessKeyId: "tester", secretAccessKey: "a-secret-key" },
-    };
-    world = connect(environmentSchema.parse({ name: "x", aws }), {
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-    });
+    world = worldAt(server.endpoint);
   });
   afterEach(async () => {
     await world.close();
@@ -67,8 +53,8 @@ describe("what AWS's documentation warns of", () => {
   });
 
   it("knows IAM's FIPS hosts", () => {
-    const hosts = ["us-west-2", "us-gov-east-1", "cn-north-1", "us-iso-west-1"].map(
-      (region) => iamConfig(region).endpointProvider({ UseFIPS: true }).url.host,
+    const hosts = ["us-west-2", "us-gov-east-1", "cn-north-1", "us-iso-west-1"].map((region) =>
+      hostOf("iam", region, partition(region) as Partition, { UseFIPS: true }),
     );
     assert.deepEqual(hosts, [
       "iam-fips.amazonaws.com",
@@ -81,7 +67,7 @@ describe("what AWS's documentation warns of", () => {
   it("knows the FIPS and dual-stack hosts", () => {
     const hosts = (service: string, region: string) =>
       [{ UseFIPS: true }, { UseDualStack: true }, { UseFIPS: true, UseDualStack: true }].map((variant) =>
-        hostOf(service, region, partition(region), variant).replace(region, "R"),
+        hostOf(service, region, partition(region) as Partition, variant).replace(region, "R"),
       );
     assert.deepEqual(hosts("wafv2", "us-gov-west-1"), [
       "wafv2-fips.R.amazonaws.com",

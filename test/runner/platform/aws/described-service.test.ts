@@ -3,12 +3,11 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
-import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import type { Change } from "../../../../runner/platform/changes.ts";
-import { connect } from "../../../../runner/platform/clients.ts";
 import type { SsmClient } from "../../../../runner/platform/aws/ssm.ts";
 import { activeShifts } from "../../../../runner/recovery/untaggable.ts";
 import type { World } from "../../../../runner/platform/world.ts";
+import { worldAt } from "../worlds.ts";
 
 interface Said {
   readonly status?: number;
@@ -58,17 +57,7 @@ describe("services of AWS that are asked without a client of their own", () => {
   beforeEach(() => {
     asked = [];
     const { port } = server.address() as { port: number };
-    const aws = {
-      region: "eu-west-1",
-      accountId: "123456789012",
-      endpoint: `http://127.0.0.1:${port}`,
-      credentials: { accessKeyId: "tester", secretAccessKey: "a-secret-key" },
-    };
-    world = connect(environmentSchema.parse({ name: "x", aws }), {
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-    });
+    world = worldAt(`http://127.0.0.1:${port}`);
   });
   afterEach(() => world.close());
   after(async () => {
@@ -191,6 +180,16 @@ describe("services of AWS that are asked without a client of their own", () => {
       fis.template("EXT1"),
       /AWS GetExperimentTemplate is not allowed for these credentials \(AccessDeniedException\)/,
     );
+  });
+
+  it("S3: reads the settings that a public access block has, as booleans", async () => {
+    const xml =
+      "<PublicAccessBlockConfiguration><BlockPublicAcls>false</BlockPublicAcls></PublicAccessBlockConfiguration>";
+    say = (what) => ({ body: what.includes("policy") ? {} : xml });
+    assert.deepEqual(await (await world.s3()).access("b"), {
+      policy: {},
+      publicAccessBlock: { BlockPublicAcls: false },
+    });
   });
 
   describe("Systems Manager", () => {

@@ -1,19 +1,29 @@
 import assert from "node:assert/strict";
 import * as sdk from "@aws-sdk/client-ec2";
-import { dryRunCalls, type Ec2DryRun } from "../../../../runner/platform/aws/ec2-dry-run.ts";
+import type { Ec2Client } from "../../../../runner/platform/aws/ec2.ts";
 import { loadKinds } from "../../../../runner/kinds/kinds.ts";
 import { eventually, imageId, startAws, zones, type AwsUnderTest } from "../../../lab/aws/aws-under-test.ts";
+import { ec2Behind } from "./ec2-behind.ts";
 
 const lacksTheRole = { lacks: "iam:PassRole on arn:aws:iam::123456789012:role/machine" };
 
 describe("a dry run of EC2", () => {
   let aws: AwsUnderTest;
-  let ec2: Ec2DryRun;
+  let ec2: Ec2Client;
   beforeEach(async () => {
     aws = await startAws();
-    ec2 = dryRunCalls({ sdk, client: aws.ec2, call: (_action, _signal, work) => work({}) });
+    ec2 = ec2Behind(aws.ec2);
   });
   afterEach(() => aws.close());
+
+  async function running(count: number): Promise<sdk.Instance[]> {
+    const launch = new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: count, MaxCount: count });
+    const { Instances = [] } = await aws.ec2.send(launch);
+    await eventually("the machines to run", () =>
+      Instances.every((one) => aws.hypervisor.running.has(one.InstanceId!)),
+    );
+    return Instances;
+  }
 
   /** All that a fault, broken and put back, may need of EC2. */
   async function needed(): Promise<string[]> {
@@ -30,11 +40,7 @@ describe("a dry run of EC2", () => {
         LaunchTemplateData: { ImageId: imageId, InstanceType: "t3.micro" },
       }),
     );
-    const { Instances } = await aws.ec2.send(
-      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }),
-    );
-    const InstanceId = Instances![0]!.InstanceId!;
-    await eventually("the machine to run", () => aws.hypervisor.running.has(InstanceId));
+    const InstanceId = (await running(1))[0]!.InstanceId!;
     await aws.ec2.send(new sdk.AttachVolumeCommand({ VolumeId, InstanceId, Device: "/dev/xvdf" }));
     await eventually(
       "the volume to be attached",
@@ -62,10 +68,9 @@ describe("a dry run of EC2", () => {
       DeviceName: `/dev/${name}`,
       Ebs: { VolumeId: `vol-${name}`, EbsCardIndex },
     }));
-    await dryRunCalls({ sdk, client: client as never, call: (_action, _signal, work) => work({}) }).mayWe(
-      "AttachVolume",
-      { instances: [{ InstanceId: "i-1", RootDeviceName: "/dev/xvda", BlockDeviceMappings }] },
-    );
+    await ec2Behind(client).mayWe("AttachVolume", {
+      instances: [{ InstanceId: "i-1", RootDeviceName: "/dev/xvda", BlockDeviceMappings }],
+    });
     assert.deepEqual(
       asked,
       ["xvdf", "xvdg"].map((name, index) => ({
@@ -88,10 +93,7 @@ describe("a dry run of EC2", () => {
   });
 
   it("tells the same of a group that has no machine, by what it launches and not by the machines of others", async () => {
-    const { Instances } = await aws.ec2.send(
-      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }),
-    );
-    await eventually("the machine to run", () => aws.hypervisor.running.has(Instances![0]!.InstanceId!));
+    const Instances = await running(1);
     const template = async (LaunchTemplateName: string, more: object) => {
       const { LaunchTemplate } = await aws.ec2.send(
         new sdk.CreateLaunchTemplateCommand({
@@ -101,7 +103,7 @@ describe("a dry run of EC2", () => {
       );
       return {
         template: { id: LaunchTemplate!.LaunchTemplateId!, version: "$Default" },
-        subnet: Instances![0]!.SubnetId,
+        subnet: Instances[0]!.SubnetId,
       };
     };
     const [plain, withProfile] = [
@@ -116,10 +118,7 @@ describe("a dry run of EC2", () => {
   });
 
   it("says when a look was carried out, and of any other call that was takes back what it did", async () => {
-    const { Instances } = await aws.ec2.send(
-      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }),
-    );
-    await eventually("the machine to run", () => aws.hypervisor.running.has(Instances![0]!.InstanceId!));
+    await running(1);
     const examples = await ec2.examples(["CreateNetworkAcl", "CreateSecurityGroup"], []);
     const said: Record<string, string> = {
       CreateNetworkAcl: "the change was reverted",
@@ -150,9 +149,7 @@ describe("a dry run of EC2", () => {
   });
 
   it("is about more targets than EC2 takes in one question", async () => {
-    const { Instances = [] } = await aws.ec2.send(
-      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 2, MaxCount: 2 }),
-    );
+    const Instances = await running(2);
     const [first = "", last = ""] = Instances.map(({ InstanceId }) => InstanceId!);
     const gone = Array.from({ length: 400 }, (_, index) => `i-${String(index).padStart(17, "0")}`);
     const { instances } = await ec2.examples(["TerminateInstances"], [first, ...gone, last]);
@@ -170,13 +167,8 @@ describe("a dry run of EC2", () => {
   });
 
   it("is about the targets, since what is allowed may depend on their tags", async () => {
-    const { Instances = [] } = await aws.ec2.send(
-      new sdk.RunInstancesCommand({ ImageId: imageId, MinCount: 3, MaxCount: 3 }),
-    );
+    const Instances = await running(3);
     const [protectedOne = "", ...targets] = Instances.map(({ InstanceId }) => InstanceId!);
-    await eventually("the machines to run", () =>
-      Instances.every(({ InstanceId }) => aws.hypervisor.running.has(InstanceId!)),
-    );
     const asked: string[][] = [];
     const denying = {
       async send(command: { input: { DryRun?: boolean; InstanceIds?: string[]; Resources?: string[] } }) {
@@ -187,13 +179,27 @@ describe("a dry run of EC2", () => {
         return aws.ec2.send(command as never);
       },
     };
-    const choosy = dryRunCalls({ sdk, client: denying as never, call: (_action, _signal, work) => work({}) });
+    const choosy = ec2Behind(denying);
     const actions = ["TerminateInstances", "CreateTags"];
     const about = await choosy.examples(actions, [...targets, "i-00000000000000000"]);
     for (const action of actions) assert.equal(await choosy.mayWe(action, about), "allowed", action);
     assert.deepEqual(asked, [targets.toSorted(), targets.toSorted()]);
     const all = await choosy.examples(actions, [protectedOne, ...targets]);
     for (const action of actions) assert.equal(await choosy.mayWe(action, all), "denied", action);
+  });
+
+  it("splits a query with more values than EC2 takes in one call, and returns each thing once", async () => {
+    const there = await ec2.subnets({});
+    const vpcs = [...new Set(there.map(({ vpc }) => vpc))];
+    const nowhere = Array.from({ length: 250 }, (_, index) => `subnet-${String(index).padStart(17, "0")}`);
+    const ids = there.flatMap(({ id }) => [id, ...nowhere]);
+    assert.ok(there.length > 1);
+    assert.deepEqual(await ec2.subnets({ "vpc-id": vpcs, "subnet-id": ids }), there);
+    assert.equal((await ec2.networkAcls({ "association.subnet-id": ids })).length, 1);
+    await assert.rejects(
+      aws.ec2.send(new sdk.DescribeSubnetsCommand({ Filters: [{ Name: "subnet-id", Values: ids }] })),
+      { name: "FilterLimitExceeded" },
+    );
   });
 
   async function state(): Promise<unknown> {

@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
 import { createHash, generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer as createProxy, type Server } from "node:http";
 import { createServer } from "node:https";
 import { connect as connectTcp, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connect } from "../../../../runner/platform/clients.ts";
 import { goesDirectly, httpsProxy } from "../../../../runner/platform/proxy.ts";
-import { realClock } from "../../../../runner/core/clock.ts";
 import { endOfSession } from "../../../../runner/planning/doctor.ts";
-import { environmentSchema } from "../../../../runner/environment/environment.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
 import { writeCertificates } from "../../../e2e/certificates.ts";
+import { worldOf } from "../worlds.ts";
+import { ownAwsHome } from "./own-home.ts";
 
 const account = "123456789012";
 
@@ -68,12 +66,7 @@ describe("the way to AWS", () => {
       endpoint: `https://localhost:${port(aws)}`,
       credentials: { accessKeyId: "id", secretAccessKey: "secret" },
     };
-    const world = connect(environmentSchema.parse({ name: "x", aws: settings }), {
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-      variables,
-    });
+    const world = worldOf({ aws: settings }, { variables });
     try {
       return await (await world.sts()).accountId();
     } finally {
@@ -89,21 +82,13 @@ describe("the way to AWS", () => {
 
   describe("for credentials, in the region that the environment names", () => {
     const session = `arn:aws:iam::${account}:user/drills`;
-    const before = { ...process.env };
+    const home = ownAwsHome();
     beforeEach(() => {
-      const files = {
-        AWS_CONFIG_FILE: join(folder, "config"),
-        AWS_SHARED_CREDENTIALS_FILE: join(folder, "credentials"),
-        AWS_LOGIN_CACHE_DIRECTORY: folder,
-      };
-      writeFileSync(
-        files.AWS_CONFIG_FILE,
+      home.write(
+        "config",
         `[profile role]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\n[profile login]\nlogin_session = ${session}\n`,
       );
-      writeFileSync(
-        files.AWS_SHARED_CREDENTIALS_FILE,
-        "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n",
-      );
+      home.write("credentials", "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
       const dpopKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({
         type: "sec1",
         format: "pem",
@@ -115,30 +100,20 @@ describe("the way to AWS", () => {
         accountId: account,
         expiresAt: "2020-01-01T00:00:00Z",
       };
-      writeFileSync(
-        join(folder, `${createHash("sha256").update(session).digest("hex")}.json`),
+      home.write(
+        `${createHash("sha256").update(session).digest("hex")}.json`,
         JSON.stringify({ accessToken, clientId: "c", refreshToken: "r", dpopKey }),
       );
-      Object.assign(process.env, files);
-      delete process.env["AWS_REGION"];
       letsThrough = false;
-    });
-    afterEach(() => {
-      process.env = { ...before };
     });
     for (const [profile, what, host] of [
       ["role", "to STS for a role whose profile names none", "sts.eu-south-2.amazonaws.com"],
       ["login", "to where a login by the console is renewed", "eu-south-2.signin.aws.amazon.com"],
     ] as const) {
       it(`leads ${what}`, async () => {
-        const world = connect(
-          environmentSchema.parse({ name: "x", aws: { region: "eu-south-2", accountId: account, profile } }),
-          {
-            version: "0",
-            clock: realClock,
-            mask: createMask(),
-            variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` },
-          },
+        const world = worldOf(
+          { aws: { region: "eu-south-2", accountId: account, profile } },
+          { variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` } },
         );
         try {
           await assert.rejects(endOfSession(world, { wallMs: Date.now(), takesMs: 60_000 }));
@@ -156,12 +131,7 @@ describe("the way to AWS", () => {
     for (const region of ["eu-west-1", "cn-northwest-1", "us-gov-east-1", "us-isob-east-1", "eusc-de-east-1"]) {
       asked.length = 0;
       const settings = { region, accountId: account, credentials: { accessKeyId: "id", secretAccessKey: "secret" } };
-      const world = connect(environmentSchema.parse({ name: "x", aws: settings }), {
-        version: "0",
-        clock: realClock,
-        mask: createMask(),
-        variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` },
-      });
+      const world = worldOf({ aws: settings }, { variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` } });
       try {
         await assert.rejects((await world.iam()).roleArn("drills"), /^ExpectedError: AWS GetRole: the proxy /);
         await assert.rejects((await world.waf()).acls(), /the proxy /);
@@ -230,46 +200,14 @@ describe("the way to AWS", () => {
 });
 
 describe("the credentials of a profile", () => {
-  let folder: string;
-  const names = [
-    "AWS_CONFIG_FILE",
-    "AWS_SHARED_CREDENTIALS_FILE",
-    "HOME",
-    "AWS_ACCESS_KEY_ID",
-    "AWS_SECRET_ACCESS_KEY",
-    "AWS_SESSION_TOKEN",
-    "AWS_CREDENTIAL_EXPIRATION",
-  ];
-  const before = Object.fromEntries(names.map((name) => [name, process.env[name]]));
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-profiles-"));
-    for (const name of names) delete process.env[name];
-    Object.assign(process.env, {
-      HOME: folder,
-      AWS_CONFIG_FILE: join(folder, "config"),
-      AWS_SHARED_CREDENTIALS_FILE: join(folder, "credentials"),
-    });
-  });
-  afterEach(() => {
-    for (const [name, value] of Object.entries(before)) {
-      if (value === undefined) delete process.env[name];
-      else process.env[name] = value;
-    }
-    rmSync(folder, { recursive: true });
-  });
-
+  const home = ownAwsHome();
   const hourMs = 3_600_000;
   /** What is said of a drill of an hour. */
   const said = async (profile: string | undefined, variables: Record<string, string> = {}): Promise<string[]> =>
     (await end({ profile }, variables)).shortcomings;
   const end = async (own: object, variables: Record<string, string> = {}) => {
     const aws = { region: "eu-west-1", accountId: account, endpoint: "http://127.0.0.1:1", ...own };
-    const world = connect(environmentSchema.parse({ name: "x", aws }), {
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-      variables,
-    });
+    const world = worldOf({ aws }, { variables });
     try {
       return await endOfSession(world, { wallMs: Date.now(), takesMs: hourMs });
     } finally {
@@ -306,8 +244,8 @@ describe("the credentials of a profile", () => {
     const keys = { accessKeyId: "id", secretAccessKey: "a-secret" };
     assert.match(await warned({ credentials: { ...keys, sessionToken: "a-token" } }), warning());
     assert.equal(await warned({ credentials: keys }), "");
-    writeFileSync(
-      join(folder, "credentials"),
+    home.write(
+      "credentials",
       "[copied]\naws_access_key_id = id\naws_secret_access_key = secret\naws_session_token = token\n",
     );
     assert.match(await warned({ profile: "copied" }), warning(" of profile copied"));
@@ -329,23 +267,23 @@ describe("the credentials of a profile", () => {
       SessionToken: "token",
       Expiration: inMs(hourMs / 2),
     };
-    writeFileSync(join(folder, "given.json"), JSON.stringify(credentials));
-    writeFileSync(
-      join(folder, "config"),
-      `[profile program]\ncredential_process = cat ${join(folder, "given.json")}\n[profile broken]\ncredential_process = false\n`,
+    home.write("given.json", JSON.stringify(credentials));
+    home.write(
+      "config",
+      `[profile program]\ncredential_process = cat ${join(home.folder, "given.json")}\n[profile broken]\ncredential_process = false\n`,
     );
-    writeFileSync(join(folder, "credentials"), "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
+    home.write("credentials", "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
     assert.deepEqual(await said("program"), []);
     assert.deepEqual(await said("own"), []);
     await assert.rejects(said("broken"), /AWS credentials: none found in profile broken; .*Command failed/);
   });
 
   it("that need a login, a code or a profile that is not there say what to do", async () => {
-    writeFileSync(
-      join(folder, "config"),
+    home.write(
+      "config",
       `[profile sso]\nsso_start_url = https://sso.test/start\nsso_region = eu-west-1\nsso_account_id = ${account}\nsso_role_name = drills\n[profile code]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\nmfa_serial = arn:aws:iam::${account}:mfa/me\n`,
     );
-    writeFileSync(join(folder, "credentials"), "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
+    home.write("credentials", "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
     await assert.rejects(said("sso"), {
       message: "AWS credentials: the SSO login has expired; log in again: aws sso login --profile sso",
     });

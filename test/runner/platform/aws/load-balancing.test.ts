@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import { realClock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
-import { environmentSchema } from "../../../../runner/environment/environment.ts";
-import { connect } from "../../../../runner/platform/clients.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import { startAws } from "../../../lab/aws/aws-under-test.ts";
-import { startQueryServer, type QueryServer, type Said } from "../monitoring/query-server.ts";
+import { startQueryServer, type QueryServer, type Said } from "./query-server.ts";
+import { worldAt } from "../worlds.ts";
 
 const arn = (rest: string): string => `arn:aws:elasticloadbalancing:eu-west-1:123456789012:${rest}`;
 const group = arn("targetgroup/web/1");
@@ -13,20 +10,6 @@ const balancer = arn("loadbalancer/net/front/1");
 const httpsCheck =
   "<HealthCheckProtocol>HTTPS</HealthCheckProtocol><HealthCheckPath>/up</HealthCheckPath><HealthCheckIntervalSeconds>10</HealthCheckIntervalSeconds>" +
   "<HealthCheckTimeoutSeconds>6</HealthCheckTimeoutSeconds><UnhealthyThresholdCount>3</UnhealthyThresholdCount><Matcher><HttpCode>200,204</HttpCode></Matcher>";
-
-function worldAt(endpoint: string): World {
-  const aws = {
-    region: "eu-west-1",
-    accountId: "123456789012",
-    endpoint,
-    credentials: { accessKeyId: "key", secretAccessKey: "a secret that is long" },
-  };
-  return connect(environmentSchema.parse({ name: "test", aws }), {
-    version: "0",
-    clock: realClock,
-    mask: createMask(),
-  });
-}
 
 describe("the client for load balancers", () => {
   let server: QueryServer;

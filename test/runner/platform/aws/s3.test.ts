@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { worldAt } from "./world-at.ts";
+import { worldAt } from "../worlds.ts";
 
 describe("a bucket in another region", () => {
   for (const [status, code] of [

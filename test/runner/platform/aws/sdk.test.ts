@@ -2,14 +2,10 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { actFor, type Change } from "../../../../runner/platform/changes.ts";
-import { connect } from "../../../../runner/platform/clients.ts";
-import { realClock } from "../../../../runner/core/clock.ts";
-import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import { ExpectedError } from "../../../../runner/core/errors.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
 import type { World } from "../../../../runner/platform/world.ts";
-import { startQueryServer, type QueryServer, type Said } from "../monitoring/query-server.ts";
-import { worldAt } from "./world-at.ts";
+import { startQueryServer, type QueryServer, type Said } from "./query-server.ts";
+import { worldAt, worldOf } from "../worlds.ts";
 
 const nothing: Said = { xml: "" };
 
@@ -238,17 +234,7 @@ describe("the AWS clients", () => {
 
   it("say only which version it was where there is no run", async () => {
     say = () => ({ xml: "<Account>123456789012</Account>" });
-    const aws = {
-      region: "eu-west-1",
-      accountId: "123456789012",
-      endpoint: server.endpoint,
-      credentials: { accessKeyId: "id", secretAccessKey: "secret" },
-    };
-    const doctor = connect(environmentSchema.parse({ name: "x", aws }), {
-      version: "1.2.3",
-      clock: realClock,
-      mask: createMask(),
-    });
+    const doctor = worldAt(server.endpoint, { run: undefined });
     await (await doctor.sts()).accountId();
     await doctor.close();
     const agent = server.requests[0]?.["agent"] ?? "";
@@ -378,37 +364,6 @@ describe("the AWS clients", () => {
     await lost.close();
   });
 
-  it("explain it when the profile does not exist", async () => {
-    const aws = {
-      region: "eu-west-1",
-      accountId: "123456789012",
-      endpoint: server.endpoint,
-      profile: "nosuch-profile",
-    };
-    const stranger = connect(environmentSchema.parse({ name: "x", aws }), {
-      run: "run-1",
-      version: "1.2.3",
-      clock: realClock,
-      mask: createMask(),
-    });
-    const ec2 = await stranger.ec2();
-    await assert.rejects(
-      ec2.instances(),
-      (error) => error instanceof ExpectedError && /credentials.*nosuch-profile/.test(error.message),
-    );
-    await stranger.close();
-  });
-
-  it("cannot be had on an environment without AWS", async () => {
-    const bare = connect(environmentSchema.parse({ name: "bare" }), {
-      run: "r",
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-    });
-    await assert.rejects(
-      bare.ec2(),
-      (error) => error instanceof ExpectedError && /bare has no aws section/.test(error.message),
-    );
-  });
+  it("cannot be had on an environment without AWS", () =>
+    assert.rejects(worldOf({}).ec2(), /^ExpectedError: environment x has no aws section/));
 });

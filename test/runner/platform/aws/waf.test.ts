@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { realClock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
-import { environmentSchema } from "../../../../runner/environment/environment.ts";
-import { connect } from "../../../../runner/platform/clients.ts";
 import { labelsOf, tagsIn } from "../../../../runner/platform/aws/waf.ts";
 import { callWaf, region, startAws } from "../../../lab/aws/aws-under-test.ts";
+import { worldAt } from "../worlds.ts";
 
 describe("the client for web ACLs", () => {
   it("has labels say what tags would, within what AWS takes", () => {
@@ -38,17 +35,7 @@ describe("the client for web ACLs", () => {
       drainSeconds: 1,
       webAcl: "web",
     });
-    const aws = {
-      region,
-      accountId: "123456789012",
-      endpoint: lab.endpoint,
-      credentials: { accessKeyId: "key", secretAccessKey: "a secret that is long" },
-    };
-    const world = connect(environmentSchema.parse({ name: "test", aws }), {
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-    });
+    const world = worldAt(lab.endpoint);
     try {
       const waf = await world.waf();
       const [acl] = await waf.acls();

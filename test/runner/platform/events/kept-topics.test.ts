@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { JetStreamManager } from "@nats-io/jetstream";
 import type { Admin } from "@platformatic/kafka";
-import { keptTopics } from "../../../../runner/platform/events/kafka-topics.ts";
-import { keptStreams } from "../../../../runner/platform/events/nats-streams.ts";
+import { keptTopics } from "../../../../runner/platform/events/kafka.ts";
+import { keptStreams } from "../../../../runner/platform/events/nats.ts";
 
 describe("who keeps the topics of an event log", () => {
   const peer = (name: string, change: object = {}): object => ({ name, current: true, offline: false, ...change });

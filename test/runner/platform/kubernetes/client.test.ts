@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Change } from "../../../../runner/platform/changes.ts";
 import { isPassing, KubernetesFailure } from "../../../../runner/platform/kubernetes/failure.ts";
-import { mayWe } from "../../../../runner/platform/kubernetes/review.ts";
+import { mayWe } from "../../../../runner/platform/kubernetes/api.ts";
 import { clientOn, type KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
 import { connectTo, failure, startKubernetesServer, type Asked, type KubernetesServer, type Said } from "./server.ts";
 
@@ -40,17 +40,6 @@ describe("the Kubernetes client", () => {
       auditId: "",
       body: undefined,
     });
-  });
-
-  it("says who it is where a command is run in a container, too", async () => {
-    answer = () => ({ status: 403, body: "" });
-    await assert.rejects(
-      client.exec({ namespace: "shop", pod: "web-1", container: "app", command: ["true"] }),
-      (error) => error instanceof KubernetesFailure && error.status === 403,
-    );
-    const [asked] = server.asked;
-    assert.match(asked!.path, /^\/api\/v1\/namespaces\/shop\/pods\/web-1\/exec\?/);
-    assert.deepEqual([asked!.agent, asked!.token], ["firedrill/1.2.3 run/r1", "Bearer secret-token"]);
   });
 
   describe("tells of each call that changes something", () => {
@@ -103,6 +92,10 @@ describe("the Kubernetes client", () => {
       answer = () => ({ status: 403, body: "" });
       await assert.rejects(client.exec({ namespace: "shop", pod: "web-1", container: "app", command: ["true"] }));
       assert.deepEqual(inShort(), ["kubernetes | create pods/exec | shop/web-1 | 403"]);
+      assert.deepEqual(
+        [server.asked[0]!.agent, server.asked[0]!.token],
+        ["firedrill/1.2.3 run/r1", "Bearer secret-token"],
+      );
       assert.equal(told[0]!.requestId, server.asked[0]!.auditId);
     });
 
@@ -300,87 +293,87 @@ describe("the Kubernetes client", () => {
       { reason: "DisruptionBudget", message: "The disruption budget web needs 4 healthy pods and has 4 currently" },
     ],
   };
-  const refusals: { name: string; said: Said; says: RegExp; reason: string; passing: boolean }[] = [
-    {
-      name: "an expired token",
-      said: failure(401, "Unauthorized", "Unauthorized"),
-      says: /does not accept the credentials of context lab \(401\).*expired; log in again/,
-      reason: "Unauthorized",
-      passing: false,
-    },
-    {
-      name: "a forbidden verb",
-      said: failure(
+  const refusals: [name: string, said: Said, says: RegExp, reason: string, passing: boolean][] = [
+    [
+      "an expired token",
+      failure(401, "Unauthorized", "Unauthorized"),
+      /does not accept the credentials of context lab \(401\).*expired; log in again/,
+      "Unauthorized",
+      false,
+    ],
+    [
+      "a forbidden verb",
+      failure(
         403,
         "Forbidden",
         'pods "web-1" is forbidden: User "x" cannot create resource "pods/eviction" in API group "" in the namespace "shop"',
       ),
-      says: /create pods\/eviction web-1 in namespace shop is not allowed .*403.*firedrill permissions.*User "x" cannot create/,
-      reason: "Forbidden",
-      passing: false,
-    },
-    {
-      name: "a namespace that is terminating",
-      said: failure(
+      /create pods\/eviction web-1 in namespace shop is not allowed .*403.*firedrill permissions.*User "x" cannot create/,
+      "Forbidden",
+      false,
+    ],
+    [
+      "a namespace that is terminating",
+      failure(
         403,
         "Forbidden",
         'pods "x" is forbidden: unable to create new content in namespace shop because it is being terminated',
       ),
-      says: /the namespace is terminating/,
-      reason: "Forbidden",
-      passing: false,
-    },
-    {
-      name: "a missing object",
-      said: failure(404, "NotFound", 'pods "web-1" not found'),
-      says: /pods "web-1" not found \(404\)/,
-      reason: "NotFound",
-      passing: false,
-    },
-    {
-      name: "a CRD that is not there",
-      said: { status: 404, body: "404 page not found\n" },
-      says: /this cluster has no resource pods\/eviction \(404\).*CRD missing/,
-      reason: "",
-      passing: false,
-    },
-    {
-      name: "a pod of another uid",
-      said: failure(409, "Conflict", "the UID in the precondition does not match"),
-      says: /does not match \(409\)/,
-      reason: "Conflict",
-      passing: false,
-    },
-    {
-      name: "a disruption budget",
-      said: failure(429, "TooManyRequests", "Cannot evict pod as it would violate it.", budget),
-      says: /budget web needs 4 healthy pods and has 4 currently \(429\)/,
-      reason: "DisruptionBudget",
-      passing: false,
-    },
-    {
-      name: "too many calls",
-      said: failure(429, "TooManyRequests", "too many requests, please try again later"),
-      says: /429: the API server asks for fewer calls/,
-      reason: "TooManyRequests",
-      passing: true,
-    },
-    {
-      name: "an etcd without quorum",
-      said: failure(504, "Timeout", "Timeout: request did not complete within the allotted timeout"),
-      says: /gave up waiting, as happens when etcd has no quorum \(504\)/,
-      reason: "Timeout",
-      passing: true,
-    },
-    {
-      name: "an internal error",
-      said: failure(500, "InternalError", "etcdserver: leader changed"),
-      says: /etcdserver: leader changed \(500\)/,
-      reason: "InternalError",
-      passing: true,
-    },
+      /the namespace is terminating/,
+      "Forbidden",
+      false,
+    ],
+    [
+      "a missing object",
+      failure(404, "NotFound", 'pods "web-1" not found'),
+      /pods "web-1" not found \(404\)/,
+      "NotFound",
+      false,
+    ],
+    [
+      "a CRD that is not there",
+      { status: 404, body: "404 page not found\n" },
+      /this cluster has no resource pods\/eviction \(404\).*CRD missing/,
+      "",
+      false,
+    ],
+    [
+      "a pod of another uid",
+      failure(409, "Conflict", "the UID in the precondition does not match"),
+      /does not match \(409\)/,
+      "Conflict",
+      false,
+    ],
+    [
+      "a disruption budget",
+      failure(429, "TooManyRequests", "Cannot evict pod as it would violate it.", budget),
+      /budget web needs 4 healthy pods and has 4 currently \(429\)/,
+      "DisruptionBudget",
+      false,
+    ],
+    [
+      "too many calls",
+      failure(429, "TooManyRequests", "too many requests, please try again later"),
+      /429: the API server asks for fewer calls/,
+      "TooManyRequests",
+      true,
+    ],
+    [
+      "an etcd without quorum",
+      failure(504, "Timeout", "Timeout: request did not complete within the allotted timeout"),
+      /gave up waiting, as happens when etcd has no quorum \(504\)/,
+      "Timeout",
+      true,
+    ],
+    [
+      "an internal error",
+      failure(500, "InternalError", "etcdserver: leader changed"),
+      /etcdserver: leader changed \(500\)/,
+      "InternalError",
+      true,
+    ],
   ];
-  for (const { name, said, says, reason, passing } of refusals) {
+  for (const [name, said, says, reason, passing] of refusals) {
     it(`tells ${name} in plain words`, async () => {
       answer = () => said;
       await assert.rejects(client.evictPod(pod), (error: unknown) => {

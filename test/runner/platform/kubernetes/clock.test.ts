@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { clockAhead, skewInWords } from "../../../../runner/platform/kubernetes/clock.ts";
+import { clockAhead, skewInWords } from "../../../../runner/platform/kubernetes/failure.ts";
 
 describe("the API server's clock", () => {
   const at = Date.parse("2026-11-23T10:00:00Z");

@@ -21,17 +21,13 @@ function loadedFiles(): string[] {
 }
 
 describe("the library for Kubernetes", () => {
-  it("is loaded without its classes for kinds of objects", () => {
+  it("is loaded without its classes for kinds of objects, its code for proxies and exec, and most of undici", () => {
     const files = loadedFiles();
     assert.ok(files.some((url) => url.endsWith("/@kubernetes/client-node/dist/config.js")));
     assert.deepEqual(
       files.filter((url) => /\/client-node\/dist\/gen\/(models|apis|types|index)/.test(url)),
       [],
     );
-  });
-
-  it("is loaded without what it has for proxies and commands in containers, and without most of undici", () => {
-    const files = loadedFiles();
     assert.ok(files.some((url) => url.includes("/undici/lib/web/fetch/")));
     assert.deepEqual(
       files.filter((url) => /\/node_modules\/(socks|ws|undici\/index\.js)/.test(url)),

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { DeadlineExceeded, realClock } from "../../../../runner/core/clock.ts";
 import { refusal, silence } from "../../../../runner/platform/kubernetes/failure.ts";
-import { questionOf } from "../../../../runner/platform/kubernetes/question.ts";
+import { questionOf } from "../../../../runner/platform/kubernetes/objects.ts";
 import { connectPods } from "../../../../runner/platform/kubernetes/pod-probing.ts";
 
 const call = { verb: "get", resource: "pods/proxy" };

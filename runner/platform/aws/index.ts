@@ -1,0 +1,29 @@
+/** AWS: a client for each service, in a file named after it. What they share is in sdk.ts. */
+export {
+  codeOf,
+  DryRunIgnored,
+  isDenied,
+  isLook,
+  isNotServed,
+  missingRight,
+  readOnlyInWebAcl,
+  ruleText,
+  turnOf,
+  type AclRule,
+} from "./api.ts";
+export type { Activity, AutoScalingClient } from "./auto-scaling.ts";
+export { callPace, type CallCounts } from "./call-pace.ts";
+export type { Alarm, CloudWatchClient } from "./cloudwatch.ts";
+export { configuredEndpoints, configuredRegion } from "./config-files.ts";
+export type { Launch } from "./ec2-dry-run-questions.ts";
+export type { DryRun } from "./ec2-dry-run.ts";
+export type { NetworkAcl, NetworkInterface, Subnet } from "./ec2-network.ts";
+export type { Ec2Client, Ec2Instance, Protection } from "./ec2.ts";
+export type { Chosen, FisExperiment, FisTemplate } from "./fis.ts";
+export type { SimulatedCalls, SimulatedRight } from "./iam.ts";
+export type { AwsLink } from "./link.ts";
+export type { LoadBalancingClient, RegisteredTarget, TargetGroup } from "./load-balancing.ts";
+export type { AwsHooks } from "./sdk.ts";
+export type { SsmClient } from "./ssm.ts";
+export type { WebAcl } from "./waf.ts";
+export type { ZonalShift, ZonalShiftClient } from "./zonal-shift.ts";

@@ -1,0 +1,26 @@
+/** etcd: a client for each member, and what can be discovered about the cluster. */
+import type * as certificates from "./certificates.ts";
+
+export type { EtcdFleet, EtcdHash, EtcdListed, EtcdMemberClient } from "./client.ts";
+export type { Compare, EtcdSelf, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./data.ts";
+export { askMembership, discoverEtcd, etcdRefusals, isEndpointOf, type Asked } from "./discovery.ts";
+export { EtcdFailure, noRoute } from "./failure.ts";
+export {
+  alarmsOf,
+  alarmTexts,
+  anyMember,
+  hostsOf,
+  inPod,
+  isAmong,
+  isOwnAlarm,
+  membersByPod,
+  noAlarmId,
+  oneMember,
+  ownAlarmId,
+  type PodMember,
+} from "./members.ts";
+export type { EtcdStore } from "./store.ts";
+
+// Loaded on first use: most commands need none of it.
+export const etcdCertificates: typeof certificates.etcdCertificates = async (...args) =>
+  (await import("./certificates.ts")).etcdCertificates(...args);

@@ -1,0 +1,20 @@
+/** HTTP requests to services, and their outcomes. */
+export {
+  failedIn,
+  failuresOf,
+  hostsOfRequest,
+  mostFailed,
+  mostHeard,
+  spacingOf,
+  valueOfWindow,
+  type Compared,
+  type Difference,
+  type FailureKind,
+  type GoodEdges,
+  type HeardAnswer,
+  type Hole,
+  type Outcome,
+  type RequestSpec,
+  type RequestWindow,
+  type Sender,
+} from "./request.ts";

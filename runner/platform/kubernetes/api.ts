@@ -1,0 +1,230 @@
+/** What can be known of Kubernetes and asked of it without loading its library: resources, requests and rights. */
+import type { V1ObjectMeta, V1SelfSubjectAccessReview, V1SelfSubjectReview } from "@kubernetes/client-node";
+import type { CallOptions, KubernetesConnection, KubernetesRequest } from "./connection.ts";
+
+/** A kind of object, by where the API keeps it. */
+export interface Resource {
+  /** `/api/v1` or `/apis/apps/v1`. */
+  readonly base: string;
+  /** Plural, as in URLs: `pods`. */
+  readonly name: string;
+  /**
+   * Nested lists and objects that we never read and that `listAll` may return empty, in addition to `managedFields`.
+   */
+  readonly unread?: readonly string[];
+}
+
+/** The containers' inputs, their probes other than readiness, and the pod's placement. */
+const podParts = [
+  ...["env", "envFrom", "args", "command", "resources", "volumeMounts", "volumes", "securityContext", "lifecycle"],
+  ...["livenessProbe", "startupProbe", "tolerations", "affinity", "topologySpreadConstraints"],
+];
+
+export const resources = {
+  namespaces: { base: "/api/v1", name: "namespaces" },
+  nodes: { base: "/api/v1", name: "nodes" },
+  pods: { base: "/api/v1", name: "pods", unread: podParts },
+  services: { base: "/api/v1", name: "services" },
+  deployments: { base: "/apis/apps/v1", name: "deployments" },
+  statefulsets: { base: "/apis/apps/v1", name: "statefulsets" },
+  daemonsets: { base: "/apis/apps/v1", name: "daemonsets" },
+  replicasets: { base: "/apis/apps/v1", name: "replicasets" },
+  endpointslices: { base: "/apis/discovery.k8s.io/v1", name: "endpointslices" },
+  leases: { base: "/apis/coordination.k8s.io/v1", name: "leases" },
+  poddisruptionbudgets: { base: "/apis/policy/v1", name: "poddisruptionbudgets" },
+  persistentvolumeclaims: { base: "/api/v1", name: "persistentvolumeclaims" },
+  persistentvolumes: { base: "/api/v1", name: "persistentvolumes" },
+  networkpolicies: { base: "/apis/networking.k8s.io/v1", name: "networkpolicies" },
+} as const satisfies Record<string, Resource>;
+
+/** The API group of a kind: `/apis/apps/v1` is `apps`, `/api/v1` the core group, which is `''`. */
+export function groupOf({ base }: Pick<Resource, "base">): string {
+  return /^\/apis\/([^/]+)\//.exec(base)?.[1] ?? "";
+}
+
+/** Which objects of a kind: all of the cluster by default. */
+export interface Scope {
+  readonly namespace?: string | undefined;
+  readonly labelSelector?: string | undefined;
+  readonly fieldSelector?: string | undefined;
+}
+
+/** Where one object is kept. */
+export interface ObjectRef {
+  readonly resource: Resource;
+  readonly namespace?: string | undefined;
+  readonly name: string;
+}
+
+const methods = { get: "GET", list: "GET", watch: "GET", create: "POST", patch: "PATCH", delete: "DELETE" } as const;
+
+/** The request for a verb on a collection, on one object, or on its subresource. */
+export function requestFor(
+  verb: keyof typeof methods,
+  { resource, namespace, name }: Omit<ObjectRef, "name"> & { readonly name?: string },
+  subresource?: string,
+): KubernetesRequest {
+  return {
+    verb,
+    resource: subresource === undefined ? resource.name : `${resource.name}/${subresource}`,
+    namespace,
+    name,
+    method: methods[verb],
+    path: pathOf(resource, namespace, name, subresource),
+  };
+}
+
+function pathOf({ base, name }: Resource, namespace?: string, object?: string, subresource?: string): string {
+  const within = namespace === undefined ? "" : `/namespaces/${encodeURIComponent(namespace)}`;
+  const of = object === undefined ? "" : `/${encodeURIComponent(object)}`;
+  return `${base}${within}/${name}${of}${subresource === undefined ? "" : `/${subresource}`}`;
+}
+
+/** The query of a scope, for lists and watches. */
+export function queryOf({ labelSelector, fieldSelector }: Scope): Record<string, string> {
+  return {
+    ...(labelSelector === undefined ? {} : { labelSelector }),
+    ...(fieldSelector === undefined ? {} : { fieldSelector }),
+  };
+}
+
+/** The kinds of chaos that target pods. Chaos Mesh has others for clouds and physical machines. */
+export const chaosKinds = [
+  "NetworkChaos",
+  "IOChaos",
+  "TimeChaos",
+  "StressChaos",
+  "DNSChaos",
+  "HTTPChaos",
+  "KernelChaos",
+  "JVMChaos",
+  "PodChaos",
+] as const;
+export type ChaosKind = (typeof chaosKinds)[number];
+
+export const chaosVersion = "chaos-mesh.org/v1alpha1";
+
+export function chaosResource(kind: ChaosKind): Resource {
+  return { base: `/apis/${chaosVersion}`, name: kind.toLowerCase() };
+}
+
+/**
+ * The workload that controls a pod; a ReplicaSet's Deployment is in its name, which ends in the hash of the pod's
+ * template.
+ */
+export function ownerOf(metadata: V1ObjectMeta | undefined): string | undefined {
+  const owner = metadata?.ownerReferences?.find(({ controller }) => controller);
+  if (!owner || owner.kind === "Node") return undefined;
+  const hash = metadata?.labels?.["pod-template-hash"];
+  if (owner.kind === "ReplicaSet" && hash !== undefined && owner.name.endsWith(`-${hash}`)) {
+    return `deployment/${owner.name.slice(0, -hash.length - 1)}`;
+  }
+  return `${owner.kind.toLowerCase()}/${owner.name}`;
+}
+
+export interface Access {
+  readonly apiGroup: string;
+  /** With its subresource: `pods/eviction`. */
+  readonly resource: string;
+  readonly verb: string;
+  /** Undefined: in the whole cluster. */
+  readonly namespace: string | undefined;
+}
+
+/** Whether these credentials may do it, according to the API server. Any authenticated user may ask that. */
+export async function mayWe(
+  { apiGroup, resource, verb, namespace }: Access,
+  connection: Pick<KubernetesConnection, "request">,
+  options?: CallOptions,
+): Promise<boolean> {
+  const [name, subresource] = resource.split("/");
+  const resourceAttributes = {
+    group: apiGroup,
+    resource: name,
+    verb,
+    ...(subresource === undefined ? {} : { subresource }),
+    ...(namespace === undefined ? {} : { namespace }),
+  };
+  const { status } = await connection.request<V1SelfSubjectAccessReview>(
+    {
+      verb: "create",
+      resource: "selfsubjectaccessreviews",
+      method: "POST",
+      path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+      body: { apiVersion: "authorization.k8s.io/v1", kind: "SelfSubjectAccessReview", spec: { resourceAttributes } },
+    },
+    options,
+  );
+  return status?.allowed ?? false;
+}
+
+/** The API server's version, with its build: two builds may have the same version. */
+export async function versionOf(connection: KubernetesConnection, options?: CallOptions): Promise<string | undefined> {
+  const { gitVersion, gitCommit = "" } = await connection.request<{ gitVersion?: string; gitCommit?: string }>(
+    { verb: "get", resource: "", path: "/version" },
+    options,
+  );
+  return gitVersion && `${gitVersion} (${gitCommit.slice(0, 7)})`;
+}
+
+/** The name by which the API server knows these credentials; from Kubernetes 1.28 on. */
+export async function whoAreWe(connection: KubernetesConnection, options?: CallOptions): Promise<string | undefined> {
+  const { status } = await connection.request<V1SelfSubjectReview>(
+    {
+      verb: "create",
+      resource: "selfsubjectreviews",
+      method: "POST",
+      path: "/apis/authentication.k8s.io/v1/selfsubjectreviews",
+      body: { apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" },
+    },
+    options,
+  );
+  return status?.userInfo?.username;
+}
+
+/**
+ * Where objects of a kind are listed when nobody names a namespace.
+ *
+ * @param allowed the namespaces that the environment allows
+ * @returns undefined for the whole cluster; the allowed namespaces if these credentials can't list cluster-wide
+ */
+export async function whereToList(
+  resource: Resource,
+  allowed: readonly string[] | undefined,
+  connection: Pick<KubernetesConnection, "request">,
+  options?: CallOptions,
+): Promise<readonly string[] | undefined> {
+  if (!allowed || allowed.length === 0) return undefined;
+  // Ask instead of trying: a refusal would look like an attack in the audit log.
+  const everywhere = await mayWe(
+    { apiGroup: groupOf(resource), resource: resource.name, verb: "list", namespace: undefined },
+    connection,
+    options,
+  );
+  return everywhere ? undefined : allowed;
+}
+
+const factors: Readonly<Record<string, number>> = {
+  n: 1e-9,
+  u: 1e-6,
+  m: 1e-3,
+  "": 1,
+  k: 1e3,
+  M: 1e6,
+  G: 1e9,
+  T: 1e12,
+  P: 1e15,
+  E: 1e18,
+  Ki: 2 ** 10,
+  Mi: 2 ** 20,
+  Gi: 2 ** 30,
+  Ti: 2 ** 40,
+  Pi: 2 ** 50,
+  Ei: 2 ** 60,
+};
+
+/** A quantity as Kubernetes writes it, `500m` or `2Gi`, as a number; 0 for none, and for an unknown unit. */
+export function amountOf(quantity: string | number | undefined): number {
+  const [, number = "0", unit = ""] = /^([+-]?[\d.]+(?:[eE][+-]?\d+)?)([A-Za-z]*)$/.exec(String(quantity ?? 0)) ?? [];
+  return Number(number) * (factors[unit] ?? 0);
+}

@@ -1,0 +1,79 @@
+/** Kubernetes: calls, lists and watches, all over one connection. */
+import type { ClusterWatch } from "../../core/index.ts";
+import type { KubernetesConnection } from "./connection.ts";
+import type * as kubeconfig from "./kubeconfig.ts";
+import type * as plugin from "./plugin.ts";
+import type * as list from "./list.ts";
+import type { WatchesInput } from "./watches.ts";
+
+export {
+  amountOf,
+  chaosKinds,
+  chaosResource,
+  chaosVersion,
+  groupOf,
+  mayWe,
+  ownerOf,
+  resources,
+  versionOf,
+  whereToList,
+  whoAreWe,
+  type ChaosKind,
+  type ObjectRef,
+  type Resource,
+  type Scope,
+} from "./api.ts";
+export type { CpuAmounts, KubernetesClient, KubernetesObject, PodRef } from "./client.ts";
+export type { LoadedKubeconfig } from "./config.ts";
+export type { KubernetesConnection, KubernetesOptions, KubernetesRequest } from "./connection.ts";
+export {
+  hasTwoBudgets,
+  inFewWords,
+  isConflict,
+  isGone,
+  isNotStarted,
+  isPassing,
+  KubernetesFailure,
+  pauseAfter,
+} from "./failure.ts";
+export type { PodSays, PodsClient } from "./pod-probing.ts";
+/** The API's own types, for code that changes single objects or needs more of them than drills do. */
+export type {
+  V1Container,
+  V1DaemonSet,
+  V1Deployment,
+  V1EndpointSlice,
+  V1Job,
+  V1NetworkPolicy,
+  V1Node,
+  V1NodeSelector,
+  V1PersistentVolume,
+  V1PersistentVolumeClaim,
+  V1Pod,
+  V1PodDisruptionBudget,
+  V1PodSpec,
+  V1ReplicaSet,
+  V1Service,
+  V1StatefulSet,
+} from "@kubernetes/client-node";
+
+// Loaded on first use: most commands need none of it.
+export const readKubeconfig: typeof kubeconfig.readKubeconfig = async (...args) =>
+  (await import("./kubeconfig.ts")).readKubeconfig(...args);
+export const filesOf = async (paths: string) => (await import("./kubeconfig.ts")).filesOf(paths);
+export const loginProgram: typeof plugin.loginProgram = async (...args) =>
+  (await import("./plugin.ts")).loginProgram(...args);
+export const sentTokenFile: typeof plugin.sentTokenFile = async (...args) =>
+  (await import("./plugin.ts")).sentTokenFile(...args);
+export const clientOn = async (connection: KubernetesConnection) => (await import("./client.ts")).clientOn(connection);
+export const listAll: typeof list.listAll = async (...args) => (await import("./list.ts")).listAll(...args);
+
+export function watchCluster(input: WatchesInput): ClusterWatch {
+  let loaded: Promise<ClusterWatch> | undefined;
+  const watches = () => (loaded ??= import("./watches.ts").then((found) => found.watchCluster(input)));
+  return {
+    open: async (scope) => (await watches()).open(scope),
+    list: async (scope) => (await watches()).list(scope),
+    close: async () => (await loaded)?.close(),
+  };
+}

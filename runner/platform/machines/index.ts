@@ -1,0 +1,12 @@
+/** Running commands: on the platform's machines, by each way to reach them, and on this one. */
+export {
+  asRoot,
+  restoredBefore,
+  restoresItselfAfterMs,
+  restoringCommand,
+  tellsFolder,
+  type MachineChange,
+} from "./changes.ts";
+export type { MachinesClient } from "./client.ts";
+export type { CommandsClient } from "./commands.ts";
+export { MachineUnreachable, onMachineByHand, wayLabels, type MachineRef } from "./way.ts";

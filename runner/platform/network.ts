@@ -1,0 +1,191 @@
+/** What all clients need of the network: hosts and ports, DNS, and whether a port is open. */
+import { lookup, Resolver } from "node:dns/promises";
+import { BlockList, connect, isIP, type LookupFunction } from "node:net";
+import { messageOf, type Clock } from "../core/index.ts";
+
+/** The host of a URL, IPv6 without its brackets. */
+export function hostOf({ hostname }: URL): string {
+  return hostname.replace(/^\[|\]$/g, "");
+}
+
+/** Its port; the scheme's own when it names none. */
+export function portOf({ port, protocol }: URL): number {
+  return Number(port || (protocol === "https:" ? 443 : 80));
+}
+
+/**
+ * The name that the server's certificate must have; undefined if the endpoint is an IP address, which can't be a TLS
+ * server name.
+ */
+export function nameOf(endpoint: URL): string | undefined {
+  return isIP(hostOf(endpoint)) === 0 ? endpoint.hostname : undefined;
+}
+
+export interface DnsClient {
+  /**
+   * A name's IPv4 addresses, or its IPv6 addresses if it has no others, sorted; empty if it has none. We never cache
+   * them.
+   *
+   * @throws when the name server doesn't answer, or the signal aborts
+   */
+  addresses(name: string, signal?: AbortSignal): Promise<string[]>;
+}
+
+/**
+ * Datagrams get lost, so a query that gets no answer in 500 ms is retried twice, doubling the timeout each time. The
+ * total is below the default request timeout, so that requests can report that DNS was the cause.
+ */
+const patience = { timeout: 500, tries: 3 };
+
+/**
+ * Queries the environment's name server, or the system's if it names none. In that case, a name that no server knows is
+ * also tried with the system resolver (`/etc/hosts` and the like).
+ */
+export function connectDns(server: string | undefined): DnsClient {
+  return {
+    async addresses(name, signal) {
+      signal?.throwIfAborted();
+      if (isIP(name)) return [name];
+      // One resolver per query: cancelling one must not cancel the others.
+      const resolver = new Resolver(patience);
+      if (server !== undefined) resolver.setServers([server]);
+      const cancel = (): void => resolver.cancel();
+      signal?.addEventListener("abort", cancel, { once: true });
+      try {
+        return (await addressesAt(resolver, name)).sort();
+      } catch (error) {
+        signal?.throwIfAborted();
+        // Not after a timeout: the system resolver would wait for the same servers, and block a thread needed for file
+        // I/O.
+        if (server === undefined && (isNoAddress(error) || isNoServer(error))) return await systemAddresses(name);
+        if (isNoAddress(error)) return [];
+        throw new Error(`${name}: ${messageOf(error)}`, { cause: error });
+      } finally {
+        signal?.removeEventListener("abort", cancel);
+      }
+    },
+  };
+}
+
+async function addressesAt(resolver: Resolver, name: string): Promise<string[]> {
+  try {
+    return await resolver.resolve4(name);
+  } catch (error) {
+    // The name exists, but has other records.
+    if (codeOf(error) === "ENODATA") return resolver.resolve6(name);
+    throw error;
+  }
+}
+
+async function systemAddresses(name: string): Promise<string[]> {
+  try {
+    return (await lookup(name, { all: true })).map(({ address }) => address).sort();
+  } catch (error) {
+    if (isNoAddress(error)) return [];
+    throw new Error(`${name}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+function isNoAddress(error: unknown): boolean {
+  return ["ENOTFOUND", "ENODATA"].includes(codeOf(error));
+}
+
+function isNoServer(error: unknown): boolean {
+  return codeOf(error) === "ECONNREFUSED";
+}
+
+function codeOf(error: unknown): string {
+  const { code } = (error ?? {}) as { code?: unknown };
+  return typeof code === "string" ? code : "";
+}
+
+/** The shortest possible TTL: a changed address is noticed within this time. */
+const keptForMs = 1_000;
+
+/** A name that has no address, or that no name server answered for; the code is the same as Node's. */
+class NotFound extends Error {
+  readonly code = "ENOTFOUND";
+}
+
+/**
+ * Resolves names for new connections the way the platform's machines do. Results are cached for a second, with one
+ * lookup per name at a time; failures aren't cached. Connections take turns among several addresses.
+ */
+export function lookupBy(dns: DnsClient, clock: Clock): LookupFunction {
+  const kept = new Map<string, { readonly untilMs: number; readonly addresses: Promise<string[]> }>();
+  let turn = 0;
+
+  const addressesOf = (name: string): Promise<string[]> => {
+    const found = kept.get(name);
+    if (found && clock.now() < found.untilMs) return found.addresses;
+    const untilMs = clock.now() + keptForMs;
+    const addresses = dns.addresses(name);
+    kept.set(name, { untilMs: Infinity, addresses });
+    addresses.then(
+      () => kept.set(name, { untilMs, addresses }),
+      () => kept.delete(name),
+    );
+    return addresses;
+  };
+  return (name, options, tell) => {
+    const fail = (error: unknown): void => tell(new NotFound(`${name}: ${messageOf(error)}`), "", 4);
+    addressesOf(name).then((addresses) => {
+      turn += 1;
+      const address = addresses[turn % addresses.length];
+      if (address === undefined) fail(new Error("no address"));
+      else if (options.all) tell(null, [{ address, family: isIP(address) }]);
+      else tell(null, address, isIP(address));
+    }, fail);
+  };
+}
+
+/**
+ * Opens a TCP connection and closes it again: a very cheap check that something is listening.
+ *
+ * @throws the socket's error; the signal's reason
+ */
+export async function knock(address: string, port: number, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const socket = connect({ host: address, port }, resolve).on("error", reject);
+  const abort = (): void => reject(signal.reason as Error);
+  signal.addEventListener("abort", abort, { once: true });
+  try {
+    await promise;
+  } finally {
+    signal.removeEventListener("abort", abort);
+    socket.destroy();
+  }
+}
+
+const loopback = new BlockList();
+loopback.addSubnet("127.0.0.0", 8);
+loopback.addAddress("::1", "ipv6");
+
+/** Whether what is sent there never leaves this machine. */
+export function isLoopback(url: URL): boolean {
+  const host = hostOf(url);
+  const family = isIP(host);
+  return family === 0 ? /^(.+\.)?localhost$/.test(host) : loopback.check(host, family === 6 ? "ipv6" : "ipv4");
+}
+
+const newline = 0x0a;
+
+/**
+ * The lines of a byte stream, as they arrive; an incomplete last line is dropped. Reads more only when the previous
+ * line has been consumed, so that a faster server has to wait.
+ */
+export async function* linesOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  // The pieces of an unfinished line: an object may be long, and arrive in many chunks.
+  let begun: Uint8Array[] = [];
+  for await (const chunk of bytes) {
+    let from = 0;
+    for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, from)) {
+      const line = Buffer.concat([...begun, chunk.subarray(from, end)]).toString();
+      begun = [];
+      from = end + 1;
+      if (line.trim() !== "") yield line;
+    }
+    if (from < chunk.length) begun.push(chunk.subarray(from));
+  }
+}

@@ -1,0 +1,145 @@
+import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import type { LookupFunction } from "node:net";
+import { promisify } from "node:util";
+import { AUTHORITATIVE_ANSWER, decode, encode } from "dns-packet";
+import { connectDns, lookupBy, type DnsClient } from "../../../runner/platform/network.ts";
+import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
+
+const nameNotFound = 3;
+
+describe("the DNS client", () => {
+  const addresses = new Map<string, string[]>();
+  const silent = "silent.test";
+  /** Names for which the first datagrams are lost, and how many. */
+  const lost = new Map([["lossy.test", 2]]);
+  const socket = createSocket("udp4", (message, from) => {
+    const { id, questions = [] } = decode(message);
+    const name = questions[0]?.name ?? "";
+    if (name === silent) return;
+    const toLose = lost.get(name) ?? 0;
+    lost.set(name, toLose - 1);
+    if (toLose > 0) return;
+    const found = addresses.get(name);
+    const flags = AUTHORITATIVE_ANSWER | (found ? 0 : nameNotFound);
+    const answers = (found ?? [])
+      .map((data) => ({ type: data.includes(":") ? ("AAAA" as const) : ("A" as const), name, ttl: 300, data }))
+      .filter(({ type }) => type === questions[0]?.type);
+    socket.send(
+      encode({ type: "response", ...(id === undefined ? {} : { id }), flags, questions, answers }),
+      from.port,
+      from.address,
+    );
+  });
+  let server: string;
+  before(async () => {
+    socket.bind(0, "127.0.0.1");
+    await once(socket, "listening");
+    server = `127.0.0.1:${socket.address().port}`;
+  });
+  after(() => socket.close());
+
+  it("asks the server of the environment file anew each time, whatever the record allows to be kept", async () => {
+    const dns = connectDns(server);
+    addresses.set("peer-1.test", ["10.0.0.2", "10.0.0.1"]);
+    assert.deepEqual(await dns.addresses("peer-1.test"), ["10.0.0.1", "10.0.0.2"]);
+    addresses.set("peer-1.test", ["10.0.0.9"]);
+    assert.deepEqual(await dns.addresses("peer-1.test"), ["10.0.0.9"]);
+  });
+
+  it("gives the addresses of IPv6 where a name has no other", async () => {
+    addresses.set("six.test", ["fd00::2", "fd00::1"]);
+    assert.deepEqual(await connectDns(server).addresses("six.test"), ["fd00::1", "fd00::2"]);
+    addresses.set("both.test", ["fd00::3", "10.0.0.3"]);
+    assert.deepEqual(await connectDns(server).addresses("both.test"), ["10.0.0.3"]);
+  });
+
+  it("gives nothing for a name that does not exist", async () => {
+    assert.deepEqual(await connectDns(server).addresses("nobody.test"), []);
+  });
+
+  it("asks again when datagrams get lost", async () => {
+    addresses.set("lossy.test", ["10.0.0.3"]);
+    assert.deepEqual(await connectDns(server).addresses("lossy.test"), ["10.0.0.3"]);
+    assert.equal(lost.get("lossy.test"), -1);
+  });
+
+  it("says which name it was when the server stays silent", async () => {
+    await assert.rejects(connectDns(server).addresses(silent), /silent\.test/);
+  });
+
+  it("stops when it is told to", async () => {
+    const controller = new AbortController();
+    const asking = connectDns(server).addresses(silent, controller.signal);
+    controller.abort(new Error("enough"));
+    await assert.rejects(asking, /enough/);
+  });
+
+  it("takes an address for what it is", async () => {
+    assert.deepEqual(await connectDns(undefined).addresses("10.1.2.3"), ["10.1.2.3"]);
+  });
+
+  it("finds the system's own names when the environment file names no server", async () => {
+    assert.ok((await connectDns(undefined).addresses("localhost")).length > 0);
+  });
+});
+
+describe("the lookup of names for connections", () => {
+  let clock: SimulatedClock;
+  let questions: PromiseWithResolvers<string[]>[];
+  let ask: () => Promise<string>;
+  beforeEach(() => {
+    clock = simulatedClock();
+    questions = [];
+    const dns: DnsClient = {
+      addresses() {
+        const question = Promise.withResolvers<string[]>();
+        questions.push(question);
+        return question.promise;
+      },
+    };
+    const lookup: LookupFunction = lookupBy(dns, clock);
+    ask = () =>
+      promisify<string>((tell) => lookup("bank.test", {}, (error, address) => tell(error, address as string)))();
+  });
+
+  it("asks once for connections that begin together, and gives each the next address", async () => {
+    const asked = [ask(), ask(), ask()];
+    await clock.advance(2_000);
+    asked.push(ask());
+    assert.equal(questions.length, 1);
+    questions[0]!.resolve(["10.0.0.1", "10.0.0.2"]);
+    assert.deepEqual((await Promise.all(asked)).toSorted(), ["10.0.0.1", "10.0.0.1", "10.0.0.2", "10.0.0.2"]);
+  });
+
+  it("says of which family an address is", async () => {
+    const lookup = lookupBy({ addresses: async () => ["fd00::1"] }, clock);
+    const told = (all: boolean): Promise<unknown[]> =>
+      new Promise((tell) => lookup("six.test", { all }, (...answer) => tell(answer)));
+    assert.deepEqual(await told(false), [null, "fd00::1", 6]);
+    assert.deepEqual(await told(true), [null, [{ address: "fd00::1", family: 6 }]]);
+  });
+
+  it("keeps an answer for a second from when it was asked for", async () => {
+    const first = ask();
+    questions[0]!.resolve(["10.0.0.1"]);
+    await first;
+    await clock.advance(999);
+    await ask();
+    assert.equal(questions.length, 1);
+    await clock.advance(1);
+    const second = ask();
+    questions[1]!.resolve(["10.0.0.2"]);
+    assert.equal(await second, "10.0.0.2");
+  });
+
+  it("asks again at once after a name server was silent", async () => {
+    const first = ask();
+    questions[0]!.reject(new Error("queryA ETIMEOUT"));
+    await assert.rejects(first, { code: "ENOTFOUND", message: /bank\.test: queryA ETIMEOUT/ });
+    const second = ask();
+    questions[1]!.resolve(["10.0.0.1"]);
+    assert.equal(await second, "10.0.0.1");
+  });
+});
