@@ -47,31 +47,25 @@ describe("an approval that a run is given", () => {
     writeFileSync(file, text);
     return file;
   };
-  const signed = async (key = second, said: object = {}): Promise<string> => {
+  const signed = async (key = second, said: object = {}, options = {}): Promise<string> => {
     const text = approvalText({ ...words, ...said });
-    return text + (await signWithSsh(text, key.file));
+    return text + (await signWithSsh(text, key.file, options));
   };
+  const forApprovals = { namespace: "firedrill-approval" };
+  const given = (text: string, environment: Environment) =>
+    givenApproval({ plan, approval: write(text), out: folder }, environment, scenario);
   /** What the guard says to it, so many hours after it was given. */
-  const refusals = async (text: string, requireApproval: unknown, hours = 1): Promise<string> => {
-    const environment = sampleEnvironment({ requireApproval });
-    const approval = await givenApproval({ plan, approval: write(text), out: folder }, environment, scenario);
-    return whyNotApproved({
-      scenario,
-      environment,
-      planHash: plan,
-      approval,
-      nowMs: Date.parse(at) + hours * hourMs,
-    }).join("\n");
+  const refusalsIn = async (environment: Environment, text: string, hours = 1): Promise<string> => {
+    const [approval, nowMs] = [await given(text, environment), Date.parse(at) + hours * hourMs];
+    return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs }).join("\n");
   };
+  const refusals = (text: string, requireApproval: unknown, hours?: number): Promise<string> =>
+    refusalsIn(sampleEnvironment({ requireApproval }), text, hours);
 
   it("is taken when somebody else gave it, and verified when a key that is allowed has signed it", async () => {
     assert.equal(await refusals(approvalText(words), true), "");
     assert.equal(await refusals(await signed(), { signers }), "");
-    const approval = await givenApproval(
-      { plan, approval: join(folder, "given.approval"), out: folder },
-      sampleEnvironment({ requireApproval: { signers } }),
-      scenario,
-    );
+    const approval = await given(await signed(), sampleEnvironment({ requireApproval: { signers } }));
     assert.deepEqual([approval?.by, approval?.verified, approval?.at], ["second@example.com", true, at]);
     assert.match(approval?.key ?? "", /^SHA256:/);
   });
@@ -82,18 +76,11 @@ describe("an approval that a run is given", () => {
 
   it("is found beside the runs, under the name of its plan", async () => {
     writeFileSync(join(folder, `${plan}.approval`), approvalText(words));
-    assert.equal(
-      (await givenApproval({ plan, out: folder }, sampleEnvironment({ requireApproval: true }), scenario))?.by,
-      words.by,
-    );
-    assert.equal(await givenApproval({ plan, out: folder }, sampleEnvironment(), scenario), undefined);
-    assert.equal(
-      await givenApproval(
-        { plan, out: folder },
-        sampleEnvironment({ requireApproval: { folder: join(folder, "elsewhere") } }),
-        scenario,
-      ),
-      undefined,
+    const found = async (requireApproval?: unknown) =>
+      (await givenApproval({ plan, out: folder }, sampleEnvironment({ requireApproval }), scenario))?.by;
+    assert.deepEqual(
+      [await found(true), await found(), await found({ folder: join(folder, "elsewhere") })],
+      [words.by, undefined, undefined],
     );
   });
 
@@ -191,55 +178,40 @@ describe("an approval that a run is given", () => {
     it(`is refused: one ${what}`, async () => assert.match(await refusals(await text(), rule(), hours), says));
   }
 
-  it("is refused when the key that signed it is one of those of who runs the drill", async () => {
+  it("is refused when signed with one of the runner's own keys, even if only its private half is there", async () => {
     const own = makeKey(join(folder, "home/.ssh"), "id_ed25519");
     allowSigners(signers, `both@example.com ${own.publicKey}`);
     assert.match(
       await refusals(await signed(own), { signers }),
       /^whoever runs a drill can't approve it, and the key that approved it, SHA256:\S+, is one of yours/,
     );
-  });
-
-  it("is refused when only the private half of that key is there", async () => {
-    const own = makeKey(join(folder, "home/.ssh"), "id_ed25519");
     rmSync(`${own.file}.pub`);
-    allowSigners(signers, `both@example.com ${own.publicKey}`);
     assert.match(await refusals(await signed(own), { signers }), /is one of yours/);
   });
 
   describe("where journals are signed", () => {
-    const namespace = "firedrill-approval";
-    const text = approvalText(words);
-    const said = async (signature: string, signingKey: string): Promise<string> => {
-      const environment = sampleEnvironment({ requireApproval: { signers }, signingKey });
-      const approval = await givenApproval(
-        { plan, approval: write(text + signature), out: folder },
-        environment,
-        scenario,
-      );
-      return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) }).join("\n");
-    };
+    const said = (text: string, signingKey: string): Promise<string> =>
+      refusalsIn(sampleEnvironment({ requireApproval: { signers }, signingKey }), text);
 
     it("is never one by the key that signs them, whatever the file of signers allows", async () => {
       allowSigners(signers, `drills@example.com ${second.publicKey}`);
       assert.match(
-        await said(await signWithSsh(text, second.file, { namespace }), second.file),
+        await said(await signed(second, {}, forApprovals), second.file),
         /^whoever runs a drill can't approve it, .* signs this environment's journals$/,
       );
     });
 
     it("needs a key that may approve, and not one that may sign journals", async () => {
       const { file: own } = makeKey(join(folder, "elsewhere"), "journals");
-      assert.match(await said(await signWithSsh(text, second.file), own), /it is signed for journals/);
-      const signature = await signWithSsh(text, second.file, { namespace });
+      assert.match(await said(await signed(), own), /it is signed for journals/);
+      const signature = await signed(second, {}, forApprovals);
       assert.match(await said(signature, own), /an approver's line there has namespaces="firedrill-approval"$/);
-      allowSigners(signers, `second@example.com namespaces="${namespace}" ${second.publicKey}`);
+      allowSigners(signers, `second@example.com namespaces="firedrill-approval" ${second.publicKey}`);
       assert.equal(await said(signature, own), "");
     });
   });
 
   describe("in a protected environment with signers", () => {
-    const namespace = "firedrill-approval";
     let keys: Record<"first" | "spare" | "second" | "journals" | "stranger", SshKey>;
     beforeEach(() => {
       const elsewhere = (name: string): SshKey => makeKey(join(folder, "elsewhere"), name);
@@ -254,26 +226,16 @@ describe("an approval that a run is given", () => {
       allowSigners(
         signers,
         ...Object.entries(names).map(
-          ([key, name]) => `${name}@example.com namespaces="${namespace}" ${keys[key as keyof typeof names].publicKey}`,
+          ([key, name]) =>
+            `${name}@example.com namespaces="firedrill-approval" ${keys[key as keyof typeof names].publicKey}`,
         ),
       );
     });
     const guarded = (rule: object = {}): Environment =>
       sampleEnvironment({ protected: true, signingKey: keys.journals.file, requireApproval: { signers, ...rule } });
-    const by = async (name: keyof typeof keys, said: object = {}): Promise<string> => {
-      const text = approvalText({ ...words, ...said });
-      return text + (await signWithSsh(text, keys[name].file, { namespace }));
-    };
-    const said = async (texts: readonly Promise<string>[], environment = guarded()): Promise<string> => {
-      const approval = await givenApproval(
-        { plan, approval: write((await Promise.all(texts)).join("")), out: folder },
-        environment,
-        scenario,
-      );
-      return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) + hourMs }).join(
-        "\n",
-      );
-    };
+    const by = (name: keyof typeof keys, said = {}): Promise<string> => signed(keys[name], said, forApprovals);
+    const said = async (texts: readonly Promise<string>[], environment = guarded()): Promise<string> =>
+      refusalsIn(environment, (await Promise.all(texts)).join(""));
 
     it("doesn't let an approver run their own plan from a machine without their key, and names the line that would", async () => {
       assert.match(
@@ -316,7 +278,7 @@ describe("an approval that a run is given", () => {
       const adding = async (key: SshKey): Promise<string[]> =>
         ofOtherSigners(
           file,
-          { hash: plan, text, signature: await signWithSsh(text, key.file, { namespace }) },
+          { hash: plan, text, signature: await signWithSsh(text, key.file, forApprovals) },
           guarded(),
         );
       assert.deepEqual(await adding(second), [kept]);
@@ -347,16 +309,10 @@ describe("an approval that a run is given", () => {
       `${approvalText(words)}by: somebody\n`,
       readFileSync(`${second.file}.pub`, "utf8"),
     ]) {
-      await assert.rejects(
-        givenApproval({ plan, approval: write(text), out: folder }, environment, scenario),
-        /is not an approval; give the file that firedrill approve wrote/,
-      );
+      await assert.rejects(given(text, environment), /is not an approval; give the file that firedrill approve wrote/);
     }
     const shortened = approvalText({ ...words, approves: `plan ${plan.slice(0, 18)}` });
-    await assert.rejects(
-      givenApproval({ plan, approval: write(shortened), out: folder }, environment, scenario),
-      /covers only a shortened hash, .*; approve it again/,
-    );
+    await assert.rejects(given(shortened, environment), /covers only a shortened hash, .*; approve it again/);
     await assert.rejects(
       givenApproval({ approval: write(approvalText(words)), out: folder }, environment, scenario),
       /approves one plan; add --plan 7-0123456789abcdef/,

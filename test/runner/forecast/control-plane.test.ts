@@ -1,18 +1,16 @@
 import assert from "node:assert/strict";
 import { forecastText } from "../../../reports/forecast/text.ts";
-import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
+import { type Forecast } from "../../../runner/forecast/report.ts";
 import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
-import { platformWith } from "./sound-platform.ts";
+import { addNameServer, forecastWith } from "./sound-platform.ts";
 
 /** The same platform with some of its nodes as the control plane. */
 function withControlPlane(names: readonly string[], change: (snapshot: Snapshot) => void = () => {}): Forecast {
-  return forecast(
-    platformWith((snapshot) => {
-      for (const node of snapshot.nodes)
-        if (names.includes(node.name)) node.labels = { "node-role.kubernetes.io/control-plane": "" };
-      change(snapshot);
-    }),
-  );
+  return forecastWith((snapshot) => {
+    for (const node of snapshot.nodes)
+      if (names.includes(node.name)) node.labels = { "node-role.kubernetes.io/control-plane": "" };
+    change(snapshot);
+  });
 }
 
 const payments = ({ services }: Forecast): Forecast["services"][number] =>
@@ -43,7 +41,7 @@ describe("the column for the loss of the control plane", () => {
   });
 
   it("is not there where the cluster shows no such nodes", () => {
-    const made = forecast(platformWith(() => {}));
+    const made = forecastWith(() => {});
     assert.deepEqual([made.controlPlane, payments(made).withoutApi], [undefined, undefined]);
     assert.doesNotMatch(forecastText(made), /control plane/);
   });
@@ -58,18 +56,9 @@ describe("the column for the loss of the control plane", () => {
   });
 
   it("says that it cannot tell where the name server may be lost as well", () => {
-    const made = withControlPlane(["node-3", "node-4", "node-5"], ({ pods, workloads, services }) => {
-      workloads.push({ ...workloads[0]!, namespace: "kube-system", ref: "deployment/coredns", wants: 2 });
-      for (const node of ["node-3", "node-4"])
-        pods.push({
-          ...pods[0]!,
-          namespace: "kube-system",
-          name: `coredns-${node}`,
-          workload: "deployment/coredns",
-          node,
-        });
-      services.push({ namespace: "kube-system", name: "kube-dns", ready: 2, workloads: ["deployment/coredns"] });
-    });
+    const made = withControlPlane(["node-3", "node-4", "node-5"], (snapshot) =>
+      addNameServer(snapshot, "node-3", "node-4"),
+    );
     assert.equal(payments(made).withoutApi!.state, "unknown");
     assert.match(payments(made).withoutApi!.why!, /names may not resolve/);
   });

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { forecast, withAccepted, withProofs } from "../../../runner/forecast/report.ts";
 import { mostImportant, type ProvingRun } from "../../../runner/forecast/claims.ts";
 import { compareForecasts, exitCodeOf } from "../../../runner/forecast/compare.ts";
-import { platformWith, soundPlatform } from "./sound-platform.ts";
+import { forecastWith, platformWith, soundPlatform } from "./sound-platform.ts";
 
 const sound = forecast(soundPlatform());
-const weak = forecast(platformWith(({ pods }) => pods.forEach((pod) => (pod.node = "node-0"))));
+const weak = forecastWith(({ pods }) => pods.forEach((pod) => (pod.node = "node-0")));
 const id = "one-machine bank/deployment/payments";
 
 describe("a forecast in CI", () => {
@@ -14,14 +14,14 @@ describe("a forecast in CI", () => {
       [exitCodeOf(sound, "down"), exitCodeOf(sound, "risk"), exitCodeOf(weak, "down"), exitCodeOf(weak, undefined)],
       [0, 0, 1, 0],
     );
-    const blocked = forecast(platformWith(({ budgets }) => (budgets[0]!.allowed = 0)));
+    const blocked = forecastWith(({ budgets }) => (budgets[0]!.allowed = 0));
     assert.deepEqual([exitCodeOf(blocked, "down"), exitCodeOf(blocked, "risk")], [0, 1]);
   });
 
   it("says that it cannot tell where something was not read", () => {
-    const blind = forecast(platformWith((snapshot) => void (snapshot.unread.pods = "not allowed")));
+    const blind = forecastWith((snapshot) => void (snapshot.unread.pods = "not allowed"));
     assert.equal(exitCodeOf(blind, "down"), 4);
-    const without = forecast(platformWith((snapshot) => void (snapshot.unread.certificates = "no answer")));
+    const without = forecastWith((snapshot) => void (snapshot.unread.certificates = "no answer"));
     assert.deepEqual(
       [exitCodeOf(without, "down"), exitCodeOf(without, "risk")],
       [0, 4],

@@ -11,6 +11,7 @@ const nodes = ["node-1", "node-2", "node-3"];
 const nodeIp = { name: "NODE_IP", valueFrom: { fieldRef: { fieldPath: "status.hostIP" } } };
 /** As linkerd's documentation has it. */
 const sends = { env: [nodeIp, { name: "http_proxy", value: "$(NODE_IP):4140" }] };
+const api: RawWorkload = { name: "api", on: nodes, container: sends };
 const linkerd: RawWorkload = {
   name: "linkerd",
   kind: "DaemonSet",
@@ -74,11 +75,7 @@ describe("the column for the mesh’s daemon of a node", () => {
       },
     };
     for (const [what, workload] of Object.entries(doubtful)) {
-      const made = await forecastWith(
-        linkerd,
-        { name: "api", on: nodes, container: sends },
-        { name: "odd", on: nodes, ...workload },
-      );
+      const made = await forecastWith(linkerd, api, { name: "odd", on: nodes, ...workload });
       assert.equal(cellOf(made, "odd")!.state, "unknown", what);
     }
     const incoming = {
@@ -90,13 +87,7 @@ describe("the column for the mesh’s daemon of a node", () => {
         ],
       },
     };
-    assert.equal(
-      cellOf(
-        await forecastWith(incoming, { name: "api", on: nodes, container: sends }, { name: "alone", on: nodes }),
-        "alone",
-      )!.state,
-      "unknown",
-    );
+    assert.equal(cellOf(await forecastWith(incoming, api, { name: "alone", on: nodes }), "alone")!.state, "unknown");
     const unclear = await forecastWith(
       linkerd,
       { name: "odd", on: nodes, container: { env: [nodeIp] } },
@@ -116,16 +107,8 @@ describe("the column for the mesh’s daemon of a node", () => {
   });
 
   it("says in a comparison who is cut off now", async () => {
-    const before = await forecastWith(
-      linkerd,
-      { name: "api", on: nodes, container: sends },
-      { name: "reports", on: ["node-3"] },
-    );
-    const after = await forecastWith(
-      linkerd,
-      { name: "api", on: nodes, container: sends },
-      { name: "reports", on: ["node-3"], container: sends },
-    );
+    const before = await forecastWith(linkerd, api, { name: "reports", on: ["node-3"] });
+    const after = await forecastWith(linkerd, api, { name: "reports", on: ["node-3"], container: sends });
     assert.deepEqual(compareForecasts(before, after).worse, [
       { service: "shop/reports", says: "with the mesh daemon on one node lost it was fine, and is now cut off" },
     ]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { forecast } from "../../../runner/forecast/report.ts";
 import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
 import { catalogue } from "../../../scenarios/find.ts";
-import { platformWith, soundPlatform, zones } from "./sound-platform.ts";
+import { forecastWith, soundPlatform, zones } from "./sound-platform.ts";
 
 /**
  * What is changed on a sound platform, the risks that have to be found then, and a part of the first one's evidence.
@@ -90,30 +90,15 @@ const weaknesses: Readonly<
     "0",
   ],
   "a daemon that is replaced everywhere at once": [
-    ({ workloads }) =>
-      workloads.push({
-        namespace: "mesh",
-        ref: "daemonset/proxy",
-        wants: 6,
-        checked: true,
-        asksItsNode: false,
-        hostPort: false,
-        maxUnavailable: "100%",
-      }),
-    ["daemon-at-once mesh/proxy"],
+    ({ workloads }) => workloads.push({ ...workloads[0]!, ref: "daemonset/proxy", wants: 6, maxUnavailable: "100%" }),
+    ["daemon-at-once bank/proxy"],
     "100%",
   ],
   "a daemon that others talk to": [
     ({ workloads }) =>
-      workloads.push({
-        namespace: "mesh",
-        ref: "daemonset/proxy",
-        wants: 6,
-        checked: true,
-        asksItsNode: false,
-        hostPort: true,
-      }) && (workloads[0]!.asksItsNode = true),
-    ["node-daemon mesh/proxy"],
+      workloads.push({ ...workloads[0]!, ref: "daemonset/proxy", wants: 6, hostPort: true }) &&
+      (workloads[0]!.asksItsNode = true),
+    ["node-daemon bank/proxy"],
     "set",
   ],
   "a certificate of the API server that expires soon": [
@@ -163,8 +148,8 @@ describe("the risks of a forecast", () => {
   it("are none on a sound platform", () => assert.deepEqual(forecast(soundPlatform()).risks, []));
 
   for (const [weakness, [change, ids, seen]] of Object.entries(weaknesses)) {
-    it(`name ${weakness}, with what was seen`, () => {
-      const { risks } = forecast(platformWith(change));
+    it(`name ${weakness}, with what was seen`, async () => {
+      const { risks } = forecastWith(change);
       assert.deepEqual(
         risks.map(({ id }) => id),
         ids,
@@ -173,14 +158,14 @@ describe("the risks of a forecast", () => {
         risks[0]!.evidence.some(({ value }) => value.includes(seen)),
         JSON.stringify(risks[0]!.evidence),
       );
+      for (const { proof } of risks) assert.ok(!proof || (await catalogue()).includes(proof.drill), proof?.drill);
     });
   }
 
   it("weigh a certificate by the time that is left of its own", () => {
     const severityOf = (days: number, change: object = {}): string | undefined =>
-      forecast(
-        platformWith((snapshot) => void (snapshot.certificates = [{ ...certificate("api-server", days), ...change }])),
-      ).risks[0]?.severity;
+      forecastWith((snapshot) => void (snapshot.certificates = [{ ...certificate("api-server", days), ...change }]))
+        .risks[0]?.severity;
     assert.deepEqual(
       [
         severityOf(31),
@@ -191,12 +176,5 @@ describe("the risks of a forecast", () => {
       ],
       [undefined, "medium", "high", "high", "low"],
     );
-  });
-
-  it("name drills of the catalogue", async () => {
-    const known = await catalogue();
-    for (const [change] of Object.values(weaknesses))
-      for (const { proof } of forecast(platformWith(change)).risks)
-        assert.ok(proof === undefined || known.includes(proof.drill), proof?.drill);
   });
 });

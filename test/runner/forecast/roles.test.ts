@@ -6,7 +6,7 @@ import { withMachines } from "../../../runner/forecast/reading/endpoints.ts";
 import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
 import type { Instance } from "../../../runner/core/inventory.ts";
 import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
-import { platformWith, soundPlatform } from "./sound-platform.ts";
+import { addNameServer, forecastWith, soundPlatform } from "./sound-platform.ts";
 
 const cellOf = (
   { services, roles }: Forecast,
@@ -16,17 +16,15 @@ const cellOf = (
 const payments = "bank/deployment/payments";
 
 /** A name server on one node, which has a role of its own. */
-function withLonelyNames({ workloads, pods, services, machines }: Snapshot): void {
-  machines.find(({ id }) => id === "i-w5")!.roles = ["names"];
-  workloads.push({ ...workloads[0]!, namespace: "kube-system", ref: "deployment/coredns", wants: 1 });
-  pods.push({ ...pods[0]!, namespace: "kube-system", name: "coredns", workload: "deployment/coredns", node: "node-5" });
-  services.push({ namespace: "kube-system", name: "kube-dns", ready: 1, workloads: ["deployment/coredns"] });
+function withLonelyNames(snapshot: Snapshot): void {
+  snapshot.machines.find(({ id }) => id === "i-w5")!.roles = ["names"];
+  addNameServer(snapshot, "node-5");
 }
 
 describe("the columns for a machine of each role", () => {
   it("tell what the worst machine of that role takes", () => {
-    const made = forecast(
-      platformWith(({ pods }) => pods.forEach((pod, index) => (pod.node = index === 0 ? "node-1" : "node-0"))),
+    const made = forecastWith(({ pods }) =>
+      pods.forEach((pod, index) => (pod.node = index === 0 ? "node-1" : "node-0")),
     );
     assert.deepEqual(made.roles, ["etcd", "worker"]);
     assert.deepEqual(cellOf(made, payments, "worker"), {
@@ -41,21 +39,19 @@ describe("the columns for a machine of each role", () => {
   });
 
   it("call nothing fine of which it cannot be told", () => {
-    const names = cellOf(forecast(platformWith(withLonelyNames)), payments, "names");
+    const names = cellOf(forecastWith(withLonelyNames), payments, "names");
     assert.deepEqual([names.state, names.things], ["unknown", [{ kind: "node", name: "node-5" }]]);
     assert.match(names.why!, /names do not resolve/);
-    const idle = forecast(
-      platformWith(({ machines }) =>
-        machines.push({ id: "db", name: "db", zone: "", roles: ["database"], diesWithIt: [] }),
-      ),
+    const idle = forecastWith(({ machines }) =>
+      machines.push({ id: "db", name: "db", zone: "", roles: ["database"], diesWithIt: [] }),
     );
     assert.deepEqual(
       [cellOf(idle, payments, "database").state, cellOf(idle, "etcd", "database").state],
       ["unknown", "unknown"],
     );
-    const unread = forecast(platformWith(({ machines }) => machines.splice(5, 3)));
+    const unread = forecastWith(({ machines }) => machines.splice(5, 3));
     assert.match(cellOf(unread, payments, "etcd").why!, /the roles of some of its machines are not known/);
-    const down = forecast(platformWith(({ pods }) => pods.forEach((pod) => (pod.ready = false))));
+    const down = forecastWith(({ pods }) => pods.forEach((pod) => (pod.ready = false)));
     assert.deepEqual(
       down.roles.map((role) => cellOf(down, payments, role).state),
       ["down", "down"],
@@ -76,18 +72,16 @@ describe("the columns for a machine of each role", () => {
   });
 
   it("give their name to the smallest failures", () => {
-    const made = forecast(platformWith(({ etcd }) => void etcd!.members.splice(3)));
+    const made = forecastWith(({ etcd }) => void etcd!.members.splice(3));
     assert.match(forecastText(made), /^etcd .* any 2 of its 3 etcd machines$/m);
   });
 
   it("are compared where one machine is no news", () => {
-    const before = forecast(platformWith(({ pods }) => void pods.splice(1)));
-    const after = forecast(
-      platformWith(({ pods, machines }) => {
-        pods.splice(1);
-        machines.find(({ id }) => id === "i-w0")!.roles = ["etcd", "worker"];
-      }),
-    );
+    const before = forecastWith(({ pods }) => void pods.splice(1));
+    const after = forecastWith(({ pods, machines }) => {
+      pods.splice(1);
+      machines.find(({ id }) => id === "i-w0")!.roles = ["etcd", "worker"];
+    });
     assert.deepEqual(
       compareForecasts(before, after).worse.map(({ says }) => says),
       ["with one machine of role etcd lost it was fine, and is now down"],

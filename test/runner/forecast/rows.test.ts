@@ -55,16 +55,17 @@ describe("the rows of target groups", () => {
     return aws;
   }
   const worldOf = (aws: FakeAws): World => ({ ...aws.world(), environment: ofAws });
+  const forecastOn = (aws: FakeAws): Promise<Forecast> => forecastOf(worldOf(aws));
   const idsIn = (aws: FakeAws, zone: string): string[] =>
     [...aws.instances.values()].filter((one) => one.zone === zone).map(({ id }) => id);
   const [a, b, c] = zones.map((zone) => idsIn(new FakeAws(), zone));
 
   it("fall with their machines and zones, and name the failure that takes all of them", async () => {
-    const made = await forecastOf(worldOf(balanced([a![0]!, a![1]!])));
+    const made = await forecastOn(balanced([a![0]!, a![1]!]));
     const row = rowOf(made, "target-group/web");
     assert.deepEqual(states(row), ["weaker 1", "down 0", "fine 2", "fine 2"]);
     assert.equal(row.zones[0]!.back, "stays", "their groups launch in that zone alone");
-    const lonely = rowOf(await forecastOf(worldOf(balanced([a![0]!]))), "target-group/web");
+    const lonely = rowOf(await forecastOn(balanced([a![0]!])), "target-group/web");
     assert.deepEqual(
       [lonely.worst!.state, lonely.worst!.back],
       ["down", "unknown"],
@@ -79,7 +80,7 @@ describe("the rows of target groups", () => {
 
   it("tell what a zone is without its last machine where nothing is sent across zones", async () => {
     const targets = [a![0]!, b![0]!, b![1]!, c![0]!, c![1]!];
-    const apart = await forecastOf(worldOf(balanced(targets)));
+    const apart = await forecastOn(balanced(targets));
     assert.deepEqual(
       apart.risks
         .filter(({ kind }) => kind === "few-in-zone")
@@ -87,11 +88,11 @@ describe("the rows of target groups", () => {
       [["false", "1"]],
     );
     assert.match(
-      rowOf(await forecastOf(worldOf(balanced([a![0]!, b![0]!, c![0]!]))), "target-group/web").worst!.why!,
+      rowOf(await forecastOn(balanced([a![0]!, b![0]!, c![0]!])), "target-group/web").worst!.why!,
       /nothing answers in eu-west-1a until DNS drops that zone/,
     );
     for (const across of [balanced(targets, { crossZone: "true" }), balanced(targets, { type: "app" })]) {
-      const made = await forecastOf(worldOf(across));
+      const made = await forecastOn(across);
       assert.deepEqual(
         made.risks.filter(({ kind }) => kind === "few-in-zone"),
         [],
@@ -107,7 +108,7 @@ describe("the rows of target groups", () => {
       { ...aws.targetGroups[0]!, arn: "unused", name: "unused", balancers: [] },
       { ...aws.targetGroups[0]!, arn: "function", name: "function", targetType: "lambda" },
     );
-    const made = await forecastOf(worldOf(aws));
+    const made = await forecastOn(aws);
     assert.deepEqual(
       made.services.filter(({ kind }) => kind === "targets").map(({ id, works, wants }) => [id, works, wants]),
       [["target-group/web", 0, 1]],
@@ -120,7 +121,7 @@ describe("the rows of target groups", () => {
 
   it("say where a right is missing, and all others are told as before", async () => {
     const aws = balanced([a![0]!, b![0]!]);
-    const sound = await forecastOf(worldOf(new FakeAws()));
+    const sound = await forecastOn(new FakeAws());
     const world = worldOf(aws);
     const denied = async (): Promise<never> => Promise.reject(new ExpectedError("AWS is not allowed"));
     const client = await world.loadBalancing();

@@ -1,4 +1,5 @@
 import { emptySnapshot, type Snapshot } from "../../../runner/forecast/snapshot.ts";
+import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
 
 export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"] as const;
 const gib = 1024 ** 3;
@@ -104,4 +105,16 @@ export function platformWith(change: (snapshot: Snapshot) => void): Snapshot {
   const snapshot = structuredClone(soundPlatform());
   change(snapshot);
   return snapshot;
+}
+
+export function forecastWith(change: (snapshot: Snapshot) => void): Forecast {
+  return forecast(platformWith(change));
+}
+
+/** Adds the cluster's DNS, with a pod on each of these nodes. */
+export function addNameServer({ workloads, pods, services }: Snapshot, ...nodes: string[]): void {
+  const [namespace, ref] = ["kube-system", "deployment/coredns"];
+  workloads.push({ ...workloads[0]!, namespace, ref, wants: nodes.length });
+  for (const node of nodes) pods.push({ ...pods[0]!, namespace, name: `coredns-${node}`, workload: ref, node });
+  services.push({ namespace, name: "kube-dns", ready: nodes.length, workloads: [ref] });
 }

@@ -13,3 +13,8 @@ export function everyKind({ faults, probes }: Kinds): Scenario[] {
     }),
   ];
 }
+
+/** A drill of these faults, without probes. */
+export function drillOf(...faults: readonly object[]): Scenario {
+  return sampleScenario({ faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as never, probes: {} });
+}

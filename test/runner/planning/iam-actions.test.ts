@@ -5,8 +5,7 @@ import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { actions, partitionOf, taggingActions, type ResourceType } from "../../../runner/planning/iam/actions.ts";
 import { statementsFor, unusedNarrowing } from "../../../runner/planning/iam/policy.ts";
 import { rightsOf } from "../../../runner/planning/permissions.ts";
-import { everyKind } from "./every-kind.ts";
-import { sampleScenario } from "../sample-scenario.ts";
+import { drillOf, everyKind } from "./every-kind.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 
 const kinds = await loadKinds();
@@ -32,9 +31,7 @@ describe("what is known of AWS's actions", () => {
 
   it("lets commands run by one document of AWS alone, and only on machines that have opted in", () => {
     const reached = { ...environment, reach: { ssm: {} } };
-    const drills = [
-      sampleScenario({ faults: [{ id: "f", kind: "cpu-pressure", select: { role: "etcd" } }] as never, probes: {} }),
-    ];
+    const drills = [drillOf({ kind: "cpu-pressure", select: { role: "etcd" } })];
     const allowing = statementsFor(rightsOf(drills, kinds, { environment: reached }), drills, kinds, reached).filter(
       ({ Action }) => Action.includes("ssm:SendCommand"),
     );
@@ -50,11 +47,11 @@ describe("what is known of AWS's actions", () => {
 
   it("changes only the templates, web ACLs and load balancers that the drills name", () => {
     const faults = [
-      { id: "a", kind: "fis-experiment", template: "EXT1" },
-      { id: "b", kind: "edge-rule", acl: "shop" },
-      { id: "c", kind: "zonal-shift", select: { names: ["front"] } },
+      { kind: "fis-experiment", template: "EXT1" },
+      { kind: "edge-rule", acl: "shop" },
+      { kind: "zonal-shift", select: { names: ["front"] } },
     ];
-    const drills = [sampleScenario({ faults, probes: {} })];
+    const drills = [drillOf(...faults)];
     const named = statementsFor(rightsOf(drills, kinds), drills, kinds, environment).filter(({ Sid }) =>
       Sid.startsWith("Named"),
     );

@@ -7,15 +7,13 @@ import { rightsOf } from "../../../runner/planning/permissions.ts";
 import { bindingsFor, rolesFor } from "../../../runner/planning/roles.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-import { sampleScenario } from "../sample-scenario.ts";
+import { drillOf } from "./every-kind.ts";
 
 const kinds = await loadKinds();
-const drill = (...faults: object[]) =>
-  sampleScenario({ faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as never, probes: {} });
 
 describe("the rights that drills need", () => {
   it("are in the namespace of the selection what is enough there, and in the cluster what is not", () => {
-    const rights = rightsOf([drill({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
+    const rights = rightsOf([drillOf({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
     const roles = rolesFor(rights);
     assert.deepEqual(
       roles.map(({ kind, metadata }) => [kind, metadata.namespace]),
@@ -39,7 +37,10 @@ describe("the rights that drills need", () => {
   });
 
   it("are in the whole cluster where neither drill nor environment name a namespace, and said once", () => {
-    const rights = rightsOf([drill({ kind: "pod-kill" }, { kind: "pod-kill", select: { namespace: "shop" } })], kinds);
+    const rights = rightsOf(
+      [drillOf({ kind: "pod-kill" }, { kind: "pod-kill", select: { namespace: "shop" } })],
+      kinds,
+    );
     assert.deepEqual([...new Set(rights.rbac.map(({ namespace }) => namespace))], [undefined]);
   });
 
@@ -54,7 +55,7 @@ describe("the rights that drills need", () => {
     const ofNodes = ["etcd-member-kill", "node-drain", "node-loss"];
     for (const [kind, { permissions }] of Object.entries(kinds.faults)) {
       if (!permissions.rbac) continue;
-      const wide = clusterWide(drill({ kind }));
+      const wide = clusterWide(drillOf({ kind }));
       assert.deepEqual(
         wide.filter((resource) => !["namespaces", "nodes"].includes(resource)),
         ofNodes.includes(kind) ? ["pods", "daemonsets", "deployments", "replicasets", "statefulsets", "jobs"] : [],
@@ -64,12 +65,12 @@ describe("the rights that drills need", () => {
     for (const [kind, { needs, example }] of Object.entries(kinds.probes)) {
       if (!needs?.includes("kubernetes")) continue;
       assert.deepEqual(
-        clusterWide({ ...drill(), probes: { p: { ...example, kind, select: undefined } } } as never),
+        clusterWide({ ...drillOf(), probes: { p: { ...example, kind, select: undefined } } } as never),
         ["namespaces", "nodes"],
         kind,
       );
     }
-    const { rbac } = rightsOf([drill({ kind: "pod-kill" })], kinds, { environment: staging });
+    const { rbac } = rightsOf([drillOf({ kind: "pod-kill" })], kinds, { environment: staging });
     assert.deepEqual(
       rbac.filter(({ verbs }) => verbs.includes("delete")).map(({ namespace }) => namespace),
       ["ops", "shop"],
@@ -82,7 +83,7 @@ describe("the rights that drills need", () => {
       reach: { ssm: {} },
       walls: { vault: { from: { role: "web" }, to: { role: "vault" }, ports: 22 } },
     };
-    const { iam, platforms } = rightsOf([drill({ kind: "pod-kill" })], kinds, { environment: walled });
+    const { iam, platforms } = rightsOf([drillOf({ kind: "pod-kill" })], kinds, { environment: walled });
     assert.ok(iam.includes("ssm:SendCommand") && iam.includes("ec2:DescribeInstances"), iam.join());
     assert.ok(platforms.has("reach"));
   });
@@ -90,7 +91,7 @@ describe("the rights that drills need", () => {
   it("have those for getting onto nodes, from which a fault may be seen to take effect", () => {
     const reached = { ...staging, reach: { kubernetes: { image: "busybox", namespace: "ways" } } };
     const inWays = (kind: string) =>
-      rightsOf([drill({ kind })], kinds, { looks: true, environment: reached }).rbac.flatMap(
+      rightsOf([drillOf({ kind })], kinds, { looks: true, environment: reached }).rbac.flatMap(
         ({ namespace, resource }) => (namespace === "ways" ? [resource] : []),
       );
     assert.deepEqual(["pod-kill", "network-deny"].map(inWays), [[], ["pods", "pods/exec"]]);
@@ -135,7 +136,7 @@ describe("the rights that drills need", () => {
   it("have all pods of the cluster where the environment denies some, and a fault hits machines", () => {
     const denying = { ...staging, deny: { namespaces: ["kube-system"] } };
     const pods = (kind: string) =>
-      rightsOf([drill({ kind })], kinds, { environment: denying }).rbac.filter(
+      rightsOf([drillOf({ kind })], kinds, { environment: denying }).rbac.filter(
         ({ resource, namespace }) => resource === "pods" && namespace === undefined,
       ).length;
     assert.deepEqual(["instance-stop", "pod-kill"].map(pods), [1, 0]);
@@ -143,7 +144,7 @@ describe("the rights that drills need", () => {
 
   it("of the harness's own Lease are in one namespace: leader elections and heartbeats are Leases, too", () => {
     const scenario = {
-      ...drill({ kind: "pod-kill", select: { namespace: "shop" } }),
+      ...drillOf({ kind: "pod-kill", select: { namespace: "shop" } }),
       probes: { api: { kind: "kube-api", every: 500, timeout: 2_000 } },
     } as never;
     const leases = (options?: Parameters<typeof rightsOf>[2]) =>
@@ -161,9 +162,9 @@ describe("the rights that drills need", () => {
   });
 
   it("are enough to find again without a journal what has to be put back", () => {
-    const { iam } = rightsOf([drill({ kind: "instance-isolate" })], kinds);
+    const { iam } = rightsOf([drillOf({ kind: "instance-isolate" })], kinds);
     assert.ok(iam.includes("ec2:DescribeTags"));
-    const { rbac, iam: none } = rightsOf([drill({ kind: "deployment-scale", select: { namespace: "shop" } })], kinds);
+    const { rbac, iam: none } = rightsOf([drillOf({ kind: "deployment-scale", select: { namespace: "shop" } })], kinds);
     assert.deepEqual(none, []);
     assert.deepEqual(
       rbac.filter(({ resource }) => resource === "networkpolicies"),
@@ -173,7 +174,7 @@ describe("the rights that drills need", () => {
 
   it("name the platforms that a drill cannot do without", () => {
     const platformsOf = (...kinds_: string[]): string[] =>
-      [...rightsOf([drill(...kinds_.map((kind) => ({ kind })))], kinds).platforms].sort();
+      [...rightsOf([drillOf(...kinds_.map((kind) => ({ kind })))], kinds).platforms].sort();
     assert.deepEqual(platformsOf("etcd-member-kill"), [], "a member may be a machine or a pod");
     assert.deepEqual(platformsOf("asg-launch-failure", "etcd-member-kill"), ["aws"]);
     assert.deepEqual(platformsOf("node-loss"), ["aws", "kubernetes"]);
@@ -181,11 +182,11 @@ describe("the rights that drills need", () => {
   });
 
   it("name the right to a key of the customer, which a machine with an encrypted volume needs to start again", () => {
-    assert.ok(rightsOf([drill({ kind: "instance-stop" })], kinds).iam.includes("kms:CreateGrant"));
+    assert.ok(rightsOf([drillOf({ kind: "instance-stop" })], kinds).iam.includes("kms:CreateGrant"));
   });
 
   it("name the actions of AWS, those of looking included", () => {
-    const { iam } = rightsOf([drill({ kind: "node-loss" })], kinds);
+    const { iam } = rightsOf([drillOf({ kind: "node-loss" })], kinds);
     assert.deepEqual(iam, [
       "autoscaling:DescribeAutoScalingGroups",
       "autoscaling:DescribeScalingActivities",
@@ -215,7 +216,7 @@ describe("a doctor", () => {
     assert.deepEqual(asked, ["delete pods  shop"]);
     const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig: "/k", context: "c" } });
     const world = { environment, kubernetes: async () => ({ connection }) } as unknown as World;
-    const rights = rightsOf([drill({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
+    const rights = rightsOf([drillOf({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
     const { missing, checked } = await examine(rights, world);
     assert.deepEqual(missing, ["Kubernetes: may not create pods/eviction in namespace shop"]);
     assert.ok(checked > 5);
@@ -242,7 +243,7 @@ describe("a doctor", () => {
       const world = { environment, kubernetes: async () => ({ connection }) } as unknown as World;
       return (
         await notGranted(
-          { scenario: drill({ kind, select: { namespace: "shop" } }), kinds, hasWatchdog },
+          { scenario: drillOf({ kind, select: { namespace: "shop" } }), kinds, hasWatchdog },
           world,
           () => [],
         )
@@ -287,7 +288,7 @@ describe("a doctor", () => {
       mayWe: async (action: string) => (asked.push(action), answers[action]?.() ?? "allowed"),
     };
     const world = { environment: sampleEnvironment(), ec2: async () => ec2 } as unknown as World;
-    const rights = rightsOf([drill({ kind: "asg-launch-failure" }, { kind: "instance-terminate" })], kinds);
+    const rights = rightsOf([drillOf({ kind: "asg-launch-failure" }, { kind: "instance-terminate" })], kinds);
     assert.deepEqual((await examine(rights, world)).missing, [
       "AWS: may not iam:PassRole on arn:aws:iam::1:role/machine",
     ]);

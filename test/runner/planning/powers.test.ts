@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { powersOf, rightsOf } from "../../../runner/planning/permissions.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-import { sampleScenario } from "../sample-scenario.ts";
+import { drillOf } from "./every-kind.ts";
 
 const kinds = await loadKinds();
 const aws = { region: "eu-west-1", accountId: "123456789012" };
@@ -35,9 +35,7 @@ describe("rights that amount to root, or to a role", () => {
   for (const [kind, change, says] of told) {
     it(`are told for ${kind} with ${JSON.stringify(change)}`, () => {
       const environment = sampleEnvironment({ aws, kubernetes, ...change });
-      const rights = rightsOf([sampleScenario({ faults: [{ id: "f", kind }] as never, probes: {} })], kinds, {
-        environment,
-      });
+      const rights = rightsOf([drillOf({ kind })], kinds, { environment });
       assert.match(powersOf(rights, environment).join("\n"), says);
     });
   }

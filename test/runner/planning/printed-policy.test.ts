@@ -65,6 +65,8 @@ const unpaced: Clock = {
 describe("the IAM policy that is printed for an environment", () => {
   let lab: AwsUnderTest;
   let world: World;
+  /** With the printed policy. */
+  let ec2: EC2Client;
   let environment: Environment;
   const granted = new Map<string, readonly PolicyDocument[]>();
   const rights = rightsOf(drills, kinds);
@@ -80,6 +82,7 @@ describe("the IAM policy that is printed for an environment", () => {
       policy: { vpcs: [Subnets![0]!.VpcId], volumeTags: { of: "peer-*" } },
       credentials: { accessKeyId: "drills", secretAccessKey: "secret" },
     };
+    ec2 = new EC2Client({ endpoint: lab.endpoint, region, credentials: aws.credentials, maxAttempts: 1 });
     environment = environmentSchema.parse({
       name: "staging",
       aws,
@@ -147,6 +150,7 @@ describe("the IAM policy that is printed for an environment", () => {
   });
   afterEach(async () => {
     granted.clear();
+    ec2.destroy();
     await world.close();
     await lab.close();
   });
@@ -186,12 +190,6 @@ describe("the IAM policy that is printed for an environment", () => {
   }
 
   it("allows nothing on what has not opted in, nor to opt it in, nor to delete what others made", async () => {
-    const ec2 = new EC2Client({
-      endpoint: lab.endpoint,
-      region,
-      credentials: { accessKeyId: "drills", secretAccessKey: "secret" },
-      maxAttempts: 1,
-    });
     const [bank, peer] = [await idOf("bank"), await idOf("peer-1")];
     const [group] = await (await world.ec2()).securityGroups({});
     const refused = { name: "UnauthorizedOperation" };
@@ -204,26 +202,16 @@ describe("the IAM policy that is printed for an environment", () => {
       );
     await assert.rejects(ec2.send(new DeleteTagsCommand({ Resources: [peer] })), refused, "all tags at once");
     await assert.rejects(ec2.send(new DeleteSecurityGroupCommand({ GroupId: group!.id })), refused);
-    ec2.destroy();
   });
 
   it("changes no attribute of a machine but its block devices, and passes only the roles that are named", async () => {
-    const ec2 = new EC2Client({
-      endpoint: lab.endpoint,
-      region,
-      credentials: { accessKeyId: "drills", secretAccessKey: "secret" },
-      maxAttempts: 1,
-    });
     const InstanceId = await idOf("peer-1");
     const refused = (action: string) => ({ name: "UnauthorizedOperation", message: new RegExp(action) });
-    await assert.rejects(
-      ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, DisableApiStop: { Value: false } })),
-      refused("ec2:ModifyInstanceAttribute"),
-    );
-    await assert.rejects(
-      ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, DisableApiTermination: { Value: false } })),
-      refused("ec2:ModifyInstanceAttribute"),
-    );
+    for (const attribute of ["DisableApiStop", "DisableApiTermination"])
+      await assert.rejects(
+        ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, [attribute]: { Value: false } })),
+        refused("ec2:ModifyInstanceAttribute"),
+      );
     await ec2.send(
       new ModifyInstanceAttributeCommand({
         InstanceId,
@@ -251,7 +239,6 @@ describe("the IAM policy that is printed for an environment", () => {
       );
       await assert.rejects(launch(), refused("iam:PassRole"));
     }
-    ec2.destroy();
   });
 
   /** What doctor finds with these statements and the optional right. */

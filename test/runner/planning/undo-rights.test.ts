@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { rightsOf, undoRightsOf, type Rights } from "../../../runner/planning/permissions.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-import { sampleScenario } from "../sample-scenario.ts";
-import { everyKind } from "./every-kind.ts";
+import { drillOf, everyKind } from "./every-kind.ts";
 
 const kinds = await loadKinds();
 const environment = sampleEnvironment({
@@ -11,9 +10,6 @@ const environment = sampleEnvironment({
   lock: { lease: { namespace: "ops" } },
   watchdog: { job: { namespace: "ops", image: "i", serviceAccount: "s" } },
 });
-const drillOf = (...faults: readonly object[]) => [
-  sampleScenario({ faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as never, probes: {} }),
-];
 const linesOf = ({ iam, rbac }: Rights): string[] => [
   ...iam,
   ...rbac.flatMap(({ resource, verbs, namespace }) =>
@@ -23,12 +19,12 @@ const linesOf = ({ iam, rbac }: Rights): string[] => [
 
 describe("the watchdog's rights", () => {
   it("let it kill nothing and start no Job", () => {
-    const drills = drillOf(
+    const drill = drillOf(
       { kind: "pod-kill", select: { namespace: "shop" } },
       { kind: "instance-terminate", select: { role: "etcd" } },
     );
     assert.deepEqual(
-      linesOf(undoRightsOf(drills, kinds, environment)).filter((line) => !/ (leases|namespaces|nodes) /.test(line)),
+      linesOf(undoRightsOf([drill], kinds, environment)).filter((line) => !/ (leases|namespaces|nodes) /.test(line)),
       ["delete secrets in ops", "get secrets in ops", "patch secrets in ops"],
     );
   });
@@ -51,7 +47,7 @@ describe("the watchdog's rights", () => {
 
 describe("the right to see whether a Job has given up", () => {
   const jobs = (fault: object, looks = true): string[] =>
-    linesOf(rightsOf(drillOf(fault), kinds, { looks, environment })).filter((line) => line.includes(" jobs "));
+    linesOf(rightsOf([drillOf(fault)], kinds, { looks, environment })).filter((line) => line.includes(" jobs "));
 
   it("is printed for the namespaces whose pods may be hit, and no run is refused without it", () => {
     assert.deepEqual(jobs({ kind: "pod-kill", select: { namespace: "shop" } }), ["get jobs in shop"]);

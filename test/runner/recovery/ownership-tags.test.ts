@@ -2,45 +2,36 @@ import assert from "node:assert/strict";
 import { lookUntilFound, waitUntil } from "../../../runner/recovery/ownership-tags.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
+const { signal } = new AbortController();
+
 describe("waiting for what an undo has to see", () => {
-  it("ends as soon as it is so", async () => {
-    const clock = simulatedClock();
-    const startMs = clock.now();
+  it("ends as soon as it is so, and reports what it waits for until then", async () => {
+    const clock = simulatedClock(0);
+    const told: (string | undefined)[] = [];
     let looks = 0;
     await clock.until(
-      waitUntil({ clock, signal: new AbortController().signal }, 10_000, "never", async () => ++looks === 5),
+      waitUntil(
+        { clock, signal, awaits: (what) => void told.push(what) },
+        10_000,
+        "suspended",
+        async () => ++looks === 5,
+      ),
     );
-    assert.ok(clock.now() < startMs + 2_000);
+    assert.ok(clock.now() < 2_000);
+    assert.deepEqual(told, ["suspended", undefined]);
   });
 
-  it("says what it waited for when its own time is over", async () => {
-    const clock = simulatedClock();
-    const startMs = clock.now();
-    const waiting = waitUntil(
-      { clock, signal: new AbortController().signal },
-      10_000,
-      "still suspended: peer-1",
-      async () => false,
+  it("says what it waited for when it times out", async () => {
+    const clock = simulatedClock(0);
+    await assert.rejects(
+      clock.until(waitUntil({ clock, signal }, 10_000, "suspended", async () => false)),
+      /^Error: suspended$/,
     );
-    await assert.rejects(clock.until(waiting), /^Error: still suspended: peer-1$/);
-    assert.ok(clock.now() >= startMs + 10_000);
-  });
-
-  it("tells what it waits for, and when it does no more", async () => {
-    const clock = simulatedClock();
-    const told: (string | undefined)[] = [];
-    const context = {
-      clock,
-      signal: new AbortController().signal,
-      awaits: (what: string | undefined) => void told.push(what),
-    };
-    await clock.until(waitUntil(context, 10_000, "still suspended: peer-1", async () => true));
-    assert.deepEqual(told, ["still suspended: peer-1", undefined]);
+    assert.ok(clock.now() >= 10_000);
   });
 });
 
 describe("a look for what a dead injection may have made", () => {
-  const { signal } = new AbortController();
   /** What each look comes to, in order; the last goes for all that follow. */
   const looking = async (looks: readonly (string[] | Error)[]): Promise<string[]> => {
     const clock = simulatedClock();

@@ -6,7 +6,6 @@ import { realClock } from "../../../runner/core/clock.ts";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { UndoRecord } from "../../../runner/core/plan.ts";
-import { openJournal } from "../../../runner/journal/journal-file.ts";
 import { readJournal } from "../../../runner/journal/read-journal.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
 import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
@@ -23,8 +22,9 @@ import {
 import { judge } from "../../judged.ts";
 import { Service, serviceKinds } from "../engine.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-import { sampleScenario } from "../sample-scenario.ts";
 import { simulatedClock } from "../simulated-clock.ts";
+import { writeDeadRun } from "./dead-run.ts";
+import type { Journal } from "../../../runner/journal/index.ts";
 
 describe("what a dead run has left", () => {
   let out: string;
@@ -37,49 +37,24 @@ describe("what a dead run has left", () => {
   });
   afterEach(() => rm(out, { recursive: true }));
 
-  /** A run that has injected these faults and undone some, and then died. */
-  async function deadRun({
-    id = "run-1",
-    faults = ["a", "b"],
-    underWay = [] as string[],
-    undone = [] as string[],
-    kind = "stop",
-    name = "staging",
-  } = {}): Promise<string> {
-    const journal = await openJournal({ folder: join(out, id), clock: realClock, mask: createMask() });
-    journal.append("run.started", {
-      version: 1,
-      run: id,
-      firedrill: "0",
-      node: "0",
-      command: "firedrill run drill",
-      seed: 1,
-      scenario: sampleScenario(),
-      source: "drill",
-      environment: { ...environment, name },
-    });
-    for (const fault of faults) {
-      service.broken.add(fault);
-      journal.append("fault.intent", { fault, kind, says: "stop it", sum: "", targets: [], undo: { service: fault } });
-      if (!underWay.includes(fault)) journal.append("fault.injected", { fault });
-    }
-    for (const fault of undone) journal.append("fault.undone", { fault, verified: true, said: "done" });
-    await journal.close();
-    return journal.folder;
+  function deadRun({ id = "run-1", ...more }: { id?: string } & Parameters<typeof writeDeadRun>[1] = {}) {
+    for (const fault of more.faults ?? ["a", "b"]) service.broken.add(fault);
+    return writeDeadRun(join(out, id), { environment, ...more });
   }
   const recovered: string[] = [];
   const notes: string[] = [];
-  const recoverNow = async (folder: string, clock = realClock): Promise<string[]> => {
+  const recoverNow = async (folder: string, more: Partial<RecoverInput> = {}, act = recover): Promise<string[]> => {
     recovered.length = 0;
     notes.length = 0;
-    return recover({
+    return act({
       run: await readLeftRun(folder),
       world,
       kinds: serviceKinds(service),
-      clock,
+      clock: realClock,
       by: "firedrill recover",
-      onUndone: ({ id }, { verified }) => recovered.push(`${id} ${verified}`),
+      onUndone: ({ of, id }, { verified }) => recovered.push(`${of} ${id} ${verified}`),
       note: (text) => notes.push(text),
+      ...more,
     });
   };
 
@@ -87,7 +62,7 @@ describe("what a dead run has left", () => {
     const folder = await deadRun();
     assert.deepEqual(await recoverNow(folder), []);
     assert.deepEqual(service.log, ["undo b", "undo a"]);
-    assert.deepEqual(recovered, ["b true", "a true"]);
+    assert.deepEqual(recovered, ["fault b true", "fault a true"]);
     const entries = [...readJournal(folder).entries];
     assert.deepEqual(
       entries.map(({ seq }) => seq),
@@ -115,17 +90,13 @@ describe("what a dead run has left", () => {
         kubernetes: async () => ({ clusterUid }),
         onChange() {},
       } as unknown as World;
-      const run = await readLeftRun(await deadRun({ id, faults: ["a"] }));
       // The journal is a real file, which takes real time.
       const quick = { ...realClock, now: clock.now, sleep: (ms: number) => clock.until(clock.sleep(ms)) };
-      return recover({
-        run,
+      const faults = { stop: { ...kinds.faults["stop"]!, needs: ["kubernetes"] as const } };
+      return recoverNow(await deadRun({ id, faults: ["a"] }), {
         world: starting,
-        kinds: { ...kinds, faults: { stop: { ...kinds.faults["stop"]!, needs: ["kubernetes"] } } },
+        kinds: { ...kinds, faults },
         clock: quick,
-        by: "firedrill recover",
-        onUndone() {},
-        note() {},
       });
     };
     assert.deepEqual(await recoverAfter("run-1", 3), []);
@@ -136,7 +107,7 @@ describe("what a dead run has left", () => {
     const folder = await deadRun({ underWay: ["b"] });
     const waits: { readonly ms: number; readonly after: readonly string[] }[] = [];
     const sleep = async (ms: number): Promise<void> => void (ms > 0 && waits.push({ ms, after: [...service.log] }));
-    assert.deepEqual(await recoverNow(folder, { ...realClock, sleep }), []);
+    assert.deepEqual(await recoverNow(folder, { clock: { ...realClock, sleep } }), []);
     assert.deepEqual(service.log, ["undo a", "undo b"]);
     assert.deepEqual(
       waits.map(({ ms, after }) => [Math.ceil(ms / 5_000), after]),
@@ -163,16 +134,7 @@ describe("what a dead run has left", () => {
       sts: async () => ({ accountId: async () => "123456789012" }),
       ec2: async () => ({ regions: async () => ["us-east-1"] }),
     } as unknown as World;
-    const recovering = recover({
-      run: await readLeftRun(folder),
-      world: elsewhere,
-      kinds: serviceKinds(service),
-      clock: realClock,
-      by: "firedrill recover",
-      onUndone: () => {},
-      note: () => {},
-    });
-    await assert.rejects(recovering, {
+    await assert.rejects(recoverNow(folder, { world: elsewhere }), {
       message: /^refused: AWS answers from region us-east-1, the environment file names eu-west-1/,
       exitCode: 3,
     });
@@ -181,11 +143,9 @@ describe("what a dead run has left", () => {
   });
 
   it("is undone by what its injection has learned", async () => {
-    const folder = await deadRun({ faults: ["a"] });
-    const dead = await openJournal({ folder, clock: realClock, mask: createMask(), after: { seq: 9, t: 1 } });
-    dead.append("fault.amended", { fault: "a", undo: { service: "a", learned: "id-1" } });
-    await dead.close();
-    await recoverNow(folder);
+    const last = (journal: Journal) =>
+      journal.append("fault.amended", { fault: "a", undo: { service: "a", learned: "id-1" } });
+    await recoverNow(await deadRun({ faults: ["a"], last }));
     assert.deepEqual(service.log, ["undo a id-1"]);
   });
 
@@ -210,59 +170,29 @@ describe("what a dead run has left", () => {
   });
 
   it("has the keys of probes in it, which are deleted after the faults, and keep no run out", async () => {
-    const folder = await deadRun({ undone: ["b"] });
-    const dead = await openJournal({ folder, clock: realClock, mask: createMask(), after: { seq: 9, t: 1 } });
-    dead.append("probe.leaves", {
-      probe: "lies",
-      kind: "keeps",
-      says: "keys below a/ in etcd",
-      undo: { prefix: "a/" },
-    });
-    dead.append("probe.leaves", {
-      probe: "clean",
-      kind: "keeps",
-      says: "keys below b/ in etcd",
-      undo: { prefix: "b/" },
-    });
-    dead.append("probe.cleaned", { probe: "clean", verified: true, said: "deleted" });
-    await dead.close();
+    const last = (journal: Journal): void => {
+      for (const probe of ["lies", "clean"])
+        journal.append("probe.leaves", { probe, kind: "keeps", says: "keys in etcd", undo: { prefix: `${probe}/` } });
+      journal.append("probe.cleaned", { probe: "clean", verified: true, said: "deleted" });
+    };
+    const folder = await deadRun({ undone: ["b"], last });
     const deleted: unknown[] = [];
     const keeps = {
       undo: async (record: UndoRecord) => `deleted ${String(deleted.push(record["prefix"]))}`,
     } as unknown as Probe;
-    const lines: string[] = [];
     const kinds = { ...serviceKinds(service), probes: { keeps } };
-    const input = {
-      world,
-      kinds,
-      clock: realClock,
-      by: "firedrill recover",
-      onUndone: ({ of, id }, { verified }) => void lines.push(`${of} ${id} ${verified}`),
-      note: () => {},
-    } satisfies Omit<RecoverInput, "run">;
-    assert.deepEqual(await recover({ ...input, run: await readLeftRun(folder) }), []);
-    assert.deepEqual(await deleteLeftovers({ ...input, run: await readLeftRun(folder) }), []);
-    assert.deepEqual(lines, ["fault a true", "probe lies true"]);
-    assert.deepEqual(deleted, ["a/"]);
-    assert.deepEqual((await readLeftRun(folder)).leftovers, []);
-
-    const tidy = await deadRun({ id: "run-2", faults: [] });
-    const other = await openJournal({ folder: tidy, clock: realClock, mask: createMask(), after: { seq: 9, t: 1 } });
-    other.append("probe.leaves", {
-      probe: "lies",
-      kind: "keeps",
-      says: "keys below a/ in etcd",
-      undo: { prefix: "a/" },
-    });
-    await other.close();
+    assert.deepEqual([await recoverNow(folder, { kinds }), recovered, deleted], [[], ["fault a true"], []]);
     assert.deepEqual(await leftRuns(out, environment), []);
+    assert.deepEqual(await recoverNow(folder, { kinds }, deleteLeftovers), []);
+    assert.deepEqual([recovered, deleted], [["probe lies true"], ["lies/"]]);
+    assert.deepEqual((await readLeftRun(folder)).leftovers, []);
   });
 
   it("keeps the next run out, in the same environment only", async () => {
     const folder = await deadRun({ id: "2-second" });
     await deadRun({ id: "1-first", faults: ["a"] });
     await deadRun({ id: "3-clean", undone: ["a", "b"] });
-    await deadRun({ id: "4-elsewhere", name: "elsewhere" });
+    await deadRun({ id: "4-elsewhere", environment: { ...environment, name: "elsewhere" } });
     const left = await leftRuns(out, environment);
     assert.deepEqual(
       left.map(({ started }) => started.run),

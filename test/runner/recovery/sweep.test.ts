@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import type { Fault } from "../../../runner/kinds/fault.ts";
-import deploymentScale from "../../../runner/faults/deployment-scale.ts";
-import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
-import instanceStop from "../../../runner/faults/instance-stop.ts";
-import networkDeny from "../../../runner/faults/network-deny.ts";
-import volumeDetach from "../../../runner/faults/volume-detach.ts";
-import zonePartition from "../../../runner/faults/zone-partition.ts";
 import { findTaggedResources, discoveryPermissions, untagByHand } from "../../../runner/recovery/tagged-resources.ts";
 import { inTags, ownershipOf, ownershipTagsFor, noRoomFor } from "../../../runner/recovery/ownership-tags.ts";
 import { sweep, titleOf, type Swept } from "../../../runner/recovery/sweep.ts";
@@ -16,17 +10,10 @@ import { failure } from "../faults/fake-kubernetes.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
 
-// Each kind has a spec of its own.
-// oxlint-disable-next-line typescript/no-explicit-any
-const faults: Record<string, Fault<any>> = {
-  "deployment-scale": deploymentScale,
-  "instance-isolate": instanceIsolate,
-  "instance-stop": instanceStop,
-  "network-deny": networkDeny,
-  "volume-detach": volumeDetach,
-  "zone-partition": zonePartition,
-};
+const { faults } = await loadKinds();
+const nothing = { undone: [], forHuman: [], elsewhere: [] };
 const inZone = { select: { role: "etcd", zone: "eu-west-1b" } };
 const peers = (...names: string[]) => ({ select: { names } });
 const web = { select: { owner: "deployment/web" }, to: 1 };
@@ -102,7 +89,7 @@ describe("a sweep", () => {
     assert.match(lines.join("\n"), /f-instance-stop .*: true started peer-1$/m);
     assert.deepEqual(aws.state(), before);
     const changes = aws.changes.length;
-    assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
+    assert.deepEqual(await swept(), nothing);
     assert.equal(aws.changes.length, changes);
   });
 
@@ -162,7 +149,7 @@ describe("a sweep", () => {
     assert.deepEqual([undone.length, forHuman], [2, []]);
     assert.deepEqual(aws.state(), before);
     await clock.advance(600_000);
-    assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
+    assert.deepEqual(await swept(), nothing);
   });
 
   it("needs no human for a volume that was deleted while it was detached", async () => {
@@ -171,13 +158,13 @@ describe("a sweep", () => {
     aws.deleteVolume("vol-2");
     assert.deepEqual((await swept()).forHuman, []);
     await clock.advance(600_000);
-    assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
+    assert.deepEqual(await swept(), nothing);
   });
 
   it("does not look for a dead machine", async () => {
     await left("run-1", "instance-stop", peers("peer-2"));
     aws.instances.get("i-2")!.state = "terminated";
-    assert.deepEqual(await swept(), { undone: [], forHuman: [], elsewhere: [] });
+    assert.deepEqual(await swept(), nothing);
   });
 
   it("deletes a policy whose pods are gone", async () => {
@@ -204,7 +191,7 @@ describe("a sweep", () => {
   it("touches nothing of a kind that it does not know, and says what a human must do", async () => {
     await left("run-1", "instance-stop", peers("peer-1"));
     const changes = aws.changes.length;
-    const { forHuman } = await swept({ "zone-partition": zonePartition });
+    const { forHuman } = await swept({});
     assert.equal(aws.changes.length, changes);
     assert.equal(forHuman.length, 1);
     assert.match(forHuman[0]!.what, /^instance i-1 \(run run-1, fault f-instance-stop\)$/);
@@ -250,7 +237,7 @@ describe("a sweep", () => {
 
   it("says when it was put back and still carries the ownership tags", async () => {
     await left("run-1", "instance-stop", peers("peer-1"));
-    const stubborn: Fault = { ...instanceStop, undo: async () => "started it" };
+    const stubborn: Fault = { ...faults["instance-stop"]!, undo: async () => "started it" };
     const { undone, forHuman } = await swept({ "instance-stop": stubborn });
     assert.deepEqual(undone, []);
     assert.match(forHuman[0]!.why, /undone, but instance i-1 still carries the ownership tags/);
@@ -270,12 +257,10 @@ describe("a sweep", () => {
     const denied = new ExpectedError("AWS DescribeTags is not allowed for these credentials", undefined, {
       cause: Object.assign(new Error("no"), { name: "UnauthorizedOperation" }),
     });
-    const blind = { ...world, ec2: async () => ({ ...ec2, tagged: () => Promise.reject(denied) }) } as unknown as World;
+    world = { ...world, ec2: async () => ({ ...ec2, tagged: () => Promise.reject(denied) }) };
     await left("run-1", "deployment-scale", web);
     const startMs = clock.now();
-    const { undone, forHuman } = await clock.until(
-      sweep({ world: blind, kinds: { faults, probes: {} }, clock, note: () => {}, onUndone: () => {} }),
-    );
+    const { undone, forHuman } = await swept();
     assert.equal(undone.length, 1, "the rest is put back");
     assert.match(
       forHuman.map(({ what, why }) => `${what}: ${why}`).join(),
@@ -293,10 +278,8 @@ describe("a sweep", () => {
       environment: sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "c", clusterUid: "cluster-2" } }),
     };
     for (const wrong of [wrongAccount, wrongCluster]) {
-      await assert.rejects(
-        clock.until(sweep({ world: wrong, kinds: { faults, probes: {} }, clock, note: () => {}, onUndone: () => {} })),
-        /refused: .* the environment file names/,
-      );
+      world = wrong;
+      await assert.rejects(swept(), /refused: .* the environment file names/);
     }
     assert.equal(aws.changes.length, changes);
   });

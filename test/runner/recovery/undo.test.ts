@@ -5,6 +5,15 @@ import { undoFault, type UndoInput } from "../../../runner/recovery/undo.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
+const given = {
+  id: "f",
+  record: {},
+  world: {} as World,
+  run: { id: "run-1", drill: "drill" },
+  timeoutMs: 60_000,
+  cutShortMs: undefined,
+};
+
 /** How long the fault lasts, and what its undo says of it. */
 interface Lasting extends Pick<UndoInput, "injection"> {
   readonly doubt?: EndedDoubt;
@@ -18,13 +27,8 @@ async function undoneOf({ injection, doubt, failsFirst = false }: Lasting): Prom
   let attempts = 0;
   const undone = await clock.until(
     undoFault({
-      id: "f",
-      record: {},
-      world: {} as World,
+      ...given,
       clock,
-      run: { id: "run-1", drill: "drill" },
-      timeoutMs: 10_000,
-      cutShortMs: undefined,
       injection,
       note: () => {},
       fault: {
@@ -45,45 +49,32 @@ describe("an undo that finds its fault ended by others", () => {
   const clock = simulatedClock();
   const injection = { beganMs: clock.now(), isSeen: true };
 
-  it("says so", async () => {
-    assert.deepEqual(await undoneOf({ injection }), ["it goes on"]);
-  });
-
-  it("does not, where it was never seen in force: there was nothing to end", async () => {
-    assert.equal(await undoneOf({ injection: { ...injection, isSeen: false } }), undefined);
-    assert.deepEqual(
-      await undoneOf({ injection: { ...injection, isSeen: undefined } }),
-      ["it goes on"],
-      "nobody could see it",
-    );
-  });
-
-  it("does not take what its own first attempt may have done for that", async () => {
-    assert.equal(await undoneOf({ injection, failsFirst: true }), undefined);
-  });
-
-  it("does not, where the run has ended: whoever recovers may come second", async () => {
-    assert.equal(await undoneOf({ injection: undefined }), undefined);
-  });
-
-  for (const [endsItselfAfterMs, told] of [
-    [50_000, undefined],
-    [70_000, ["it goes on"]],
-  ] as const) {
-    it(`does ${told ? "" : "not "}when it was to end by itself after ${endsItselfAfterMs / 1_000} of 60 s`, async () => {
-      assert.deepEqual(await undoneOf({ injection, doubt: { endsItselfAfterMs } }), told);
+  const late = { isToldLate: true } as const;
+  const rows: [isReported: boolean, when: string, lasting: Lasting][] = [
+    [true, "it was seen in force", { injection }],
+    [true, "nobody could see it", { injection: { ...injection, isSeen: undefined } }],
+    [false, "it was never in force", { injection: { ...injection, isSeen: false } }],
+    [false, "its own first attempt may have ended it", { injection, failsFirst: true }],
+    [false, "the run has ended, as whoever recovers may come second", { injection: undefined }],
+    [false, "it was due to end by itself", { injection, doubt: { endsItselfAfterMs: 50_000 } }],
+    [true, "it was not yet due to end by itself", { injection, doubt: { endsItselfAfterMs: 70_000 } }],
+    [true, "the platform reports late, and it has lasted a while", { injection, doubt: late }],
+    [
+      false,
+      "the platform reports late, and it was never in force",
+      { injection: { ...injection, isSeen: false }, doubt: late },
+    ],
+    [
+      false,
+      "the platform reports late, and it has just begun",
+      { injection: { ...injection, beganMs: injection.beganMs + 40_000 }, doubt: late },
+    ],
+  ];
+  for (const [isReported, when, lasting] of rows) {
+    it(`${isReported ? "reports" : "doesn't report"} that when ${when}`, async () => {
+      assert.deepEqual(await undoneOf(lasting), isReported ? ["it goes on"] : undefined);
     });
   }
-
-  it("believes what is told late only where the fault was seen to take effect, and has lasted for a while", async () => {
-    const doubt = { isToldLate: true } as const;
-    assert.deepEqual(await undoneOf({ injection, doubt }), ["it goes on"]);
-    assert.equal(await undoneOf({ injection: { ...injection, isSeen: false }, doubt }), undefined);
-    assert.equal(
-      await undoneOf({ injection: { beganMs: injection.beganMs + 40_000, isSeen: true }, doubt }),
-      undefined,
-    );
-  });
 });
 
 describe("an undo of what others write to as well", () => {
@@ -93,13 +84,8 @@ describe("an undo of what others write to as well", () => {
     let left = conflicts;
     const { verified } = await clock.until(
       undoFault({
-        id: "f",
-        record: {},
-        world: {} as World,
+        ...given,
         clock,
-        run: { id: "run-1", drill: "drill" },
-        timeoutMs: 60_000,
-        cutShortMs: undefined,
         note: (text) => void notes.push(text),
         fault: {
           async undo() {

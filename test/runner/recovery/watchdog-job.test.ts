@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import type { Fault } from "../../../runner/kinds/fault.ts";
 import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 import { isOwnPod } from "../../../runner/kinds/pod-selection.ts";
 import { ownJob, watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
@@ -8,14 +7,10 @@ import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 import { underTest } from "../faults/fault-under-test.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
-import instanceStop from "../../../runner/faults/instance-stop.ts";
-import instanceTerminate from "../../../runner/faults/instance-terminate.ts";
-import nodeDrain from "../../../runner/faults/node-drain.ts";
-import nodeLoss from "../../../runner/faults/node-loss.ts";
-import podKill from "../../../runner/faults/pod-kill.ts";
-import zonePartition from "../../../runner/faults/zone-partition.ts";
-import zonePowerLoss from "../../../runner/faults/zone-power-loss.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+
+const { faults } = await loadKinds();
+const tested = (kind: string, aws?: FakeAws) => underTest(faults[kind]!, aws);
 
 interface Job {
   spec: {
@@ -84,7 +79,7 @@ describe("the watchdog's pod", () => {
     const { labels } = job().spec.template.metadata;
     assert.ok(isOwnPod({ labels }));
     const aws = new FakeAws();
-    const [drain, kill, loss] = [underTest(nodeDrain, aws), underTest(podKill, aws), underTest(nodeLoss, aws)];
+    const [drain, kill, loss] = [tested("node-drain", aws), tested("pod-kill", aws), tested("node-loss", aws)];
     const plans = () =>
       Promise.all([
         drain.plan({ select: { node: "node-2" } }),
@@ -102,7 +97,7 @@ describe("the watchdog's pod", () => {
       kubernetes: { kubeconfig: "/k", context: "staging" },
       deny: { labels: { "app.kubernetes.io/name": "*" } },
     });
-    const plan = await underTest(instanceTerminate, aws).plan({ select: { names: ["peer-2"] } });
+    const plan = await tested("instance-terminate", aws).plan({ select: { names: ["peer-2"] } });
     aws.kubernetes.pod("firedrill-watchdog-1-x", job().spec.template.metadata.labels, 2, {
       kind: "Job",
       name: "firedrill-watchdog-1",
@@ -115,21 +110,19 @@ describe("the watchdog's pod", () => {
 });
 
 describe("the nodes that a watchdog stays off", () => {
-  // Each kind has a spec of its own.
-  // oxlint-disable-next-line typescript/no-explicit-any
-  const cases: [kind: string, fault: Fault<any>, spec: Record<string, unknown>, nodes: string[]][] = [
-    ["instance-terminate", instanceTerminate, { select: { names: ["peer-2", "peer-5"] } }, ["node-2", "node-5"]],
-    ["instance-stop", instanceStop, { select: { names: ["peer-2"] } }, ["node-2"]],
-    ["instance-isolate", instanceIsolate, { select: { names: ["peer-2"] } }, ["node-2"]],
-    ["zone-partition", zonePartition, { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
-    ["zone-power-loss", zonePowerLoss, { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
-    ["node-loss", nodeLoss, { select: { node: "node-3" } }, ["node-3"]],
-    ["node-drain", nodeDrain, { select: { node: "node-3" } }, ["node-3"]],
-    ["pod-kill", podKill, { select: { node: "node-3" } }, []],
+  const cases: [kind: string, spec: Record<string, unknown>, nodes: string[]][] = [
+    ["instance-terminate", { select: { names: ["peer-2", "peer-5"] } }, ["node-2", "node-5"]],
+    ["instance-stop", { select: { names: ["peer-2"] } }, ["node-2"]],
+    ["instance-isolate", { select: { names: ["peer-2"] } }, ["node-2"]],
+    ["zone-partition", { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
+    ["zone-power-loss", { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
+    ["node-loss", { select: { node: "node-3" } }, ["node-3"]],
+    ["node-drain", { select: { node: "node-3" } }, ["node-3"]],
+    ["pod-kill", { select: { node: "node-3" } }, []],
   ];
-  for (const [kind, fault, spec, nodes] of cases) {
+  for (const [kind, spec, nodes] of cases) {
     it(`are those that ${kind} hits, whether the drill reads the cluster or not`, async () => {
-      const one = underTest(fault);
+      const one = tested(kind);
       const { kubernetes, ...machines } = one.aws.inventory();
       const plan = { faults: [{ ...(await one.plan(spec)), id: "f", kind, when: "0s" }] };
       for (const inventory of [machines, { ...machines, ...(kubernetes && { kubernetes }) }]) {
@@ -139,7 +132,7 @@ describe("the nodes that a watchdog stays off", () => {
   }
 
   it("are told to be unknown where the API does not say", async () => {
-    const one = underTest(instanceTerminate);
+    const one = tested("instance-terminate");
     const { kubernetes: _unread, ...inventory } = one.aws.inventory();
     const plan = {
       faults: [{ ...(await one.plan({ select: { names: ["peer-2"] } })), id: "f", kind: "k", when: "0s" }],

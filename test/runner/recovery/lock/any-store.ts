@@ -5,8 +5,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
-import { openJournal } from "../../../../runner/journal/journal-file.ts";
 import {
   askToStop,
   breakLock,
@@ -17,14 +15,19 @@ import {
 } from "../../../../runner/recovery/lock/lock.ts";
 import { brokenBy, untaggedBy, type LockRecord, type LockStore } from "../../../../runner/recovery/lock/record.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
-import { sampleScenario } from "../../sample-scenario.ts";
+import { writeDeadRun } from "../dead-run.ts";
 
-const environment = sampleEnvironment();
 const deadPid = (): number => spawnSync(process.execPath, ["-e", "0"]).pid;
 
 /** Real time, and a wall clock that can be ahead. */
 export function shifted(aheadMs: number): Clock {
   return { ...realClock, wall: () => realClock.wall() + aheadMs };
+}
+
+type More = Partial<Parameters<typeof takeLock>[0]>;
+
+export function takeIn(store: LockStore, run: string, more?: More): Promise<Lock> {
+  return takeLock({ environment: sampleEnvironment(), store, run, folder: `/runs/${run}`, clock: realClock, ...more });
 }
 
 /** What is true of a lock wherever it is kept. */
@@ -33,17 +36,8 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
     let store: LockStore;
     let end: () => Promise<void>;
     const notes: string[] = [];
-    const take = (run: string, { clock = realClock, restoring = false, undoing = false } = {}): Promise<Lock> =>
-      takeLock({
-        environment,
-        store,
-        run,
-        folder: `/runs/${run}`,
-        clock,
-        restoring,
-        undoing,
-        note: (text) => notes.push(text),
-      });
+    const take = (run: string, more?: More): Promise<Lock> =>
+      takeIn(store, run, { note: (text) => notes.push(text), ...more });
     const leftBy = async (record: Partial<LockRecord>): Promise<void> => {
       const at = new Date(realClock.wall()).toISOString();
       const whole = {
@@ -92,23 +86,14 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
         await store.setHold({ reason: "just now", by: "ada" }),
         store.change(decide)
       );
-      await assert.rejects(
-        takeLock({ environment, store: { ...store, change }, run: "run-1", folder: "/runs/run-1", clock: realClock }),
-        /on hold: just now/,
-      );
+      await assert.rejects(takeIn({ ...store, change }, "run-1"), /on hold: just now/);
       assert.equal(await store.read(), undefined);
     });
 
     it("lets nothing start where its hold can not be read, but an undo", async () => {
-      const input = {
-        environment,
-        store: { ...store, readHold: () => Promise.reject(new Error("no answer")) },
-        run: "run-1",
-        folder: "/runs/run-1",
-        clock: realClock,
-      };
-      await assert.rejects(takeLock(input), /no answer/);
-      await (await takeLock({ ...input, restoring: true })).release();
+      const blind = { ...store, readHold: () => Promise.reject(new Error("no answer")) };
+      await assert.rejects(takeIn(blind, "run-1"), /no answer/);
+      await (await takeIn(blind, "run-1", { restoring: true })).release();
     });
 
     it("keeps a second run out, says who holds it, and is free again after", async () => {
@@ -151,7 +136,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
     it("of a dead run is not taken over, however late, while something is left that it broke, wherever its journal is", async () => {
       const out = await mkdtemp(join(tmpdir(), "firedrill-runs-"));
       try {
-        await leftBy({ folder: await deadRun(out, "run-1", false), renewed: longAgo });
+        await leftBy({ folder: await writeDeadRun(join(out, "run-1"), { faults: ["f"] }), renewed: longAgo });
         await assert.rejects(take("run-2"), {
           exitCode: 3,
           message: `refused: run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
@@ -159,7 +144,10 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
         assert.deepEqual((await lockStanding(store, realClock)).left, [
           `run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
         ]);
-        await leftBy({ folder: await deadRun(out, "run-1", true), renewed: longAgo });
+        await leftBy({
+          folder: await writeDeadRun(join(out, "later", "run-1"), { faults: ["f"], undone: ["f"] }),
+          renewed: longAgo,
+        });
         assert.deepEqual((await lockStanding(store, realClock)).left, []);
         await (await take("run-2")).release();
       } finally {
@@ -175,7 +163,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
         await leftBy({ ...record, renewed: longAgo });
         assert.match(
           (await lockStanding(store, realClock)).left.join(),
-          /^run run-1 died on \S+ holding .* no way to tell from here.* firedrill recover --sweep --env <file>; .* --break run-1$/,
+          /^run run-1 died on \S+ holding .* no way to tell from here.* firedrill recover --sweep --env <file>; .* --break-lock run-1$/,
         );
         await leftBy({ ...record, renewed: longAgo, leavesNothing: true });
         assert.deepEqual((await lockStanding(store, realClock)).left, []);
@@ -301,34 +289,6 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal(await store.read(), undefined);
     });
   });
-}
-
-/** The folder of a run that broke something, and has undone it or not. */
-async function deadRun(out: string, run: string, isUndone: boolean): Promise<string> {
-  await rm(join(out, run), { recursive: true, force: true });
-  const journal = await openJournal({ folder: join(out, run), clock: realClock, mask: createMask() });
-  journal.append("run.started", {
-    version: 1,
-    run,
-    firedrill: "0",
-    node: "0",
-    command: "firedrill run drill",
-    seed: 1,
-    scenario: sampleScenario(),
-    source: "drill",
-    environment,
-  });
-  journal.append("fault.intent", {
-    fault: "f",
-    kind: "stop",
-    says: "stop it",
-    sum: "",
-    targets: [],
-    undo: { service: "f" },
-  });
-  if (isUndone) journal.append("fault.undone", { fault: "f", verified: true, said: "done" });
-  await journal.close();
-  return journal.folder;
 }
 
 function aborted({ ended }: Lock): Promise<void> {

@@ -4,13 +4,24 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import { fileStore } from "../../../../runner/recovery/lock/file-store.ts";
-import { lockStore, takeLock } from "../../../../runner/recovery/lock/lock.ts";
+import { lockStore } from "../../../../runner/recovery/lock/lock.ts";
 import type { LockRecord, LockStore } from "../../../../runner/recovery/lock/record.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
-import { describeLocks, shifted, until } from "./any-store.ts";
+import { describeLocks, shifted, takeIn, until } from "./any-store.ts";
 
-const environment = sampleEnvironment();
+function memoryStore(): LockStore {
+  let record: LockRecord | undefined;
+  return {
+    where: "lock x",
+    lookEveryMs: 5,
+    readHold: async () => undefined,
+    setHold: async () => {},
+    read: async () => record,
+    change: async (decide) => (record = decide(record)),
+  };
+}
+const gone = (): Promise<never> => Promise.reject(new Error("gone"));
 
 describeLocks("in a file", async () => {
   const folder = await mkdtemp(join(tmpdir(), "firedrill-lock-"));
@@ -19,69 +30,50 @@ describeLocks("in a file", async () => {
 
 describe("the lock of an environment", () => {
   it("is renewed while it is held, and not lost while it cannot be looked at", async () => {
-    let record: LockRecord | undefined;
-    let failing = false;
-    const store: LockStore = {
-      where: "lock x",
-      lookEveryMs: 5,
-      readHold: async () => undefined,
-      setHold: async () => {},
-      read: async () => {
-        if (failing) throw new Error("gone");
-        return record;
-      },
-      change: async (decide) => (record = decide(record)),
-    };
+    const memory = memoryStore();
+    const store = { ...memory };
     const notes: string[] = [];
     let aheadMs = 0;
     const clock: Clock = { ...realClock, wall: () => realClock.wall() + aheadMs };
-    const lock = await takeLock({
-      environment,
-      store,
-      run: "run-1",
-      folder: "/runs/run-1",
-      clock,
-      note: (text) => notes.push(text),
-    });
-    const first = record!.renewed;
-    failing = true;
+    const lock = await takeIn(store, "run-1", { clock, note: (text) => notes.push(text) });
+    const first = (await memory.read())!.renewed;
+    store.read = gone;
     await until(() => notes.length === 1);
     aheadMs = 11_000;
-    failing = false;
-    await until(() => notes.length === 2 && record!.renewed > first);
+    store.read = memory.read;
+    while (notes.length < 2 || (await memory.read())!.renewed === first) await realClock.sleep(20);
     assert.deepEqual(notes, ["the lock can't be read (lock x): gone", "the lock can be read again (lock x)"]);
     assert.ok(!lock.ended.aborted);
     await lock.release();
-    assert.equal(record, undefined);
+    assert.equal(await memory.read(), undefined);
   });
 
   for (const broken of ["read", "change"] as const) {
     it(`ends its run on a hold, even while every ${broken} of the lock fails`, async () => {
-      let record: LockRecord | undefined;
-      const store: LockStore = {
-        where: "lock x",
-        lookEveryMs: 5,
-        readHold: async () => undefined,
-        setHold: async () => {},
-        read: async () => record,
-        change: async (decide) => (record = decide(record)),
-      };
-      const lock = await takeLock({
-        environment,
-        store,
-        run: "run-1",
-        folder: "/x",
-        clock: realClock,
-        renewEveryMs: 0,
-      });
-      Object.assign(store, {
-        [broken]: () => Promise.reject(new Error("gone")),
-        readHold: async () => ({ reason: "incident 42", by: "ada" }),
-      });
-      await until(() => lock.ended.aborted).finally(() => lock.release());
+      const store = memoryStore();
+      const lock = await takeIn(store, "run-1", { renewEveryMs: 0 });
+      Object.assign(store, { [broken]: gone, readHold: async () => ({ reason: "incident 42", by: "ada" }) });
+      await until(() => lock.ended.aborted);
+      await lock.release();
       assert.match(String(lock.ended.reason), /on hold: incident 42/);
     });
   }
+
+  it("keeps other runs out between two attempts to undo, and lets whoever undoes take over", async () => {
+    const store = memoryStore();
+    const undo = () => takeIn(store, "broken", { restoring: true, undoing: true });
+    await (await takeIn(store, "broken")).leave();
+    await assert.rejects(
+      takeIn(store, "other"),
+      /refused: what run broken broke in environment staging has not been undone \(lock x\); undo it: firedrill recover \/runs\/broken/,
+    );
+    const undoing = await undo();
+    await assert.rejects(takeIn(store, "other"), /what run broken broke .* is being undone by process \d+ on /);
+    await undoing.leave();
+    assert.equal((await store.read())!.undoing, undefined);
+    await (await undo()).release();
+    assert.equal(await store.read(), undefined);
+  });
 
   it("that a crash left half-written is taken over; a change that never ended, too", async () => {
     const folder = await mkdtemp(join(tmpdir(), "firedrill-lock-"));
@@ -89,7 +81,7 @@ describe("the lock of an environment", () => {
     await writeFile(path, '{"run":"de');
     await writeFile(`${path}.changing`, "x");
     const clock = shifted(6_000);
-    const lock = await takeLock({ environment, store: fileStore(path, clock), run: "run-2", folder: "/x", clock });
+    const lock = await takeIn(fileStore(path, clock), "run-2", { clock });
     assert.equal((JSON.parse(await readFile(path, "utf8")) as LockRecord).run, "run-2");
     await lock.release();
     await rm(folder, { recursive: true });
@@ -106,10 +98,7 @@ describe("the lock of an environment", () => {
       const path = join(folder, "notes");
       await writeFile(path, text);
       const store = fileStore(path, realClock);
-      await assert.rejects(
-        takeLock({ environment, store, run: "run-1", folder: "/x", clock: realClock }),
-        /notes is not a firedrill lock file: use another file/,
-      );
+      await assert.rejects(takeIn(store, "run-1"), /notes is not a firedrill lock file: use another file/);
       assert.equal(await readFile(path, "utf8"), text);
       await rm(folder, { recursive: true });
     });
@@ -117,10 +106,7 @@ describe("the lock of an environment", () => {
 
   it("that cannot be made is an error, not a go-ahead", async () => {
     const store = fileStore("/no/such/folder/lock", realClock);
-    await assert.rejects(
-      takeLock({ environment, store, run: "run-1", folder: "/x", clock: realClock }),
-      /the lock .* can't be taken: ENOENT/,
-    );
+    await assert.rejects(takeIn(store, "run-1"), /the lock .* can't be taken: ENOENT/);
   });
 
   it("is another one for another platform", () => {

@@ -13,11 +13,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { fileStore, lockName, locksOfMachine, machineStore } from "../../../../runner/recovery/lock/file-store.ts";
-import { takeLock, type Lock } from "../../../../runner/recovery/lock/lock.ts";
 import type { LockStore } from "../../../../runner/recovery/lock/record.ts";
-import { sampleEnvironment } from "../../sample-platform.ts";
 import { handOver, notBelieved } from "./another-user.ts";
-import { describeLocks, until } from "./any-store.ts";
+import { describeLocks, takeIn, until } from "./any-store.ts";
 
 const name = lockName("0123456789abcdef");
 
@@ -46,13 +44,11 @@ describe("the lock of an environment, on a machine with others", () => {
   let here: ReturnType<typeof machine>;
   beforeEach(() => void (here = machine()));
   afterEach(() => here.end());
-  const take = (store: LockStore, run: string, restoring = false): Promise<Lock> =>
-    takeLock({ environment: sampleEnvironment(), store, run, folder: `/runs/${run}`, clock: realClock, restoring });
   /** As version 0.1 has it. */
   const released = (): LockStore => fileStore(join(here.shared, name), realClock);
 
   it("is in a folder that nobody else can look into", async () => {
-    const lock = await take(here.store, "run-1");
+    const lock = await takeIn(here.store, "run-1");
     assert.equal(here.store.where, `lock ${join(here.login, "firedrill/.locks", name)}`);
     for (const path of ["firedrill", "firedrill/.locks"])
       assert.equal(lstatSync(join(here.login, path)).mode & 0o777, 0o700, path);
@@ -61,7 +57,7 @@ describe("the lock of an environment, on a machine with others", () => {
   });
 
   it("is named by a file that is there, for who has another folder of their own", async () => {
-    const lock = await take(here.store, "run-1");
+    const lock = await takeIn(here.store, "run-1");
     const elsewhere = join(here.login, "other");
     mkdirSync(elsewhere, { mode: 0o700 });
     assert.deepEqual(
@@ -72,11 +68,11 @@ describe("the lock of an environment, on a machine with others", () => {
   });
 
   it("keeps version 0.1 out, and is kept out by it", async () => {
-    const ours = await take(here.store, "run-1");
-    await assert.rejects(take(released(), "run-2"), /run run-1 .* is in progress/);
+    const ours = await takeIn(here.store, "run-1");
+    await assert.rejects(takeIn(released(), "run-2"), /run run-1 .* is in progress/);
     await ours.release();
-    const theirs = await take(released(), "run-2");
-    await assert.rejects(take(here.store, "run-3"), /run run-2 .* is in progress/);
+    const theirs = await takeIn(released(), "run-2");
+    await assert.rejects(takeIn(here.store, "run-3"), /run run-2 .* is in progress/);
     assert.deepEqual(
       await Promise.all(
         locksOfMachine({ TMPDIR: here.shared, XDG_RUNTIME_DIR: here.login }, realClock).map(
@@ -89,18 +85,18 @@ describe("the lock of an environment, on a machine with others", () => {
   });
 
   it("is one for a user with and without a login", async () => {
-    const lock = await take(here.store, "run-1");
+    const lock = await takeIn(here.store, "run-1");
     await assert.rejects(
-      take(machineStore(name, { TMPDIR: here.shared }, realClock), "run-2"),
+      takeIn(machineStore(name, { TMPDIR: here.shared }, realClock), "run-2"),
       /run run-1 .* is in progress/,
     );
     await lock.release();
   });
 
   it("outlives the folder that came with the login", async () => {
-    const lock = await take(here.store, "run-1");
+    const lock = await takeIn(here.store, "run-1");
     rmSync(here.login, { recursive: true });
-    await assert.rejects(take(here.store, "run-2"), /run run-1 .* is in progress/);
+    await assert.rejects(takeIn(here.store, "run-2"), /run run-1 .* is in progress/);
     assert.equal(lock.ended.aborted, false);
     await here.store.change((held) => held && { ...held, stop: { by: "kim@desk", at: "now" } });
     await until(() => lock.ended.aborted);
@@ -112,13 +108,13 @@ describe("the lock of an environment, on a machine with others", () => {
     const path = join(here.shared, name);
     writeFileSync(path, "whatever");
     handOver(path);
-    const refused = await take(here.store, "run-1").then(
+    const refused = await takeIn(here.store, "run-1").then(
       () => assert.fail("it was taken"),
       (error: Error) => error.message,
     );
     assert.match(refused, notBelieved);
     assert.match(refused, /they seem to be running a drill .* set your own lock in the environment file/);
-    await (await take(here.store, "run-1", true)).release();
+    await (await takeIn(here.store, "run-1", { restoring: true })).release();
     assert.equal(readFileSync(path, "utf8"), "whatever");
   });
 
@@ -126,17 +122,17 @@ describe("the lock of an environment, on a machine with others", () => {
     const path = join(here.shared, name);
     writeFileSync(path, "whatever");
     handOver(path, 61_000);
-    const lock = await take(here.store, "run-1");
+    const lock = await takeIn(here.store, "run-1");
     assert.match(here.store.others!()!.says, /it is ignored, and blocks nobody$/);
-    await assert.rejects(take(here.store, "run-2"), /run run-1 .* is in progress/);
+    await assert.rejects(takeIn(here.store, "run-2"), /run run-1 .* is in progress/);
     await lock.release();
     assert.ok(existsSync(path));
   });
 
   it("of a run that died is no longer held when its number is that of another process", async () => {
-    const lock = await take(here.store, "run-1");
+    const lock = await takeIn(here.store, "run-1");
     await here.store.change((held) => held && { ...held, startTime: held.startTime! - 1 });
-    await assert.rejects(take(here.store, "run-2"), /run run-1 died holding the lock/);
+    await assert.rejects(takeIn(here.store, "run-2"), /run run-1 died holding the lock/);
     await lock.release();
   });
 });

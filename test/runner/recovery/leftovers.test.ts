@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
 import type { KubernetesRequest } from "../../../runner/platform/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { deleteLeftSecrets } from "../../../runner/recovery/sweep.ts";
+import { deleteLeftLeases, deleteLeftSecrets, findLeftKeys } from "../../../runner/recovery/sweep.ts";
 import { sharedSecret } from "../../../runner/recovery/watchdog/secret.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 
 const lease = { namespace: "ops", name: "firedrill" };
+
+async function stuck(world: World): Promise<World> {
+  const client = await world.kubernetes();
+  return { ...world, kubernetes: async () => ({ ...client, remove: () => Promise.reject(failure(403, "Forbidden")) }) };
+}
 
 describe("the Secrets that watchdogs of dead runs have left", () => {
   let aws: FakeAws;
@@ -93,13 +98,79 @@ describe("the Secrets that watchdogs of dead runs have left", () => {
 
   it("are told with the reason where they cannot be deleted", async () => {
     await secret("firedrill-watchdog-1", { name: world.environment.name, lock: { lease } }, "run-1");
-    const client = await world.kubernetes();
-    const stuck = {
-      ...world,
-      kubernetes: async () => ({ ...client, remove: async () => Promise.reject(failure(403, "Forbidden")) }),
-    };
-    assert.deepEqual(await deleteLeftSecrets(stuck), [
+    assert.deepEqual(await deleteLeftSecrets(await stuck(world)), [
       { namespace: "ops", name: "firedrill-watchdog-1", run: "run-1", failure: "said 403 Forbidden" },
     ]);
+  });
+});
+
+describe("the Leases that probes of dead runs have left", () => {
+  const nowMs = Date.parse("2026-11-23T10:00:00Z");
+  let aws: FakeAws;
+  let world: World;
+  const lease = (name: string, annotations: Record<string, string>, renewTime = "2026-11-23T09:59:00.000000Z"): void =>
+    void aws.kubernetes.put("leases", { metadata: { name, namespace: "shop", annotations }, spec: { renewTime } });
+  const left = (): string[] =>
+    [...aws.kubernetes.objects.keys()].filter((key) => key.startsWith("leases ")).map((key) => key.split("/")[1]!);
+  const own = { "firedrill.dev/run": "run-1", "firedrill.dev/environment": "staging" };
+  beforeEach(() => {
+    aws = new FakeAws();
+    world = aws.world();
+  });
+
+  it("are deleted, and no others: not the lock, not those of other tools, environments and live runs", async () => {
+    lease("firedrill-run-1-api", own);
+    lease("firedrill-old-api", { "firedrill.dev/run": "old" }, "2026-11-22T10:00:00.000000Z");
+    lease("firedrill-new-api", { "firedrill.dev/run": "new" });
+    lease("firedrill-run-2-api", { ...own, "firedrill.dev/environment": "production" });
+    lease("firedrill", { "firedrill.dev/lock": "{}" });
+    lease("kube-scheduler", {});
+    const deleted = await deleteLeftLeases(world, nowMs);
+    assert.deepEqual(deleted, {
+      leases: [
+        { name: "firedrill-run-1-api", namespace: "shop", run: "run-1" },
+        { name: "firedrill-old-api", namespace: "shop", run: "old" },
+      ],
+    });
+    assert.deepEqual(left(), ["firedrill-new-api", "firedrill-run-2-api", "firedrill", "kube-scheduler"]);
+    assert.deepEqual(await deleteLeftLeases(world, nowMs), { leases: [] });
+  });
+
+  it("are looked for in the namespaces that these credentials may read, and it is said which, or that there is none", async () => {
+    lease("firedrill-run-1-api", own);
+    aws.kubernetes.readable = ["shop"];
+    assert.deepEqual(await deleteLeftLeases(world, nowMs), {
+      leases: [{ name: "firedrill-run-1-api", namespace: "shop", run: "run-1" }],
+      only: ["shop"],
+    });
+    aws.kubernetes.readable = [];
+    assert.match(String(await deleteLeftLeases(aws.world(), nowMs)), /403 Forbidden/);
+  });
+
+  it("are told with the reason where they cannot be deleted", async () => {
+    lease("firedrill-run-1-api", own);
+    assert.deepEqual(await deleteLeftLeases(await stuck(world), nowMs), {
+      leases: [{ name: "firedrill-run-1-api", namespace: "shop", run: "run-1", failure: "said 403 Forbidden" }],
+    });
+  });
+});
+
+describe("the keys that probes of dead runs have left in etcd", () => {
+  it("are found by run, with the command that deletes them; the marks of alarms are none", async () => {
+    const aws = new FakeAws();
+    const world = aws.world();
+    const prefix = world.environment.etcd!.prefix;
+    for (const key of ["run-1/writes/a", "run-1/writes/b", "run-2/history/x/y", "alarms/8e9e05c52164694d"])
+      aws.etcd.keys.set(prefix + key, "{}");
+    aws.etcd.keys.set("theirs/run-3/writes/a", "{}");
+    const left = await findLeftKeys(world);
+    assert.deepEqual(
+      left.map(({ run, count }) => [run, count]),
+      [
+        ["run-1", 2],
+        ["run-2", 1],
+      ],
+    );
+    assert.match(left[0]!.todo, new RegExp(`^etcdctl .* del --prefix ${prefix}run-1/$`));
   });
 });
