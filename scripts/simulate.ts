@@ -4,7 +4,7 @@
 //   npm run simulate -- 100000       as many seeds, from 0 on; the first that fails is made as small as it can be, with its story
 //   npm run simulate -- --seed 4711  one, reported in the same way
 //   npm run simulate -- --seed 4711 --keep 'what it shows'    keeps that as a test
-//   npm run simulate -- --mutants    which seed and which kept life show each mistake of test/simulation/mutants.ts, for docs/simulation.md
+//   npm run simulate -- --mutants    which seed and which kept life show each mistake of test/simulation/mutants.ts
 //   npm run simulate -- --mutants watchdog    only those with this in their name
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -196,7 +196,7 @@ function bar(share: number): string {
   return `${"█".repeat(filled)}${"░".repeat(width - filled)}`;
 }
 
-/** Whether each mistake is found; prints the rows of the table in docs/simulation.md. */
+/** Whether each mistake is found; prints a row for each. */
 async function findAll(part: string): Promise<boolean> {
   const chosen = mutants.filter(({ name }) => name.includes(part));
   const all = [...foundLives().map(({ life }) => life), ...Array.from({ length: seedsForMutant }, (_, seed) => seed)];

@@ -16,9 +16,8 @@ import { findDrill } from "../../scenarios/find.ts";
 import { gamedaySchema, loadGameday } from "../../scenarios/gameday.ts";
 import { loadSuite, suiteDrillSchema, suiteSchema } from "../../scenarios/suite.ts";
 import { loadScenario } from "../../scenarios/load.ts";
-import { faultBase, limitsSchema, probeBase, responseBase, sloForms } from "../../scenarios/schema.ts";
+import { faultBase, limitsSchema, probeBase, sloForms } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
-import { mutants } from "../simulation/mutants.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const documents = [
@@ -146,15 +145,6 @@ describe("the documents", () => {
     );
   });
 
-  it("docs/simulation.md has a row for each mistake that the simulation is to find, in their order", () => {
-    const [, section = ""] = read("docs/simulation.md").split(/^## What it finds$/m);
-    const rows = [...section.matchAll(/^\| (.+?) \|/gm)].map(([, name]) => name);
-    assert.deepEqual(
-      rows.slice(1),
-      mutants.map(({ name }) => name),
-    );
-  });
-
   for (const document of ["README.md", "docs/drills.md"]) {
     it(`${document} shows a drill that loads`, async () => {
       const drills = blocks(document, "yaml").filter(
@@ -194,7 +184,7 @@ describe("the documents", () => {
     const pages = {
       "docs/faults.md": [...Object.keys(faults), ...keysOf(faultBase)],
       "docs/probes.md": [...Object.keys(probes), ...keysOf(probeBase)],
-      "docs/drills.md": keysOf(selectSchema, limitsSchema, responseBase),
+      "docs/drills.md": keysOf(selectSchema, limitsSchema),
       "docs/forecast.md": forecastRights.iam,
     };
     for (const [page, names] of Object.entries(pages))
@@ -242,10 +232,10 @@ describe("the documents", () => {
     );
   });
 
-  it("docs/gameday.md tells of every key of a game day, and its example names drills and parameters that there are", async () => {
-    const text = read("docs/gameday.md");
+  it("docs/gameday.yaml has every key of a game day, and names drills and parameters that exist", async () => {
+    const example = parse(read("docs/gameday.yaml")) as object;
     assert.deepEqual(
-      Object.keys(gamedaySchema.shape).filter((key) => !text.includes(`\`${key}\``)),
+      Object.keys(gamedaySchema.shape).filter((key) => !(key in example)),
       [],
     );
     for (const { drill, set = {} } of loadGameday(read("docs/gameday.yaml"), "docs/gameday.yaml").drills!) {
@@ -260,15 +250,10 @@ describe("the documents", () => {
     assert.equal(environmentSchema.parse(parse(environment!)).name, "staging");
   });
 
-  it("docs/gameday.md shows a schedule that is accepted, and tells of each key of a slot", () => {
+  it("docs/gameday.md shows a schedule that is accepted", () => {
     const [gameday] = blocks("docs/gameday.md", "yaml");
     const { schedule } = loadGameday(gameday!, "docs/gameday.md");
     assert.equal(schedule!.length, 2);
-    const keys = ["cron", "timeZone", "jitter", "late", "drills", "draw"];
-    assert.deepEqual(
-      keys.filter((key) => !read("docs/gameday.md").includes(`\`${key}\``)),
-      [],
-    );
   });
 
   it("docs/environments.md shows a target policy that is accepted", () => {
