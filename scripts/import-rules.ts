@@ -44,6 +44,7 @@ export const ROOMS = [
   "platform",
   "journal",
   "kinds",
+  "undoing",
   "recovery",
   "planning",
   "forecast",

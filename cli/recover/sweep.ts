@@ -9,8 +9,6 @@ import {
   deleteLeftSecrets,
   findLeftKeys,
   howToRecover,
-  kubectl,
-  lateMs,
   leftRuns,
   lockStore,
   sweep,
@@ -21,6 +19,7 @@ import {
   type Lock,
   type Swept,
 } from "../../runner/recovery/index.ts";
+import { kubectl, lateMs } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";

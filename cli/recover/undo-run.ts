@@ -15,8 +15,8 @@ import {
   type LeftRun,
   type Lock,
   type RecoverInput,
-  type Undone,
 } from "../../runner/recovery/index.ts";
+import type { Undone } from "../../runner/undoing/index.ts";
 import { withWorld } from "../platform/connect.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { mask } from "../terminal/output.ts";

@@ -15,14 +15,13 @@ import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts"
 import { journalFileName, partsOfRunName, readJournal } from "../../runner/journal/index.ts";
 import {
   checkCluster,
-  findTaggedResources,
   isOver,
   leftRuns,
-  nameOf,
   requireAccount,
   runNames,
   type LockRecord,
 } from "../../runner/recovery/index.ts";
+import { findTaggedResources, nameOf } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import { follow, newProgress } from "../live/progress.ts";

@@ -1,5 +1,4 @@
-import { actsOf } from "../../scenarios/schema.ts";
-import type { FaultSpec } from "../../scenarios/schema.ts";
+import { actsOf, type FaultSpec } from "../../scenarios/schema.ts";
 import {
   messageOf,
   Refused,
@@ -23,7 +22,7 @@ import {
   type GivenApproval,
 } from "../planning/index.ts";
 import type { UnverifiedLink } from "../platform/index.ts";
-import { markedIn } from "../recovery/index.ts";
+import { markedIn } from "../undoing/index.ts";
 import { Injection, type InjectionInput } from "./injection.ts";
 import { noteFact } from "./record.ts";
 

@@ -13,7 +13,7 @@ import type { Journal, JournalWords } from "../journal/index.ts";
 import type { Fault, HitTarget, InjectContext, Kinds } from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
-import { undoFault } from "../recovery/index.ts";
+import { undoFault } from "../undoing/index.ts";
 import { watchEffect, type EffectWatch } from "./effect-watch.ts";
 import { noteFact, Stop } from "./record.ts";
 

@@ -7,19 +7,19 @@ import {
   awsCommand,
   inTags,
   liveGroups,
-  waitOutStaleTags,
-  ownershipTagKeys,
-  ownershipFilter,
-  ownershipTagsFor,
   noRoomFor,
   onceVisible,
+  ownershipFilter,
+  ownershipTagKeys,
+  ownershipTagsFor,
   ownIds,
-  restoreAll,
   readLeft,
   removeOnceFree,
+  restoreAll,
   undoWithinMs,
+  waitOutStaleTags,
   type Standing,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import { requireToUndo } from "./shared/undo-records.ts";
 
 const template = z.strictObject({ id: z.string(), version: z.string() });

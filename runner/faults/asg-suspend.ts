@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { shortName } from "../core/index.ts";
 import { defineFault, pickGroupNames } from "../kinds/index.ts";
-import { liveGroups, waitOutStaleTags, undoWithinMs } from "../recovery/index.ts";
+import { liveGroups, undoWithinMs, waitOutStaleTags } from "../undoing/index.ts";
 import {
   noRoomToSuspend,
   planSuspension,

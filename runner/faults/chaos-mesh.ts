@@ -35,15 +35,7 @@ import {
   stillOpen,
   type ChaosObject,
 } from "./shared/chaos-mesh-status.ts";
-import {
-  annotationsFor,
-  isOwn,
-  kubectl,
-  lookUntilFound,
-  patiently,
-  readLeft,
-  withoutMarks,
-} from "../recovery/index.ts";
+import { annotationsFor, isOwn, kubectl, lookUntilFound, patiently, readLeft, withoutMarks } from "../undoing/index.ts";
 import { objectName } from "./shared/undo-records.ts";
 import { podNames, readPod, seenToEnd } from "./shared/kubernetes/pods.ts";
 

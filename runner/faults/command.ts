@@ -25,7 +25,7 @@ import {
   type PlanContext,
 } from "../kinds/index.ts";
 import { type CommandsClient, type World } from "../platform/index.ts";
-import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from "../recovery/index.ts";
+import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from "../undoing/index.ts";
 import { changeKey } from "./shared/machines/change.ts";
 import { hasNotBegun } from "./shared/undo-records.ts";
 

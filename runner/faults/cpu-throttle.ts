@@ -21,7 +21,7 @@ import {
   ownAmong,
   patiently,
   readLeft,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import {
   containerOf,
   isSameCpu,

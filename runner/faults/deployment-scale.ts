@@ -18,7 +18,7 @@ import {
   ownAmong,
   patiently,
   readLeft,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import { requireAdmitted } from "./shared/undo-records.ts";
 
 /** Stored on each Deployment by the patch that scales it. */

@@ -23,7 +23,7 @@ import {
   undoWithinMs,
   waitUntil,
   webAclRule,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import { objectName } from "./shared/undo-records.ts";
 import { requireWorkloads } from "./shared/kubernetes/pods.ts";
 

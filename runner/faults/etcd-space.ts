@@ -10,7 +10,7 @@ import {
   ownershipTagsFor,
   readLeft,
   waitUntil,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 
 /** Stored in the marker key next to the alarm. The alarm's id is derived from the run and the fault. */
 const left = z.strictObject({ alarm: z.literal("NOSPACE") });

@@ -6,18 +6,18 @@ import { codeOf, type FisTemplate, type World } from "../platform/index.ts";
 import {
   alreadyTagged,
   awsCommand,
-  outputOf,
   inTags,
   isTaggedBy,
   noRoomFor,
   notBegun,
+  outputOf,
   ownershipTagKeys,
   ownershipTagsFor,
   ownIds,
   readLeft,
   undoWithinMs,
   waitOutStaleTags,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import { hasNotBegun, keyPermission, objectName, saysOfKeys } from "./shared/undo-records.ts";
 import { planRestarts, seenToRestart } from "./shared/aws/sightings.ts";
 import {

@@ -6,16 +6,16 @@ import {
   alreadyTagged,
   awsCommand,
   inTags,
-  waitOutStaleTags,
-  ownershipFilter,
-  ownershipTagsFor,
   noRoomFor,
   onceVisible,
+  ownershipFilter,
+  ownershipTagsFor,
   ownIds,
   readLeft,
   removeOnceFree,
   undoWithinMs,
-} from "../recovery/index.ts";
+  waitOutStaleTags,
+} from "../undoing/index.ts";
 import { planDoors, seenIsolated } from "./shared/aws/sightings.ts";
 
 /** Stored on our security group, which is created before any interface is moved to it. */

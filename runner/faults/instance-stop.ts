@@ -5,13 +5,13 @@ import {
   alreadyTagged,
   awsCommand,
   inTags,
-  waitOutStaleTags,
-  ownershipTagsFor,
   noRoomFor,
   notBegun,
+  ownershipTagsFor,
   readLeft,
   undoWithinMs,
-} from "../recovery/index.ts";
+  waitOutStaleTags,
+} from "../undoing/index.ts";
 import { hasNotBegun, keyPermission, saysOfKeys } from "./shared/undo-records.ts";
 import { isReplaced, lostByStopping, startAgain, stoppedRecord } from "./shared/aws/stopped-instances.ts";
 import { observeStates, protectedOnes } from "./shared/aws/termination.ts";

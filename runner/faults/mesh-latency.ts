@@ -14,7 +14,7 @@ import {
   patiently,
   readLeft,
   waitUntil,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import { pickDaemons, podNames, readPod } from "./shared/kubernetes/pods.ts";
 
 /**

@@ -23,7 +23,7 @@ import {
   ownAmong,
   patiently,
   readLeft,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import { askBudgets, evict, evictionRules } from "./shared/kubernetes/eviction.ts";
 import { goneWithinMs, podNames, seenToEnd } from "./shared/kubernetes/pods.ts";
 

@@ -16,7 +16,7 @@ import {
   type V1Deployment,
   type V1StatefulSet,
 } from "../platform/index.ts";
-import { patiently } from "../recovery/index.ts";
+import { patiently } from "../undoing/index.ts";
 
 const resourceOf = {
   deployment: resources.deployments,

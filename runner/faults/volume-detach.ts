@@ -14,18 +14,18 @@ import {
   alreadyTagged,
   awsCommand,
   inTags,
-  waitOutStaleTags,
-  taggedByAnother,
-  ownershipTagsFor,
-  tagsRecord,
   noRoomFor,
   notBegun,
-  restoreAll,
+  ownershipTagsFor,
   readLeft,
   removeOwnershipTags,
+  restoreAll,
+  taggedByAnother,
+  tagsRecord,
   undoWithinMs,
+  waitOutStaleTags,
   type Standing,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 import { hasNotBegun, keyPermission, saysOfKeys } from "./shared/undo-records.ts";
 
 /** Stored on each volume, since a detached volume does not record where it was attached. */

@@ -4,7 +4,6 @@ import { defineFault, type FaultContext, type InjectContext } from "../kinds/ind
 import { codeOf, type ZonalShift, type ZonalShiftClient } from "../platform/index.ts";
 import {
   awsCommand,
-  outputOf,
   balancerName,
   cancelShiftByHand,
   isShiftOf,
@@ -12,13 +11,14 @@ import {
   lookUntilFound,
   notBegun,
   onceVisible,
+  outputOf,
   readLeft,
   shiftComment,
   undoWithinMs,
   waitOutStaleTags,
   waitUntil,
   zonalShift,
-} from "../recovery/index.ts";
+} from "../undoing/index.ts";
 
 /** The shift itself records what it moves and from where. */
 const left = z.strictObject({ balancer: z.string() });

@@ -15,12 +15,12 @@ import { codeOf, isDenied, ruleText, type Ec2Client, type Subnet } from "../plat
 import {
   alreadyTagged,
   inTags,
-  waitOutStaleTags,
-  ownershipTagsFor,
   noRoomFor,
   onceVisible,
+  ownershipTagsFor,
   undoWithinMs,
-} from "../recovery/index.ts";
+  waitOutStaleTags,
+} from "../undoing/index.ts";
 import { planDoors, seenPartitioned } from "./shared/aws/sightings.ts";
 import {
   describePartition,

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { ExpectedError, shortName } from "../core/index.ts";
 import { defineFault, matchGroups, matchInstances, requireInstances, targetOf } from "../kinds/index.ts";
-import { liveGroups, waitOutStaleTags, undoWithinMs } from "../recovery/index.ts";
+import { liveGroups, undoWithinMs, waitOutStaleTags } from "../undoing/index.ts";
 import {
   noRoomToSuspend,
   planSuspension,

@@ -10,7 +10,7 @@ import {
   type Kinds,
   type Permissions,
 } from "../kinds/index.ts";
-import { discoveryPermissions } from "../recovery/index.ts";
+import { discoveryPermissions } from "../undoing/index.ts";
 import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from "./roles.ts";
 import { allowedNamespaces, asksForPods, podsSeenBy } from "./target-policy.ts";
 

@@ -11,7 +11,7 @@ import {
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { machinesIn, podTarget, targetOf, type Kinds, type Permissions } from "../kinds/index.ts";
-import { kubectl } from "../recovery/index.ts";
+import { kubectl } from "../undoing/index.ts";
 import { affectedBy, type AffectedResource } from "./affected-resources.ts";
 import { mostDown, workloadSums } from "./blast-radius.ts";
 

@@ -10,7 +10,7 @@ import {
   type KubernetesConnection,
   type KubernetesRequest,
 } from "../platform/index.ts";
-import { annotationOf, environmentKey, ownershipTagKeys } from "../recovery/index.ts";
+import { annotationOf, environmentKey, ownershipTagKeys } from "../undoing/index.ts";
 import { requireKubernetes, requireNamespace } from "./shared/watches.ts";
 
 const openDeadlineMs = 10_000;

@@ -3,7 +3,7 @@ import type { Select } from "../../scenarios/select.ts";
 import { ExpectedError, messageOf, type Answer, type Instance } from "../core/index.ts";
 import { defineProbe, describeSelect, inNamespaces, selectsPods, type ProbeContext } from "../kinds/index.ts";
 import { resources, type V1NetworkPolicy, type World } from "../platform/index.ts";
-import { annotationOf, ownershipTagKeys } from "../recovery/index.ts";
+import { annotationOf, ownershipTagKeys } from "../undoing/index.ts";
 import {
   fieldDrift,
   flatFields,

@@ -17,7 +17,7 @@ import {
 } from "../journal/index.ts";
 import { needsOf, type Kinds } from "../kinds/index.ts";
 import { askAws, awsRefusals, isPassing, KubernetesFailure, pauseAfter, type World } from "../platform/index.ts";
-import { arrivesWithinMs, undoFault, type Undone } from "./undo.ts";
+import { arrivesWithinMs, undoFault, type Undone } from "../undoing/index.ts";
 
 /** A fault whose undo record was written, but whose undo was never verified. */
 export interface OpenFault {

@@ -1,23 +1,26 @@
+import {
+  annotationOf,
+  environmentKey,
+  etcdctl,
+  findTaggedResources,
+  lateMs,
+  listReadable,
+  nameOf,
+  ownershipTagKeys,
+  undoFault,
+  untagByHand,
+  type Found,
+  type Look,
+  type SeenThing,
+  type Undone,
+} from "../undoing/index.ts";
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import { listed, messageOf, type Clock, type UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { Fault, Kinds } from "../kinds/index.ts";
 import { anyMember, resources, type KubernetesObject, type Resource, type World } from "../platform/index.ts";
-import { etcdctl } from "./by-hand.ts";
-import { annotationOf } from "./ownership-annotations.ts";
-import { ownershipTagKeys } from "./ownership-tags.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
-import {
-  findTaggedResources,
-  listReadable,
-  nameOf,
-  untagByHand,
-  type Found,
-  type Look,
-  type SeenThing,
-} from "./tagged-resources.ts";
-import { lateMs, undoFault, type Undone } from "./undo.ts";
 import { environmentIn, secretPrefix, type SecretName } from "./watchdog/secret.ts";
 
 /** What one fault of one run has left on the platform, according to its ownership tags. */
@@ -281,9 +284,6 @@ function stillTagged(found: FoundFault, { environment }: World): ForHuman {
 export function titleOf({ run, fault, kind }: FoundFault): string {
   return `fault ${fault} (${kind}) of run ${run}`;
 }
-
-/** Set on the Leases of `kube-api` probes: a Lease from another environment may belong to a live run. */
-export const environmentKey = "firedrill.dev/environment";
 
 /** A Lease of a probe that nobody renews any more. */
 interface LeftLease {

@@ -24,7 +24,7 @@ import { mayWe } from "../../runner/platform/kubernetes/api.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
 import { takeInventory } from "../../runner/platform/discovery.ts";
 import type { World } from "../../runner/platform/world.ts";
-import { findTaggedResources } from "../../runner/recovery/tagged-resources.ts";
+import { findTaggedResources } from "../../runner/undoing/tagged-resources.ts";
 import { FakeKubernetes, failure } from "../runner/faults/fake-kubernetes.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 import { collect, expectEnded, expectExit, main } from "./firedrill.ts";

@@ -1,5 +1,5 @@
-import { annotationOf, annotationsFor } from "../../runner/recovery/ownership-annotations.ts";
-import { ownershipTagKeys, type TagContext } from "../../runner/recovery/ownership-tags.ts";
+import { annotationOf, annotationsFor } from "../../runner/undoing/ownership-annotations.ts";
+import { ownershipTagKeys, type TagContext } from "../../runner/undoing/ownership-tags.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 

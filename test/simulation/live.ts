@@ -9,7 +9,7 @@ import type { Kinds } from "../../runner/kinds/kinds.ts";
 import { longestDrillMs } from "../../runner/planning/calendar.ts";
 import { prepare } from "../../runner/planning/prepare.ts";
 import { takeLock } from "../../runner/recovery/lock/lock.ts";
-import { undoWithinMs } from "../../runner/recovery/undo.ts";
+import { undoWithinMs } from "../../runner/undoing/undo.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isAt, letHappen, letHappenAt, type Victims } from "./accidents.ts";

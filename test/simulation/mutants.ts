@@ -59,13 +59,13 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an undo believes what AWS says at first",
-    file: "runner/recovery/undo.ts",
+    file: "runner/undoing/undo.ts",
     code: 'if (standing === "as before" && restored.has(thing)) continue;',
     instead: 'if (standing === "as before") continue;',
   },
   {
     name: "an undo looks for what it made by tags alone, which AWS tells of late",
-    file: "runner/recovery/undo.ts",
+    file: "runner/undoing/undo.ts",
     code: "if (known && known.length > 0) return [...known];",
     instead: "",
   },
@@ -113,7 +113,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an undo does not wait for what an injection had asked for when it was cut short",
-    file: "runner/recovery/undo.ts",
+    file: "runner/undoing/undo.ts",
     code: "if (cutShortMs !== undefined) await",
     instead: "if (cutShortMs === 0) await",
   },
@@ -300,7 +300,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "marks that come back to a Deployment with a rollout undo keep the next drill out",
-    file: "runner/recovery/ownership-annotations.ts",
+    file: "runner/undoing/ownership-annotations.ts",
     code: "return cameBack({ annotations, labels }) ? undefined : alreadyAnnotated(ref, annotations);",
     instead: "return alreadyAnnotated(ref, annotations);",
   },

@@ -13,7 +13,7 @@ import {
   type SimulatedRight,
   type World,
 } from "../../platform/index.ts";
-import { ownershipTagKeys } from "../../recovery/index.ts";
+import { ownershipTagKeys } from "../../undoing/index.ts";
 import {
   actions,
   arnsOf,

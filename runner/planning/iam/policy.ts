@@ -1,7 +1,7 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { Kinds } from "../../kinds/index.ts";
-import { ownershipTagKeys } from "../../recovery/index.ts";
+import { ownershipTagKeys } from "../../undoing/index.ts";
 import type { Rights } from "../permissions.ts";
 import {
   actions,

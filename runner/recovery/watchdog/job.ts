@@ -16,8 +16,7 @@ import { inCluster, occasions, type Environment, type NotifySettings } from "../
 import { staysAnnotations, watchdogLabels as labels } from "../../kinds/index.ts";
 import { isGone, type KubernetesConnection, type World } from "../../platform/index.ts";
 import type { LockStore } from "../lock/record.ts";
-import { annotationOf } from "../ownership-annotations.ts";
-import { ownershipTagKeys } from "../ownership-tags.ts";
+import { annotationOf, ownershipTagKeys } from "../../undoing/index.ts";
 import { secretPrefix, sharedSecret, type SecretName, type SharedSecret, type UndoRecords } from "./secret.ts";
 
 /** A watchdog in the cluster that watches this run. */

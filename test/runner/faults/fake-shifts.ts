@@ -1,6 +1,6 @@
 import type { LoadBalancer } from "../../../runner/platform/aws/load-balancing.ts";
 import type { ZonalShift, ZonalShiftClient } from "../../../runner/platform/aws/zonal-shift.ts";
-import { tagsOfShift } from "../../../runner/recovery/untaggable.ts";
+import { tagsOfShift } from "../../../runner/undoing/untaggable.ts";
 import { zones } from "../sample-platform.ts";
 import { awsError } from "./fake-errors.ts";
 

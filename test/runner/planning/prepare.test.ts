@@ -15,7 +15,7 @@ import type { EtcdFleet } from "../../../runner/platform/etcd/client.ts";
 import { clientOn } from "../../../runner/platform/kubernetes/client.ts";
 import { QueryRefused } from "../../../runner/platform/monitoring/query.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { waitOutStaleTags } from "../../../runner/recovery/ownership-tags.ts";
+import { waitOutStaleTags } from "../../../runner/undoing/ownership-tags.ts";
 import { fakeEtcd } from "../../contracts/fake-etcd.ts";
 import { Service, serviceKinds } from "../engine.ts";
 import { FakeAws } from "../faults/fake-aws.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import type { Fault } from "../../../runner/kinds/fault.ts";
-import { findTaggedResources, discoveryPermissions, untagByHand } from "../../../runner/recovery/tagged-resources.ts";
-import { inTags, ownershipOf, ownershipTagsFor, noRoomFor } from "../../../runner/recovery/ownership-tags.ts";
+import { findTaggedResources, discoveryPermissions, untagByHand } from "../../../runner/undoing/tagged-resources.ts";
+import { inTags, ownershipOf, ownershipTagsFor, noRoomFor } from "../../../runner/undoing/ownership-tags.ts";
 import { sweep, titleOf, type Swept } from "../../../runner/recovery/sweep.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeAws } from "../faults/fake-aws.ts";

@@ -1,7 +1,7 @@
 import { time, type Draw } from "../../../core/index.ts";
 import type { FaultContext, InjectContext } from "../../../kinds/index.ts";
 import type { Chosen, Ec2Instance, FisExperiment, FisTemplate } from "../../../platform/index.ts";
-import { lookUntilFound, onceVisible, waitUntil } from "../../../recovery/index.ts";
+import { lookUntilFound, onceVisible, waitUntil } from "../../../undoing/index.ts";
 
 /** The FIS actions whose effect can be counted, verified and undone. */
 const verbs: ReadonlyMap<string, "stop" | "reboot"> = new Map([

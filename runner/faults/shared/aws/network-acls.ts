@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Environment } from "../../../environment/index.ts";
 import type { FaultContext, TaggedResource } from "../../../kinds/index.ts";
 import { codeOf, ruleText, type AclRule, type Ec2Client, type NetworkAcl } from "../../../platform/index.ts";
-import { awsCommand, outputOf, ownershipFilter, ownIds, readLeft, removeOnceFree } from "../../../recovery/index.ts";
+import { awsCommand, outputOf, ownershipFilter, ownIds, readLeft, removeOnceFree } from "../../../undoing/index.ts";
 
 /** Stored on our ACLs, which are created before any subnet is moved to them. */
 const left = z.strictObject({

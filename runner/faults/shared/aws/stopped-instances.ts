@@ -2,7 +2,7 @@ import { z } from "zod";
 import { shortName, type Instance, type Inventory } from "../../../core/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
 import { codeOf } from "../../../platform/index.ts";
-import { removeOwnershipTags, restoreAll, taggedByAnother, tagsRecord } from "../../../recovery/index.ts";
+import { removeOwnershipTags, restoreAll, taggedByAnother, tagsRecord } from "../../../undoing/index.ts";
 
 /** The undo record of faults that stop machines. */
 export const stoppedRecord = z.strictObject({

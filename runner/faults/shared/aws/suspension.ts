@@ -5,15 +5,15 @@ import type { FaultContext, InjectContext, TaggedResource, ObserveContext, Sight
 import {
   awsCommand,
   inTags,
-  taggedByAnother,
-  ownershipTagsFor,
-  tagsRecord,
   noRoomFor,
   notBegun,
-  restoreAll,
+  ownershipTagsFor,
   readLeft,
   removeOwnershipTags,
-} from "../../../recovery/index.ts";
+  restoreAll,
+  taggedByAnother,
+  tagsRecord,
+} from "../../../undoing/index.ts";
 import { hasNotBegun, requireToUndo } from "../undo-records.ts";
 
 /** The processes of Auto Scaling that can be suspended. */

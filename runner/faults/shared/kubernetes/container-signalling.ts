@@ -19,7 +19,7 @@ import {
   patiently,
   readLeft,
   withoutMarks,
-} from "../../../recovery/index.ts";
+} from "../../../undoing/index.ts";
 import {
   containerId,
   goOn,

@@ -10,7 +10,7 @@ import {
   type V1Container,
   type V1Pod,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../recovery/index.ts";
+import { patiently } from "../../../undoing/index.ts";
 import type { ContainerRef } from "./container-processes.ts";
 
 /** The kernel's minimum quota, 1 ms per 100 ms: a kubelet never sets a lower limit. */

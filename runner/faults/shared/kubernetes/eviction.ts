@@ -8,7 +8,7 @@ import {
   type KubernetesClient,
   type World,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../recovery/index.ts";
+import { patiently } from "../../../undoing/index.ts";
 import { ending, podNames, podRef } from "./pods.ts";
 
 /** In addition to the inventory's rules. */

@@ -21,7 +21,7 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../recovery/index.ts";
+import { patiently } from "../../../undoing/index.ts";
 
 /** Shared by the faults that delete pods. There is no undo: their controllers create new ones. */
 export const podKilling = {

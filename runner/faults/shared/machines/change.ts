@@ -10,7 +10,7 @@ import {
   tellsFolder,
   type MachineChange,
 } from "../../../platform/index.ts";
-import { ownershipTagsFor, readLeft } from "../../../recovery/index.ts";
+import { ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
 import { choosePlaces, placeNames, refusalsOf, type Looked } from "./targets.ts";
 import { isEnded, notRunning, placedProcessSchema, processSchema, type ProcessRef } from "./processes.ts";
 import { machineRef } from "../undo-records.ts";

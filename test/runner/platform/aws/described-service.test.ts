@@ -5,7 +5,7 @@ import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import type { Change } from "../../../../runner/platform/changes.ts";
 import type { SsmClient } from "../../../../runner/platform/aws/ssm.ts";
-import { activeShifts } from "../../../../runner/recovery/untaggable.ts";
+import { activeShifts } from "../../../../runner/undoing/untaggable.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import { worldAt } from "../worlds.ts";
 

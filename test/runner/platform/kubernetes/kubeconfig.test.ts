@@ -6,7 +6,7 @@ import { delimiter, join } from "node:path";
 import { stringify } from "yaml";
 import type { Environment } from "../../../../runner/environment/environment.ts";
 import { readKubeconfig } from "../../../../runner/platform/kubernetes/kubeconfig.ts";
-import { kubectl } from "../../../../runner/recovery/by-hand.ts";
+import { kubectl } from "../../../../runner/undoing/by-hand.ts";
 import { connectTo, failure, startKubernetesServer, type Asked, type KubernetesServer, type Said } from "./server.ts";
 
 /** Everything goes to a server that answers, and tells whom it was asked by. */

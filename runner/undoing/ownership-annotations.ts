@@ -186,3 +186,6 @@ export async function patiently<T>(
     }
   }
 }
+
+/** Set on the Leases of `kube-api` probes: a Lease from another environment may belong to a live run. */
+export const environmentKey = "firedrill.dev/environment";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { lookUntilFound, waitUntil } from "../../../runner/recovery/ownership-tags.ts";
+import { lookUntilFound, waitUntil } from "../../../runner/undoing/ownership-tags.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 const { signal } = new AbortController();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { EndedDoubt } from "../../../runner/kinds/fault.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { undoFault, type UndoInput } from "../../../runner/recovery/undo.ts";
+import { undoFault, type UndoInput } from "../../../runner/undoing/undo.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { awsCommand, etcdctl, kubectl, outputOf } from "../../../runner/recovery/by-hand.ts";
+import { awsCommand, etcdctl, kubectl, outputOf } from "../../../runner/undoing/by-hand.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 
 describe("a command to run by hand", () => {
