@@ -32,7 +32,12 @@ const record = left.extend({
   own: z.array(z.string()).optional(),
 });
 
-/** Groups notice a loss, try to launch and fail, as when a zone runs out of capacity. */
+/**
+ * Groups notice a loss, try to launch and fail, as when a zone runs out of capacity. They get a launch template that
+ * bids too little for spot instances: a capacity of zero would terminate their instances, and an invalid image is
+ * refused when the template is set. It is a separate template, because a new version of the group's own would become
+ * `$Latest` for others too.
+ */
 export default defineFault({
   summary: "makes launches fail in Auto Scaling Groups",
   description: "Gives the groups a launch template whose spot price is too low.",

@@ -49,7 +49,11 @@ const millicores = z.string().regex(/^[1-9]\d*m$/, {
 /** How long a kubelet may take to resize a pod and report it. */
 const kubeletMs = 30_000;
 
-/** A container gets less CPU than it needs. The pod stays and is not restarted. */
+/**
+ * A container gets less CPU than it needs. The pod is resized in place: changing the workload's template would replace
+ * it, and the drill would measure a rollout. A running pod's limit can't be removed, so a container without one is
+ * refused: there would be no undo.
+ */
 export default defineFault<{ to: string; container?: string }>({
   summary: "lowers a container's CPU limit without a restart",
   undoneBy: "restoring the original limit",

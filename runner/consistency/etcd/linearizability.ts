@@ -29,9 +29,18 @@ export interface Judged {
 const everySoManyItems = 65_536;
 
 /**
- * Are these operations linearizable? Each success has the revision of the state that it made or saw, so there is one
- * order to look at; what is left to search for is where operations without an answer took effect. The method, what it
- * needs and its proof are in docs/consistency.md.
+ * Checks whether these operations are linearizable, under the assumptions in docs/consistency.md.
+ *
+ * Sort the successes by revision: at each, first the change that made it, then the operations that only saw it, in call
+ * order. Without ambiguous operations, the history is linearizable if and only if (1) no two changes share a revision;
+ * (2) whenever a precedes b, a's revision is lower, or the same and b changes nothing; and (3) replaying this order
+ * gives every answer, with writes of others where revisions are missing. Only if: in any linearization the revision
+ * never falls and each change raises it by one, so it is this order, up to operations that see the same state. If: by 2
+ * the order respects real time, and by 1 and 3 it is a legal sequence.
+ *
+ * An ambiguous write whose value was seen is settled at that revision, as values are unique. If only watches or
+ * serializable reads saw it, that is a guess, which is dropped if it yields no solution. The others stay open. The
+ * replay first assumes that none took effect; each group of keys with a wrong answer is then searched.
  *
  * @returns exact: held or broken, unless the time or the memory ran out or the history lacks what the method needs
  */

@@ -42,8 +42,19 @@ const stepsBetweenLooks = 4096;
 
 /**
  * Inserts open operations into one component so that every answer is right: depth first, and only where an answer is
- * otherwise wrong. Each insertion is either in every solution that extends the earlier ones, or one of an exhaustive
- * set of alternatives, which makes the search complete (docs/consistency.md).
+ * otherwise wrong.
+ *
+ * The search is complete. Let S be the operations that took effect in some linearization, with their places, and P ⊆ S
+ * those placed so far. If the replay with P gives a wrong answer at c, some element of S \ P comes before c and has an
+ * effect, and the earliest one has the same effect with P alone. So trying every open operation at every place before c
+ * also tries a larger subset of S. Each step adds an operation, so the search ends.
+ *
+ * These shortcuts keep an element of S among what is tried:
+ * - A wrong answer narrows down what could correct it: a version that is too low needs a put, a surplus key a deletion.
+ *   Where effects depend on comparisons or leases, everything else is tried afterwards.
+ * - Each operation needs its own free revision, later than every revision returned before its call.
+ * - Unconditional writes of one kind to one key, whose values nobody saw, are interchangeable.
+ * - After a dead end, only the choices that contributed to it are changed (Prosser, 1993).
  */
 export class ComponentSearch {
   /** The first contradiction that nothing fixes. */

@@ -12,10 +12,11 @@ interface Linearized {
 const stepsBetweenLooks = 1024;
 
 /**
- * Is there an order of these operations on one key in which every answer is right and which real time allows? Wing and
- * Gong's search ("Testing and verifying concurrent objects", 1993) with Lowe's memory of configurations ("Testing for
- * linearizability", 2017): which operations are placed, and the state that they led to. Exact, and exponential at
- * worst; so bounded in time and memory. What it leaves out, and why that changes no verdict, is in docs/consistency.md.
+ * Searches for an order of these operations on one key in which every answer is right and which real time allows. This
+ * is Wing and Gong's search ("Testing and verifying concurrent objects", 1993) with Lowe's cache of configurations
+ * ("Testing for linearizability", 2017): which operations are placed, and the state that they led to. It is exact, and
+ * exponential at worst, so it is bounded in time and memory. The comment on each shortcut explains why it changes no
+ * verdict.
  *
  * @param fresh what a read gives before anything was written
  */
