@@ -42,7 +42,7 @@ export {
 } from "./identity.ts";
 export { linesOf } from "./network.ts";
 export type { SeenCertificate, WrittenCredential } from "./tls.ts";
-export { unverifiedLinks, type UnverifiedLink } from "./unverified-tls.ts";
+export { unverifiedLinks, type UnverifiedLink } from "./identity.ts";
 export type { World } from "./world.ts";
 
 /** Loaded on first use: only `plan` needs it. */

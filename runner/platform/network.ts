@@ -1,4 +1,4 @@
-/** What all clients need of the network: hosts and ports, DNS, and whether a port is open. */
+/** What all clients need of the network: hosts and ports, DNS, whether a port is open, and reading responses. */
 import { lookup, Resolver } from "node:dns/promises";
 import { BlockList, connect, isIP, type LookupFunction } from "node:net";
 import { messageOf, type Clock } from "../core/index.ts";
@@ -187,5 +187,15 @@ export async function* linesOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
       if (line.trim() !== "") yield line;
     }
     if (from < chunk.length) begun.push(chunk.subarray(from));
+  }
+}
+
+/** Undefined for anything that isn't JSON, such as a proxy's error page. Node's own error would quote the text. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
   }
 }

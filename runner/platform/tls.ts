@@ -8,6 +8,7 @@ import {
   type PeerCertificate,
   type TLSSocket,
 } from "node:tls";
+import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
 import { ExpectedError, messageOf } from "../core/index.ts";
 
 /** The names used in messages for the two ends of a connection and their certificates. */
@@ -28,6 +29,22 @@ const codes =
 export function isOfTls(error: unknown): boolean {
   const { code } = (error ?? {}) as { code?: unknown };
   return typeof code === "string" && codes.test(code);
+}
+
+/** A certificate or key is a few kilobytes; a bundle of every CA a few hundred. */
+export const pemLimitBytes = 4 * 1024 * 1024;
+
+/**
+ * @param setting where the file is named, for the message
+ * @throws ExpectedError when it can't be read
+ */
+export async function readPem(path: string, setting: string, remedy = ""): Promise<Buffer> {
+  try {
+    return await readWhole(path, pemLimitBytes);
+  } catch (error) {
+    if (!(error instanceof FileRefused)) throw error;
+    throw new ExpectedError(`${setting} is ${path}, which ${error.message}${remedy}`, undefined, { cause: error });
+  }
 }
 
 /** Why certificates and a key can't be used with any server; undefined if they can. */

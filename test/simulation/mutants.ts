@@ -199,8 +199,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: "of several pages of machines the first is read",
     file: "runner/platform/aws/ec2.ts",
-    code: "(page.Reservations ?? []).flatMap(",
-    instead: "(page.Reservations ?? []).slice(0, 1).flatMap(",
+    code: "[read(page), page.NextToken]",
+    instead: "[read(page), undefined]",
   },
   {
     name: "what a call is about to kill counts as gone",

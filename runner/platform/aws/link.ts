@@ -1,10 +1,10 @@
 import { Agent } from "node:https";
-import { FileRefused, readWhole } from "../../../scenarios/read-file.ts";
 import { quoted } from "../../../scenarios/shell.ts";
 import { ExpectedError, whyNotMaskable, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { endpointOf, profileName, readAwsFiles, sourcesOf } from "./config-files.ts";
 import { agentBehind, httpsProxy, type Variables } from "../proxy.ts";
+import { readPem } from "../tls.ts";
 
 type Provider = ReturnType<typeof import("@aws-sdk/credential-provider-node").defaultProvider>;
 type Credentials = Awaited<ReturnType<Provider>>;
@@ -24,8 +24,6 @@ const connectionTimeoutMs = 3000;
 const requestTimeoutMs = 10_000;
 /** Same as the SDK's own agent. */
 const maxSockets = 50;
-/** A bundle of every CA is a few hundred kilobytes. */
-const bundleLimitBytes = 4 * 1024 * 1024;
 
 /**
  * @param variables this process's HTTPS_PROXY, NO_PROXY and AWS_CA_BUNDLE; the SDK reads the others itself
@@ -143,19 +141,10 @@ async function authorities(aws: AwsEnvironment, variables: Variables): Promise<B
   const name = profileName(aws, variables);
   const path = fromVariable || (await readAwsFiles()).profile.get(name)?.["ca_bundle"];
   if (!path) return undefined;
-  try {
-    return await readWhole(path, bundleLimitBytes);
-  } catch (error) {
-    if (!(error instanceof FileRefused)) throw error;
-    const where = fromVariable
-      ? "the variable AWS_CA_BUNDLE"
-      : `ca_bundle of profile ${name} in AWS's configuration file`;
-    throw new ExpectedError(
-      `${where} is ${path}, which ${error.message}; give a PEM file with certificates, or leave it out`,
-      undefined,
-      { cause: error },
-    );
-  }
+  const setting = fromVariable
+    ? "the variable AWS_CA_BUNDLE"
+    : `ca_bundle of profile ${name} in AWS's configuration file`;
+  return readPem(path, setting, "; give a PEM file with certificates, or leave it out");
 }
 
 export type AwsEnvironment = NonNullable<Environment["aws"]>;

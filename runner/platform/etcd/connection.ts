@@ -1,8 +1,7 @@
-import { FileRefused, readWhole } from "../../../scenarios/read-file.ts";
 import { ExpectedError, messageOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { nameOf, portOf } from "../network.ts";
-import { whyTlsFails, whyUnusable } from "../tls.ts";
+import { readPem, whyTlsFails, whyUnusable } from "../tls.ts";
 import type { EtcdSelf } from "./data.ts";
 import { anyCluster, failureOf, isCluster, otherCluster, TlsFailure, type EtcdFailure } from "./failure.ts";
 import { decodeStatus, openGrpcSession, type TlsFiles } from "./session.ts";
@@ -138,37 +137,21 @@ export async function etcdDialler(
 
 /** For the extra connection that diagnoses a TLS failure. */
 const lookTimeoutMs = 1000;
-/** A bundle of every CA is a few hundred kilobytes. */
-const tlsLimitBytes = 4 * 1024 * 1024;
 const paths = { status: "/etcdserverpb.Maintenance/Status", put: "/etcdserverpb.KV/Put" } as const;
 const nothing = Buffer.alloc(0);
 
 /** @throws ExpectedError when a file can't be read */
 export async function readTls({ tls }: Pick<EtcdEnvironment, "tls">): Promise<TlsFiles | undefined> {
   if (!tls) return undefined;
-  const [ca, cert, key] = await Promise.all([
-    readFileOf("ca", tls.ca),
-    readFileOf("cert", tls.cert),
-    readFileOf("key", tls.key),
-  ]);
+  const read = async (key: "ca" | "cert" | "key"): Promise<Buffer | undefined> =>
+    tls[key] === undefined ? undefined : readPem(tls[key], `environment: etcd.tls.${key}`);
+  const [ca, cert, key] = await Promise.all([read("ca"), read("cert"), read("key")]);
   const why = whyUnusable({ ca, cert, key });
   if (why !== undefined)
     throw new ExpectedError(
       `environment: etcd.tls: ${why}; check ${[tls.ca, tls.cert, tls.key].filter((path) => path !== undefined).join(", ")}`,
     );
   return { ca, cert, key };
-}
-
-async function readFileOf(key: string, path: string | undefined): Promise<Buffer | undefined> {
-  if (path === undefined) return undefined;
-  try {
-    return await readWhole(path, tlsLimitBytes);
-  } catch (error) {
-    if (!(error instanceof FileRefused)) throw error;
-    throw new ExpectedError(`environment: etcd.tls.${key} is ${path}, which ${error.message}`, undefined, {
-      cause: error,
-    });
-  }
 }
 
 /** @param token undefined if there is none, or none is needed */

@@ -10,13 +10,11 @@ import { connect as connectTls, createSecureContext } from "node:tls";
 import { FileRefused, readText } from "../../../scenarios/read-file.ts";
 import { ExpectedError, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import { lookupBy, type DnsClient } from "../network.ts";
+import { hostOf, lookupBy, portOf, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
+import { pemLimitBytes } from "../tls.ts";
 import { openConnections } from "./connections.ts";
 import { expectationOf, mostHeard, type RequestSpec, type Sender } from "./request.ts";
-
-/** A bundle of every CA is a few hundred kilobytes. */
-const certificatesLimitBytes = 4 * 1024 * 1024;
 
 export interface HttpClient {
   /**
@@ -52,7 +50,7 @@ export async function connectHttp(
 
 async function readCertificates(file: string): Promise<string> {
   try {
-    return await readText(file, certificatesLimitBytes);
+    return await readText(file, pemLimitBytes);
   } catch (error) {
     if (!(error instanceof FileRefused)) throw error;
     throw new ExpectedError(`environment: traffic.ca is ${file}, which ${error.message}`, undefined, { cause: error });
@@ -119,7 +117,7 @@ function connector(
   };
   if (url.protocol !== "https:") return (onread) => connectTcp({ ...to, onread });
   const secureContext = createSecureContext({ ca });
-  const host = bare(url.hostname);
+  const host = hostOf(url);
   // No server name is sent for an IP address; the certificate must then be for that address.
   const servername = serverName ?? (isIP(host) === 0 ? host : "");
   /** Lets the next connection skip a full handshake. */
@@ -162,17 +160,11 @@ function requestText(
 }
 
 function targetOf(url: URL, proxy: string | undefined): { host: string; port: number } {
-  if (proxy === undefined)
-    return { host: bare(url.hostname), port: Number(url.port) || (url.protocol === "https:" ? 443 : 80) };
+  if (proxy === undefined) return { host: hostOf(url), port: portOf(url) };
   const colon = proxy.lastIndexOf(":");
-  return { host: bare(proxy.slice(0, colon)), port: Number(proxy.slice(colon + 1)) };
+  return { host: proxy.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(proxy.slice(colon + 1)) };
 }
 
 function lowerCased(headers: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
-}
-
-/** An IPv6 address without its brackets. */
-function bare(host: string): string {
-  return host.replace(/^\[|\]$/g, "");
 }

@@ -12,6 +12,7 @@ import { askPlugin, pluginOf, type CredentialPlugin } from "./plugin.ts";
 import { isProxy, proxyByVariables } from "./proxy.ts";
 import { hideCredentials } from "./secrets.ts";
 import type { Variables } from "../proxy.ts";
+import { pemLimitBytes } from "../tls.ts";
 
 export type KubernetesEnvironment = NonNullable<Environment["kubernetes"]>;
 
@@ -325,9 +326,6 @@ function impersonationOf(entry: Entry): Readonly<Record<string, string>> {
   }
   return headers;
 }
-
-/** A certificate or key is a few kilobytes; a bundle of every CA a few hundred. */
-const pemLimitBytes = 4 * 1024 * 1024;
 
 /**
  * PEM in a file, or as base64 in `<key>-data`, which takes precedence. A file is reread for each connection, since it

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { ResponseContext } from "@kubernetes/client-node";
 import { exitCodes, ExpectedError, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import { done, presentAct, type Change } from "../changes.ts";
+import { parseJson } from "../network.ts";
 import type { Variables } from "../proxy.ts";
 import type { SeenCertificate } from "../tls.ts";
 import { loadKubeconfig, whyUnverified, type KubernetesEnvironment, type LoadedKubeconfig } from "./config.ts";
@@ -230,7 +231,8 @@ export async function openKubernetes(
           const body = eachItem && response.body.stream();
           const answer = body
             ? await readItems(body, eachItem, { head, unread })
-            : parsed(await response.body.text(), request, server);
+            : parseJson(await response.body.text());
+          if (answer === undefined) throw wrongAnswer("it is not JSON", request, server);
           // Every API response has a kind, except the version.
           if (
             typeof (answer as Record<string, unknown> | null)?.[request.path === "/version" ? "gitVersion" : "kind"] !==
@@ -277,16 +279,6 @@ export async function openKubernetes(
       await connections.close();
     },
   };
-}
-
-/** Node's own error would quote the surrounding text. */
-function parsed(text: string, call: KubernetesCall, server: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch (error) {
-    if (error instanceof SyntaxError) throw wrongAnswer("it is not JSON", call, server);
-    throw error;
-  }
 }
 
 async function* bytesOf(

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../../scenarios/duration.ts";
 import { DeadlineExceeded, exitCodes, ExpectedError, messageOf, type ExitCode } from "../../core/index.ts";
+import { parseJson } from "../network.ts";
 import { isOfTls } from "../tls.ts";
 
 /** A request, in the terms used in messages. */
@@ -124,7 +125,7 @@ export function refusal(
   aheadMs = 0,
   retryAfter?: string,
 ): KubernetesFailure {
-  const said = statusOf(body);
+  const said: KubernetesStatus = parseJson(body) ?? {};
   const [cause] = said.details?.causes ?? [];
   // A patch takes no precondition: one that names another object's uid is an attempt to change the uid, and invalid
   // (422).
@@ -182,16 +183,6 @@ export function refusal(
 
 export function notAccepted(context: string, why: string): string {
   return `Kubernetes does not accept the credentials of context ${context} (401): ${why}`;
-}
-
-function statusOf(body: string): KubernetesStatus {
-  try {
-    const parsed: unknown = JSON.parse(body);
-    return typeof parsed === "object" && parsed !== null ? parsed : {};
-  } catch (error) {
-    if (error instanceof SyntaxError) return {};
-    throw error;
-  }
 }
 
 /** Whether there was no connection because of TLS. */

@@ -4,6 +4,7 @@ import type { Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { getText } from "./get-text.ts";
 import { QueryRefused, type Point, type TimeRange } from "./query.ts";
+import { parseJson } from "../network.ts";
 import http from "../node-http.ts";
 import { agentBehind, httpsProxy, type Variables } from "../proxy.ts";
 
@@ -132,14 +133,4 @@ export function connectDatadog(
     },
     close: () => agent.destroy(),
   };
-}
-
-/** Undefined for anything that isn't JSON, such as a proxy's error page. */
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }
