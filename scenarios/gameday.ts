@@ -1,9 +1,9 @@
+import { duration, identifier, parameterValue, positiveDuration } from "./values.ts";
 import { dirname, isAbsolute, relative, resolve } from "node:path";
 import { z } from "zod";
 import { blackoutSchema, timeZoneSchema, windowSchema } from "./calendar.ts";
 import { cronProblem } from "./cron.ts";
 import { loadDocument, readDocument, type DocumentKind } from "./document.ts";
-import { duration, identifier, positiveDuration } from "./values.ts";
 
 /** A random draw of `pick` drills, from the catalogue's drills with a tag or from a list. */
 export interface Draw {
@@ -32,18 +32,13 @@ const draw = z
   });
 
 const drillName = z.string().min(1).describe("A drill: its name in the catalogue, or its path relative to this file");
-const settings = z
-  .record(
-    identifier,
-    z.union([z.string(), z.number(), z.boolean()], { error: "give a string, a number, or true or false" }),
-  )
-  .describe("Values for the drill's parameters");
+const settings = z.record(identifier, parameterValue).describe("Values for the drill's parameters");
 
 /** What to do on a broken SLO. */
-export const onBrokenWords = ["stop", "ask", "go-on"] as const;
+const onBrokenWords = ["stop", "ask", "go-on"] as const;
 export type OnBroken = (typeof onBrokenWords)[number];
 /** What a no-go means: this drill is left out, or the day is over. */
-export const onNoGoWords = ["skip", "end"] as const;
+const onNoGoWords = ["skip", "end"] as const;
 export type OnNoGo = (typeof onNoGoWords)[number];
 
 const onBroken = z

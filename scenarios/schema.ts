@@ -1,7 +1,7 @@
+import { duration, identifier, parameterValue, percentage, positiveDuration, watched } from "./values.ts";
 import { z } from "zod";
 import { selectSchema, share, type Select } from "./select.ts";
 import { loadSchema } from "./traffic.ts";
-import { duration, identifier, percentage, positiveDuration, watched } from "./values.ts";
 
 export { duration, identifier, percentage, positiveDuration } from "./values.ts";
 
@@ -87,7 +87,7 @@ export const sloForms = [
 export type SloForm = (typeof sloForms)[number];
 
 /** When an SLO has to hold. */
-export const sloWindows = ["fault", "recovery", "all"] as const;
+const sloWindows = ["fault", "recovery", "all"] as const;
 export type SloWindow = (typeof sloWindows)[number];
 
 export const sloSchema = z
@@ -142,11 +142,7 @@ export const sloSchema = z
     error: "it does not apply to recoversWithin: leave it out",
   });
 
-const parameterValue = z.union([z.string(), z.number(), z.boolean()], {
-  error: "give a string, a number, or true or false",
-});
-
-export const parameterSchema = z.strictObject({
+const parameterSchema = z.strictObject({
   default: parameterValue.optional(),
   description: z.string().min(1),
 });

@@ -13,7 +13,7 @@ const zone = z.codec(z.string().min(1), z.custom<ZoneChoice>(), {
 });
 
 /** How many of the selected: a number, a share, or a word. */
-export const pickWords = ["all", "minority", "majority", "one-per-zone"] as const;
+const pickWords = ["all", "minority", "majority", "one-per-zone"] as const;
 export type PickWord = (typeof pickWords)[number];
 export type Pick = number | `${number}%` | PickWord;
 

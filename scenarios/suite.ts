@@ -1,15 +1,11 @@
+import { identifier, parameterValue, percentage, positiveDuration } from "./values.ts";
 import { basename } from "node:path";
 import { z } from "zod";
 import { loadDocument } from "./document.ts";
 import { isGlob } from "./glob.ts";
 import { describe } from "./problem.ts";
 import { suggest } from "./nearest.ts";
-import { identifier, percentage, positiveDuration } from "./values.ts";
 import { isMapping, pathText, readYaml, type Path, type Report, type YamlTree } from "./yaml-tree.ts";
-
-const parameterValue = z.union([z.string(), z.number(), z.boolean()], {
-  error: "give a string, a number, or true or false",
-});
 
 /** More would take days, and the comparison gains nothing by them. */
 export const mostRepeats = 50;

@@ -83,3 +83,7 @@ export const isWall = (probe: unknown): boolean => typeof probe === "string" && 
 export function settingTexts(set: Readonly<Record<string, string | number | boolean>> = {}): string[] {
   return Object.entries(set).map(([name, value]) => `${name}=${value}`);
 }
+
+export const parameterValue = z.union([z.string(), z.number(), z.boolean()], {
+  error: "give a string, a number, or true or false",
+});

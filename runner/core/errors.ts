@@ -85,3 +85,13 @@ export function mostSevere(codes: readonly number[], unknown: ExitCode = exitCod
   const known = codes.map((code) => worstFirst.find((one) => one === code) ?? unknown);
   return worstFirst.find((code) => known.includes(code)) ?? exitCodes.held;
 }
+
+/** @returns undefined if the text is not JSON */
+export function jsonOf(text: string | undefined): unknown {
+  try {
+    return JSON.parse(text ?? "null");
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}

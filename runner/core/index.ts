@@ -47,12 +47,13 @@ export type {
   WatchedWorkload,
   WatchScope,
 } from "./cluster-watch.ts";
-export { count, listed, listedInProse, measuredTime, percent, type Bar } from "./counts.ts";
+export { count, listed, measuredTime, type Bar } from "./counts.ts";
 export { roughTime, time } from "./durations.ts";
 export {
   BadSetting,
   exitCodes,
   ExpectedError,
+  jsonOf,
   messageOf,
   mostSevere,
   NothingSelected,
@@ -124,4 +125,4 @@ export {
   type Target,
   type WellAgain,
 } from "./shapes.ts";
-export { checkSshSignature, hashOf, inKeyOrder, signWithSsh, type SignatureCheck, type Signed } from "./signatures.ts";
+export { checkSshSignature, hashOf, inKeyOrder, signWithSsh } from "./signatures.ts";

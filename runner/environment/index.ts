@@ -30,4 +30,4 @@ export {
   type Environment,
   type EnvironmentPart,
 } from "./environment.ts";
-export { approvalRule, outOfReachSchema, wallsOf, type ApprovalRule, type WallSide } from "./policy-settings.ts";
+export { approvalRule, outOfReachSchema, wallsOf, type WallSide } from "./policy-settings.ts";

@@ -86,7 +86,7 @@ const refusals: readonly Refusal[] = [
   deniedOrNotOptedIn,
   ownPlaceHit,
   tooManyZones,
-  tooManyInstances,
+  tooMany("instance"),
   tooMuchOfGroup,
   tooManyMembersDown,
   quorumLossForbidden,
@@ -94,8 +94,8 @@ const refusals: readonly Refusal[] = [
   clusterNotKnown,
   namespaceNotAllowed,
   namespaceTerminating,
-  tooManyPods,
-  tooManyNodes,
+  tooMany("pod"),
+  tooMany("node"),
   tooManyPodsOfWorkload,
   trafficNotAllowed,
   etcdAskedTooOften,
@@ -272,10 +272,12 @@ function tooManyZones(input: GuardInput): string | undefined {
   return passed && `${count(zonesLost.length, "zone")} would be lost (${zonesLost.join(", ")}), ${passed}`;
 }
 
-function tooManyInstances(input: GuardInput): string | undefined {
-  const { instances } = blastRadius(input);
-  const passed = passedLimits(input, "instances", (limit) => instances > limit);
-  return passed && `${count(instances, "instance")} would be hit, ${passed}`;
+function tooMany(what: "instance" | "pod" | "node"): Refusal {
+  return (input) => {
+    const hit = blastRadius(input)[`${what}s`] ?? 0;
+    const passed = passedLimits(input, `${what}s`, (limit) => hit > limit);
+    return passed && `${count(hit, what)} would be hit, ${passed}`;
+  };
 }
 
 /** In a group of one, one instance is 100%: to hit such groups, set no percentage, or 100%. */
@@ -371,18 +373,6 @@ function namespaceTerminating({ inventory, faults }: GuardInput): string[] {
   return ending
     .filter((name) => hit.has(name))
     .map((name) => `namespace ${name} is terminating: nothing that is broken there would come back; select another`);
-}
-
-function tooManyPods(input: GuardInput): string | undefined {
-  const { pods = 0 } = blastRadius(input);
-  const passed = passedLimits(input, "pods", (limit) => pods > limit);
-  return passed && `${count(pods, "pod")} would be hit, ${passed}`;
-}
-
-function tooManyNodes(input: GuardInput): string | undefined {
-  const { nodes = 0 } = blastRadius(input);
-  const passed = passedLimits(input, "nodes", (limit) => nodes > limit);
-  return passed && `${count(nodes, "node")} would be hit, ${passed}`;
 }
 
 /** A drill must say explicitly that it takes every replica of a workload; the environment may forbid that. */

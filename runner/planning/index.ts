@@ -1,13 +1,5 @@
 /** What a drill would hit, and whether it may: plan, guard, permissions, limits and hours. Touches nothing. */
-export {
-  drillFingerprint,
-  fingerprint,
-  isSameSigner,
-  seedOf,
-  whyNotApproved,
-  type Fingerprinted,
-  type GivenApproval,
-} from "./approval.ts";
+export { drillFingerprint, isSameSigner, seedOf, whyNotApproved, type GivenApproval } from "./approval.ts";
 export { longestDrillMs, longestFaultMs, outsideHours, type Calendar } from "./calendar.ts";
 export { examine, lacksAtEtcd, notGranted, type InstancesFor } from "./doctor.ts";
 export { fitsOf, type Fit, type FitsInput } from "./fits.ts";

@@ -42,17 +42,6 @@ export {
   type LeftLeases,
   type Swept,
 } from "./sweep.ts";
-export {
-  createJob,
-  heartbeatMs,
-  nodesHitBy,
-  ownJob,
-  removeJob,
-  startWatchdogJob,
-  untilGone,
-  watchdogJob,
-  watchdogNeedsLease,
-  type JobSettings,
-} from "./watchdog/job.ts";
-export { beat, farewell, Hearing, startWatchdog, untilDone, watchOver } from "./watchdog/process.ts";
-export { copyTo, journalText, sharedSecret, type SharedSecret, type UndoRecords } from "./watchdog/secret.ts";
+export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, untilGone, watchdogNeedsLease } from "./watchdog/job.ts";
+export { Hearing, startWatchdog, untilDone, watchOver } from "./watchdog/process.ts";
+export { copyTo, journalText, sharedSecret, type SharedSecret } from "./watchdog/secret.ts";

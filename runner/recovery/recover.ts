@@ -391,7 +391,7 @@ export async function checkCluster(world: World): Promise<void> {
     );
 }
 
-export class WrongCluster extends ExpectedError {
+class WrongCluster extends ExpectedError {
   override readonly name = "WrongCluster";
 }
 

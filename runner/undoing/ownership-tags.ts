@@ -1,6 +1,6 @@
+import { jsonOf, shortName, type Clock, type Group } from "../core/index.ts";
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
-import { shortName, type Clock, type Group } from "../core/index.ts";
 import type { FaultContext, InjectContext, TaggedResource, PlanContext } from "../kinds/index.ts";
 import { codeOf, type World } from "../platform/index.ts";
 
@@ -135,12 +135,7 @@ function noteIn(marks: Tags): Note | undefined {
     if (more === undefined) break;
     text += more;
   }
-  try {
-    return noteSchema.safeParse(JSON.parse(text)).data;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  return noteSchema.safeParse(jsonOf(text)).data;
 }
 
 /**

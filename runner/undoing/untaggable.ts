@@ -1,3 +1,4 @@
+import { jsonOf } from "../core/index.ts";
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import type { Environment } from "../environment/index.ts";
@@ -62,12 +63,7 @@ export async function alarmsLeft(world: World): Promise<SeenAlarm[]> {
 }
 
 function tagsIn(value: string): SeenAlarm["tags"] {
-  try {
-    return tagsSchema.safeParse(JSON.parse(value)).data ?? {};
-  } catch (error) {
-    if (error instanceof SyntaxError) return {};
-    throw error;
-  }
+  return tagsSchema.safeParse(jsonOf(value)).data ?? {};
 }
 
 export const webAclRule = "web-acl-rule";

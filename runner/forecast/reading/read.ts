@@ -187,22 +187,8 @@ async function readCertificates(
   return seen.flat();
 }
 
-/** What a forecast needs to list and read. If some of it is denied, the rest is still reported. */
+/** What a forecast needs to read on AWS. If some of it is denied, the rest is still reported. */
 export const forecastRights = {
-  /** Resources that are listed. */
-  kubernetes: [
-    "nodes",
-    "pods",
-    "services",
-    "persistentvolumes",
-    "persistentvolumeclaims",
-    "endpointslices",
-    "deployments",
-    "statefulsets",
-    "daemonsets",
-    "replicasets",
-    "poddisruptionbudgets",
-  ],
   iam: [
     "ec2:DescribeInstances",
     "ec2:DescribeLaunchTemplates",

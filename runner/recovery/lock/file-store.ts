@@ -19,7 +19,7 @@ import {
 import { holdIn, lastsMs, lockRecord, type Hold, type LockRecord, type LockStore, type OthersLock } from "./record.ts";
 
 /** How long a change to the lock may take: a process that takes longer has died in the middle of it. */
-export const changeMs = 5_000;
+const changeMs = 5_000;
 const tryAgainMs = 20;
 /** The start of a record, or the zeros that a power loss leaves in its place. */
 const halfWritten = /^(\{"run":|\0*$)/;
@@ -51,7 +51,7 @@ export function fileStore(path: string, clock: Clock): LockStore {
  * Any file at this path is a hold, even one this user can't read. @throws ExpectedError if it is unclear whether there
  * is one
  */
-export async function readHoldFile(path: string): Promise<Hold | undefined> {
+async function readHoldFile(path: string): Promise<Hold | undefined> {
   try {
     const found = lstatSync(path, { throwIfNoEntry: false });
     return (
@@ -67,7 +67,7 @@ export async function readHoldFile(path: string): Promise<Hold | undefined> {
 }
 
 /** Readable by other users, so that they can see why nothing starts. @throws ExpectedError */
-export function writeHoldFile(path: string, hold: Hold | undefined): Promise<void> {
+function writeHoldFile(path: string, hold: Hold | undefined): Promise<void> {
   return orSay(path, async () =>
     hold ? replaceFile(path, `${JSON.stringify(hold)}\n`, { mode: 0o644 }) : rm(path, { force: true }),
   );
@@ -144,7 +144,7 @@ async function readRecord(path: string): Promise<LockRecord | undefined> {
  * @param text of the file; undefined if it doesn't exist
  * @throws ExpectedError
  */
-export function recordIn(text: string | undefined, path: string): LockRecord | undefined {
+function recordIn(text: string | undefined, path: string): LockRecord | undefined {
   if (text === undefined) return undefined;
   try {
     return lockRecord.parse(JSON.parse(text));

@@ -1,6 +1,6 @@
-import { ExpectedError } from "../../core/index.ts";
+import { ExpectedError, jsonOf } from "../../core/index.ts";
 import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
-import { holdIn, jsonOf, lockRecord, type Hold, type LockRecord, type LockStore } from "./record.ts";
+import { holdIn, lockRecord, type Hold, type LockRecord, type LockStore } from "./record.ts";
 
 const lockAnnotation = "firedrill.dev/lock";
 const holdAnnotation = "firedrill.dev/hold";

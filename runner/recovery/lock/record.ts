@@ -1,5 +1,5 @@
+import { jsonOf, Refused } from "../../core/index.ts";
 import { z } from "zod";
-import { Refused } from "../../core/index.ts";
 
 /** Who holds a lock. Plain data: the content of a file or a Lease. */
 export const lockRecord = z.object({
@@ -71,7 +71,7 @@ export interface OthersLock {
   readonly says: string;
 }
 
-export const holdSchema = z.object({
+const holdSchema = z.object({
   reason: z.string(),
   /** Self-reported. */
   by: z.string(),
@@ -153,14 +153,4 @@ export async function whyOnHold(store: LockStore): Promise<string | undefined> {
 export async function requireNoHold(store: LockStore): Promise<void> {
   const why = await whyOnHold(store);
   if (why !== undefined) throw new Refused([why]);
-}
-
-/** @returns undefined if the text is not JSON */
-export function jsonOf(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? "null");
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

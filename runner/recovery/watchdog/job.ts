@@ -274,7 +274,7 @@ export function watchdogJob(
 }
 
 /** Starts it. */
-export async function createJob(
+async function createJob(
   job: object,
   { namespace }: SecretName,
   connection: Pick<KubernetesConnection, "request">,
@@ -287,7 +287,7 @@ export async function createJob(
 }
 
 /** Removes it with its pod. */
-export async function removeJob(
+async function removeJob(
   { namespace, name }: SecretName,
   connection: Pick<KubernetesConnection, "request">,
 ): Promise<void> {

@@ -1,3 +1,4 @@
+import { jsonOf } from "../../core/index.ts";
 import { JournalFailed, type Entry, type Journal } from "../../journal/index.ts";
 import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
 
@@ -43,12 +44,7 @@ export interface SharedSecret extends UndoRecords {
 
 /** The environment in such a Secret's data, as the API returns it; undefined if it can't be read. */
 export function environmentIn({ [environmentKey]: data }: Readonly<Record<string, string>>): unknown {
-  try {
-    return data === undefined ? undefined : JSON.parse(Buffer.from(data, "base64").toString("utf8"));
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  return data === undefined ? undefined : jsonOf(Buffer.from(data, "base64").toString("utf8"));
 }
 
 /**
@@ -130,7 +126,7 @@ export function sharedSecret(
 }
 
 /** Whether an entry is needed for undoing. An intent without an undo record is not. */
-export function isNeededToUndo(entry: Entry): boolean {
+function isNeededToUndo(entry: Entry): boolean {
   const { type } = entry;
   // Whoever takes over the notifications needs to know what was already sent.
   if (type === "notification") return entry.about === "broken";
