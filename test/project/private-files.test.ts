@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 const root = join(import.meta.dirname, "../..");
 const makes =
-  /\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*"r")[^)]/;
+  /(?<!async )\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*"r")[^)]/;
 /** What makes no files, or none of a run. */
 const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = [
   [/^cli\/emit\/emit\.ts$/, /mkdir|writeFile/, "manifests to be committed and applied"],
