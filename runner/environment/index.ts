@@ -18,7 +18,7 @@ export {
   type TelemetrySettings,
 } from "./connection-settings.ts";
 export { environmentLimitBytes, readEnvironment } from "./environment-file.ts";
-export { addressesIn, maskHeaders, maskSecrets, takesReference } from "./environment-values.ts";
+export { addressesIn, eachValue, maskHeaders, maskSecrets, takesReference } from "./environment-values.ts";
 export {
   differenceOf,
   environmentSchema,

@@ -69,6 +69,7 @@ export default changesMachines<Skew>({
     ahead: positiveDuration.optional().describe("How far to set it forward; defaults to `5m`"),
     behind: positiveDuration.optional().describe("How far to set it back, instead of `ahead`"),
   }),
+  settings: z.object({ ahead: z.number().exactOptional(), behind: z.number().exactOptional() }),
 
   scripts: (skew) => ({
     // This is the id of the kernel's initial PID namespace; any other id means a container.

@@ -198,9 +198,15 @@ export default defineFault<{ run: string }>({
   },
 
   byHand(undoRecord, environment) {
-    const { command, undo } = record.parse(undoRecord);
-    const folder = environment.commands?.[command]?.folder;
-    return undo === "" ? [] : [folder === undefined ? undo : `cd ${quoted(folder)} && ${undo}`];
+    const { command, targets } = record.parse(undoRecord);
+    const { folder, undo } = environment.commands?.[command] ?? {};
+    return undo ? [`${folder === undefined ? "" : `cd ${quoted(folder)} && `}${textOf(undo, targets)}`] : [];
+  },
+
+  reaches(undoRecord, environment) {
+    const { command, targets } = record.parse(undoRecord);
+    const { undo, inForce = [] } = environment.commands?.[command] ?? {};
+    return undo && takesTargets([...undo, ...inForce]) ? targets : [];
   },
 });
 

@@ -12,6 +12,7 @@ export default changesMachines<{ take: number }>({
   schema: z.strictObject({
     take: percentage.default(0.8).describe("The share to take: of all CPUs, or of what the cgroup may use"),
   }),
+  settings: z.object({ take: z.number() }),
   hits: "machines or processes",
 
   scripts({ take }, { key, process }) {

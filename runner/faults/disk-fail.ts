@@ -17,6 +17,7 @@ export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
       .describe("The error: a broken disk, a full one, a full quota, or one that became read-only"),
     ...callsShape,
   }),
+  settings: z.object({ error: z.enum(errors), ...callsShape }),
   hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `error=${settings.error}`, place),

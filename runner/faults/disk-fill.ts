@@ -44,6 +44,7 @@ export default changesMachines<{ path: string; to: number }>({
       .describe("A folder on the file system"),
     to: percentage.default(1).describe("How full it gets"),
   }),
+  settings: z.object({ path: z.string().startsWith("/"), to: z.number() }),
 
   scripts: ({ path, to }) => ({
     check: `${measure(path, to)}

@@ -14,6 +14,7 @@ export default changesMachines<HitCalls & { delay: number }>({
     delay: positiveDuration.default(300).describe("How much longer each call takes"),
     ...callsShape,
   }),
+  settings: z.object({ delay: z.number(), ...callsShape }),
   hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `delay_enter=${Math.round(settings.delay * 1000)}`, place),

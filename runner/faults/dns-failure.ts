@@ -17,8 +17,10 @@ import {
   type Packets,
 } from "./shared/machines/packet-rules.ts";
 
+const answerKinds = ["none", "error", "nothing"] as const;
+
 interface Settings {
-  readonly answers?: "none" | "error" | "nothing" | undefined;
+  readonly answers?: (typeof answerKinds)[number] | undefined;
   /** Milliseconds. */
   readonly delay?: number | undefined;
 }
@@ -61,13 +63,14 @@ export default changesMachines<Settings>({
   example: { for: "1m", select: { zone: "any" }, answers: "error" },
   schema: z.strictObject({
     answers: z
-      .enum(["none", "error", "nothing"])
+      .enum(answerKinds)
       .optional()
       .describe(
         "`none`, the default, makes lookups time out; `error` fails them at once with SERVFAIL; `nothing` answers that the name does not exist",
       ),
     delay: positiveDuration.optional().describe("Instead of `answers`: names resolve, but with this delay"),
   }),
+  settings: z.object({ answers: z.enum(answerKinds).optional(), delay: z.number().optional() }),
 
   scripts(settings, { key }) {
     const { delay } = settings;

@@ -15,6 +15,7 @@ export default changesMachines<{ take: number }>({
       .default(0.5)
       .describe("The share to take: of the available memory of the machine, or of what the cgroup uses"),
   }),
+  settings: z.object({ take: z.number() }),
   hits: "machines or processes",
 
   scripts({ take }, { key, process }) {

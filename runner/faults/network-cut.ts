@@ -4,6 +4,7 @@ import {
   neverOnNetwork,
   peersOf,
   peersSchema,
+  peersShape,
   portsSchema,
   withOtherAddresses,
   type Peers,
@@ -19,8 +20,10 @@ import {
   type PacketEffects,
 } from "./shared/machines/packet-rules.ts";
 
+const directions = ["both", "in", "out"] as const;
+
 interface Cut {
-  readonly direction: "both" | "in" | "out";
+  readonly direction: (typeof directions)[number];
   readonly ports?: readonly number[];
 }
 
@@ -46,11 +49,12 @@ export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
         "The machines to cut them off from, with the same keys as `select`; defaults to all others. Machines that are selected together stay connected",
       ),
     direction: z
-      .enum(["both", "in", "out"])
+      .enum(directions)
       .default("both")
       .describe("`in` drops packets from the peers, `out` drops packets to them"),
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
   }),
+  settings: z.object({ direction: z.enum(directions), ports: portsSchema.exactOptional(), ...peersShape }),
 
   settle: ({ peers, direction, ports, ...spec }, context, targets) => ({
     direction,

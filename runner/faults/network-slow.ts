@@ -8,6 +8,7 @@ import {
   othersThan,
   peersOf,
   peersSchema,
+  peersShape,
   portsSchema,
   withOtherAddresses,
   type Peers,
@@ -38,6 +39,10 @@ interface Settings extends Slowness, Partial<Peers> {
   readonly known?: readonly string[] | undefined;
 }
 
+const bitRate = z
+  .string()
+  .regex(/^[1-9]\d*(\.\d+)?[kmg]bit$/, { error: "give bits per second, such as 512kbit, 10mbit or 1gbit" });
+
 const usualDelayMs = 200;
 const withDefault = ({ delay, jitter, loss, duplicates, bandwidth }: Slowness): Slowness =>
   (delay ?? jitter ?? loss ?? duplicates ?? bandwidth) === undefined
@@ -58,15 +63,22 @@ export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonl
     jitter: positiveDuration.optional().describe("How much the delay varies, up and down"),
     loss: share.optional().describe("The share of packets to drop, in each direction"),
     duplicates: share.optional().describe("The share of packets to send twice"),
-    bandwidth: z
-      .string()
-      .regex(/^[1-9]\d*(\.\d+)?[kmg]bit$/, { error: "give bits per second, such as 512kbit, 10mbit or 1gbit" })
-      .optional()
-      .describe("The bandwidth limit, such as `10mbit`, in each direction"),
+    bandwidth: bitRate.optional().describe("The bandwidth limit, such as `10mbit`, in each direction"),
     peers: peersSchema
       .optional()
       .describe("Only traffic between the selected machines and these; defaults to all traffic"),
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
+  }),
+  settings: z.object({
+    delay: z.number().optional(),
+    jitter: z.number().optional(),
+    loss: share.optional(),
+    duplicates: share.optional(),
+    bandwidth: bitRate.optional(),
+    ports: portsSchema.optional(),
+    hosts: peersShape.hosts.exactOptional(),
+    peerNames: peersShape.peerNames.exactOptional(),
+    known: peersShape.hosts.optional(),
   }),
 
   settle({ delay, jitter, loss, duplicates, bandwidth, ports, peers, ...spec }, context, targets) {

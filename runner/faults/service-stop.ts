@@ -34,6 +34,7 @@ export default changesMachines<object>({
   undoneBy: "starting them again",
   example: { for: "30s", select: { leader: true } },
   schema: z.strictObject({}),
+  settings: z.object({}),
   hits: "processes",
   silences: () => true,
 

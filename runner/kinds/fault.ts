@@ -2,7 +2,7 @@ import type { z } from "zod";
 import type { faultBase, FaultSpec } from "../../scenarios/schema.ts";
 import type { Clock, FaultPlan, Inventory, Rng, UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import type { World } from "../platform/index.ts";
+import type { MachineRef, World } from "../platform/index.ts";
 
 /** One outside check of a fault's effect on one resource. */
 export interface Sighting {
@@ -131,6 +131,8 @@ export interface TaggedResource {
   /** Its name in Kubernetes; elsewhere the same as `id`. */
   readonly name: string;
   readonly namespace?: string | undefined;
+  /** Of a machine. */
+  readonly address?: string | undefined;
   /** What the fault recorded about it when marking it. */
   readonly left: unknown;
 }
@@ -226,6 +228,11 @@ export interface Fault<P extends object = object> {
    * What it changes has no tags: only firedrill's own machine knows about it, and a sweep from elsewhere finds nothing.
    */
   readonly isUntagged?: true;
+  /**
+   * The machines or pods that {@link undo} contacts, or hands to a program, by the names in its record. `recover` checks
+   * them against the environment.
+   */
+  reaches?(record: UndoRecord, environment: Environment): readonly MachineRef[];
   /** The commands with which a person can restore the record, for when {@link undo} fails. */
   byHand?(record: UndoRecord, environment: Environment, run: FaultContext["run"]): readonly string[];
 }

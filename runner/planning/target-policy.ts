@@ -11,7 +11,7 @@ import {
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { machinesIn, podTarget, targetOf, type Kinds, type Permissions } from "../kinds/index.ts";
-import { kubectl } from "../undoing/index.ts";
+import { denial, kubectl } from "../undoing/index.ts";
 import { affectedBy, type AffectedResource } from "./affected-resources.ts";
 import { mostDown, workloadSums } from "./blast-radius.ts";
 
@@ -72,38 +72,22 @@ export function optInCommandsFor(fault: PlannedFault, environment: Environment, 
   );
 }
 
-function whyDenied(thing: AffectedResource, { deny, name }: TargetPolicy): string | undefined {
+function whyDenied(thing: AffectedResource, environment: TargetPolicy): string | undefined {
+  const { deny } = environment;
   if (!deny) return undefined;
-  const rule = (text: string): string => `which environment ${name} denies (deny.${text}); select others`;
-  const isOfAws = hasTags(thing);
-  const byName = deny.names?.find((one) => thing.names.some((own) => matchesPattern(own, one)));
-  if (byName !== undefined) return rule(`names: ${byName}`);
-  if (deny.names && thing.names.length === 0) return unknown("whose name is", "deny.names");
-  if (isOfAws) return byMarks("tags", deny.tags, [thing.marks], rule);
-  const isPlaced = thing.kind === "pod" || thing.kind === "workload";
-  if (isPlaced && deny.namespaces) {
-    const { namespace } = thing;
-    if (namespace === undefined) return unknown("whose namespace is", "deny.namespaces");
-    const byNamespace = deny.namespaces.find((one) => matchesPattern(namespace, one));
-    if (byNamespace !== undefined) return rule(`namespaces: ${byNamespace}`);
-  }
-  return byMarks("labels", deny.labels, [thing.marks, ...(isPlaced ? [thing.namespaceLabels] : [])], rule);
-}
-
-function byMarks(
-  what: "tags" | "labels",
-  rules: Readonly<Record<string, string | string[]>> | undefined,
-  sources: readonly AffectedResource["marks"][],
-  rule: (text: string) => string,
-): string | undefined {
-  if (!rules) return undefined;
-  for (const marks of sources) {
-    for (const [key, values] of Object.entries(rules)) {
-      const hit = [values].flat().find((value) => marks !== undefined && matchesPatterns(marks, { [key]: value }));
-      if (hit !== undefined) return rule(`${what} ${key}: ${hit}`);
-    }
-  }
-  return sources.includes(undefined) ? unknown(`whose ${what} are`, `deny.${what}`) : undefined;
+  const { kind, names, marks, namespace, namespaceLabels } = thing;
+  const isPlaced = kind === "pod" || kind === "workload";
+  const sources = isPlaced ? [marks, namespaceLabels] : [marks];
+  const what = marksOf(thing);
+  const denied = denial(environment, {
+    names,
+    ...(isPlaced && { namespace }),
+    ...(what === "tags" ? { tags: marks } : { labels: sources }),
+  });
+  if (denied !== undefined) return `${denied}; select others`;
+  if (deny.names && names.length === 0) return unknown("whose name is", "deny.names");
+  if (isPlaced && deny.namespaces && namespace === undefined) return unknown("whose namespace is", "deny.namespaces");
+  return deny[what] && sources.includes(undefined) ? unknown(`whose ${what} are`, `deny.${what}`) : undefined;
 }
 
 /** Whatever goes down with an opted-in target is covered by it, except pods if labels are required. */

@@ -37,6 +37,7 @@ export {
   deleteLeftLeases,
   deleteLeftSecrets,
   findLeftKeys,
+  previewSweep,
   sweep,
   titleOf,
   type LeftLeases,

@@ -2,6 +2,7 @@ import {
   annotationOf,
   environmentKey,
   etcdctl,
+  deniedOnAws,
   findTaggedResources,
   lateMs,
   listReadable,
@@ -114,7 +115,7 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
         `Kubernetes was searched in namespace${look.only.length === 1 ? "" : "s"} ${listed(look.only, 10)} only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials`,
       );
     hasToldWhere ||= look.only !== undefined;
-    const sorted = sortOut({ ...look, seen: look.seen.filter((thing) => !isDeleted(thing)) }, world, kinds);
+    const sorted = await sortOut({ ...look, seen: look.seen.filter((thing) => !isDeleted(thing)) }, world, kinds);
     for (const { found } of sorted.found) missing.delete(found.run);
     const left = sorted.found.filter(({ key }) => !notUndone.has(key) && (tries.get(key) ?? 0) < mostTries);
     const open = left.filter(({ key }) => clock.now() >= (againMs.get(key) ?? 0));
@@ -152,12 +153,7 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
     hasToldWhom ||= awaited.length > 0;
     if (isQuiet && awaited.length === 0) {
       const stuck = sorted.found.filter(({ key }) => !notUndone.has(key)).map(({ found }) => stillTagged(found, world));
-      const unseen = look.unseen.map(({ what, why }) => ({
-        what,
-        why: `could not be searched: ${why}`,
-        todo: "make it reachable or grant access (firedrill permissions), then sweep again",
-      }));
-      const forHuman = [...notUndone.values(), ...stuck, ...sorted.strange, ...unseen];
+      const forHuman = [...notUndone.values(), ...stuck, ...sorted.strange, ...notSearched(look)];
       const marked = new Set(sorted.found.map(({ key }) => key));
       return {
         undone: [...undone].flatMap(([key, found]) => (marked.has(key) ? [] : [found])),
@@ -167,6 +163,25 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
     }
     await clock.sleep(lookAgainMs);
   }
+}
+
+/** What a sweep would undo, each with the record that it would follow, and what it would leave. Changes nothing. */
+export async function previewSweep(
+  world: World,
+  kinds: Kinds,
+): Promise<Omit<Swept, "undone"> & { readonly found: readonly Pick<Undoable, "found" | "record">[] }> {
+  await requireAccount(world);
+  const look = await findTaggedResources(world, () => checkCluster(world));
+  const { found, strange, elsewhere } = await sortOut(look, world, kinds);
+  return { found, forHuman: [...strange, ...notSearched(look)], elsewhere };
+}
+
+function notSearched({ unseen }: Look): ForHuman[] {
+  return unseen.map(({ what, why }) => ({
+    what,
+    why: `could not be searched: ${why}`,
+    todo: "make it reachable or grant access (firedrill permissions), then sweep again",
+  }));
 }
 
 /** Tags on something that was just broken may not be visible yet. */
@@ -190,8 +205,22 @@ interface Sorted {
   readonly elsewhere: Swept["elsewhere"];
 }
 
-function sortOut({ seen }: Look, world: World, kinds: Kinds): Sorted {
+/** The resources on AWS whose undo changes instances or groups. */
+const namesMachines = ["instance", "volume", "security-group", "launch-template", "auto-scaling-group"];
+
+async function sortOut({ seen }: Look, world: World, kinds: Kinds): Promise<Sorted> {
   const { environment } = world;
+  let onAws: ReturnType<typeof deniedOnAws> | undefined;
+  const whyDenied = async (thing: SeenThing, fault: Fault): Promise<string | undefined> => {
+    if (thing.denied !== undefined) return `undoing it would change ${nameOf(thing)}, ${thing.denied}`;
+    if (!environment.deny || !namesMachines.includes(thing.type)) return undefined;
+    try {
+      const denied = (await (onAws ??= deniedOnAws(world)))(recordOf([thing], fault));
+      return denied && `undoing it would change ${denied}`;
+    } catch (error) {
+      return `it can't be checked against deny: ${messageOf(error)}`;
+    }
+  };
   const found: Undoable[] = [];
   const strange: ForHuman[] = [];
   const isElsewhere = ({ mark }: SeenThing): boolean =>
@@ -205,7 +234,7 @@ function sortOut({ seen }: Look, world: World, kinds: Kinds): Sorted {
     const fault = kind !== undefined && Object.hasOwn(kinds.faults, kind) ? kinds.faults[kind] : undefined;
     const readable: SeenThing[] = [];
     for (const thing of things) {
-      const why = whyNotUnderstood(thing, fault);
+      const why = whyNotUnderstood(thing, fault) ?? (await whyDenied(thing, fault!));
       if (why === undefined) readable.push(thing);
       else strange.push(notUnderstood(thing, why, world));
     }

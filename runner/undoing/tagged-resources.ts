@@ -21,6 +21,7 @@ import {
   type World,
 } from "../platform/index.ts";
 import { awsCommand, etcdctl, kubectl } from "./by-hand.ts";
+import { denial, denialOfMachine } from "./denied.ts";
 import {
   activeShifts,
   alarmKey,
@@ -43,6 +44,8 @@ export interface SeenThing extends Omit<TaggedResource, "left"> {
   readonly keys: readonly string[];
   /** Only its tags are reported: it was deleted, or has just been created. */
   readonly onlyTags?: true;
+  /** Why the environment protects it, for objects of Kubernetes. */
+  readonly denied?: string | undefined;
 }
 
 /** A part of the platform that could not be searched. */
@@ -198,13 +201,17 @@ async function seenShifts(world: World): Promise<SeenThing[]> {
 
 const machine = "machine";
 
-/** Changes that machines revert by themselves when their time is up. */
+/** Changes that machines revert by themselves when their time is up. Machines that are denied aren't contacted. */
 async function seenOnMachines(world: World): Promise<Look> {
   const client = await world.machines();
-  const looks = (await reachedMachines(world)).map((one) =>
+  const allowed = (await reachedMachines(world)).filter((one) => !denialOfMachine(world.environment, one));
+  const looks = allowed.map((one) =>
     part(`${machine} ${one.name}`, async () =>
       (await client.marks(one)).flatMap(({ key, tags }) =>
-        seenAs({ type: machine, id: one.id, name: one.name }, tags).map((seen) => ({ ...seen, keys: [key] })),
+        seenAs({ type: machine, id: one.id, name: one.name, address: one.address }, tags).map((seen) => ({
+          ...seen,
+          keys: [key],
+        })),
       ),
     ),
   );
@@ -234,7 +241,15 @@ async function seenInKubernetes(world: World, sameCluster: () => Promise<void>):
         const seen = cameBack({ annotations, labels })
           ? []
           : seenAs({ type: resource.name, id: uid, name, namespace }, tagsOf(annotations));
-        return seen[0];
+        // `deny` protects policies and the objects of Chaos Mesh only by their namespace.
+        const isTarget = /^(nodes|pods|deployments|\w+sets)$/.test(resource.name);
+        const names = [name, `${resource.name.slice(0, -1)}/${name}`];
+        return (
+          seen[0] && {
+            ...seen[0],
+            denied: denial(world.environment, { namespace, ...(isTarget && { names, labels: [labels] }) }),
+          }
+        );
       },
     );
     return { seen: found, ...where };

@@ -269,7 +269,7 @@ export const asRoot = (command: string): string => `$(command -v sudo) ${command
  */
 export function restoringCommand(key: string, folder?: string): string {
   return folder === undefined
-    ? asRoot(`sh /run/firedrill-faults/${key}/restore.sh now`)
+    ? asRoot(`sh ${quoted(`/run/firedrill-faults/${key}/restore.sh`)} now`)
     : `sh ${quoted(`${folder}/${key}/restore.sh`)} now`;
 }
 

@@ -46,7 +46,7 @@ export function onMachineByHand({ reach }: Pick<Environment, "reach">, machine: 
   if (reach?.ssh) return sshByHand(reach.ssh, machine, command);
   if (reach?.kubernetes) return podByHand(reach.kubernetes, machine, command);
   return reach?.ssm
-    ? `aws ssm send-command --document-name AWS-RunShellScript --instance-ids ${machine.id} --parameters commands=${quoted(JSON.stringify([command]))}`
+    ? `aws ssm send-command --document-name AWS-RunShellScript --instance-ids ${quoted(machine.id)} --parameters commands=${quoted(JSON.stringify([command]))}`
     : command;
 }
 

@@ -13,7 +13,7 @@ import {
 import { ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
 import { choosePlaces, placeNames, refusalsOf, type Looked } from "./targets.ts";
 import { isEnded, notRunning, placedProcessSchema, processSchema, type ProcessRef } from "./processes.ts";
-import { machineRef } from "../undo-records.ts";
+import { machineRef, refOfMachine } from "../undo-records.ts";
 
 /** Scripts for a machine's `/bin/sh`; see {@link MachineChange}. */
 export interface ChangeScripts extends Pick<MachineChange, "begin" | "restore" | "seen"> {
@@ -43,6 +43,8 @@ export interface MachineFault<P extends object, S extends object> extends Pick<
   readonly hits?: "processes" | "machines or processes";
   /** Whether its targets stop answering entirely. */
   silences?(settings: S): boolean;
+  /** What {@link scripts} may be given: settings come back from journals and markers, which may have been edited. */
+  readonly settings: z.ZodType<S>;
   /** Everything that the scripts need, as plain data. Defaults to the drill's settings. */
   settle?(spec: FaultSpec & P, context: PlanContext, targets: readonly Target[]): S | Promise<S>;
   scripts(settings: S, place: ScriptPlace): ChangeScripts;
@@ -72,7 +74,8 @@ const left = z.strictObject({ place, settings: settingsSchema });
 const record = z.strictObject({
   fault: z.string(),
   lastsMs: z.number(),
-  places: z.array(place),
+  /** In a sweep, each place has the settings of its own marker. */
+  places: z.array(place.extend({ settings: settingsSchema.optional() })),
   settings: settingsSchema,
 });
 
@@ -92,7 +95,7 @@ export function changesMachines<P extends object, S extends object = P>(
     settings: unknown,
     key: string,
     { process, facts = {} }: Partial<z.output<typeof place>>,
-  ): ChangeScripts => kind.scripts(settings as S, { key, process, facts });
+  ): ChangeScripts => kind.scripts(kind.settings.parse(settings), { key, process, facts });
   /** Several target processes may be on one host, and each gets its own change. */
   const keyFor = ({ run }: Pick<FaultContext, "run">, fault: string, { number }: z.output<typeof place>): string =>
     `${changeKey(run.id, fault)}${number === undefined ? "" : `_${number}`}`;
@@ -124,7 +127,8 @@ export function changesMachines<P extends object, S extends object = P>(
         spec,
         context,
         hits === "processes" || spec.process ? { process: spec.process } : undefined,
-        (process) => `${tellsFolder}\n${scriptsFor(own, changeKey("plan", spec.id), { process }).check}`,
+        (process) =>
+          `${tellsFolder}\n${kind.scripts(own as S, { key: changeKey("plan", spec.id), process, facts: {} }).check}`,
       );
       const settings = (await kind.settle?.(spec, context, chosen.drawn)) ?? (own as S);
       const before = await kind.around?.(settings, context, chosen.drawn);
@@ -202,7 +206,7 @@ export function changesMachines<P extends object, S extends object = P>(
         try {
           const { said, started } = await machines.restore(
             machine,
-            { key, seen: scriptsFor(settings, key, one).seen },
+            { key, seen: scriptsFor(one.settings ?? settings, key, one).seen },
             { signal: context.signal },
           );
           if (said === restoredBefore)
@@ -238,9 +242,16 @@ export function changesMachines<P extends object, S extends object = P>(
       ),
 
     fromTags(fault, things) {
-      const found = readLeft(things, "machine", left);
-      return { fault, lastsMs: 0, places: found.map((thing) => thing.left.place), settings: found[0]!.left.settings };
+      // A marker only speaks for the machine that it was found on, whichever one it names.
+      const places = readLeft(things, "machine", left).map(({ left: { place: marked, settings }, ...found }) => ({
+        ...marked,
+        machine: refOfMachine(found),
+        settings: kind.settings.parse(settings),
+      }));
+      return { fault, lastsMs: 0, places, settings: {} };
     },
+
+    reaches: (undoRecord) => record.parse(undoRecord).places.map(({ machine }) => machine),
 
     byHand(undoRecord, environment, run) {
       const { fault, places } = record.parse(undoRecord);

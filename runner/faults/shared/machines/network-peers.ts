@@ -44,6 +44,9 @@ export interface Peers {
   readonly peerNames: string;
 }
 
+/** {@link Peers}, as undo records store them. */
+export const peersShape = { hosts: z.array(z.string()), peerNames: z.string() };
+
 /**
  * The machines that match a selection, except the targets: machines that are selected together stay connected.
  *

@@ -142,7 +142,7 @@ if echo "$tables" | grep -qx 'table inet ${table}'; then nft delete table inet $
 
 /** A command that generates traffic to a few of the peers. */
 export function knocksAt(hosts: readonly string[] = [], [port] = [22] as readonly number[]): string {
-  const knocks = hosts.slice(0, 3).map((host) => `knock ${quoted(host)} ${port} &`);
+  const knocks = hosts.slice(0, 3).map((host) => `knock ${quoted(host)} ${quoted(String(port))} &`);
   return `knock() { timeout 1 bash -c ': < "/dev/tcp/$0/$1"' "$1" "$2" || nc -z -w 1 "$1" "$2" || ping -c 1 -W 1 "$1"; }\n${knocks.join("\n")}\nwait`;
 }
 

@@ -158,7 +158,7 @@ if [ ! -e "$d" ]; then
   done
   echo 'not it is not being traced'
 elif ! kill -0 "$(cat "$d/keeper")" 2>/dev/null; then echo 'not strace was killed'
-elif [ -e "$d/hit" ] || ${hit} "$d/calls" 2>/dev/null; then echo 'took calls were hit: ${does}${onFiles ? ", on files that it keeps open" : ""}'
+elif [ -e "$d/hit" ] || ${hit} "$d/calls" 2>/dev/null; then echo ${quoted(`took calls were hit: ${does}${onFiles ? ", on files that it keeps open" : ""}`)}
 else echo 'idle no call was hit'; fi`,
   };
 }
