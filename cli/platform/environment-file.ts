@@ -2,7 +2,7 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../runner/environment/index.ts";
 import type { OwnPlace } from "../../runner/platform/index.ts";
 import { dropStrayMarker, steppedInto } from "../inside.ts";
-import { mask } from "../terminal/output.ts";
+import { mask, warn } from "../terminal/output.ts";
 
 /** The platform that the user means, and the file that describes it. */
 export interface ChosenEnvironment {
@@ -16,20 +16,45 @@ export interface ChosenEnvironment {
  * @returns undefined when neither was named
  * @throws ExpectedError when both are, or there is no such lab or file
  */
-export async function chooseEnvironment({
-  env,
-  lab,
-}: {
-  env?: string;
-  lab?: string;
-}): Promise<ChosenEnvironment | undefined> {
+export async function chooseEnvironment(
+  {
+    env,
+    lab,
+  }: {
+    env?: string;
+    lab?: string;
+  },
+  purpose?: Purpose,
+): Promise<ChosenEnvironment | undefined> {
   if (env !== undefined && lab !== undefined) throw new ExpectedError("give --env or --lab, not both");
   await dropStrayMarker();
   // Inside a lab, its first process is invisible: use what was found before entering.
   const file = steppedInto() ?? (lab === undefined ? env : await fileOfLab(lab));
   return file === undefined
     ? undefined
-    : { environment: await readEnvironment(file, { variables: process.env, mask }), file };
+    : {
+        environment: await readEnvironment(file, {
+          variables: process.env,
+          mask,
+          mayLack: purpose && mayLackFor(purpose),
+        }),
+        file,
+      };
+}
+
+/** Stopping and undoing go ahead without secrets that they may not need. */
+type Purpose = "lock" | "undo";
+
+const warned = new Set<string>();
+
+function mayLackFor(purpose: Purpose): (key: string, why: string) => boolean {
+  return (key, why) => {
+    // Every undo begins by checking the account.
+    if (purpose === "undo" && key.startsWith("aws.")) return false;
+    if (!warned.has(key)) warn(`continuing without ${key}: it ${why}`);
+    warned.add(key);
+    return true;
+  };
 }
 
 async function fileOfLab(lab: string): Promise<string> {

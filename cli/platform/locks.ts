@@ -37,7 +37,7 @@ export async function withStores<T>(
   options: LockOptions,
   work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>,
 ): Promise<T> {
-  const chosen = await chooseEnvironment(options);
+  const chosen = await chooseEnvironment(options, "lock");
   if (!chosen) return work(locksOfMachine(process.env, realClock));
   stepInside(chosen.environment, chosen.file);
   return withWorld(
@@ -137,7 +137,7 @@ export function isBelow({ folder, host }: Held["record"], ...folders: readonly s
 async function lockHere(): Promise<string | undefined> {
   if (!existsSync(usualEnvironmentFile)) return undefined;
   try {
-    const chosen = await chooseEnvironment({ env: usualEnvironmentFile });
+    const chosen = await chooseEnvironment({ env: usualEnvironmentFile }, "lock");
     return chosen && lockName(platformKey(chosen.environment));
   } catch (error) {
     // A mistake in the file must not keep anybody from stopping a run.

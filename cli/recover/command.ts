@@ -1,4 +1,4 @@
-import { command, env, jsonLines, lab, out } from "../options.ts";
+import { command, env, jsonLines, lab, out, yes } from "../options.ts";
 
 export const recover = command({
   takes: "[run]",
@@ -9,6 +9,8 @@ export const recover = command({
     sweep: {
       help: "without a journal: find everything on the platform that has ownership tags, whatever the run, and undo it",
     },
+    dryRun: { help: "with --sweep: only list what would be undone" },
+    yes: { ...yes, help: "follow a journal that wasn't written on this machine without asking; needs --env or --lab" },
     out,
     json: jsonLines,
   },

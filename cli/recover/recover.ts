@@ -20,7 +20,7 @@ import {
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
+import { chooseEnvironment, needsConfirming } from "../platform/environment-file.ts";
 import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
 import { ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { stepInside, steppedInto } from "../inside.ts";
@@ -29,6 +29,7 @@ import { isOwnRecord } from "../trust/agreements.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 import { programsOf } from "../trust/programs.ts";
 import { sweepCommand } from "./sweep.ts";
+import { confirmJournal, refusedFaults, wasStartedHere } from "./vet-journal.ts";
 import type { OptionsOf } from "../options.ts";
 import type { recover } from "./command.ts";
 import { print, warn } from "../terminal/output.ts";
@@ -49,6 +50,7 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
       throw new ExpectedError(`--sweep undoes what all runs have left: omit either ${name} or --sweep`);
     return sweepCommand(options);
   }
+  if (options.dryRun) throw new ExpectedError("--dry-run only works with --sweep");
   const unseen = name === undefined ? await deadElsewhere(options) : [];
   if (unseen.length > 0) {
     process.stderr.write(
@@ -99,10 +101,11 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
   const strange = journalNotOurs(run.folder);
   const isNamed = options.env !== undefined || options.lab !== undefined;
   if (strange !== undefined && !isNamed) throw new ExpectedError(strange);
+  const isOwn = strange === undefined && (await wasStartedHere(run));
   if (open.length + leftovers.length === 0) {
     // The journal says how to reach the lock, and the journal may have come with a checkout.
     const mayReach =
-      strange === undefined &&
+      isOwn &&
       (!started.environment.lock?.lease ||
         isOwnRecord(run.folder) ||
         (await programsOf(started.environment)).length === 0);
@@ -112,7 +115,7 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
       warn(`when it ended, not everything it hit had recovered: ${visible(run.missing.join("; "))}`);
     return exitCodes.held;
   }
-  const chosen = await chooseEnvironment(isNamed ? options : platformOf(run));
+  const chosen = await chooseEnvironment(isNamed ? options : platformOf(run), "undo");
   if (!chosen) {
     throw new ExpectedError(
       `run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`,
@@ -132,15 +135,26 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
     });
   stepInside(chosen.environment, chosen.file);
 
+  // Only the command line chooses where nobody is asked.
+  if (!isOwn && needsConfirming(chosen.environment, { yes: isNamed && options.yes === true }))
+    await confirmJournal(run, chosen);
+  const refused = await refusedFaults(run, chosen.environment, isOwn);
+  const onUndone: Parameters<typeof undoRun>[0]["onUndone"] = ({ of, id, kind }, { verified, said }) => {
+    const line = { type: "undone", run: started.run, [of === "probe" ? "probe" : "fault"]: id, kind, verified, said };
+    print(options.json ? JSON.stringify(line) : undoneText(`${of} ${id}`, line));
+  };
+  for (const { id, kind } of open.filter((one) => refused.has(one.id)))
+    onUndone({ of: "fault", id, kind }, { verified: false, said: refused.get(id)! });
+  // Taking the lock would only leave it blocked.
+  if (refused.size === open.length + leftovers.length) return exitCodes.notUndone;
+
   const left = await undoRun({
     ...chosen,
-    run,
+    run: { ...run, open: open.filter(({ id }) => !refused.has(id)) },
+    refused: [...refused.values()],
     by: "firedrill recover",
     note: warn,
-    onUndone({ of, id, kind }, { verified, said }) {
-      const line = { type: "undone", run: started.run, [of === "probe" ? "probe" : "fault"]: id, kind, verified, said };
-      print(options.json ? JSON.stringify(line) : undoneText(`${of} ${id}`, line));
-    },
+    onUndone,
   });
   if (left.length === 0) return exitCodes.held;
   warn(`run ${started.run}: a human is needed, then run firedrill recover again`);

@@ -11,6 +11,7 @@ import {
   howToRecover,
   leftRuns,
   lockStore,
+  previewSweep,
   sweep,
   takeLock,
   titleOf,
@@ -27,7 +28,7 @@ import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { print, warn } from "../terminal/output.ts";
 import type { recover } from "./command.ts";
-import { undoneText } from "./undo-run.ts";
+import { recordText, undoneText } from "./undo-run.ts";
 
 type Untagged = ReturnType<typeof untaggedBy>[number];
 
@@ -41,7 +42,7 @@ const sweepId = "sweep-";
  * @throws ExpectedError when no platform was named, or a run is alive on it: nothing was touched
  */
 export async function sweepCommand({ json = false, ...options }: OptionsOf<typeof recover>): Promise<number> {
-  const chosen = await chooseEnvironment(options);
+  const chosen = await chooseEnvironment(options, "undo");
   if (!chosen) throw new ExpectedError("specify the platform to sweep with --env or --lab");
   const { environment, file } = chosen;
   stepInside(environment, file);
@@ -52,6 +53,14 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
   return withWorld(
     environment,
     async (world) => {
+      if (options.dryRun) {
+        const { found, ...rest } = await previewSweep(world, kinds);
+        for (const { found: one, record } of found)
+          say(`would undo ${titleOf(one)}: ${recordText(record)}`, { type: "found", ...named(one), record });
+        tellOfRest(rest, say);
+        warn("dry run: nothing was changed");
+        return exitCodes.held;
+      }
       const { lock, untagged, died } = await lockOf(environment, world, id, resolve(options.out));
       let isAllUndone = false;
       try {
@@ -178,11 +187,7 @@ function named({ things, ...found }: Swept["undone"][number]): object {
   return { ...found, things: things.map(({ type, id, namespace, name }) => ({ type, id, namespace, name })) };
 }
 
-function conclude(
-  { undone, forHuman, elsewhere }: Swept,
-  environment: Environment,
-  say: (text: string, line: object) => void,
-): void {
+function tellOfRest({ forHuman, elsewhere }: Omit<Swept, "undone">, say: (text: string, line: object) => void): void {
   for (const { environment: other, run, things } of elsewhere) {
     say(`left alone: ${things.join(", ")}: run ${run} of environment ${other}; sweep it with that environment's file`, {
       type: "elsewhere",
@@ -192,6 +197,11 @@ function conclude(
     });
   }
   for (const one of forHuman) say(`A HUMAN IS NEEDED: ${one.what}: ${one.why}; ${one.todo}`, { type: "human", ...one });
+}
+
+function conclude(swept: Swept, environment: Environment, say: (text: string, line: object) => void): void {
+  const { undone, forHuman, elsewhere } = swept;
+  tellOfRest(swept, say);
   const runs = new Set(undone.map(({ run }) => run)).size;
   const done = `undid ${undone.length} fault${undone.length === 1 ? "" : "s"} of ${runs} run${runs === 1 ? "" : "s"}`;
   const nothing = `nothing${elsewhere.length > 0 ? " else" : ""} in environment ${environment.name} carries firedrill's ownership tags`;

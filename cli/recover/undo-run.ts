@@ -1,6 +1,6 @@
 import { noticeWords } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import { messageOf, realClock } from "../../runner/core/index.ts";
+import { messageOf, realClock, type UndoRecord } from "../../runner/core/index.ts";
 import { keepReceipt, signEnd } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { tellWhatIsLeft } from "../../runner/notifying/index.ts";
@@ -27,6 +27,8 @@ export interface UndoInput extends ChosenEnvironment {
   /** Who does it, for the journal: `firedrill recover`. */
   readonly by: string;
   readonly onUndone: RecoverInput["onUndone"];
+  /** Why further faults, which `run` leaves out, are not undone. */
+  readonly refused?: readonly string[];
   /** A line for people. */
   note(text: string): void;
 }
@@ -38,7 +40,14 @@ export interface UndoInput extends ChosenEnvironment {
  * @returns what could not be undone, with what a human must do
  * @throws Refused when another holds the lock; ExpectedError when this is another account or cluster
  */
-export async function undoRun({ run, environment, by, onUndone, note }: UndoInput): Promise<readonly string[]> {
+export async function undoRun({
+  run,
+  environment,
+  by,
+  onUndone,
+  note,
+  refused = [],
+}: UndoInput): Promise<readonly string[]> {
   const kinds = await loadKinds();
   const { started, folder } = run;
   return withWorld(
@@ -56,7 +65,7 @@ export async function undoRun({ run, environment, by, onUndone, note }: UndoInpu
         note,
       });
       const input = { run, world, kinds, clock: realClock, by, onUndone, note };
-      const left: string[] = [];
+      const left = [...refused];
       try {
         left.push(...(await recover(input)));
       } finally {
@@ -105,6 +114,11 @@ export async function freeLockOf({ started }: Pick<LeftRun, "started">, note: (t
     },
     started.run,
   );
+}
+
+/** An undo record in one line: unlike the description next to it, this is what an undo follows. */
+export function recordText({ marks: _marks, fault: _fault, lastsMs: _lastsMs, ...record }: UndoRecord): string {
+  return visible(JSON.stringify(record));
 }
 
 /** How an undo went, in one line. */

@@ -7,6 +7,7 @@ import type { Environment } from "../../runner/environment/index.ts";
 import { journalFileName, readJournal } from "../../runner/journal/index.ts";
 import {
   askToStop,
+  brokenBy,
   endsAt,
   holdText,
   isAlive,
@@ -83,9 +84,14 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
   print(`asked run ${record.run} (process ${record.pid} on ${record.host}) to stop and undo its faults`);
   for (;;) {
     const now = await store.read();
-    if (now?.run !== record.run || now.pid !== record.pid) return outcome(record, here);
-    const dead = here ? !isAlive(now, realClock) : realClock.wall() > endsAt(now);
-    if (dead && here) {
+    // The run is over once no lock names it: its watchdog, or a sweep, takes the lock while faults are still in force.
+    if (!now || (now.run !== record.run && !brokenBy(now).some(({ run }) => run === record.run)))
+      return outcome(record, here);
+    const isHere = now.host === hostname();
+    const isItself = here && isHere && now.pid === record.pid;
+    const dead = isHere ? !isAlive(now, realClock) : realClock.wall() > endsAt(now);
+    if (now.left && !isItself) throw new ExpectedError(whyNot(now, store, realClock), exitCodes.notUndone);
+    if (dead && isItself) {
       print(`run ${record.run} had died`);
       if (!existsSync(record.folder)) throw new ExpectedError(whyNot(now, store, realClock), exitCodes.notUndone);
       const left = await readRun(record.folder);

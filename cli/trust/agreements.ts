@@ -25,6 +25,7 @@ function mark(path: string | undefined): boolean {
 const isMarked = (path: string | undefined): boolean => path !== undefined && existsSync(path);
 const agreementsTo = (file: string, ...more: string[]): string | undefined =>
   placeOf("agreed", hashOf(resolve(file)), ...more);
+const ownRun = (folder: string): string | undefined => placeOf("runs", hashOf(resolve(folder)));
 const ownRecord = (folder: string): string | undefined => placeOf("records", hashOf(resolve(folder)));
 
 /** Lets this environment file run these programs from now on. @returns false where that can't be kept */
@@ -46,13 +47,18 @@ export function revoke(file: string): void {
  * its record names.
  */
 export function noteOwnRecord(folder: string, environment: Environment): void {
-  const path = mayHavePrograms(environment) ? ownRecord(folder) : undefined;
   try {
-    if (mark(path)) removeOld(dirname(path!));
+    for (const path of [ownRun(folder), mayHavePrograms(environment) ? ownRecord(folder) : undefined])
+      if (mark(path)) removeOld(dirname(path!));
   } catch (error) {
     // A home that is full or read-only stops no drill: recover asks for --env then.
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
   }
+}
+
+/** Whether this user began the run in this folder. Unlike {@link isOwnRecord}, that allows no programs. */
+export function isOwnRun(folder: string): boolean {
+  return isMarked(ownRun(folder)) || isOwnRecord(folder);
 }
 
 export function isOwnRecord(folder: string): boolean {

@@ -2,6 +2,9 @@
 #
 # An Argo workflow template: runs a suite of drills that is mounted from a ConfigMap, with an environment file beside it. The image is
 # that of deploy/Dockerfile, which has no shell.
+#
+# The journal is on an emptyDir, and is lost with the pod. So the environment file needs `lock.lease` and `watchdog.job`, or a
+# killed pod leaves its faults in force, and a webhook under `notify`, which gets the receipts.
 apiVersion: argoproj.io/v1alpha1
 kind: WorkflowTemplate
 metadata:
@@ -40,8 +43,13 @@ spec:
           - --env={{workflow.parameters.env}}
           - --baseline={{workflow.parameters.baseline}}
           - --within={{workflow.parameters.within}}
-        # For the record of who ran it.
-        env: [{ name: ARGO_WORKFLOW_NAME, value: '{{workflow.name}}' }]
+        env:
+          # For the record of who ran it.
+          - { name: ARGO_WORKFLOW_NAME, value: '{{workflow.name}}' }
+          # So that firedrill doesn't hit its own pod, node or zone.
+          - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+          - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
         volumeMounts:
           - { name: gate, mountPath: /gate, readOnly: true }
           - { name: runs, mountPath: /runs }

@@ -23,7 +23,8 @@ spec:
   volumes:
     - { name: tmp, emptyDir: {} }
   steps:
-    # A later task that uploads the results would follow links that a pull request committed in their place.
+    # A later task that uploads the results would follow links that a pull request committed in their place, and
+    # `recover` would find its journals. Earlier runs are moved aside, not deleted: one may still have to be undone.
     - name: clear
       image: $(params.shell-image)
       workingDir: $(workspaces.source.path)
@@ -31,7 +32,7 @@ spec:
         #!/bin/sh
         set -e
         rm -rf firedrill-junit.xml
-        if [ -L runs ]; then rm runs; elif [ -d runs ]; then find runs -type l -exec rm {} +; fi
+        if [ -L runs ]; then rm runs; elif [ -d runs ]; then find runs -type l -exec rm {} +; mv runs "$(mktemp -d runs-before.XXXXXX)"; fi
       securityContext: { runAsNonRoot: true, runAsUser: 65532, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
     - name: gate
       image: $(params.image)
@@ -52,6 +53,10 @@ spec:
       env:
         - { name: TEKTON_TASK_RUN, value: $(context.taskRun.name) }
         - { name: TEKTON_NAMESPACE, value: $(context.taskRun.namespace) }
+        # So that firedrill doesn't hit its own pod, node or zone.
+        - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+        - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+        - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
         # Another user may have cloned the workspace.
         - { name: GIT_CONFIG_COUNT, value: '1' }
         - { name: GIT_CONFIG_KEY_0, value: safe.directory }

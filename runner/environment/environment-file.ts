@@ -5,7 +5,7 @@ import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import { rememberFile } from "../../scenarios/schema.ts";
 import { branchCopyAround, ExpectedError } from "../core/index.ts";
 import { inOwnFolder } from "./command-settings.ts";
-import { eachValue, isSecret, isSecretPlace, resolveValues, type ValueSources } from "./environment-values.ts";
+import { eachValue, isSecret, isSecretPlace, lacking, resolveValues, type ValueSources } from "./environment-values.ts";
 import { environmentSchema, type Environment } from "./environment.ts";
 
 /** It may list thousands of machines, and comes from whoever runs the drills. */
@@ -66,7 +66,11 @@ export async function parseEnvironment(text: string, file: string, sources: Valu
     }
   }
   if (findings.length > 0) throw refusalOf(file, tree, findings, (said) => sources.mask.text(said));
-  const { commands, limits } = environment!;
+  const { commands, limits, notify } = environment!;
+  // Nothing is sent to a receiver whose secret is missing.
+  for (const receivers of notify ? [notify.webhooks, notify.slack] : [])
+    for (const [name, one] of Object.entries(receivers))
+      if (Object.values(one).includes(lacking)) delete receivers[name];
   rememberFile(limits, file);
   return commands
     ? { ...environment!, commands: await inOwnFolder(commands, (tree.value as Environment).commands!, file) }

@@ -18,7 +18,12 @@ export interface ValueSources {
    * written.
    */
   readonly onReference?: (key: string, reference: string) => void;
+  /** Asked about each value whose variable or file is missing: whether the command can do without it. */
+  readonly mayLack?: ((key: string, why: string) => boolean) | undefined;
 }
+
+/** Stands in for such a value, and passes every schema of a secret. */
+export const lacking = "this-value-is-missing";
 
 /** Secrets: these are never shown, and may come from a variable or a file. `*` stands for a name chosen in the file. */
 const secrets = new Set([
@@ -68,6 +73,8 @@ const paths = new Set([
 const pathsFromVariables = new Set(
   [...paths].filter((path) => path !== "lock.file" && !path.startsWith("requireApproval.")),
 );
+
+type Lacks = (why: string) => { value: string; from: string } | undefined;
 
 const reference = /^\$\{(env|file):([^{}]*)\}$/;
 /** A secret is one line; anything larger than this is the wrong file. */
@@ -121,7 +128,7 @@ export function isSecretPlace(path: Path): boolean {
 export async function resolveValues(
   environment: unknown,
   file: string,
-  { variables, mask, onReference }: ValueSources,
+  { variables, mask, onReference, mayLack }: ValueSources,
   report: Report,
 ): Promise<unknown> {
   const resolveValue = async (value: unknown, path: Path): Promise<unknown> => {
@@ -137,6 +144,7 @@ export async function resolveValues(
       ? await valueOf(value, path)
       : { value: value.startsWith("$${") ? value.slice(1) : value };
     if (found === undefined) return null;
+    if (found.value === lacking) return lacking;
     hide(found.value, path, found.from);
     if (!isPath(pathText(path), found.value) || found.value === inCluster) return found.value;
     return pathText(path) === "kubernetes.kubeconfig" ? allAbsolute(found.value, file) : absolute(found.value, file);
@@ -159,16 +167,17 @@ export async function resolveValues(
       );
     }
     if (fromFiles) onReference?.(where, text);
-    if (source === "file") return fromFile(name, fail, text);
+    const lacks: Lacks = (why) => (mayLack?.(where, why) ? { value: lacking, from: text } : fail(why));
+    if (source === "file") return fromFile(name, lacks, text);
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
-    if (value === undefined) return fail(`is ${text}, but the variable ${name} is not set; set it, or use another`);
-    if (value.trim() === "") return fail(`is ${text}, but the variable ${name} is empty`);
+    if (value === undefined) return lacks(`is ${text}, but the variable ${name} is not set; set it, or use another`);
+    if (value.trim() === "") return lacks(`is ${text}, but the variable ${name} is empty`);
     return { value, from: text };
   };
 
   const fromFile = async (
     name: string,
-    fail: (why: string) => undefined,
+    fail: Lacks,
     text: string,
   ): Promise<{ value: string; from: string } | undefined> => {
     try {

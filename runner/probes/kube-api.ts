@@ -84,12 +84,19 @@ export default defineProbe<{ namespace?: string }>({
     };
   },
 
-  async undo({ namespace, lease }, { world }) {
+  async undo(record, { world }) {
+    const { namespace, lease } = leftLease.parse(record);
     const { connection } = await world.kubernetes();
-    return removeLease(connection, String(namespace), String(lease));
+    return removeLease(connection, namespace, lease);
   },
-  byHand: ({ namespace, lease }) => [removal(String(namespace), String(lease))],
+  byHand(record) {
+    const { data } = leftLease.safeParse(record);
+    return data ? [removal(data.namespace, data.lease)] : [];
+  },
 });
+
+/** Both become part of a path, and a journal may have been edited. */
+const leftLease = z.object({ namespace: z.string().regex(/^[\w-]+$/), lease: z.string().regex(/^firedrill-[\w.-]*$/) });
 
 /** Its name includes the run id, so it can't be anyone else's. */
 async function removeLease(connection: KubernetesConnection, namespace: string, name: string): Promise<string> {

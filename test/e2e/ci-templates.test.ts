@@ -272,6 +272,17 @@ describe("the templates for CI systems", () => {
     });
   }
 
+  it("the Tekton task starts without the journals of a checkout", () => {
+    const [clear] = [...yaml("tekton-task.yaml")["spec"]!["steps"]!];
+    execFileSync("sh", ["-c", `mkdir -p runs/a; touch runs/a/journal.ndjson\n${clear!["script"]!}`], { cwd: folder });
+    assert.equal(existsSync(join(folder, "runs/a")), false);
+  });
+
+  it("the templates for Kubernetes tell firedrill where it runs", () => {
+    for (const file of ["tekton-task.yaml", "argo-workflow-template.yaml"])
+      assert.match(read(file), /POD_NAME, .*metadata\.name .*\n.*POD_NAMESPACE, .*\n.*NODE_NAME, .*spec\.nodeName/);
+  });
+
   it("the GitLab template runs a shard of parallel jobs", async () => {
     const template = templates["the GitLab template"]!();
     const { stdout, code } = await run(template, {

@@ -48,13 +48,18 @@ export async function ownFolder(
 
 /** The undo of a probe with its own prefix, for when the process has died. */
 export const folderUndo: Required<Pick<Probe, "undo" | "byHand">> = {
-  async undo({ prefix }, { world }) {
+  async undo({ prefix }, { world, run }) {
+    // A journal may have been edited, and this etcd may hold a cluster's data.
+    const own = `${world.environment.etcd?.prefix ?? ""}${run.id}/`;
+    if (!String(prefix).startsWith(own))
+      throw new Error(`${String(prefix)} is not below this run's prefix, ${own}: nothing was deleted`);
     const fleet = await world.etcd();
     await fleet.warm(dialTimeoutMs);
     await deleteBelow(fleet, String(prefix));
     return `deleted the keys below ${String(prefix)}`;
   },
-  byHand: ({ prefix }) => [`etcdctl del --prefix ${quoted(String(prefix))}`],
+  byHand: ({ prefix }, { etcd }) =>
+    String(prefix).startsWith(etcd?.prefix ?? "") ? [`etcdctl del --prefix ${quoted(String(prefix))}`] : [],
 };
 
 /** Writes individual keys under a probe's prefix. */
