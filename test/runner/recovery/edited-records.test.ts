@@ -31,7 +31,7 @@ async function edited(fault: Fault, from: string | RegExp, to: string) {
 
 describe("undo records that somebody has edited", () => {
   it("a marker is only followed on the machine where it was found", async () => {
-    const one = await edited(networkCut as Fault, '"id":"i-1"', '"id":"i-2"');
+    const one = await edited(networkCut, '"id":"i-1"', '"id":"i-2"');
     assert.deepEqual((await one.sweep()).forHuman, []);
     assert.equal(one.aws.machines.isChanged("i-1"), false);
   });
@@ -41,7 +41,7 @@ describe("undo records that somebody has edited", () => {
     [diskFail, "EIO", "EIO'; id; '"],
   ] as const) {
     it(`a marker with ${to} reaches no script`, async () => {
-      const one = await edited(fault as Fault, from, to);
+      const one = await edited(fault, from, to);
       const { undone, forHuman } = await one.sweep();
       assert.deepEqual(undone, []);
       assert.match(forHuman[0]!.why, /somebody has edited them/);
