@@ -95,7 +95,7 @@ function optionOf(name: string, option: Option): ParsedOption {
   if (typeof option.default === "string") parsed.default(option.default);
   if (choices) parsed.choices(choices).argParser(oneOf(flag, choices));
   if (range) parsed.argParser(wholeNumber(flag, range));
-  if (repeats) parsed.argParser((text, before: readonly string[] = []) => [...before, text]);
+  if (repeats) parsed.argParser((text, before?: readonly string[]) => [...(before ?? []), text]);
   return parsed;
 }
 

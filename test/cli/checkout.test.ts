@@ -9,7 +9,7 @@ const tellLoaded = `data:text/javascript,${encodeURIComponent(`
 `)}`;
 
 describe("firedrill in a checkout", () => {
-  it("loads the files that a drill needs, and no whole rooms", () => {
+  it("loads only the faults that a drill names, and no SDK, to validate it", () => {
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
       ["--import", tellLoaded, join(root, "cli/main.js"), "validate", "pod-kill"],
@@ -17,11 +17,7 @@ describe("firedrill in a checkout", () => {
     );
     assert.equal(status, 0, stderr);
     assert.match(stdout, /^pod-kill: /);
-    const loaded = stderr.split("\n").filter((url) => url.endsWith(".ts"));
-    assert.ok(loaded.some((url) => url.endsWith("/runner/faults/pod-kill.ts")));
-    assert.deepEqual(
-      loaded.filter((url) => url.endsWith("/index.ts")),
-      [],
-    );
+    assert.deepEqual(stderr.match(/(?<=\/runner\/faults\/)[\w-]+\.ts$/gm), ["pod-kill.ts"]);
+    assert.doesNotMatch(stderr, /node_modules\/(@aws-sdk|@kubernetes|etcd3)/);
   });
 });

@@ -146,8 +146,12 @@ describe("the live view", () => {
     assert.match(board(before, 200), /not back yet {2}agent-4wdls .* web-69bc4ccb7c-9vjfx/);
   });
 
-  const saved = (name: string) =>
-    parseJournal(readFileSync(new URL(`../journals/${name}.ndjson`, import.meta.url), "utf8"), name);
+  const journals = {
+    "node-loss": "../journals/node-loss.ndjson",
+    "etcd-zone-plus-one": "../released/stored/etcd-zone-plus-one/journal.ndjson",
+  };
+  const saved = (name: keyof typeof journals) =>
+    parseJournal(readFileSync(new URL(journals[name], import.meta.url), "utf8"), name);
 
   it("fits the terminal at every moment of a run, and keeps the phase in view", () => {
     const entries = saved("node-loss");
