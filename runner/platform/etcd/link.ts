@@ -87,12 +87,7 @@ export class EtcdLink {
       leftMs -= this.#input.clock.now() - startMs;
     }
     const connection = this.#connection;
-    if (!connection)
-      throw new EtcdFailure(this.#why?.kind ?? "silent", this.#why?.message ?? "no answer", {
-        unsent: true,
-        clusterId: this.#why?.clusterId,
-        cause: this.#why,
-      });
+    if (!connection) throw this.#explained({ unsent: true });
     if (this.#open === 0) this.#silentSinceMs = startMs;
     else if (startMs - this.#silentSinceMs > doubtAfterMs) this.#pursue();
     this.#open += 1;
@@ -104,11 +99,20 @@ export class EtcdLink {
       const failure = failureOf(error);
       if (failure.kind === "answered") this.#heard(connection);
       else if (connection === this.#connection) this.#pursue();
-      // A broken connection doesn't know the cause, but the port probe does.
-      throw failure.kind === "lost" ? (this.#why ?? failure) : failure;
+      // A broken connection doesn't know the cause, but the port probe does. This request was sent all the same.
+      throw failure.kind === "lost" && this.#why ? this.#explained({ unsent: false }) : failure;
     } finally {
       this.#open -= 1;
     }
+  }
+
+  #explained({ unsent }: { readonly unsent: boolean }): EtcdFailure {
+    const cause = this.#why;
+    return new EtcdFailure(cause?.kind ?? "silent", cause?.message ?? "no answer", {
+      unsent,
+      clusterId: cause?.clusterId,
+      cause,
+    });
   }
 
   /** How long all requests have gone unanswered; 0 if none is pending. */
