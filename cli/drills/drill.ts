@@ -8,7 +8,7 @@ import { quoted } from "../../scenarios/shell.ts";
 import { givenDuration } from "../terminal/arguments.ts";
 
 /** A drill as the user asked for it. */
-export interface ChosenDrill {
+interface ChosenDrill {
   readonly scenario: Scenario;
   /** As the user named it. */
   readonly source: string;

@@ -59,7 +59,7 @@ export async function fittingDrills(environment: Environment, known?: Kinds): Pr
   });
 }
 
-/** Whether these can be run there, as they are. */
+/** Whether the platform can run these drills unchanged. */
 export function fitsHere(scenarios: readonly Scenario[], environment: Environment, kinds: Kinds): Promise<Fit[]> {
   return lookThere(environment, kinds, (input) => fitsOf(scenarios, input));
 }

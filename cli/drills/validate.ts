@@ -1,4 +1,3 @@
-import { statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
@@ -9,6 +8,7 @@ import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { FileRefused, readText, refuseWayOut } from "../../scenarios/read-file.ts";
 import { drillIn } from "./drill.ts";
 import { print, warn } from "../terminal/output.ts";
+import { isFolder } from "../terminal/arguments.ts";
 
 type Kind = "drill" | "suite" | "game day";
 
@@ -87,15 +87,6 @@ async function filesOf(named: string): Promise<string[]> {
   if (meant.length === 0)
     throw new ExpectedError(`${named} has no drill, suite or game day; name a folder with such files, ending in .yaml`);
   return meant;
-}
-
-function isFolder(path: string): boolean {
-  try {
-    return statSync(path).isDirectory();
-  } catch {
-    // Missing, a symlink loop, or not permitted: reading it will report which.
-    return false;
-  }
 }
 
 /** An unreadable file is reported when it is checked. */

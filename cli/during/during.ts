@@ -1,21 +1,20 @@
 import { createHash } from "node:crypto";
 import { exitCodes, ExpectedError, randomSeed, realClock, type Group } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { runDrill, type DrillInput } from "../../runner/execution/index.ts";
-import { runId, type DrillOrigin } from "../../runner/journal/index.ts";
+import { runDrill } from "../../runner/execution/index.ts";
+import { runId } from "../../runner/journal/index.ts";
 import { workOfCommand } from "../../runner/judging/index.ts";
-import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
 import { patiently } from "../../runner/planning/index.ts";
 import { withRoles } from "../../runner/platform/index.ts";
-import type { Scenario } from "../../scenarios/schema.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { liveOutput, type LiveOutput } from "../live/output.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
+import { requireEnvironment } from "../platform/environment-file.ts";
 import { drillOrigin, tellRun, thisHost } from "../run/record.ts";
 import { whoRuns } from "../run/who-runs.ts";
-import { givenDuration, platformWords, shellWords } from "../terminal/arguments.ts";
+import { givenDuration, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { mask, warn } from "../terminal/output.ts";
 import { comeFirst, interruptSignal } from "../terminal/processes.ts";
 import { commandName, followCommand } from "./followed-command.ts";
@@ -40,14 +39,7 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
     input: process.stdin,
     say,
   });
-  const known = await loadKinds();
-  const kinds: Kinds = { ...known, faults: { ...known.faults, [workOfCommand.kind]: followed.fault } };
-  const watched = await watchedRun({ command: name }, options, environment, {
-    known,
-    kinds,
-    source: "firedrill during",
-  });
-  comeFirst();
+  const watched = await watchedRun({ command: name }, options, environment, followed.fault);
   const judged = await runDrill({
     ...watched,
     command: `${shellWords(["firedrill", "during", ...watchWords(options)])} -- ${name}`,
@@ -82,18 +74,12 @@ function interruptAfter(signal: (name: NodeJS.Signals) => boolean): AbortSignal 
 /**
  * `firedrill during --for 2h`: what the platform goes through while others work. It ends after that time, or when it is
  * interrupted: either way with a verdict on what was seen.
- *
- * @returns the exit code
  */
 async function observeCommand(time: string, options: WatchOptions): Promise<number> {
   const forMs = givenDuration("--for", time);
   if (forMs === 0) throw new ExpectedError(`--for is "${time}"; give more than zero, such as 2h`);
   const environment = await watchedEnvironment(options);
-  const watched = await watchedRun({ forMs }, options, environment, {
-    known: await loadKinds(),
-    source: "firedrill during",
-  });
-  comeFirst();
+  const watched = await watchedRun({ forMs }, options, environment);
   let live: LiveOutput | undefined;
   const judged = await runDrill({
     ...watched,
@@ -114,101 +100,50 @@ async function observeCommand(time: string, options: WatchOptions): Promise<numb
 
 type WatchOptions = OptionsOf<typeof during>;
 
-/** @throws ExpectedError when no platform was named */
+/** The options as they were given, for the command that measures again. */
+function watchWords(options: WatchOptions): string[] {
+  return [
+    ...platformWords(options),
+    ...optionWords("--name", options.name),
+    ...optionWords("--drill", options.drill),
+    ...optionWords("--set", ...options.set),
+    ...optionWords("--probe", ...options.probe),
+    ...optionWords("--objective", ...options.objective),
+  ];
+}
+
 async function watchedEnvironment(options: WatchOptions): Promise<Environment> {
-  const chosen = await chooseEnvironment(options);
-  if (!chosen)
-    throw new ExpectedError(
-      "specify the platform to watch with --env or --lab; firedrill init writes an environment file",
-    );
   // Limits on what drills may hit don't apply to what others do.
-  const { optIn: _optIn, deny: _deny, ...environment } = chosen.environment;
+  const { optIn: _optIn, deny: _deny, ...environment } = (await requireEnvironment(options, "to watch")).environment;
   return environment;
 }
 
-type WatchedRun = Pick<
-  DrillInput,
-  | "scenario"
-  | "drillFile"
-  | "source"
-  | "kinds"
-  | "environment"
-  | "seed"
-  | "id"
-  | "out"
-  | "by"
-  | "host"
-  | "allowProtected"
->;
-
 /**
- * The run that watches this work: the drill, the file that it is from, and what both commands decide alike.
+ * The part of a run's input that is the same for a command and for the work of others.
  *
- * @param known kinds that a drill may name
- * @param kinds including the command's own kind
- * @param source shown instead of the drill's file when there is none
+ * @param command the fault that runs the command
  */
-async function watchedRun(
-  work: Work,
-  options: WatchOptions,
-  environment: Environment,
-  { known, kinds = known, source }: { readonly known: Kinds; readonly kinds?: Kinds; readonly source: string },
-): Promise<WatchedRun> {
-  const { scenario, drillFile } = await watchedDrill(work, options, environment, { known, kinds, source });
-  return {
-    scenario,
-    drillFile,
-    source,
-    kinds,
-    environment,
-    seed: randomSeed(),
-    id: runId(scenario.name, realClock.wall()),
-    out: options.out,
-    by: whoRuns(environment, process.env),
-    host: thisHost(),
-    allowProtected: options.allowProtected,
-  };
+async function watchedRun(work: Work, options: WatchOptions, environment: Environment, command?: Fault) {
+  const { name, drill, probe: probes, objective: objectives, out, allowProtected } = options;
+  const source = "firedrill during";
+  const known = await loadKinds();
+  const kinds = command ? { ...known, faults: { ...known.faults, [workOfCommand.kind]: command } } : known;
+  const chosen = drill === undefined ? undefined : await chooseDrill(drill, known, options);
+  const groups = !chosen && probes.length === 0 && environment.aws ? await groupsIn(environment) : [];
+  const scenario = chosen
+    ? inPlaceOfFaults(chosen.scenario, work, name)
+    : scenarioFor({ work, name, probes, objectives, groups }, environment, kinds);
+  const drillFile = chosen
+    ? await drillOrigin(chosen.read)
+    : { path: source, sha256: createHash("sha256").update(JSON.stringify(scenario)).digest("hex") };
+  comeFirst();
+  const [seed, id, by] = [randomSeed(), runId(scenario.name, realClock.wall()), whoRuns(environment, process.env)];
+  return { scenario, drillFile, source, kinds, environment, seed, id, out, by, host: thisHost(), allowProtected };
 }
 
-async function watchedDrill(
-  work: Work,
-  options: WatchOptions,
-  environment: Environment,
-  { known, kinds, source }: { readonly known: Kinds; readonly kinds: Kinds; readonly source: string },
-): Promise<{ scenario: Scenario; drillFile: DrillOrigin }> {
-  const { name, probe: probes, objective: objectives } = options;
-  if (options.drill !== undefined) {
-    const { scenario, read } = await chooseDrill(options.drill, known, options);
-    return { scenario: inPlaceOfFaults(scenario, work, name), drillFile: await drillOrigin(read) };
-  }
-  const groups = probes.length === 0 && environment.aws ? await groupsIn(environment) : [];
-  const scenario = scenarioFor({ work, name, probes, objectives, groups }, environment, kinds);
-  return {
-    scenario,
-    drillFile: { path: source, sha256: createHash("sha256").update(JSON.stringify(scenario)).digest("hex") },
-  };
-}
-
-async function groupsIn(environment: Environment): Promise<readonly Group[]> {
+function groupsIn(environment: Environment): Promise<readonly Group[]> {
   return withWorld(environment, async (world) => {
-    return withRoles(
-      [],
-      await patiently(world, realClock, async (signal) => (await world.autoScaling()).groups({ signal })),
-      world,
-    ).groups;
+    const groups = await patiently(world, realClock, async (signal) => (await world.autoScaling()).groups({ signal }));
+    return withRoles([], groups, world).groups;
   });
-}
-
-/** The options as they were given, for the command that measures again. */
-function watchWords(options: WatchOptions): string[] {
-  const each = (flag: string, values: readonly (string | undefined)[]): string[] =>
-    values.flatMap((value) => (value === undefined ? [] : [flag, value]));
-  return [
-    ...platformWords(options),
-    ...each("--name", [options.name]),
-    ...each("--drill", [options.drill]),
-    ...each("--set", options.set),
-    ...each("--probe", options.probe),
-    ...each("--objective", options.objective),
-  ];
 }

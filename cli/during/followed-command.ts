@@ -15,7 +15,7 @@ const mostLines = 500;
 /** A command that never ends would keep the environment's lock for ever. */
 const longestMs = 6 * 60 * 60_000;
 
-export interface FollowedCommand {
+interface FollowedCommand {
   readonly fault: Fault;
   /** As a shell reports it; undefined until the command has exited. */
   exitCode(): number | undefined;

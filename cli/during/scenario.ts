@@ -10,7 +10,7 @@ import { sloForms, type Scenario, type Slo } from "../../scenarios/schema.ts";
 /** What is measured: a command, by its recorded name, or other people's work for so many milliseconds. */
 export type Work = { readonly command: string } | { readonly forMs: number };
 
-export interface Watched {
+interface Watched {
   readonly work: Work;
   /** What its runs are called; made from the work when left out. */
   readonly name?: string | undefined;

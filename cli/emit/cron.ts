@@ -6,7 +6,7 @@ const dayMinutes = 24 * 60;
 const halfMonthMs = 15 * 24 * 3_600_000;
 
 /** Expressions in UTC that stand for one in a time zone. */
-export interface UtcCron {
+interface UtcCron {
   readonly crons: readonly string[];
   /** How far ahead of UTC the zone is when these are right, in minutes. */
   readonly offsetMinutes: number;

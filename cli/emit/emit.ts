@@ -28,7 +28,6 @@ type EmitOptions = OptionsOf<typeof declared> & Required<Pick<OptionsOf<typeof d
 /**
  * `firedrill gameday schedule --emit`: writes the schedule for an existing scheduler. Touches no platform.
  *
- * @returns the exit code
  * @throws ExpectedError when the target can't express it, or the files can't be written
  */
 export async function emitCommand(file: string, options: EmitOptions): Promise<number> {

@@ -3,7 +3,7 @@ import { stringify } from "yaml";
 import { timerGroups, type EmitInput, type EmittedFile } from "./schedule.ts";
 import { utcCrons } from "./cron.ts";
 
-export interface GithubInput extends EmitInput {
+interface GithubInput extends EmitInput {
   /** Where firedrill is installed from: a repository and a commit, as npm takes them. */
   readonly source: string;
   /** From when the UTC times must be correct; milliseconds since 1970. */

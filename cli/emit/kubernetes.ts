@@ -110,7 +110,7 @@ export interface KubernetesInput extends EmitInput {
 export const accountName = "firedrill";
 
 /** A key can't contain a slash: the volume restores each file's path. */
-export function configKey(path: string): string {
+function configKey(path: string): string {
   return path.replaceAll("/", "__");
 }
 

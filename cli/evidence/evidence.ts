@@ -62,7 +62,7 @@ export async function evidenceCommand({
     const isRunning = await runningNow();
     const others = new Set<string>();
     const seen = new Set<string>();
-    /** A copy is no second test. The original is the folder that has the run's name, or else the first. */
+    /** A copy doesn't count as a second test. The original is the folder that has the run's name, or else the first. */
     const countOnce = (run: string, name: string): void => {
       if (seen.has(run) || (name !== run && isHere(run)))
         throw new ExpectedError(`it is a copy of ${run}, which counts once`);

@@ -10,7 +10,7 @@ import { fileHash } from "../../runner/journal/index.ts";
 
 const sumsFile = "SHA256SUMS";
 
-/** The folder for an auditor, in the making. Only its owner can read it. */
+/** The folder for an auditor, while it is being written. Only its owner can read it. */
 export class EvidenceFolder {
   readonly path: string;
   /** Each run's folder name. */

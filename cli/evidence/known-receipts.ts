@@ -5,7 +5,7 @@ import { keptReceipts, previousOf, receiptsIn, type Receipt } from "../../runner
 import { runNames } from "../../runner/recovery/index.ts";
 
 /** Every receipt for the records in a folder of runs: from this machine, from later runs, and from the user. */
-export interface KnownReceipts {
+interface KnownReceipts {
   /** The receipts that the user supplied. */
   readonly brought: readonly Receipt[];
   /** For `verifyRun`, of the record in the folder of this name. */
@@ -40,7 +40,7 @@ export async function knownReceipts(out: string, against: string | undefined): P
   };
 }
 
-/** It may be on another machine, or deleted for its age: only people can know. */
+/** It may be on another machine, or have been deleted because it was old: only a person can tell. */
 export function notHere({ from }: Receipt): string {
   return `it is missing, so it can't be verified; there is a receipt ${from}`;
 }

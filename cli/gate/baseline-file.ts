@@ -1,17 +1,18 @@
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { parseBaseline, printBaseline, type Baseline } from "../../runner/campaigns/index.ts";
 import { ExpectedError, messageOf, privateFolder, replaceFile, writeNamedFile } from "../../runner/core/index.ts";
 import { textOf } from "../../scenarios/read-file.ts";
 import { fileOn } from "./git.ts";
+import { isFolder } from "../terminal/arguments.ts";
 
 /**
  * A baseline by what the user calls it: a file, a folder of files, or `main` for the file as it is on git's branch
  * main.
  *
  * @param path where it is when it is on the branch
- * @returns with where it came from, for people
+ * @returns the baseline, and its origin for messages
  * @throws ExpectedError
  */
 export async function readBaseline(source: string, path: string): Promise<{ baseline: Baseline; source: string }> {
@@ -22,13 +23,15 @@ export async function readBaseline(source: string, path: string): Promise<{ base
 
 /** @param path a file, or a folder with a file for each drill */
 export function readBaselineAt(path: string): Baseline {
-  if (!isFolder(path)) return parseBaseline(textAt(path), path);
+  if (!namesFolder(path)) return parseBaseline(textAt(path), path);
   const files = readdirSync(path)
     .filter((name) => name.endsWith(".json"))
     .sort();
   const parts = files.map((name) => parseBaseline(textAt(join(path, name)), join(path, name)));
   return { schemaVersion: 1, drills: Object.assign({}, ...parts.map(({ drills }) => drills)) as Baseline["drills"] };
 }
+
+const namesFolder = (path: string): boolean => path.endsWith("/") || isFolder(path);
 
 function textAt(path: string): string {
   try {
@@ -40,10 +43,6 @@ function textAt(path: string): string {
   }
 }
 
-function isFolder(path: string): boolean {
-  return path.endsWith("/") || (existsSync(path) && statSync(path).isDirectory());
-}
-
 /**
  * Puts what some drills measured into a baseline; the others in it stay as they are.
  *
@@ -52,7 +51,7 @@ function isFolder(path: string): boolean {
  */
 export async function updateBaseline(path: string, drills: Baseline["drills"]): Promise<string[]> {
   const before = existsSync(path) ? readBaselineAt(path).drills : {};
-  const written: [path: string, baseline: Baseline][] = isFolder(path)
+  const written: [path: string, baseline: Baseline][] = namesFolder(path)
     ? Object.entries(drills).map(([id, drill]) => [
         join(path, `${id}.json`),
         { schemaVersion: 1, drills: { [id]: drill } },

@@ -98,7 +98,7 @@ export async function commitOfBranch(branch: string): Promise<string> {
   );
 }
 
-/** Of exactly this ref. Elsewhere git prefers a tag of the same name, which anybody who may push can create. */
+/** The commit of exactly this ref. Elsewhere git prefers a tag of the same name, which anybody who may push can create. */
 async function commitAt(folder: string, what: string, ref: string): Promise<string | undefined> {
   const listed = await git(folder, what, ["for-each-ref", "--format=%(refname) %(objectname)", ref]);
   return listed
@@ -112,8 +112,9 @@ function fetchCommand(branch: string): string {
 }
 
 /**
- * Writes the files of a commit into a folder, and leaves the checkout and its index alone. @param index a file that git
- * may make for it
+ * Writes the files of a commit into a folder, and leaves the checkout and its index alone.
+ *
+ * @param index the path for a temporary index
  */
 export async function copyCommit(
   top: string,

@@ -9,7 +9,7 @@ import { tellCi } from "../terminal/output.ts";
 import { styleFor } from "../report/judged-run.ts";
 
 /** Shows a gate as it goes. */
-export interface GateOutput {
+interface GateOutput {
   onEvent(event: GateEvent): void;
   end(result: GateResult, paths: readonly string[]): void;
 }

@@ -3,7 +3,7 @@ import type { GateDrill } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import type { Suite, SuitePlatform } from "../../scenarios/suite.ts";
-import { chooseEnvironment, ownLab } from "../platform/environment-file.ts";
+import { requireEnvironment, ownLab } from "../platform/environment-file.ts";
 import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 
@@ -17,7 +17,7 @@ export interface Platform {
 /** Keyed by the drills' environment names; null is the one from the command line. */
 export type Platforms = ReadonlyMap<string | null, Platform>;
 
-export interface PlatformInput {
+interface PlatformInput {
   readonly suite: Suite;
   readonly file: string | undefined;
   readonly drills: readonly GateDrill[];
@@ -41,8 +41,7 @@ export async function platformsFor({ suite, file, drills, named, yes }: Platform
   const platforms = new Map<string | null, Platform>();
   for (const key of keys) {
     const platform = key === null ? named.own : (named.others.get(key) ?? bySuite.get(key)!);
-    const chosen = await chooseEnvironment(platform);
-    if (!chosen) throw new ExpectedError("specify the platform to run on with --env or --lab");
+    const chosen = await requireEnvironment(platform, "to run on");
     if (key !== null && platform === bySuite.get(key) && platform.env !== undefined)
       await requireMayRun({ ...chosen, by: file ?? "", yes, words: wordsFor(key, platform) });
     platforms.set(key, { environment: chosen.environment, flags: platformWords(platform) });
@@ -98,7 +97,7 @@ interface PlatformWords {
 
 /** Which platforms the command line allows. */
 interface NamedPlatforms {
-  /** For the drills that name no environment; empty when the command line says nothing of them. */
+  /** For the drills that name no environment; empty when the command line names no platform for them. */
   readonly own: NamedPlatform;
   /** By the names that the suite gives them. */
   readonly others: ReadonlyMap<string, NamedPlatform>;

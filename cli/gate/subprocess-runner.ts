@@ -1,17 +1,17 @@
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { EndedRun, GateRunner, Lack, PlannedRun } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, privateFile, realClock, seeded, type Rng } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { howToRecover, leftRuns } from "../../runner/recovery/index.ts";
-import { childEnd, exitNumber, thisProgram } from "../terminal/processes.ts";
+import { childEnd, exitNumber, outputOf, thisProgram } from "../terminal/processes.ts";
 import { drillWords } from "../terminal/arguments.ts";
 import { judgedJustNow } from "../report/judged-run.ts";
 import type { Platforms } from "./platforms.ts";
 import type { LoadedDrill } from "./suite.ts";
 
-export interface SubprocessRunnerInput {
+interface SubprocessRunnerInput {
   readonly drills: readonly LoadedDrill[];
   readonly platforms: Platforms;
   /** Where runs are kept. */
@@ -38,12 +38,6 @@ export function subprocessRunner(input: SubprocessRunnerInput): GateRunner {
   };
 }
 
-function firedrill(args: readonly string[], stdio: ["ignore", number | "pipe", number | "pipe"]): ChildProcess {
-  const [node, ...program] = thisProgram();
-  // The gate writes the step's summary itself, one for all runs.
-  return spawn(node!, [...program, ...args], { stdio, env: { ...process.env, GITHUB_STEP_SUMMARY: "" } });
-}
-
 async function runOnce(
   planned: PlannedRun,
   signal: AbortSignal,
@@ -63,7 +57,12 @@ async function runOnce(
   const path = join(folder, `${run}.log`);
   // A file, not a pipe: the run must keep going and undo its faults if the gate is killed.
   const log = openSync(path, "wx", privateFile.mode);
-  const child = firedrill(["run", ...words, "--out", out, "--id", run, "--yes"], ["ignore", log, log]);
+  const [node, ...program] = thisProgram();
+  const child = spawn(node!, [...program, "run", ...words, "--out", out, "--id", run, "--yes"], {
+    stdio: ["ignore", log, log],
+    // The gate writes the step's summary itself, one for all runs.
+    env: { ...process.env, GITHUB_STEP_SUMMARY: "" },
+  });
   closeSync(log);
   const ended = await childEnd(child, signal, "SIGINT");
   return {
@@ -83,11 +82,11 @@ function lastWordsOf(log: string, killedBy: NodeJS.Signals | null): string {
 }
 
 async function look(flags: readonly string[], signal: AbortSignal): Promise<readonly Lack[]> {
-  const child = firedrill(["status", "--health", "--json", ...flags], ["ignore", "pipe", "pipe"]);
-  let [stdout, stderr] = ["", ""];
-  child.stdout!.setEncoding("utf8").on("data", (text: string) => void (stdout += text));
-  child.stderr!.setEncoding("utf8").on("data", (text: string) => void (stderr += text));
-  const { code } = await childEnd(child, signal, "SIGKILL");
+  const { code, stdout, stderr } = await outputOf(
+    [...thisProgram(), "status", "--health", "--json", ...flags],
+    signal,
+    "SIGKILL",
+  );
   const told: readonly (number | null)[] = [exitCodes.held, exitCodes.inconclusive];
   if (stdout === "" || !told.includes(code))
     throw new ExpectedError(stderr.trim().split("\n").at(-1) || `firedrill status --health exited with code ${code}`);

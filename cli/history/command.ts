@@ -38,7 +38,7 @@ export const history = command({
     json,
     html,
   },
-  async action(options): Promise<number> {
+  async action(options): Promise<number | void> {
     if (options.compare) return (await import("./compare.ts")).compareCommand(options.compare, options);
     const { historyCommand, trendCommand } = await import("./history.ts");
     return options.trend === undefined ? historyCommand(options) : trendCommand(options.trend, options);

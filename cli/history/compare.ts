@@ -8,9 +8,9 @@ import { readBaseline } from "../gate/baseline-file.ts";
 import { readRecord } from "../gate/record.ts";
 import { terminalColumns, visibleLines, warn } from "../terminal/output.ts";
 import { summedRun } from "./summaries.ts";
-import { isFolder } from "./read-runs.ts";
 import type { OptionsOf } from "../options.ts";
 import type { history } from "./command.ts";
+import { isFolder } from "../terminal/arguments.ts";
 
 /**
  * `firedrill history --compare`: runs side by side, drill by drill, with what changed and whether that is more than noise.

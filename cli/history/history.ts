@@ -4,7 +4,7 @@ import { indexPage } from "../../reports/past/index-page.ts";
 import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
 import { listingOf, trendOf, type Filter, type Listing } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, replaceFile } from "../../runner/core/index.ts";
+import { ExpectedError, replaceFile } from "../../runner/core/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
 import { nearest } from "../../scenarios/nearest.ts";
@@ -13,37 +13,28 @@ import { styleFor } from "../report/judged-run.ts";
 import { print, printJson, warn, writing } from "../terminal/output.ts";
 import type { history } from "./command.ts";
 import { mayPass, momentOf, readRuns } from "./read-runs.ts";
+import type { Style } from "../../reports/format.ts";
+
+type Options = OptionsOf<typeof history>;
 
 /**
  * `firedrill history`: the runs of a folder, newest first, each judged from its journal, and what they say of the areas
  * of the platform.
  *
- * @returns 0, whatever the runs' verdicts
  * @throws ExpectedError for an invalid time
  */
-export async function historyCommand({
-  out,
-  drill,
-  verdict,
-  since,
-  until,
-  json = false,
-  html = false,
-}: OptionsOf<typeof history>): Promise<number> {
+export async function historyCommand(options: Options): Promise<void> {
+  const { out, drill, verdict, since, until, html } = options;
   const filter: Filter = {
-    ...(drill === undefined ? {} : { drill }),
-    ...(verdict === undefined ? {} : { verdict }),
-    ...(since === undefined ? {} : { sinceMs: momentOf("--since", since) }),
-    ...(until === undefined ? {} : { untilMs: momentOf("--until", until) }),
+    drill,
+    verdict,
+    sinceMs: since === undefined ? undefined : momentOf("--since", since),
+    untilMs: until === undefined ? undefined : momentOf("--until", until),
   };
   const { runs, ...rest } = await readRuns(out, mayPass(filter));
   const listing = listingOf(runs, rest, filter);
   const trends = html ? await writeTrends(out, listing) : new Map<string, string>();
-  await show(
-    { data: listing, path: join(out, "index.html"), page: (data) => indexPage(data, trends), text: historyText },
-    { json, html },
-  );
-  return exitCodes.held;
+  await show(listing, options, { file: "index.html", page: (data) => indexPage(data, trends), text: historyText });
 }
 
 /** Writes a page next to the index for each drill that can have a trend; returns their file names by drill. */
@@ -64,13 +55,10 @@ async function writeTrends(out: string, { runs }: Listing): Promise<Map<string, 
  * `firedrill history --trend`: how long recovery took, over all runs of a drill in a folder.
  *
  * @param drill its name, as it is in the journal
- * @returns 0, whatever the runs' verdicts
  * @throws ExpectedError when there is no run of it
  */
-export async function trendCommand(
-  drill: string,
-  { out, json = false, html = false }: OptionsOf<typeof history>,
-): Promise<number> {
+export async function trendCommand(drill: string, options: Options): Promise<void> {
+  const { out } = options;
   // A run that was named by hand may be of any drill.
   const { runs, odd } = await readRuns(out, (folder) => folder.includes(`-${drill}-`) || !partsOfRunName(folder));
   for (const { folder, why } of odd) warn(`${folder} is left out: ${why}`);
@@ -87,8 +75,7 @@ export async function trendCommand(
     drill,
     own.map(({ summary }) => summary),
   );
-  await show({ data: trend, path: join(out, trendFileName(drill)), page: trendPage, text: trendText }, { json, html });
-  return exitCodes.held;
+  await show(trend, options, { file: trendFileName(drill), page: trendPage, text: trendText });
 }
 
 /** A drill's name may come from anybody's journal, so the file name must not escape the folder. */
@@ -96,31 +83,17 @@ function trendFileName(drill: string): string {
   return `trend-${encodeURIComponent(drill)}.html`;
 }
 
-type Style = Awaited<ReturnType<typeof styleFor>>;
-
-/** A summary of several runs, in each output format. */
-interface Shown<T extends object> {
-  readonly data: T;
-  /** The path of the page. */
-  readonly path: string;
-  page(data: T): string;
-  text(data: T, style: Style): string;
-}
-
-/**
- * Prints it, as text or as JSON; or writes it as a page, and prints where.
- *
- * @throws ExpectedError when the page can't be written
- */
-export async function show<T extends object>(
-  { data, path, page, text }: Shown<T>,
-  { json = false, html = false }: { readonly json?: boolean; readonly html?: boolean },
+/** Prints data as text or as JSON; or writes it as a page in the folder of runs, and prints where. */
+async function show<T extends object>(
+  data: T,
+  { out, json, html }: Options,
+  as: { readonly file: string; page(data: T): string; text(data: T, style?: Style): string },
 ): Promise<void> {
   if (html) {
-    await writePage(path, page(data));
-    print(path);
+    await writePage(join(out, as.file), as.page(data));
+    print(join(out, as.file));
   } else if (json) printJson({ schemaVersion: 1, ...data });
-  else process.stdout.write(text(data, await styleFor(process.stdout)));
+  else process.stdout.write(as.text(data, await styleFor(process.stdout)));
 }
 
 const writePage = (path: string, text: string): Promise<void> => writing(path, () => replaceFile(path, text));

@@ -1,4 +1,4 @@
-import { existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Filter, ListedCampaign, ListedRun, Listing } from "../../runner/campaigns/index.ts";
 import { ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
@@ -36,7 +36,7 @@ export async function readRuns(
   return found;
 }
 
-/** The same, with what `read` makes of each by its name. */
+/** The same, with a reader of the caller's, which gets the name of each run's folder. */
 export async function readEach<T>(
   out: string,
   wanted: (folder: string) => boolean,
@@ -61,11 +61,6 @@ export async function readEach<T>(
     }
   }
   return { runs, odd, campaigns };
-}
-
-/** Whether a path is that of a run's folder, as opposed to the name of one. */
-export function isFolder(path: string): boolean {
-  return existsSync(path) && statSync(path).isDirectory();
 }
 
 /** Reads a folder without a run's journal as a gate or a game day; undefined if it is neither. */

@@ -35,7 +35,7 @@ export interface Part {
   leave(why: string, ...keys: Path): void;
 }
 
-export interface SourceDocument {
+interface SourceDocument {
   readonly root: Part;
   /** All that was not carried over, in the order of the file. */
   left(): Left[];

@@ -6,7 +6,7 @@ import { readEnvironment } from "../../runner/environment/index.ts";
 import { laidOut } from "../../scenarios/layout.ts";
 import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
-import { shellWords } from "../terminal/arguments.ts";
+import { optionWords, shellWords } from "../terminal/arguments.ts";
 import { mask, print, visibleLines } from "../terminal/output.ts";
 import { agree } from "../trust/agreements.ts";
 import { programsOf } from "../trust/programs.ts";
@@ -75,7 +75,7 @@ const envWords = (path: string): string[] => (path === usualEnvironmentFile ? []
 /**
  * What to type next: how to opt targets in, and the least harmful drill that the platform can run. Ends in a newline.
  */
-export function nextText(drills: readonly FittingDrill[], path: string): string {
+function nextText(drills: readonly FittingDrill[], path: string): string {
   const env = envWords(path);
   const first = drills.find((one) => one.fits ?? one.allow);
   if (!first) {
@@ -85,7 +85,7 @@ export function nextText(drills: readonly FittingDrill[], path: string): string 
     const lacking = nearest && !nearest.fits ? `lacking  ${nearest.reason}\n` : "";
     return `${lacking}next     ${shellWords(["firedrill", "list", "drills", "--fits", ...env])}: no drill can be run there yet, and this shows why\n`;
   }
-  const drill = [first.name, ...(first.set ?? []).flatMap((set) => ["--set", set]), ...env];
+  const drill = [first.name, ...optionWords("--set", ...(first.set ?? [])), ...env];
   const allowing = first.fits ? [] : first.allow!.map((command) => `allow    ${command}\n`);
   return `${allowing.join("")}next     ${shellWords(["firedrill", "plan", ...drill])}\nthen     ${shellWords(["firedrill", "run", ...drill])}\n`;
 }

@@ -11,13 +11,13 @@ export type WrittenEnvironment = z.input<typeof environmentSchema>;
 /** The tag or label that lets drills hit something. */
 export const mark = { drills: "allowed" };
 
-/** What was found of one part of a platform. */
+/** What was discovered about one part of a platform. */
 export interface Part {
   /** A name for the environment. */
   readonly name: string;
   /** What was found, a line each. */
   readonly saw: readonly string[];
-  /** What the environment file says of it. */
+  /** Its keys in the environment file. */
   readonly says: Omit<WrittenEnvironment, "name">;
 }
 
@@ -33,7 +33,7 @@ export function together(name: string, parts: readonly Part[]): WrittenEnvironme
 /**
  * Looks at a part of a platform, before there is a file that names it.
  *
- * @param what it is, for people
+ * @param what the part's name in messages
  * @throws ExpectedError when it can't be read
  */
 export async function lookAt<T>(says: Part["says"], what: string, look: (world: World) => Promise<T>): Promise<T> {

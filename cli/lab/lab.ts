@@ -1,12 +1,11 @@
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import type { LabStatus } from "../../lab/index.ts";
 import { indentedTable, sentenceLines, tableLines, type Table } from "../../reports/words/columns.ts";
 import { exitCodes, ExpectedError, roughTime } from "../../runner/core/index.ts";
 import { nearest } from "../../scenarios/nearest.ts";
 import type { OptionsOf } from "../options.ts";
 import { print, terminalColumns } from "../terminal/output.ts";
-import { exitNumber } from "../terminal/processes.ts";
+import { exitOf, onSignals } from "../terminal/processes.ts";
 import type { up } from "./command.ts";
 
 const labs = () => import("../../lab/index.ts");
@@ -23,50 +22,21 @@ export async function runInLab(lab: string, words: string[], machine?: string): 
   const { program, args, env } = await (await labs()).labExec(lab, words, machine);
   const child = spawn(program, args, { env, stdio: "inherit" });
   // A terminal sends Ctrl-C to both of us, and the program decides what that means.
-  const ignore = (): void => {};
-  const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
-  process.on("SIGINT", ignore);
-  process.on("SIGTERM", forward);
-  try {
-    const [code, killedBy] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
-    return exitNumber({ code, killedBy });
-  } finally {
-    process.off("SIGINT", ignore);
-    process.off("SIGTERM", forward);
-  }
+  const forward = (signal: NodeJS.Signals): void => void (signal === "SIGTERM" && child.kill(signal));
+  return onSignals(["SIGINT", "SIGTERM"], forward, () => exitOf(child));
 }
 
 /** `firedrill lab up` */
-export async function startLab({
-  lab: name,
-  timing,
-  events = false,
-  specimen = events,
-  kubernetes = specimen,
-  kubeAssets,
-  ipv6 = false,
-  etcd,
-  etcdAuth = false,
-  nats,
-  foreground = false,
-}: OptionsOf<typeof up>): Promise<void> {
+export async function startLab({ lab: name, foreground, ...options }: OptionsOf<typeof up>): Promise<void> {
+  const { events = false, specimen = events, kubernetes = specimen, ipv6 = false, etcdAuth = false } = options;
   const { environmentFileOf, labForCaller } = await labs();
   const interrupt = new AbortController();
   const onSignal = (): void => interrupt.abort();
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-  for (const signal of signals) process.on(signal, onSignal);
-  try {
+  await onSignals(["SIGINT", "SIGTERM", "SIGHUP"], onSignal, async () => {
+    const parts = { ...options, events, specimen, kubernetes, ipv6, etcdAuth };
     const lab = await labForCaller({
+      ...parts,
       name,
-      timing,
-      kubernetes,
-      specimen,
-      events,
-      kubeAssets,
-      ipv6,
-      etcd,
-      etcdAuth,
-      nats,
       environmentFile: environmentFileOf(name),
       onProgress: print,
       signal: interrupt.signal,
@@ -82,9 +52,7 @@ export async function startLab({
       return print(`lab ${name} is down`);
     }
     throw new ExpectedError(`lab ${name} was stopped by someone else`, exitCodes.interrupted);
-  } finally {
-    for (const signal of signals) process.off(signal, onSignal);
-  }
+  });
 }
 
 export async function sabotage(lab: string, name: string | undefined, state: string | undefined): Promise<void> {

@@ -13,9 +13,9 @@ import type { World } from "../../runner/platform/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { boundsText, proposedBounds } from "../plan/bounds-text.ts";
-import { platformWords, shellWords } from "../terminal/arguments.ts";
+import { optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { drillsFor, fittingDrills } from "../drills/fitting-drills.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
+import { requireEnvironment } from "../platform/environment-file.ts";
 import { print } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { doctor } from "./command.ts";
@@ -32,8 +32,7 @@ import { withWorld } from "../platform/connect.ts";
  */
 export async function doctorCommand(drills: readonly string[], options: OptionsOf<typeof doctor>): Promise<number> {
   const kinds = await loadKinds();
-  const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError("specify the platform to check with --env or --lab");
+  const chosen = await requireEnvironment(options, "to check");
   const scenarios = await drillsFor(drills, chosen.environment, kinds, options);
   return withWorld(chosen.environment, async (world) => {
     const unverified = await requireVerifiedTls(world, process.env);
@@ -55,7 +54,7 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     for (const line of unknown) print(`unknown   ${line}`);
     if (drills.length === 0) print(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}`);
     print(
-      `${checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...(options.env === undefined ? [] : ["--env", options.env])].map(quoted).join(" ")}`,
+      `${checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...optionWords("--env", options.env)].map(quoted).join(" ")}`,
     );
     // Drills that lose quorum on purpose would widen the limits for all drills, so they only count when named.
     const usual = drills.length > 0 ? scenarios : scenarios.filter(({ limits }) => limits.quorumLoss !== "expected");

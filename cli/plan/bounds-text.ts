@@ -2,7 +2,7 @@ import { proposeLimits, openLimits } from "../../runner/planning/index.ts";
 import { visibleLines } from "../terminal/output.ts";
 
 /** What an environment without limits or opt-in should add, and why. */
-export interface ProposedBounds {
+interface ProposedBounds {
   readonly says: string;
   /** YAML for the environment file. */
   readonly add: string;

@@ -1,6 +1,7 @@
 import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
 import { expectationText } from "../../reports/words/slos.ts";
 import {
+  count,
   exitCodes,
   keepHeapSmall,
   randomSeed,
@@ -30,7 +31,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
 import { chooseDrill } from "../drills/drill.ts";
-import { platformWords } from "../terminal/arguments.ts";
+import { optionWords, platformWords } from "../terminal/arguments.ts";
 import { canRun } from "../drills/fitting-drills.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { expectationsFor } from "../run/expected.ts";
@@ -58,7 +59,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const { allowProtected, set } = options;
   const expects = expectationsFor({ scenario, environment, kinds, out: options.out });
   const here = { scenario, environment, kinds, platform: platformWords(options) };
-  const rights = [name, ...set.flatMap((one) => ["--set", one]), "--env", file];
+  const rights = [name, ...optionWords("--set", ...set), "--env", file];
   const { prepared, bounds, lock } = await lookOnly(
     { scenario, kinds, environment, seed, allowProtected },
     async (seen, world) => ({
@@ -267,7 +268,6 @@ function warningsOf({ warnings = [], unverified = [] }: Pick<Prepared, "warnings
 }
 
 function reachOf({ instances, pods, nodes }: BlastRadius): string {
-  const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? "" : "s"}`;
   return [
     count(instances, "instance"),
     ...(nodes === undefined ? [] : [count(nodes, "node")]),

@@ -1,7 +1,7 @@
 import type { Plan } from "../../runner/core/index.ts";
 
 /** What `firedrill plan --json` prints. */
-export interface PrintedPlan {
+interface PrintedPlan {
   readonly hash: string;
   readonly plan: Plan;
   readonly refusals: readonly string[];

@@ -3,6 +3,7 @@ import { readEnvironment, type Environment } from "../../runner/environment/inde
 import type { OwnPlace } from "../../runner/platform/index.ts";
 import { dropStrayMarker, steppedInto } from "../inside.ts";
 import { mask, warn } from "../terminal/output.ts";
+import type { NamedPlatform } from "../terminal/arguments.ts";
 
 /** The platform that the user means, and the file that describes it. */
 export interface ChosenEnvironment {
@@ -17,13 +18,7 @@ export interface ChosenEnvironment {
  * @throws ExpectedError when both are, or there is no such lab or file
  */
 export async function chooseEnvironment(
-  {
-    env,
-    lab,
-  }: {
-    env?: string;
-    lab?: string;
-  },
+  { env, lab }: NamedPlatform,
   purpose?: Purpose,
 ): Promise<ChosenEnvironment | undefined> {
   if (env !== undefined && lab !== undefined) throw new ExpectedError("give --env or --lab, not both");
@@ -55,6 +50,23 @@ function mayLackFor(purpose: Purpose): (key: string, why: string) => boolean {
     warned.add(key);
     return true;
   };
+}
+
+/**
+ * The same, for a command that can't do without one.
+ *
+ * @param what for the message: `to check`
+ */
+export async function requireEnvironment(
+  named: NamedPlatform,
+  what: string,
+  purpose?: Purpose,
+): Promise<ChosenEnvironment> {
+  const chosen = await chooseEnvironment(named, purpose);
+  if (chosen) return chosen;
+  throw new ExpectedError(
+    `specify the platform ${what} with --env or --lab; firedrill init writes an environment file`,
+  );
 }
 
 async function fileOfLab(lab: string): Promise<string> {

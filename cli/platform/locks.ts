@@ -23,18 +23,14 @@ import { userName } from "../run/who-runs.ts";
 import { warn } from "../terminal/output.ts";
 import { withWorld } from "./connect.ts";
 import { chooseEnvironment } from "./environment-file.ts";
-
-export interface LockOptions {
-  readonly env?: string;
-  readonly lab?: string;
-}
+import type { NamedPlatform } from "../terminal/arguments.ts";
 
 /**
  * Gives `work` the lock of the environment that the user names, or all locks of this machine when they
  * name none.
  */
 export async function withStores<T>(
-  options: LockOptions,
+  options: NamedPlatform,
   work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>,
 ): Promise<T> {
   const chosen = await chooseEnvironment(options, "lock");

@@ -1,9 +1,8 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+import { spawn, type ChildProcess } from "node:child_process";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { needsOf, type Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { exitNumber } from "../terminal/processes.ts";
+import { exitOf, onSignals } from "../terminal/processes.ts";
 import { ownLabMarker } from "./environment-file.ts";
 import { warn } from "../terminal/output.ts";
 
@@ -40,28 +39,22 @@ export function labFor(scenario: Scenario, kinds: Kinds): LabParts {
 export async function inOwnLab({ quiet, ...parts }: LabParts & { readonly quiet: boolean }): Promise<number> {
   const say = (line: string): void => void (quiet || warn(line));
   const interrupt = new AbortController();
-  const forward = new Set<(signal: NodeJS.Signals) => void>([() => interrupt.abort()]);
-  const onSignal = (signal: NodeJS.Signals): void => forward.forEach((listener) => listener(signal));
-  const signals = ["SIGINT", "SIGTERM"] as const;
-  for (const signal of signals) process.on(signal, onSignal);
-  try {
+  let child: ChildProcess | undefined;
+  const onSignal = (signal: NodeJS.Signals): void => {
+    interrupt.abort();
+    // A terminal sends Ctrl-C to both of us; the child treats the second one as the same request.
+    child?.kill(signal);
+  };
+  return onSignals(["SIGINT", "SIGTERM"], onSignal, async () => {
     const { labForCaller } = await import("../../lab/index.ts");
     const lab = await labForCaller({ ...parts, onProgress: say, signal: interrupt.signal });
     try {
-      const arguments_ = [...process.execArgv, ...process.argv.slice(1), "--env", lab.environmentFile];
-      const child = spawn(process.execPath, arguments_, {
-        stdio: "inherit",
-        env: { ...process.env, [ownLabMarker]: lab.name },
-      });
-      // A terminal sends Ctrl-C to both of us; the child treats the second one as the same request.
-      forward.add((signal) => child.kill(signal));
-      const [code, killedBy] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
-      return exitNumber({ code, killedBy });
+      const again = [...process.execArgv, ...process.argv.slice(1), "--env", lab.environmentFile];
+      child = spawn(process.execPath, again, { stdio: "inherit", env: { ...process.env, [ownLabMarker]: lab.name } });
+      return await exitOf(child);
     } finally {
       await lab.end();
       say("the lab has been shut down");
     }
-  } finally {
-    for (const signal of signals) process.off(signal, onSignal);
-  }
+  });
 }

@@ -53,9 +53,7 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
   if (options.dryRun) throw new ExpectedError("--dry-run only works with --sweep");
   const unseen = name === undefined ? await deadElsewhere(options) : [];
   if (unseen.length > 0) {
-    process.stderr.write(
-      `no run in ${options.out} has left a fault to undo, but:\n${unseen.map((one) => `${one}\n`).join("")}`,
-    );
+    warn([`no run in ${options.out} has left a fault to undo, but:`, ...unseen].join("\n"));
     return exitCodes.notUndone;
   }
   const run = await findRun(name, options.out);
@@ -110,7 +108,7 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
         isOwnRecord(run.folder) ||
         (await programsOf(started.environment)).length === 0);
     if (mayReach) await freeLockOf(run, warn);
-    process.stdout.write(options.json ? "" : `run ${started.run} has left nothing to undo\n`);
+    if (!options.json) print(`run ${started.run} has left nothing to undo`);
     if (run.missing.length > 0)
       warn(`when it ended, not everything it hit had recovered: ${visible(run.missing.join("; "))}`);
     return exitCodes.held;
@@ -178,7 +176,7 @@ export async function tellNotBegun(
   json = false,
 ): Promise<number> {
   for (const store of stores) await freeDeadLock(store, run, realClock);
-  process.stdout.write(json ? "" : `${message}\n`);
+  if (!json) print(message);
   return exitCodes.held;
 }
 
@@ -214,6 +212,5 @@ export async function readRun(folder: string): Promise<LeftRun | NotBegun> {
 
 /** The platform that the run's own command named. */
 function platformOf({ started }: LeftRun): { env?: string; lab?: string } {
-  const [env, lab] = [optionIn(started.command, "--env"), optionIn(started.command, "--lab")];
-  return { ...(env === undefined ? {} : { env }), ...(lab === undefined ? {} : { lab }) };
+  return { env: optionIn(started.command, "--env"), lab: optionIn(started.command, "--lab") };
 }

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { exitCodes, ExpectedError, messageOf, realClock, Refused } from "../../runner/core/index.ts";
+import { count, exitCodes, messageOf, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { World } from "../../runner/platform/index.ts";
@@ -25,7 +25,7 @@ import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
+import { requireEnvironment } from "../platform/environment-file.ts";
 import { print, warn } from "../terminal/output.ts";
 import type { recover } from "./command.ts";
 import { recordText, undoneText } from "./undo-run.ts";
@@ -42,9 +42,7 @@ const sweepId = "sweep-";
  * @throws ExpectedError when no platform was named, or a run is alive on it: nothing was touched
  */
 export async function sweepCommand({ json = false, ...options }: OptionsOf<typeof recover>): Promise<number> {
-  const chosen = await chooseEnvironment(options, "undo");
-  if (!chosen) throw new ExpectedError("specify the platform to sweep with --env or --lab");
-  const { environment, file } = chosen;
+  const { environment, file } = await requireEnvironment(options, "to sweep", "undo");
   stepInside(environment, file);
 
   const kinds = await loadKinds();
@@ -203,7 +201,7 @@ function conclude(swept: Swept, environment: Environment, say: (text: string, li
   const { undone, forHuman, elsewhere } = swept;
   tellOfRest(swept, say);
   const runs = new Set(undone.map(({ run }) => run)).size;
-  const done = `undid ${undone.length} fault${undone.length === 1 ? "" : "s"} of ${runs} run${runs === 1 ? "" : "s"}`;
+  const done = `undid ${count(undone.length, "fault")} of ${count(runs, "run")}`;
   const nothing = `nothing${elsewhere.length > 0 ? " else" : ""} in environment ${environment.name} carries firedrill's ownership tags`;
   const text =
     forHuman.length > 0
@@ -232,9 +230,9 @@ async function clearRemains(
   const stuck = isUndone ? tellOfSecrets(await deleteLeftSecrets(world), world, say) : [];
   try {
     const left = await findLeftKeys(world);
-    for (const { run, count, todo } of left.slice(0, mostRuns))
+    for (const { run, count: keys, todo } of left.slice(0, mostRuns))
       warn(
-        `run ${run} has keys in etcd (${count}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
+        `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
       );
     if (left.length > mostRuns) warn(`${left.length - mostRuns} more runs have keys in etcd`);
   } catch (error) {

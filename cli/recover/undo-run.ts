@@ -22,7 +22,7 @@ import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { mask } from "../terminal/output.ts";
 import { version } from "../version.js";
 
-export interface UndoInput extends ChosenEnvironment {
+interface UndoInput extends ChosenEnvironment {
   readonly run: LeftRun;
   /** Who does it, for the journal: `firedrill recover`. */
   readonly by: string;

@@ -23,7 +23,7 @@ import {
 import { stepInside, watchPlatform } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
-import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
+import { requireEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
 import { mask, print } from "../terminal/output.ts";
 import { version } from "../version.js";
 import type { watchdog } from "./command.ts";
@@ -42,8 +42,7 @@ export async function watchdogCommand(
 ): Promise<number> {
   if (options.secret !== undefined) return clusterWatchdog(options.secret);
   if (folder === undefined) throw new ExpectedError("give the run's folder, or --secret in a pod");
-  const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError("specify the run's platform with --env or --lab");
+  const chosen = await requireEnvironment(options, "of the run");
   stepInside(chosen.environment, chosen.file);
   const isOver = watchPlatform();
   const harness = process.ppid;

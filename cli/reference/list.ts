@@ -4,7 +4,7 @@ import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import type { FittingDrill } from "../drills/fitting-drills.ts";
-import { shellWords } from "../terminal/arguments.ts";
+import { optionWords, shellWords } from "../terminal/arguments.ts";
 import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { list } from "./command.ts";
@@ -12,7 +12,7 @@ import type { list } from "./command.ts";
 type Listable = "faults" | "probes" | "drills";
 type ListOptions = OptionsOf<typeof list>;
 
-/** `firedrill list`: what there is, by name, each with a line on what it does. */
+/** `firedrill list`: the faults, probes or drills, each with a one-line summary. */
 export async function listCommand(
   what: Listable,
   { json = false, fits = false, ...platform }: ListOptions,
@@ -34,14 +34,10 @@ async function listFitting(
 ): Promise<ExitCode> {
   if (what !== "drills") throw new ExpectedError("--fits only applies to drills: firedrill list drills --fits");
   // The plain lists load nothing that reaches a platform.
-  const { chooseEnvironment } = await import("../platform/environment-file.ts");
+  const { requireEnvironment } = await import("../platform/environment-file.ts");
   const { fittingDrills } = await import("../drills/fitting-drills.ts");
   const { withHowToGrant } = await import("../permissions/granting.ts");
-  const chosen = await chooseEnvironment(platform);
-  if (!chosen)
-    throw new ExpectedError(
-      "specify the platform to check the drills against with --env or --lab; firedrill init writes an environment file",
-    );
+  const chosen = await requireEnvironment(platform, "to check the drills against");
   const all = await fittingDrills(chosen.environment).catch((error: unknown) =>
     withHowToGrant(error, chosen.environment),
   );
@@ -54,13 +50,13 @@ async function listFitting(
  * Those that fit come last, where a terminal still shows them; before them the others, with what is in the way. Ends in
  * a newline.
  */
-export function fittingText(all: readonly FittingDrill[], environment: string, columns: number | undefined): string {
+function fittingText(all: readonly FittingDrill[], environment: string, columns: number | undefined): string {
   const rows = all.map((one) => {
     if (one.fits)
       return {
         heading: "can",
         name: one.name,
-        summary: `${one.title}${one.set ? `: ${shellWords(one.set.flatMap((set) => ["--set", set]))}` : ""}`,
+        summary: `${one.title}${one.set ? `: ${shellWords(optionWords("--set", ...one.set))}` : ""}`,
       };
     return one.allow?.length
       ? { heading: "could", name: one.name, summary: one.allow.join(" && ") }

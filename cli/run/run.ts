@@ -9,7 +9,7 @@ import { comeFirst, interruptSignal, thisProgram } from "../terminal/processes.t
 import { chooseDrill } from "../drills/drill.ts";
 import { drillOrigin, tellRun, thisHost } from "./record.ts";
 import { counterpartsFor, earlierRunsOf, expectationsFor } from "./expected.ts";
-import { platformWords, shellWords } from "../terminal/arguments.ts";
+import { drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { chooseEnvironment, needsConfirming, ownLab } from "../platform/environment-file.ts";
 import { journalLines, liveOutput, type LiveOutput } from "../live/output.ts";
 import { approvalRule } from "../../runner/environment/index.ts";
@@ -24,7 +24,6 @@ type RunOptions = OptionsOf<typeof run>;
 /**
  * `firedrill run`: a whole drill, shown as it happens, with its reports.
  *
- * @returns the exit code
  * @throws ExpectedError for bad input and refusals: nothing was touched then
  */
 export async function runCommand(name: string, options: RunOptions): Promise<number> {
@@ -86,7 +85,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     say: warn,
     host: thisHost(),
   }).catch(async (error: unknown) => {
-    const rights = [name, ...options.set.flatMap((set) => ["--set", set]), "--env", file];
+    const rights = [name, ...optionWords("--set", ...options.set), "--env", file];
     const { withHints } = await import("./hints.ts");
     return withHints(error, { scenario, environment, kinds, platform: platformWords(options), rights });
   });
@@ -117,12 +116,13 @@ function idFor(drill: string, { id, out }: RunOptions): string {
 
 /** Without --yes and --allow-protected: whoever runs it has to give those each time. */
 function commandAgain(name: string, options: RunOptions, seed: number): string {
-  const words = ["firedrill", "run", name, "--seed", String(seed)];
-  for (const set of options.set) words.push("--set", set);
-  if (options.recoveryTimeout !== undefined) words.push("--recovery-timeout", options.recoveryTimeout);
-  if (options.undoTimeout !== undefined) words.push("--undo-timeout", options.undoTimeout);
-  if (options.withoutResponses) words.push("--without-responses");
-  if (options.env !== undefined && !ownLab()) words.push("--env", options.env);
-  if (options.lab !== undefined) words.push("--lab", options.lab);
-  return shellWords(words);
+  return shellWords([
+    "firedrill",
+    "run",
+    ...drillWords({ drill: name, seed, set: options.set }, [], undefined),
+    ...optionWords("--recovery-timeout", options.recoveryTimeout),
+    ...optionWords("--undo-timeout", options.undoTimeout),
+    ...(options.withoutResponses ? ["--without-responses"] : []),
+    ...(ownLab() ? [] : platformWords(options)),
+  ]);
 }

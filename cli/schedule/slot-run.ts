@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -23,9 +23,9 @@ import { longestDrillMs, outsideHours, type Calendar } from "../../runner/planni
 import type { Scenario } from "../../scenarios/schema.ts";
 import { readPrintedPlan } from "../plan/printed-plan.ts";
 import { drillWords, platformWords } from "../terminal/arguments.ts";
-import { childEnd, exitNumber } from "../terminal/processes.ts";
+import { childEnd, exitNumber, outputOf, type ChildEnd } from "../terminal/processes.ts";
 
-export interface SlotRunInput {
+interface SlotRunInput {
   readonly folder: string;
   readonly state: StateFile;
   readonly clock: Clock;
@@ -127,7 +127,7 @@ interface ChildOptions {
   readonly allowProtected?: string | undefined;
 }
 
-/** What `firedrill plan` says of a drill. */
+/** The result of `firedrill plan` for a drill. */
 interface Planned {
   readonly exit: number;
   /** Undefined when there is no plan. */
@@ -142,12 +142,8 @@ const mostLines = 8;
 
 /** Touches nothing. When `stop` aborts, planning is cancelled. */
 async function planDrill(drill: SlotDrill, options: ChildOptions, stop: AbortSignal): Promise<Planned> {
-  const child = start([...options.program, "plan", "--json", ...wordsOf(drill, options)], ["ignore", "pipe", "pipe"]);
-  let [printed, said] = ["", ""];
-  child.stdout!.setEncoding("utf8").on("data", (text: string) => void (printed += text));
-  child.stderr!.setEncoding("utf8").on("data", (text: string) => void (said += text));
-  const exit = await ended(child, stop);
-  const plan = readPrintedPlan(printed);
+  const end = await outputOf([...options.program, "plan", "--json", ...wordsOf(drill, options)], stop, "SIGTERM");
+  const [exit, plan, said] = [exitCodeOf(end, stop), readPrintedPlan(end.stdout), end.stderr];
   if (!plan) return { exit, said: lastLines(said) || "firedrill plan printed nothing" };
   return { exit, hash: plan.hash, plan: plan.plan, said: lastLines(said) };
 }
@@ -166,12 +162,19 @@ async function runDrill(
   stop: AbortSignal,
 ): Promise<{ exit: number; said: string }> {
   const file = openSync(log, appendHere, privateFile.mode);
-  const child = start(
-    [...options.program, "run", ...wordsOf(drill, options), "--out", options.out, "--plan", plan, "--yes"],
-    ["ignore", file, file],
-  );
+  const [command, ...words] = [
+    ...options.program,
+    "run",
+    ...wordsOf(drill, options),
+    "--out",
+    options.out,
+    "--plan",
+    plan,
+    "--yes",
+  ];
+  const child = spawn(command, words, { stdio: ["ignore", file, file] });
   closeSync(file);
-  const exit = await ended(child, stop);
+  const exit = exitCodeOf(await childEnd(child, stop, "SIGTERM"), stop);
   return { exit, said: lastLines(readFileSync(log, "utf8")) };
 }
 
@@ -179,13 +182,8 @@ function wordsOf(drill: SlotDrill, { env, lab, allowProtected }: ChildOptions): 
   return drillWords(drill, platformWords({ env, lab }), allowProtected);
 }
 
-function start([command, ...words]: readonly string[], stdio: ("ignore" | "pipe" | number)[]): ChildProcess {
-  return spawn(command!, words, { stdio });
-}
-
-async function ended(child: ChildProcess, stop: AbortSignal): Promise<number> {
-  const end = await childEnd(child, stop, "SIGTERM");
-  // A run that has begun handles the signal and undoes its faults: one that dies of it had not begun.
+/** A run that has begun handles the signal and undoes its faults: one that dies of it had not begun. */
+function exitCodeOf(end: ChildEnd, stop: AbortSignal): number {
   return stop.aborted && end.killedBy === "SIGTERM" ? exitCodes.interrupted : exitNumber(end);
 }
 

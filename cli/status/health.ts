@@ -1,9 +1,9 @@
 import { lackText } from "../../reports/words/gate.ts";
 import { lacksOf } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
+import { exitCodes, realClock, Refused } from "../../runner/core/index.ts";
 import { discover } from "../../runner/planning/index.ts";
 import { otherPlatform } from "../../runner/platform/index.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
+import { requireEnvironment } from "../platform/environment-file.ts";
 import { print } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
@@ -17,9 +17,7 @@ import { withWorld } from "../platform/connect.ts";
  *   names
  */
 export async function healthCommand(options: OptionsOf<typeof status>): Promise<number> {
-  const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError("specify the platform to check with --env or --lab");
-  const { environment } = chosen;
+  const { environment } = await requireEnvironment(options, "to check");
   return withWorld(environment, async (world) => {
     const { inventory, identity } = await discover(world, realClock, {
       kubernetes: environment.kubernetes !== undefined,

@@ -10,7 +10,6 @@ import { print, printJson } from "../terminal/output.ts";
 /**
  * `firedrill status --locks`: shows who holds the lock of an environment, and breaks one.
  *
- * @returns the exit code
  * @throws ExpectedError when the run whose lock is to be broken holds none; Refused when it is alive
  */
 export async function locksCommand(options: OptionsOf<typeof status>): Promise<number> {

@@ -124,7 +124,7 @@ async function lastRuns(out: string, held: readonly LockRecord[]): Promise<LastR
       const running = !hasEnded && (await isRunning(join(out, name), summary.run));
       found.set(drill, { ...lastRun(summary), ...(running && { running }) });
     } catch (error) {
-      // One that crashed during start-up says nothing of its drill.
+      // A run that crashed during start-up has no verdict for its drill.
       if (!(error instanceof ExpectedError)) throw error;
     }
   }

@@ -12,57 +12,21 @@ export function statusText(
   { holds, schedule, last, underWay, breaking, elsewhere, broken, unknown }: Status,
   columns?: number,
 ): string {
-  const lines: [title: string, texts: string[]][] = [
-    ...(holds
-      ? [
-          [
-            "on hold",
-            holds.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: firedrill stop --release`),
-          ] as [string, string[]],
-        ]
-      : []),
-    ...(schedule
-      ? ([
-          [
-            "scheduler",
-            [
-              schedule.scheduler
-                ? `running: process ${schedule.scheduler.pid} on ${schedule.scheduler.host}, since ${schedule.scheduler.since}`
-                : "not running",
-            ],
-          ],
-          [
-            "next slots",
-            schedule.next.length > 0
-              ? schedule.next.map(
-                  ({ of, wall, timeZone, at, begins }) =>
-                    `${of}: ${wall.replace("T", " ")} ${timeZone} (${at}${begins === at ? "" : `, begins ${begins}`})`,
-                )
-              : ["none"],
-          ],
-          ...(schedule.open.length > 0 ? [["unfinished", [...schedule.open]]] : []),
-        ] as [string, string[]][])
-      : []),
-    [
-      "last verdicts",
-      last.length > 0
-        ? last.map(({ drill, running, verdict, exitCode, at, run }) =>
-            running
-              ? `… ${drill}: running since ${at}, run ${run}`
-              : `${signs[verdict]} ${drill}: ${verdict}, exit code ${exitCode}, ${at}, run ${run}`,
-          )
-        : ["no runs yet"],
-    ],
-    ...(underWay.length > 0 ? [["under way", underWay.map((run) => `run ${run}`)] as [string, string[]]] : []),
-    [
-      "broken now",
-      broken.length + breaking.length > 0
-        ? [...broken.map(brokenText), ...breaking.map(breakingText)]
-        : ["nothing known"],
-    ],
-    ...(elsewhere.length > 0 ? [["elsewhere", elsewhere.map(elsewhereText)] as [string, string[]]] : []),
-    ...(unknown.length > 0 ? [["unknown", [...unknown]] as [string, string[]]] : []),
-  ];
+  const or = (texts: readonly string[], none: string): readonly string[] => (texts.length > 0 ? texts : [none]);
+  const { scheduler, next = [], open = [] } = schedule ?? {};
+  const running = scheduler
+    ? `running: process ${scheduler.pid} on ${scheduler.host}, since ${scheduler.since}`
+    : "not running";
+  const lines = Object.entries({
+    "on hold":
+      holds?.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: firedrill stop --release`) ?? [],
+    ...(schedule && { scheduler: [running], "next slots": or(next.map(slotText), "none"), unfinished: open }),
+    "last verdicts": or(last.map(lastText), "no runs yet"),
+    "under way": underWay.map((run) => `run ${run}`),
+    "broken now": or([...broken.map(brokenText), ...breaking.map(breakingText)], "nothing known"),
+    elsewhere: elsewhere.map(elsewhereText),
+    unknown,
+  });
   const beside = columns === undefined ? undefined : columns - titleWidth;
   return lines
     .flatMap(([title, texts]) =>
@@ -74,6 +38,15 @@ export function statusText(
 }
 
 const titleWidth = 15;
+
+function slotText({ of, wall, timeZone, at, begins }: NonNullable<Status["schedule"]>["next"][number]): string {
+  return `${of}: ${wall.replace("T", " ")} ${timeZone} (${at}${begins === at ? "" : `, begins ${begins}`})`;
+}
+
+function lastText({ drill, running, verdict, exitCode, at, run }: Status["last"][number]): string {
+  if (running) return `… ${drill}: running since ${at}, run ${run}`;
+  return `${signs[verdict]} ${drill}: ${verdict}, exit code ${exitCode}, ${at}, run ${run}`;
+}
 
 function breakingText({ run, fault, says }: Status["breaking"][number]): string {
   return `fault ${fault} of run ${run}, which is under way: ${says}`;

@@ -18,11 +18,11 @@ import {
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import type { OptionsOf } from "../options.ts";
-import { heldLocks, holdsIn, ownRuns, withStores, type LockOptions } from "../platform/locks.ts";
+import { heldLocks, holdsIn, ownRuns, withStores } from "../platform/locks.ts";
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
 import { undoneText } from "../recover/undo-run.ts";
 import { userAtHost } from "../run/who-runs.ts";
-import { platformWords, shellWords } from "../terminal/arguments.ts";
+import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { mask, print } from "../terminal/output.ts";
 import type { stop as declared } from "./command.ts";
 
@@ -76,7 +76,7 @@ export function theOneMeant<T extends { readonly record: Pick<LockRecord, "run" 
   );
 }
 
-/** Ends the run that holds a lock, and waits for it. @returns the exit code */
+/** Ends the run that holds a lock, and waits for it. */
 export async function stop({ store, record }: { store: LockStore; record: LockRecord }): Promise<number> {
   // No signal: the run polls for this request, and the process id in a lock may belong to another process by now.
   await askToStop(store, userAtHost(), realClock);
@@ -134,7 +134,7 @@ async function outcome({ run, folder, host }: LockRecord, here: boolean): Promis
  * @returns the exit code, as for `firedrill stop`
  * @throws ExpectedError when it is unclear which environment is meant, or the hold can't be set
  */
-export async function holdCommand(reason: string, options: LockOptions): Promise<number> {
+export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
   if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
   return withStores(options, async (stores, environment) => {
     const store = environment ? stores[0]! : await lockOfRun(stores);
@@ -183,7 +183,7 @@ async function lockOfRun(stores: readonly LockStore[]): Promise<LockStore> {
  *
  * @throws ExpectedError when it is unclear which environment is meant, or the hold can't be removed
  */
-export async function releaseCommand(options: LockOptions): Promise<number> {
+export async function releaseCommand(options: NamedPlatform): Promise<number> {
   return withStores(options, async (stores, environment) => {
     const holds = await holdsIn(stores);
     if (holds.length > 1)

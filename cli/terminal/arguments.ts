@@ -1,3 +1,4 @@
+import { existsSync, statSync } from "node:fs";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { durationRemedy, parseDuration } from "../../scenarios/duration.ts";
 import { quoted } from "../../scenarios/shell.ts";
@@ -34,7 +35,7 @@ export interface DrillWords {
 }
 
 export function platformWords({ env, lab }: NamedPlatform): string[] {
-  return [...(env === undefined ? [] : ["--env", env]), ...(lab === undefined ? [] : ["--lab", lab])];
+  return [...optionWords("--env", env), ...optionWords("--lab", lab)];
 }
 
 /** The arguments of `firedrill plan` and `firedrill run`. */
@@ -47,9 +48,9 @@ export function drillWords(
     // A file may be called --env=other.yaml, and must not be taken for an option.
     drill.startsWith("-") ? `./${drill}` : drill,
     ...(seed === undefined ? [] : ["--seed", String(seed)]),
-    ...set.flatMap((value) => ["--set", value]),
+    ...optionWords("--set", ...set),
     ...platform,
-    ...(allowProtected === undefined ? [] : ["--allow-protected", allowProtected]),
+    ...optionWords("--allow-protected", allowProtected),
   ];
 }
 
@@ -63,4 +64,14 @@ export function givenDuration(what: string, text: string): number {
   const durationMs = parseDuration(text);
   if (durationMs === undefined) throw new ExpectedError(`${what} is ${JSON.stringify(text)}; ${durationRemedy(text)}`);
   return durationMs;
+}
+
+/** An option once for each of its values that is given. */
+export function optionWords(flag: string, ...values: readonly (string | undefined)[]): string[] {
+  return values.flatMap((value) => (value === undefined ? [] : [flag, value]));
+}
+
+/** Whether an argument names a folder; false if it is missing or can't be looked at, which reading it will report. */
+export function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory();
 }

@@ -1,6 +1,6 @@
 import type { Writable } from "node:stream";
 import { visible, visibleJson } from "../../reports/words/untrusted.ts";
-import { createMask, exitCodes, ExpectedError, messageOf, type Mask } from "../../runner/core/index.ts";
+import { createMask, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 
 /** The one mask of this process: all that it writes goes through it. */
 export const mask = createMask();
@@ -14,7 +14,7 @@ const wellKnown = [
 ];
 
 /** Masks the well-known variables that hold secrets, before anybody reads them. */
-export function hideVariables(variables: NodeJS.ProcessEnv): void {
+function hideVariables(variables: NodeJS.ProcessEnv): void {
   for (const name of wellKnown) {
     try {
       mask.add(variables[name] ?? "", { of: `the variable ${name}` });
@@ -28,21 +28,13 @@ export function hideVariables(variables: NodeJS.ProcessEnv): void {
 /**
  * From now on everything written to the stream is masked, whether by a command, a library or a stack trace. Each write
  * is checked on its own, so a secret split across two writes would get through.
- *
- * @returns a function that restores the stream
  */
-export function maskStream(stream: Pick<NodeJS.WriteStream, "write">, through: Mask): () => void {
+function maskStream(stream: Stream): void {
   const write = stream.write.bind(stream) as (chunk: unknown, ...rest: unknown[]) => boolean;
-  const masking = (chunk: unknown, ...rest: unknown[]): boolean => {
-    if (typeof chunk === "string") return write(through.text(chunk), ...rest);
-    const bytes = chunk as Uint8Array;
-    const text = Buffer.from(bytes).toString();
-    const safe = through.text(text);
-    return write(safe === text ? bytes : safe, ...rest);
-  };
-  stream.write = masking;
-  return () => {
-    stream.write = write;
+  stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
+    const text = typeof chunk === "string" ? chunk : Buffer.from(chunk).toString();
+    const safe = mask.text(text);
+    return write(safe === text ? chunk : safe, ...rest);
   };
 }
 
@@ -126,10 +118,10 @@ export function tellCi(stream: Stream, command: string): void {
 export async function runGuarded(command: () => Promise<number>): Promise<number> {
   hideVariables(process.env);
   for (const stream of [process.stdout, process.stderr]) {
-    maskStream(stream, mask);
+    maskStream(stream);
     guardLog(stream);
   }
-  surviveLostOutput({ output: process.stdout, errors: process.stderr });
+  surviveLostOutput(process.stdout, process.stderr);
   // Without this Node itself would print the error unmasked, and exit with a code that means a broken SLO.
   process.on("uncaughtException", (error) => process.exit(reportDefect(error)));
   try {
@@ -141,10 +133,9 @@ export async function runGuarded(command: () => Promise<number>): Promise<number
 
 /** Reports an error. Only unexpected ones get a stack trace. */
 function report(error: unknown): number {
-  const foreseen = error instanceof ExpectedError || (error instanceof Error && "exitCode" in error);
-  if (!foreseen) return reportDefect(error);
-  process.stderr.write(`${visibleLines(messageOf(error))}\n`);
-  return (error as { exitCode: number }).exitCode;
+  if (!(error instanceof Error && "exitCode" in error)) return reportDefect(error);
+  warn(messageOf(error));
+  return error.exitCode as number;
 }
 
 function reportDefect(error: unknown): number {
@@ -160,8 +151,7 @@ const readerGone: ReadonlySet<string> = new Set(["EPIPE", "EIO", "ECONNRESET", "
  * Lets a command finish when nobody reads its output any more: what it broke must still be undone and judged. A reader
  * that went away is not reported; anything else, such as a full disk, is reported once on the other stream.
  */
-function surviveLostOutput(streams: { readonly output: Writable; readonly errors: Writable }): void {
-  const { output, errors } = streams;
+function surviveLostOutput(output: Writable, errors: Writable): void {
   for (const [stream, other, name] of [
     [output, errors, "standard output"],
     [errors, output, "standard error"],

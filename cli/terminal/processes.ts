@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
 import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 import { warn } from "./output.ts";
 
@@ -35,6 +36,41 @@ export async function childEnd(child: ChildProcess, stop: AbortSignal, signal: N
   } finally {
     stop.removeEventListener("abort", tell);
   }
+}
+
+/** Runs a program without input to its end, and collects its output; see {@link childEnd}. */
+export async function outputOf(
+  [file = "", ...args]: readonly string[],
+  stop: AbortSignal,
+  signal: NodeJS.Signals,
+): Promise<ChildEnd & { readonly stdout: string; readonly stderr: string }> {
+  const child = spawn(file, args, { stdio: ["ignore", "pipe", "pipe"] });
+  const [end, stdout, stderr] = await Promise.all([
+    childEnd(child, stop, signal),
+    text(child.stdout),
+    text(child.stderr),
+  ]);
+  return { ...end, stdout, stderr };
+}
+
+/** Handles signals for as long as `work` takes. */
+export async function onSignals<T>(
+  signals: readonly NodeJS.Signals[],
+  handle: (signal: NodeJS.Signals) => void,
+  work: () => Promise<T>,
+): Promise<T> {
+  for (const signal of signals) process.on(signal, handle);
+  try {
+    return await work();
+  } finally {
+    for (const signal of signals) process.off(signal, handle);
+  }
+}
+
+/** Waits until a process has exited, whoever still holds its output. */
+export async function exitOf(child: ChildProcess): Promise<number> {
+  const [code, killedBy] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
+  return exitNumber({ code, killedBy });
 }
 
 /** As in shells: above 128 for a killed process. */

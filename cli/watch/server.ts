@@ -17,7 +17,7 @@ export interface WallServer {
   close(): Promise<void>;
 }
 
-export interface WallServerOptions {
+interface WallServerOptions {
   /** 0 for any free port. */
   readonly port: number;
   /** Whoever knows it may stop the run. */

@@ -17,7 +17,7 @@ export interface Wall {
   now(): string;
   /** Objectives and charts, as JSON; undefined before there is anything to judge. Takes longer, the longer the run. */
   picture(): string | undefined;
-  /** Tells what the run is a part of, and what comes next. */
+  /** Sets the line about the run's gate or game day, and what comes next. */
   comes(text: string): void;
   /** Shows viewers the result of the stop request. */
   saidOfStop(text: string): void;

@@ -218,6 +218,13 @@ describe("what commands print", () => {
     );
   });
 
+  it("says which etcd and which API server a lab runs", () => {
+    const kubernetes = { ...lab.kubernetes!, apiServer: { version: null, assets: "/kube" } };
+    const plain = labStatusText({ ...lab, etcd: { version: "3.4.23", program: null, auth: false }, kubernetes });
+    assert.match(labStatusText(lab), /^etcd: \/opt\/etcd\/etcd, 3\.5\.16$[^]*^API server: .* from \/kube, v1\.36\.2$/m);
+    assert.match(plain, /^etcd: the installed one, 3\.4\.23$[^]*^API server: .* from \/kube, not responding$/m);
+  });
+
   it("has a line for each run where it goes into a pipe", () => {
     const { history } = printed(undefined);
     for (const { run, verdict } of runs)
