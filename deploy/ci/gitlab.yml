@@ -34,8 +34,8 @@
       { git ls-files -z -- runs firedrill-junit.xml 2> /dev/null || :; } | xargs -0 rm -rf --
       set -- "$FIREDRILL_SUITE" --junit firedrill-junit.xml --yes
       if [ -n "$FIREDRILL_ENV" ]; then
-        # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
-        [ "$FIREDRILL_ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$FIREDRILL_ENV_FROM:refs/remotes/origin/$FIREDRILL_ENV_FROM" || :
+        # A reused workspace may have an old copy of that branch, with signers or commands that were removed since.
+        [ "$FIREDRILL_ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$FIREDRILL_ENV_FROM:refs/remotes/origin/$FIREDRILL_ENV_FROM" || exit 2
         set -- "$@" --env "$FIREDRILL_ENV" --env-from "$FIREDRILL_ENV_FROM"
       fi
       [ -z "$FIREDRILL_BASELINE" ] || set -- "$@" --baseline "$FIREDRILL_BASELINE"

@@ -174,6 +174,8 @@ export default defineFault<{ run: string }>({
     async function runUndo(words: readonly string[]): Promise<string> {
       const text = textOf(words, targets);
       if (text !== undo) note(`the undo command for ${name} has changed in the environment file: ${text}`);
+      // It runs all the same: refusing would leave the fault in force.
+      const changed = (await hasChangedScripts(command)) ? "; one of its scripts had changed since the plan" : "";
       const ended = await client.run(asOwn(command, words, targets), {
         signal,
         heard: (line) => note(`undo of ${name}: ${line}`),
@@ -187,7 +189,7 @@ export default defineFault<{ run: string }>({
           `${text} has finished, but ${name} is still in effect`,
           async () => !(await isInForce(client, command, targets, signal))!.took,
         );
-      return `ran ${text}`;
+      return `ran ${text}${changed}`;
     }
   },
 

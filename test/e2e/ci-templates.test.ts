@@ -207,6 +207,18 @@ describe("the templates for CI systems", () => {
     });
   }
 
+  it("the GitLab template doesn't fall back to an old copy of the protected branch", async () => {
+    execFileSync("git", ["fetch", "--quiet", "origin"], { cwd: folder });
+    rmSync(join(folder, "origin"), { recursive: true });
+    const template = templates["the GitLab template"]!();
+    const { code } = await run(template, {
+      [template.names.suite]: "suite.yaml",
+      [template.names.env]: "nothing.yaml",
+    });
+    assert.equal(code, 2);
+    assert.equal(existsSync(join(folder, "firedrill-junit.xml")), false);
+  });
+
   for (const [name, variable] of Object.entries({
     "the GitHub Action": "RECEIPTS",
     "the GitLab template": "FIREDRILL_RECEIPTS",

@@ -126,6 +126,18 @@ recovery: { timeout: 1m, stableFor: 1s }
     assert.equal(existsSync(join(folder, "changed")), false);
   });
 
+  it("undoes a command whose script changed during the fault, and reports the change", async () => {
+    const running = start("down");
+    while (!isDown()) await wait(20);
+    appendFileSync(join(folder, "down.sh"), "# edited\n");
+    await running.ended;
+    assert.equal(
+      runs.report().faults[0]!.undone!.said,
+      "ran rm -f down; one of its scripts had changed since the plan",
+    );
+    assert.equal(isDown(), false);
+  });
+
   it("has it undone by the watchdog when firedrill is killed while the command runs, also by one that replaces a killed watchdog", async () => {
     const running = start("slowly-down");
     while (!isDown()) await wait(50);

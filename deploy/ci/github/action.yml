@@ -64,8 +64,8 @@ runs:
         done
         set -- "$SUITE" --junit "$JUNIT" --yes
         if [ -n "$ENVIRONMENT" ]; then
-          # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
-          [ "$ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$ENV_FROM:refs/remotes/origin/$ENV_FROM" || :
+          # This step may lack the credentials to fetch. Then firedrill uses the local copy of that branch, or refuses.
+          [ "$ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$ENV_FROM:refs/remotes/origin/$ENV_FROM" || echo "warning: could not fetch $ENV_FROM; its local copy may be out of date" >&2
           set -- "$@" --env "$ENVIRONMENT" --env-from "$ENV_FROM"
         fi
         [ -z "$BASELINE" ] || set -- "$@" --baseline "$BASELINE"

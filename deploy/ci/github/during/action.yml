@@ -51,8 +51,8 @@ runs:
         # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
         find runs -type l -delete 2> /dev/null || :
         { git ls-files -z -- runs 2> /dev/null || :; } | xargs -0 rm -rf --
-        # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
-        [ "$ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$ENV_FROM:refs/remotes/origin/$ENV_FROM" || :
+        # This step may lack the credentials to fetch. Then firedrill uses the local copy of that branch, or refuses.
+        [ "$ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$ENV_FROM:refs/remotes/origin/$ENV_FROM" || echo "warning: could not fetch $ENV_FROM; its local copy may be out of date" >&2
         set -f; IFS='
         '
         set -- --env "$ENVIRONMENT" --env-from "$ENV_FROM"
