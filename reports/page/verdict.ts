@@ -58,7 +58,8 @@ function keyFigures(run: JudgedRun): Figure[] {
 
 function held(run: JudgedRun): Figure {
   const count = run.slos.filter((slo) => slo.verdict === "held").length;
-  const detail = count === run.slos.length ? "every one of them" : tally(run);
+  const detail =
+    run.slos.length === 0 ? "the run has none" : count === run.slos.length ? "every one of them" : tally(run);
   return { name: "objectives held", value: `${count} of ${run.slos.length}`, detail };
 }
 
