@@ -1,3 +1,4 @@
+import { sentenceLines } from "../../reports/words/columns.ts";
 import { lineTeller, phaseLine, stamped, turnLine } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { hashedLines, type Entry } from "../../runner/journal/index.ts";
@@ -100,11 +101,17 @@ async function board(
   const log: string[] = [];
   const draw = (): void => {
     const nowMs = lastEntry.runMs + (progress.ended === undefined ? performance.now() - lastEntry.heardMs : 0);
+    const columns = out.columns || 80;
     if (log.length > 0) {
       update.clear();
-      out.write(`${log.splice(0).join("\n")}\n`);
+      out.write(
+        `${log
+          .splice(0)
+          .flatMap((line) => (line.length > columns ? sentenceLines(line, columns) : line))
+          .join("\n")}\n`,
+      );
     }
-    update(`\n${drawBoard(progress, nowMs, { columns: out.columns || 80, rows: (out.rows || 24) - 2 }, chalk)}`);
+    update(`\n${drawBoard(progress, nowMs, { columns, rows: (out.rows || 24) - 2 }, chalk)}`);
   };
   const timer = setInterval(draw, redrawEveryMs);
   const restoreErrors = process.stderr.isTTY ? beforeWrites(process.stderr, () => update.clear()) : undefined;

@@ -1,9 +1,9 @@
 import { command, env, lab } from "../options.ts";
 
 export const stop = command({
-  help: "stop the current run, from any terminal or machine, and wait until everything is undone",
+  help: "stop a run, from any terminal or machine, and wait until everything is undone. Without options: the run of this folder, or else the only one on this machine",
   options: {
-    env: { ...env, help: `${env.help}; the one that is locked on this machine by default` },
+    env: { ...env, help: `${env.help}; stops the run that holds its lock` },
     lab,
     run: { value: "<run>", help: "only this run, even if others are running" },
     hold: {

@@ -123,6 +123,11 @@ async function outcome({ run, folder, host }: LockRecord, here: boolean): Promis
   const names = new ActNames();
   for (const entry of entries) names.hear(entry);
   for (const { fault, verified, said } of undone) print(undoneText(names.called(fault), { verified, said }));
+  for (const entry of entries)
+    if (entry.type === "fault.intent" && entry.undo === null)
+      print(
+        `${names.called(entry.fault)} has no undo: the platform has to recover by itself; check: firedrill status --health`,
+      );
   const end = entries.findLast((entry) => entry.type === "run.ended");
   print(`run ${run} has ended${end ? ` (${end.outcome}: ${end.reason})` : ""}; its report is in ${folder}`);
   return undone.every(({ verified }) => verified) ? exitCodes.held : exitCodes.notUndone;

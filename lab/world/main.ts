@@ -87,7 +87,7 @@ async function main(): Promise<void> {
     await buildNetwork();
     await serveDns(zone, dnsAddress, log);
     await serveMetadata(hypervisor.machineAt, sabotage);
-    progress.step("a VPC with three zones, a router and a DNS server");
+    progress.step("an emulated AWS on this machine: a VPC with three zones, a router and a DNS server");
     const aws = createAws({
       hypervisor,
       balancers: await createBalancerFleet(log),

@@ -35,7 +35,7 @@ export function historyText({ runs, areas, campaigns, odd }: Listing, style: Sty
   );
   const parts = [
     runs.length === 0
-      ? ["no run matches"]
+      ? ["no runs found"]
       : [
           ...head!.map(style.faint),
           ...lines.flatMap(([line, ...more], index) => [coloured(line!, runs[index]!, style), ...more]),

@@ -64,7 +64,7 @@ export function weaknessLines({ broken, headline }: Pick<WeaknessFound, "broken"
 
 /** A length that a run measured, with its error, as that run's own report tells it. */
 export function summedTime({ ms, plusMs, minusMs }: SummedTime): string {
-  if (!Number.isFinite(ms)) return "had not ended";
+  if (!Number.isFinite(ms)) return "not recovered";
   return measuredTime({ min: ms - minusMs, max: ms + plusMs }, ms);
 }
 

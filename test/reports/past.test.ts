@@ -57,7 +57,7 @@ describe("what is told of many runs", () => {
     );
     assert.match(text, /Score by area.*\n +etcd +−25%/);
     assert.match(text, /Not listed\n {2}photos: it has no journal\n$/);
-    assert.equal(historyText(listing([])), "no run matches\n");
+    assert.equal(historyText(listing([])), "no runs found\n");
   });
 
   it("shows runs side by side, for the terminal and for pull requests", () => {
@@ -127,7 +127,7 @@ describe("what is told of many runs", () => {
   it("tells of times that did not end", () => {
     const endless = summed(1, { factor: Infinity });
     for (const text of [...texts([endless]), ...pages([endless])]) assert.doesNotMatch(text, /NaN|Infinity|undefined/);
-    assert.match(trendText(trendOf("x", [endless])), /had not ended/);
+    assert.match(trendText(trendOf("x", [endless])), /not recovered/);
   });
 
   it("needs no network and no script, and links only to what lies beside it", () => {

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { hostname } from "node:os";
+import { join } from "node:path";
+import { mock } from "node:test";
 import { isBelow } from "../../../cli/platform/locks.ts";
-import { theOneMeant } from "../../../cli/stop/stop.ts";
+import { stop, theOneMeant } from "../../../cli/stop/stop.ts";
+import type { LockRecord, LockStore } from "../../../runner/recovery/index.ts";
 
 const held = (run: string, folder: string, host = hostname()) => ({
   record: { run, environment: `env-${run}`, folder: `${folder}/runs/${run}`, host },
@@ -41,5 +44,28 @@ describe("firedrill stop without a name", () => {
         return !error.message.includes("env-c");
       },
     );
+  });
+});
+
+describe("firedrill stop", () => {
+  const folder = join(import.meta.dirname, "../../released/stored/pod-kill");
+  const record = { run: "a", host: hostname(), pid: 1, folder } as LockRecord;
+
+  /** @param locks what the lock holds at each look, until it is free */
+  async function printed(...locks: LockRecord[]): Promise<string> {
+    const store = { change: async () => record, read: async () => locks.shift() } as unknown as LockStore;
+    const write = mock.method(process.stdout, "write", () => true);
+    await stop({ store, record }).finally(() => write.mock.restore());
+    assert.deepEqual(locks, [], "it stopped looking too early");
+    return write.mock.calls.map((call) => String(call.arguments[0])).join("");
+  }
+
+  it("says that a kill has no undo", async () => {
+    assert.match(await printed(), /^fault \S+ has no undo: the platform has to recover by itself/m);
+  });
+
+  it("waits while a watchdog on another machine holds the lock to undo the run", async () => {
+    const undoing = { ...record, host: "elsewhere", pid: 2, undoing: true, renewed: new Date().toISOString() };
+    assert.match(await printed(undoing, undoing), /^run a has ended/m);
   });
 });
