@@ -87,9 +87,10 @@ export function findOutages(
     const usual = usualBefore(index);
     const cameMs = last && last.end - (told.get(last.start)?.unreadMs ?? 0);
     // An indirect answer may describe any moment since the question.
-    const from =
+    const answered =
       cameMs === undefined ? asked.start[0] : Math.max(lastStart, indirect ? lastStart : cameMs - usual.sure);
-    if (from === undefined) break;
+    if (answered === undefined) break;
+    const from = firstFailedBefore(answered, asked, next);
     if (first && first.end - from <= 2 * everyMs) continue;
     if (first && last) silences.push({ from, to: first.end });
     const outage = outageBetween({
@@ -108,6 +109,12 @@ export function findOutages(
     if (outage) outages.push(outage);
   }
   return { outages, silences };
+}
+
+/** Slow answers to earlier checks may still arrive while newer ones already fail: the outage begins with those. */
+function firstFailedBefore(latest: number, { size, start, good }: Asked, next: number): number {
+  for (let index = next; index < size && start[index]! < latest; index++) if (good[index] === 0) return start[index]!;
+  return latest;
 }
 
 /** The checks with a known result, sorted by start. */

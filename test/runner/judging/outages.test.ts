@@ -334,3 +334,21 @@ describe("an outage that was noticed late", () => {
     assert.equal(outage!.lengthMs, 13_550 - 4_700);
   });
 });
+
+describe("an outage that begins while earlier checks are still waiting", () => {
+  it("may have begun when the first check that failed was sent", () => {
+    const check = (start: number, end: number, value: "good" | "bad") => ({ start, end, value, why: "" });
+    const starts = (from: number, to: number) => Array.from({ length: (to - from) / 20 }, (_, n) => from + n * 20);
+    const { outages } = findOutages(
+      [
+        ...starts(0, 2_000).map((start) => check(start, start + 5, "good")),
+        ...starts(2_000, 2_100).map((start) => check(start, 2_900, "good")),
+        ...starts(2_100, 3_000).map((start) => check(start, start + 1_000, "bad")),
+        ...starts(3_000, 5_000).map((start) => check(start, Math.max(3_900, start + 5), "good")),
+      ],
+      20,
+    );
+    // Whoever asked at 2,100 got no answer until 3,900.
+    assert.equal(outages.at(-1)!.length.max, 1_800);
+  });
+});
