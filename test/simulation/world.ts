@@ -144,7 +144,7 @@ export function worldFor({
     const groups = [...platform.aws.groups.keys()];
     return {
       ...client,
-      activities: async ({ group }: { group?: string } = {}) =>
+      activities: async ({ group }: { group?: string }) =>
         (
           await Promise.all((group === undefined ? groups : [group]).map((one) => client.activities({ group: one })))
         ).flat(),

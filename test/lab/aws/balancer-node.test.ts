@@ -132,10 +132,7 @@ describe("the node of a load balancer", () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     webs[0]!.held = promise;
     const underWay = ask();
-    await eventually(
-      "the request",
-      () => new Promise<boolean>((told) => webs[0]!.server.getConnections((_error, count) => told(count > 0))),
-    );
+    await eventually("the request", () => webs[0]!.asked.length > 0);
     await node.apply(settings({ targets: [{ ...webs[0]!.target, drains: true }, webs[1]!.target] }));
     assert.deepEqual(await askAll(), ["web-b"]);
     resolve();

@@ -146,7 +146,7 @@ describe("the AWS clients", () => {
       ["peer-1", 1, true, 4],
     );
     assert.match(group?.arn ?? "", /^arn:aws:autoscaling:eu-west-1:123456789012:/);
-    const [activity] = await client.activities();
+    const [activity] = await client.activities({});
     assert.deepEqual(
       [activity?.status, activity?.cause, activity?.startedAtMs],
       ["InProgress", "gone", Date.UTC(2026, 0, 2, 3, 4, 5)],
