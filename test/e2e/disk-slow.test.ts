@@ -80,14 +80,17 @@ describe("a disk that is slow or fails for one process", () => {
   });
 
   it("fails with the error that the drill names", async () => {
-    plan = await fail.plan({ error: "ENOSPC", process: { port: user.port } });
-    assert.deepEqual(plan.objections, []);
-    await fail.inject(plan);
-    const { write, fsync } = await user.ask();
-    assert.equal(typeof write, "number");
-    assert.equal(fsync, "ENOSPC");
-    assert.equal((await fail.observe(plan))[0]!.took, true);
-    await fail.undo(plan);
+    const failing = await fail.plan({ error: "ENOSPC", process: { port: user.port } });
+    assert.deepEqual(failing.objections, []);
+    try {
+      await fail.inject(failing);
+      const { write, fsync } = await user.ask();
+      assert.equal(typeof write, "number");
+      assert.equal(fsync, "ENOSPC");
+      assert.equal((await fail.observe(failing))[0]!.took, true);
+    } finally {
+      await fail.undo(failing);
+    }
     assert.equal(typeof (await user.ask()).fsync, "number");
   });
 });
